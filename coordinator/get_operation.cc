@@ -88,8 +88,10 @@ Task<ClientReply> RunGet(CorePtr core, CheckedRequest request) {
   reply.facts.stale = static_cast<uint32_t>(round->stale());
   const auto holders = round->Holders();
   // P14: a later read of R owners must meet one that holds the present answer. While the partition moves, that read may
-  // count from the other list (P27).
-  const int holders_needed = request.owners - request.quorum + 1;
+  // count from the other list (P27). The owners may already be more or fewer than at the start of this read (P59).
+  const int owners = static_cast<int>(core->ring->Owners(round->key().partition).size());
+  const int holders_needed =
+      owners != request.owners && request.by_default ? (owners + 1) / 2 : std::max(1, owners - request.quorum + 1);
   const bool settled = core->ring->Others(round->key().partition).empty();
   const bool enough = round->merged_bytes().empty() || (settled && static_cast<int>(holders.size()) >= holders_needed);
   if (!request.strict || enough) {

@@ -27,14 +27,19 @@ int Candidates(const CoordinatorCore& core, const RecordKey& key, const ReadPlan
   return static_cast<int>(core.ring->Owners(key.partition).size()) + (plan.as_fallback ? 1 : 0);
 }
 
+ReadPlan ForPresentOwners(const CoordinatorCore& core, const RecordKey& key, ReadPlan plan) {
+  plan.needed = core.ring->QuorumOfRound(key.partition, plan.needed);
+  return plan;
+}
+
 }  // namespace
 
 ReadRound::ReadRound(CorePtr core, RecordKey key, ReadPlan plan, MonotonicTime deadline)
     : RequestRound(std::move(core), std::move(key),
                    {.strict = plan.strict, .patient = plan.patient, .deadline = deadline, .work = Work::kRead}),
       conflict_(core_->ring->ConflictOf(key_.bucket)),
-      plan_(plan),
-      tally_(plan.needed, Candidates(*core_, key_, plan)),
+      plan_(ForPresentOwners(*core_, key_, plan)),
+      tally_(plan_.needed, Candidates(*core_, key_, plan)),
       known_(core_->KnownIn(key_.partition)),
       fallbacks_loaded_(!sloppy_) {}
 

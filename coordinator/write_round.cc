@@ -116,6 +116,8 @@ void WriteRound::AddOwners() {
     if (owner != core_->options.self) book_.Add(owner, owner);
   }
   if (others.empty()) return;
+  // The lists may have changed places since the request chose its W (P59).
+  tally_.Replan(ring.QuorumOfRound(key_.partition, plan_.needed), Candidates(*core_, key_, plan_));
   tally_.AlsoNeed(owners, others, plan_.majority);
   for (MemberId other : others) {
     if (other != core_->options.self && !book_.Has(other)) book_.Add(other, other);

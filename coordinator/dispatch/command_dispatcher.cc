@@ -142,8 +142,9 @@ Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientReq
   const RingPtr ring = core_.ring;
   if (!Takes(request)) co_return Refused(request, absl::NotFoundError("the bucket was dropped"));
   const auto wall_ms = [this] { return core_.env.clock.WallNow().time_since_epoch().count(); };
-  OperationPlace place{*ring->state().FindBucket(request.bucket), ring->cluster(), wall_ms(), ring->state().replicas,
-                       ring->state().level};
+  const Bucket& bucket = *ring->state().FindBucket(request.bucket);
+  OperationPlace place{bucket, ring->cluster(), wall_ms(),
+                       ring->state().ReplicasOf(bucket.tablets.PartitionOfKey(request.key)), ring->state().level};
   if (MayHaveRunBeforeConversion(request, place.bucket)) {
     co_return Refused(request, absl::UnknownError("the bucket was converted since an earlier attempt: read the key"));
   }

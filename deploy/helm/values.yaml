@@ -2,7 +2,7 @@
 
 # A change joins or drains members. With autoscaling it is only the number at the installation.
 nodes: 3
-# The copies of each key. It can't change after the installation.
+# The copies of each key at the installation. Leave it as it is then: `henge cluster replicas` changes their number.
 replicas: 3
 
 autoscaling:

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_health.h"
+#include "core/model/ring/replica_count.h"
 #include "membership/model/agreement/votes.h"
 #include "membership/topology/topology_changes.h"
 
@@ -46,11 +47,14 @@ void Strike(PartitionLayout* layout, MemberId lost, const PreferenceList& heirs,
     PreferenceList& others = layout->move->others;
     EraseIf(&others, is_lost);
     // Until they begin to give them up, the former owners have whole copies: the move turns back if that keeps more.
-    const bool back = layout->move->step == MoveStep::kSwitched && others.size() > layout->owners.size();
-    if (back || layout->owners.empty()) std::swap(layout->owners, others);
-    // The move goes on for those that are still in one list only.
-    const bool ends = std::all_of(others.begin(), others.end(),
-                                  [layout](MemberId member) { return IsListed(layout->owners, member); });
+    const bool back = layout->move->step == MoveStep::kSwitched && others.size() > layout->owners.size() &&
+                      layout->owners.size() < layout->replicas;
+    if (back || layout->owners.empty()) SwapLists(layout);
+    // The move goes on for those that are still in one list only, and towards another N if its list has all members.
+    const bool resizes = layout->move->step < MoveStep::kSwitched && layout->move->replicas != 0 &&
+                         others.size() == layout->move->replicas;
+    const bool ends = !resizes && std::all_of(others.begin(), others.end(),
+                                              [layout](MemberId member) { return IsListed(layout->owners, member); });
     if (ends) layout->move.reset();
   }
   if (layout->owners.empty()) layout->owners = heirs;
@@ -72,7 +76,11 @@ void HandOver(const ClusterState& state, MemberId old, MemberId heir, ClusterSta
     PartitionMove& planned = next->moves[partition];
     planned.others = std::move(owners);
     planned.paused = moves && move->second.paused;
+    // The loss may have left the owners with the other list, and its N.
+    const uint32_t replicas = ReplicasAfterMoves(state, partition);
+    planned.replicas = replicas == next->ReplicasOf(partition) ? 0 : replicas;
   }
+  SettleReplicas(next);
 }
 
 // Whether each partition that `old` has, or was to get, lies in as many zones with `heir` in its place.
@@ -156,6 +164,7 @@ StateChange RemoveLost(std::string name) {
       Strike(&layout, lost, {heir->id}, version);
       SetLayout(&next, partition, std::move(layout));
     }
+    SettleReplicas(&next);
     DropEvenVote(&next);
     return next;
   };

@@ -55,6 +55,12 @@ PreferenceList NewMembers(const ClusterState& state, PartitionId partition, cons
   return members;
 }
 
+// The owners that stay report such a partition as partial although they have lost nothing (P58).
+bool IsGathered(const ClusterState& state, PartitionId partition) {
+  const auto move = state.moves.find(partition);
+  return move != state.moves.end() && move->second.Gathers(state.ReplicasOf(partition));
+}
+
 std::vector<MemberId> WithoutRoom(const MoveReports& reports) {
   std::vector<MemberId> members;
   for (const auto& [member, report] : reports) {
@@ -230,7 +236,8 @@ Spaces SpacesOf(const ClusterState& state, const MoveReports& reports) {
   for (const auto& [member, report] : reports) {
     MemberSpace& space = spaces[member] = report.space;
     for (size_t p = 0; p < state.owners.size() && !space.rebuilds; ++p) {
-      space.rebuilds = report.partial[p] && IsListed(state.owners[p], member);
+      const PartitionId partition(static_cast<uint16_t>(p));
+      space.rebuilds = report.partial[p] && IsListed(state.owners[p], member) && !IsGathered(state, partition);
     }
   }
   return spaces;

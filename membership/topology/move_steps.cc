@@ -6,6 +6,7 @@
 #include "absl/container/inlined_vector.h"
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/model/ring/replica_count.h"
 
 namespace henge {
 namespace {
@@ -17,7 +18,7 @@ bool Holds(const PartitionLayout& layout, MemberId member) {
 
 // Whether the move needs a whole copy of `member` before its next step.
 bool MustBeWhole(const PartitionLayout& layout, MemberId member) {
-  // Reads are about to count from the new list.
+  // Reads are about to count from the new list. Its members that gather (P58) don't call their copies whole before.
   if (layout.move->step == MoveStep::kCopying) return IsListed(layout.move->others, member);
   // The former holders are about to give up their copies.
   return layout.move->step == MoveStep::kSwitched && IsListed(layout.owners, member);
@@ -31,6 +32,7 @@ bool IsListed(std::span<const MemberId> list, MemberId member) {
 
 PartitionLayout LayoutOf(const ClusterState& state, PartitionId partition) {
   PartitionLayout layout{.owners = state.owners[partition.value()], .epoch = state.epochs[partition.value()]};
+  layout.replicas = state.ReplicasOf(partition);
   if (const auto move = state.moves.find(partition); move != state.moves.end()) layout.move = move->second;
   return layout;
 }
@@ -38,6 +40,7 @@ PartitionLayout LayoutOf(const ClusterState& state, PartitionId partition) {
 void SetLayout(ClusterState* state, PartitionId partition, PartitionLayout layout) {
   state->owners[partition.value()] = std::move(layout.owners);
   state->epochs[partition.value()] = layout.epoch;
+  if (layout.replicas != 0) SetReplicasOf(state, partition, layout.replicas);
   if (layout.move.has_value()) {
     state->moves[partition] = *std::move(layout.move);
   } else {
@@ -113,7 +116,7 @@ void TakeStep(PartitionLayout* layout, StateVersion next) {
     layout->move.reset();
     return;
   }
-  if (move.step == MoveStep::kCopying) std::swap(layout->owners, move.others);
+  if (move.step == MoveStep::kCopying) SwapLists(layout);
   move.step = static_cast<MoveStep>(static_cast<uint8_t>(move.step) + 1);
   move.before = std::exchange(layout->epoch, LayoutEpoch(next.value()));
 }
@@ -129,7 +132,7 @@ bool TurnBack(PartitionLayout* layout, StateVersion next) {
   if (move.step == MoveStep::kSwitched) {
     // Both lists take all writes, so reads may go back at once. Then this step waits for the last read of the other
     // list, like any other.
-    std::swap(layout->owners, move.others);
+    SwapLists(layout);
   } else {
     // No read has ever counted from the new list.
     move.step = MoveStep::kClosing;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_health.h"
+#include "core/model/ring/replica_count.h"
 #include "membership/model/agreement/votes.h"
 
 namespace henge {
@@ -123,7 +124,8 @@ StateChange CommitPlan(TopologyPlan plan, bool force) {
     const auto counts_in = [&plan](const Member& member) {
       return plan->counts_new && member.is_new && member.MayOwn();
     };
-    if (plan->owners == state.owners && std::none_of(state.members.begin(), state.members.end(), counts_in)) {
+    if (plan->owners == state.owners && plan->resized.empty() &&
+        std::none_of(state.members.begin(), state.members.end(), counts_in)) {
       return absl::FailedPreconditionError("the data lies where it should: nothing moves");
     }
     if (!plan->broken_rules.empty() && !force) {
@@ -141,6 +143,12 @@ StateChange CommitPlan(TopologyPlan plan, bool force) {
         next.moves[PartitionId(static_cast<uint16_t>(p))].others = owners;
       }
     }
+    // A list that has lost members may keep the others, but its quorum gets smaller only by a move (P59).
+    for (const PartitionId partition : plan->resized) {
+      next.owners[partition.value()] = state.owners[partition.value()];
+      next.moves[partition] = {.others = plan->owners[partition.value()], .replicas = plan->replicas};
+    }
+    SettleReplicas(&next);
     // The plan may leave out missing copies that need an absent member.
     next.copies_lost = state.copies_lost && !plan->counts_new && CountShortOfCopies(next) > 0;
     return next;
@@ -160,6 +168,7 @@ StateChange TakeSteps(std::vector<ReadyMove> ready) {
       SetLayout(&next, one.partition, std::move(layout));
       any = true;
     }
+    SettleReplicas(&next);
     if (any) return next;
     return absl::AbortedError("the moves have gone on without this node");
   };
@@ -222,6 +231,7 @@ StateChange TurnMovesBack() {
       SetLayout(&next, partition, std::move(layout));
       any = true;
     }
+    SettleReplicas(&next);
     // The operator doesn't want the missing copies, so the members don't make them again.
     next.copies_lost = next.copies_lost && !only_copies;
     // Nor does the operator want a new member to have the part of its share that it was getting.

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/model/ring/replica_count.h"
 #include "core/model/ring/shares.h"
 #include "core/model/tablets/tablet_balance.h"
 #include "membership/topology/move_steps.h"
+#include "membership/topology/replica_change.h"
 
 namespace henge {
 namespace {
@@ -36,13 +38,17 @@ absl::Status CheckCount(const ClusterState& state, const std::vector<Member>& ab
   for (const Member& member : state.members) {
     if (member.status == MemberStatus::kLeaving) leaving.push_back(member.id);
   }
-  const size_t copies = std::min<size_t>(state.replicas, able.size() + leaving.size());
+  const size_t copies = std::min<size_t>(state.WantedReplicas(), able.size() + leaving.size());
   if (able.size() >= copies || leaving.empty()) return absl::OkStatus();
+  const std::string fewer =
+      state.level < kLevelOfReplicaChanges
+          ? ""
+          : absl::StrCat(". To keep fewer copies, run 'henge cluster replicas ", able.size(), "'");
   return absl::FailedPreconditionError(absl::StrCat("without ", state.NamesOf(leaving), " only ", able.size(), " of ",
                                                     copies,
                                                     " copies of each key would be left: add a member first ('henge "
                                                     "cluster join' tells how), or keep one with 'henge cluster stay ",
-                                                    state.NameOf(leaving.front()), "'"));
+                                                    state.NameOf(leaving.front()), "'", fewer));
 }
 
 std::vector<MemberId> IdsOf(const std::vector<Member>& members) {
@@ -54,11 +60,13 @@ std::vector<MemberId> IdsOf(const std::vector<Member>& members) {
 
 // Compares the spread over zones before and after.
 void FindBrokenRules(const ClusterState& state, const std::vector<Member>& able, TopologyPlan* plan) {
-  const Shares shares = ComputeShares(able, state.replicas);
+  const Shares shares = ComputeShares(able, plan->replicas);
   size_t fewer = 0, together = 0;
   for (size_t p = 0; p < plan->owners.size(); ++p) {
     const size_t zones = ZonesOf(state, plan->owners[p]);
-    fewer += zones < ZonesOf(state, state.owners[p]) ? 1 : 0;
+    const bool gets_lower_n = plan->replicas < state.ReplicasOf(PartitionId(static_cast<uint16_t>(p)));
+    const size_t zones_before = ZonesOf(state, state.owners[p]);
+    fewer += zones < (gets_lower_n ? std::min<size_t>(zones_before, plan->replicas) : zones_before) ? 1 : 0;
     together += zones < plan->owners[p].size() ? 1 : 0;
   }
   if (fewer > 0) {
@@ -72,7 +80,7 @@ void FindBrokenRules(const ClusterState& state, const std::vector<Member>& able,
 }
 
 void CountMoves(const ClusterState& state, const std::vector<Member>& able, TopologyPlan* plan) {
-  const Shares shares = ComputeShares(able, state.replicas);
+  const Shares shares = ComputeShares(able, plan->replicas);
   const uint64_t copies = uint64_t{kPartitionCount} * static_cast<uint64_t>(shares.replicas);
   for (const Member& member : state.members) {
     TopologyPlan::OfMember row{.id = member.id};
@@ -94,16 +102,19 @@ void CountMoves(const ClusterState& state, const std::vector<Member>& able, Topo
   }
 }
 
-// `owners`, with as many further members of the list `solved` as they lack. Those of zones without a copy come first.
-PreferenceList Complete(const ClusterState& state, const PreferenceList& owners, const PreferenceList& solved) {
-  if (owners.size() >= solved.size()) return owners;
+// `owners`, with as many further members of the list `solved` as they lack for their N. Those of zones without a copy
+// come first.
+PreferenceList Complete(const ClusterState& state, PartitionId partition, const PreferenceList& solved) {
+  const PreferenceList& owners = state.owners[partition.value()];
+  const size_t size = std::min<size_t>(solved.size(), state.ReplicasOf(partition));
+  if (owners.size() >= size) return owners;
   const bool all_stay =
       std::all_of(owners.begin(), owners.end(), [&solved](MemberId owner) { return IsListed(solved, owner); });
-  if (all_stay) return solved;  // in the order that balances the first owners
+  if (all_stay && size == solved.size()) return solved;  // in the order that balances the first owners
   PreferenceList complete = owners;
   for (const bool any_zone : {false, true}) {
     for (MemberId member : solved) {
-      if (complete.size() >= solved.size() || IsListed(complete, member)) continue;
+      if (complete.size() >= size || IsListed(complete, member)) continue;
       const size_t zones = ZonesOf(state, complete);
       complete.push_back(member);
       if (!any_zone && ZonesOf(state, complete) == zones) complete.pop_back();
@@ -131,10 +142,29 @@ bool LeaveAbsentOut(const ClusterState& state, const std::vector<MemberId>& abse
   return any;
 }
 
-uint32_t CountMovesOf(MemberId member, const ClusterState& state, const Assignment& planned) {
+// Finds the partitions that get the plan's N. False if some must do without it, because a member is `absent`.
+bool FindResized(const ClusterState& state, const std::vector<MemberId>& absent, TopologyPlan* plan) {
+  bool is_whole = true;
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    if (state.ReplicasOf(PartitionId(p)) == plan->replicas) continue;
+    PreferenceList& next = plan->owners[p];
+    const auto is_absent = [&absent](MemberId member) { return IsListed(absent, member); };
+    if (std::ranges::any_of(state.owners[p], is_absent) || std::ranges::any_of(next, is_absent)) {
+      next = state.owners[p];
+      is_whole = false;
+    } else {
+      plan->resized.emplace_back(p);
+    }
+  }
+  return is_whole;
+}
+
+uint32_t CountMovesOf(MemberId member, const ClusterState& state, const TopologyPlan& plan) {
   uint32_t moves = 0;
-  for (size_t p = 0; p < planned.size(); ++p) {
-    moves += WaitsForAny(state.owners[p], planned[p], [member](MemberId other) { return other == member; }) ? 1 : 0;
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    const bool is_resized = std::ranges::binary_search(plan.resized, PartitionId(p));
+    const bool waits = WaitsForAny(state.owners[p], plan.owners[p], [member](MemberId one) { return one == member; });
+    moves += waits || (is_resized && IsListed(state.owners[p], member)) ? 1 : 0;
   }
   return moves;
 }
@@ -196,16 +226,21 @@ absl::StatusOr<TopologyPlan> PlanTopology(const ClusterState& state, const std::
   if (absl::Status settled = CheckNothingMoves(state); !settled.ok()) return settled;
   const std::vector<Member> able = OwnersToBe(state);
   if (absl::Status enough = CheckCount(state, able); !enough.ok()) return enough;
-  TopologyPlan plan{.version = state.version, .owners = SolveAssignment(able, state.replicas, state.owners)};
+  if (absl::Status enough = CheckMembersForReplicas(state); !enough.ok()) return enough;
+  TopologyPlan plan{.version = state.version, .replicas = state.WantedReplicas()};
+  plan.owners = SolveAssignment(able, plan.replicas, state.owners);
   plan.basis = std::make_shared<const ClusterState>(state);
   plan.only_tablets =
       std::ranges::equal(plan.owners, state.owners, [](const PreferenceList& a, const PreferenceList& b) {
         return std::is_permutation(a.begin(), a.end(), b.begin(), b.end());
       });
   BalanceTablets(state, &plan.owners);
-  plan.counts_new = !LeaveAbsentOut(state, absent, &plan.owners);
+  const bool resizes_all = FindResized(state, absent, &plan);
+  plan.only_tablets = plan.only_tablets && resizes_all && plan.resized.empty();
+  plan.counts_new = !LeaveAbsentOut(state, absent, &plan.owners) && resizes_all;
   CountMoves(state, able, &plan);
   FindBrokenRules(state, able, &plan);
+  for (std::string& rule : QuorumsThatStopOverlapping(state)) plan.broken_rules.push_back(std::move(rule));
   return plan;
 }
 
@@ -219,11 +254,12 @@ absl::StatusOr<TopologyPlan> PlanMissingCopies(const ClusterState& state, const 
   const bool zone_absent = ZonesOf(state, IdsOf(able)) < zones;
   TopologyPlan plan{
       .version = state.version, .owners = SolveAssignment(able, state.replicas, state.owners), .counts_new = false};
+  plan.replicas = state.replicas;
   plan.basis = std::make_shared<const ClusterState>(state);
   BalanceTablets(state, &plan.owners);
   for (size_t p = 0; p < plan.owners.size(); ++p) {
     const PreferenceList& owners = state.owners[p];
-    PreferenceList complete = Complete(state, owners, plan.owners[p]);
+    PreferenceList complete = Complete(state, PartitionId(static_cast<uint16_t>(p)), plan.owners[p]);
     const size_t zones_wanted = std::min(zones, ZonesOf(state, owners) + complete.size() - owners.size());
     const bool waits = std::any_of(owners.begin(), owners.end(), is_absent) ||
                        (zone_absent && ZonesOf(state, complete) < zones_wanted);
@@ -265,7 +301,7 @@ void AddSpace(const ClusterState& state, const Spaces& spaces, TopologyPlan* pla
   WarnOfLargePartitions(state, spaces, plan);
   for (TopologyPlan::OfMember& row : plan->members) {
     const auto space = spaces.find(row.id);
-    if (space == spaces.end()) row.holds_up = CountMovesOf(row.id, state, plan->owners);
+    if (space == spaces.end()) row.holds_up = CountMovesOf(row.id, state, *plan);
     row.gains_bytes = row.gains * usual_bytes;
     row.gives_bytes = row.gives * usual_bytes;
     uint64_t before = row.owned_before * usual_bytes;

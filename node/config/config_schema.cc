@@ -68,7 +68,8 @@ constexpr ConfigKey kSetupSchema[] = {
      ConfigKind::kInteger,
      [](NodeConfig& c) { return &c.replicas; },
      {1, kReplicasMax},
-     "How many members keep each key. A property of the cluster: the same on each member, forever."},
+     "How many members keep each key when the cluster is founded; the same on each founder. Leave it as it is later: "
+     "`henge cluster replicas` changes the number of a running cluster."},
     {"client_listen",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.client_listen; },

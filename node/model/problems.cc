@@ -5,6 +5,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "core/model/ring/replica_count.h"
 
 namespace henge {
 namespace {
@@ -87,6 +88,12 @@ std::vector<Problem> ProblemsOfState(const ClusterState& state) {
   if (const int paused = CountPausedMoves(state); paused > 0) {
     problems.push_back({absl::StrCat("the moves of ", Counted(paused, "partition"), " are paused"),
                         "'henge cluster resume' continues them, and 'henge cluster abort' turns them back"});
+  }
+  if (state.moves.empty() && !state.partition_replicas.empty()) {
+    problems.push_back(
+        {absl::StrCat("a change of the number of copies has stopped halfway: ", ReplicasText(CountByReplicas(state))),
+         absl::StrCat("'henge cluster plan' and 'henge cluster commit' give all keys ", state.WantedReplicas(),
+                      ", and 'henge cluster replicas' first chooses another number")});
   }
   AddZones(state, &problems);
   const std::vector<std::string> buckets = BucketsWithoutMargin(state);

@@ -112,9 +112,6 @@ std::string DifferenceFrom(const FirstStart& known, const FirstStart& configured
     // A single node has no addresses here: beside another member list they say nothing.
     if (now != nullptr && members_then == members_now) AddMemberDifferences(member, *now, &found);
   }
-  if (known.replicas != configured.replicas) {
-    found.push_back(absl::StrCat("replicas is ", configured.replicas, ", and ", known.replicas, " in the data"));
-  }
   // A token that isn't set is drawn. It explains the difference only if nothing else does.
   if (known.token != configured.token && (!configured.token.empty() || found.empty())) {
     // Never shown: a stranger with the token could pass for a founder of this cluster.
@@ -135,8 +132,11 @@ absl::Status CheckFirstStart(MetaStore& store, Random& random, FirstStart* confi
   }
   const std::string difference = known.has_value() ? DifferenceFrom(*known, *configured) : "";
   if (difference.empty()) {
-    // The cluster id is a hash of the first addresses.
-    if (known.has_value()) configured->members = known->members;
+    // The cluster id is a hash of the first addresses, and of the first N.
+    if (known.has_value()) {
+      configured->members = known->members;
+      configured->replicas = known->replicas;
+    }
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(absl::StrCat(

@@ -15,6 +15,9 @@ MoveReport Node::ReportOnMoves() {
     const bool may_come = ingests && IsListed(move.others, self());
     const bool left = !now->Holds(partition, self()) && (may_come || environment_.engine.ReadRoot(partition) != 0);
     report.left.set(partition.value(), left);
+    if (!now->Gathers(partition, self())) continue;
+    const auto gathered = gathered_.find(partition);
+    if (gathered == gathered_.end() || gathered->second != now->Epoch(partition)) report.partial.set(partition.value());
   }
   const Member* member = now->state().FindMember(self());
   report.keeps = member != nullptr && !member->MayOwn() && KeepsSomething(*now);

@@ -7,6 +7,8 @@ namespace henge {
 
 void Node::NoteRecovery(const RecoveryNews& told) {
   RecoveryNews news = told;
+  for (const auto& [partition, epoch] : std::exchange(news.gathered, {})) gathered_[partition] = epoch;
+  if (news.empty()) return;
   // At version 1 no member calls its copy whole, so the lack of a source proves nothing. A store that replaces another
   // one looks for a source again once it learns of that (OnRebound).
   if (ring()->version() == StateVersion(1)) news.lost.clear();

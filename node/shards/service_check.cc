@@ -34,12 +34,14 @@ Quorums LeastQuorums(const ClusterState& state, size_t owners) {
 }  // namespace
 
 Service ServiceOf(const Ring& ring, const std::set<MemberId>& up, const std::set<MemberId>& whole) {
-  const size_t owners_each = ring.Owners(PartitionId(0)).size();
-  const Quorums least = LeastQuorums(ring.state(), owners_each);
   Service service;
-  service.writes = !least.strict && up.size() >= least.write;
+  size_t owners_each = 0;  // the lists differ in length while N changes
+  Quorums least{};
   for (int p = 0; p < kPartitionCount && !(service.reads && service.writes); ++p) {
     const std::span<const MemberId> owners = ring.Owners(PartitionId(static_cast<uint16_t>(p)));
+    if (p == 0 || owners.size() != owners_each) least = LeastQuorums(ring.state(), owners.size());
+    owners_each = owners.size();
+    service.writes = service.writes || (!least.strict && up.size() >= least.write);
     service.reads = service.reads || Among(owners, whole) >= least.read;
     service.writes = service.writes || Among(owners, up) >= least.write;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -14,7 +15,10 @@ AntiEntropy::AntiEntropy(AntiEntropyOptions options, AntiEntropyPlace place, Sha
       server_(environment, engine, recovery, core_.shared, core_.taken, core_.figures.refused),
       settled_(std::move(settled)) {}
 
-void AntiEntropy::Start() { core_.scope.Spawn(Run()); }
+void AntiEntropy::Start() {
+  NoteGathering();
+  core_.scope.Spawn(Run());
+}
 
 void AntiEntropy::Stop() {
   stopped_ = true;
@@ -40,6 +44,29 @@ void AntiEntropy::UpdateRing(RingPtr ring) {
   std::erase_if(peers_, [this](const auto& one) { return !IsPeer(one.first) && one.first != under_way_; });
   // The owner that a partition waits for may have been removed.
   if (core_.recovery.unconfirmed() > 0) Wake();
+  NoteGathering();
+}
+
+void AntiEntropy::NoteGathering() {
+  std::map<PartitionId, LayoutEpoch> partitions;
+  for (const auto& [partition, move] : core_.ring->state().moves) {
+    if (move.replicas == 0 || partition.value() % core_.place.shards != core_.place.shard) continue;
+    if (core_.ring->Gathers(partition, core_.place.self)) partitions.emplace(partition, core_.ring->Epoch(partition));
+  }
+  if (core_.recovery.Gather(partitions)) Wake();
+}
+
+// Like a new owner, one that gathers waits for the holders that are down (P58).
+void AntiEntropy::SettleGathering() {
+  for (const PartitionId partition : core_.recovery.GatheringPartitions()) {
+    std::vector<MemberId> holders = HoldersOf(*core_.ring, partition);
+    std::erase(holders, core_.place.self);
+    core_.recovery.SettleGathering(partition, holders);
+    for (const MemberId holder : holders) {
+      const bool is_live = core_.liveness->Of(holder) != Liveness::kDead;
+      awaits_live_peer_ = awaits_live_peer_ || (is_live && core_.recovery.GathersFrom(partition, holder));
+    }
+  }
 }
 
 void AntiEntropy::ForgetUnshared(MemberId peer) {
@@ -231,6 +258,7 @@ void AntiEntropy::SettleRecovery() {
     recovery.Settle(partition, others);
     for (MemberId live : others.live) awaits_live_peer_ = awaits_live_peer_ || recovery.Awaits(partition, live);
   }
+  SettleGathering();
   RecoveryNews news = recovery.TakeNews();
   if (recovery.size() < recovering) {
     core_.env.tracer.Event(

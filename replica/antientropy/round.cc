@@ -277,7 +277,8 @@ void Round::LeafDiffers(LeafId leaf) {
   differ_.insert(leaf.partition);
   const bool again = core_->watch.Differs(peer_, leaf.partition, leaf.segment, core_->env.clock.Now(), compared_);
   all_noted_ = all_noted_ && !core_->watch.full();
-  if (again || core_->recovery.IsRecovering(leaf.partition) || core_->recovery.Awaits(leaf.partition, peer_)) {
+  if (again || core_->recovery.IsRecovering(leaf.partition) || core_->recovery.Awaits(leaf.partition, peer_) ||
+      core_->recovery.GathersFrom(leaf.partition, peer_)) {
     to_repair_.push_back(leaf);
   } else {
     open_.insert(leaf.partition);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/model/ring/replica_count.h"
 
 namespace henge {
 namespace {
@@ -43,7 +44,7 @@ std::vector<MemberId> MissingMembers(std::span<const BackupManifest> parts) {
 
 bool MayLackHints(const ClusterState& state, size_t missing) {
   const auto members = static_cast<size_t>(std::count_if(state.members.begin(), state.members.end(), HasPart));
-  const size_t owners = std::min<size_t>(state.replicas, members);
+  const size_t owners = std::min<size_t>(CountByReplicas(state).begin()->first, members);
   const size_t acks = owners + 1 - CopiesNeeded(state, owners);
   const bool sloppy = std::any_of(state.buckets.begin(), state.buckets.end(),
                                   [](const Bucket& bucket) { return bucket.mode == BucketMode::kSloppy; });

@@ -84,6 +84,7 @@ struct Totals {
   uint64_t marked[kHazardMarks.size()] = {};  // seeds that hit each mark
   Meetings meetings = {};
   uint64_t tablets_split = 0;
+  uint64_t replicas_raised = 0, replicas_lowered = 0;  // seeds
 
   void Add(const Totals& o) {
     seeds += o.seeds, acked += o.acked, mutations += o.mutations, reads += o.reads, events += o.events;
@@ -106,6 +107,7 @@ struct Totals {
     typed.Add(o.typed);
     meetings.Add(o.meetings);
     tablets_split += o.tablets_split;
+    replicas_raised += o.replicas_raised, replicas_lowered += o.replicas_lowered;
     for (size_t i = 0; i < kHazardMarks.size(); ++i) marked[i] += o.marked[i];
   }
 };
@@ -245,6 +247,8 @@ Totals RunSeed(const Arguments& args, uint64_t seed) {
   for (size_t i = 0; i < kHazardMarks.size(); ++i) t.marked[i] = marks.Hit(i) ? 1 : 0;
   t.meetings = r.meetings;
   t.tablets_split = r.tablets_split;
+  t.replicas_raised = r.replicas_raised > 0 ? 1 : 0;
+  t.replicas_lowered = r.replicas_lowered > 0 ? 1 : 0;
   if (!r.violations.empty()) ShowViolations(r, options, args);
   if (args.single) std::printf("seed %lu: %s\nfingerprint %016lx\n", seed, Describe(options).c_str(), r.fingerprint);
   if (args.single || seed % kDoubleRunEvery == 0) {
@@ -335,6 +339,7 @@ int ShowEverything(const Totals& all) {
   const std::vector<std::string> pairs = all.meetings.NeverMet();
   std::printf("%lu of %lu commands answered; %lu backups, %lu restores, %lu moves, %lu tablets split; %lu events\n",
               all.acked, all.mutations, all.backups, all.backups_restored, all.plans, all.tablets_split, all.events);
+  std::printf("N rose in %lu seeds, and fell in %lu\n", all.replicas_raised, all.replicas_lowered);
   std::printf("pairs that never met: %s\n", pairs.empty() ? "none" : absl::StrJoin(pairs, " ").c_str());
   return static_cast<int>(pairs.size());
 }
@@ -358,6 +363,7 @@ int ShowTotals(const Totals& all) {
       "topology: %lu plans committed, %lu times turned back, %lu members joined, %lu left; %lu new copies of keys "
       "checked\n",
       all.plans, all.turned_back, all.members_joined, all.members_left, all.copies_checked);
+  std::printf("N rose in %lu seeds, and fell in %lu\n", all.replicas_raised, all.replicas_lowered);
   std::printf(
       "backups: %lu taken, %lu sets of parts judged (%lu with thin ranges), %lu restores, %lu records refused\n",
       all.backups, all.backups_judged, all.backups_thin, all.backups_restored, all.records_refused);

@@ -130,7 +130,10 @@ World::World(const WorldOptions& options, const std::function<void(const std::st
                                show_,
                                [this](SimNodeOptions node) { AddNode(std::move(node)); },
                                [this](size_t i) { nemesis_->RestartLater(i); }};
-  topology_ = std::make_unique<TopologyWorkload>(options_.topology, options_.seed, options_.duration, topology);
+  TopologyWorkloadOptions operators = options_.topology;
+  // The searches for other bugs are tuned to runs with one N.
+  operators.changes_replicas &= options_.bug == PlantedBug::kNone || options_.bug == PlantedBug::kUngatheredCopies;
+  topology_ = std::make_unique<TopologyWorkload>(operators, options_.seed, options_.duration, topology);
   if (options_.sequenced.clients > 0) {
     sequenced_ = std::make_unique<SequencedWorkload>(options_.sequenced, options_.seed, topology,
                                                      [this] { return workload_->Keys(); });
@@ -467,15 +470,12 @@ void World::FillResult() {
   if (strict_ != nullptr) result_.strict_acked = strict_->acked();
   result_.updates = updates_->figures();
   if (sequenced_ != nullptr) result_.sequenced = sequenced_->counts();
-  result_.hints = monitor_.hints().figures();
-  result_.handoff = handoff_.figures();
-  result_.state_versions = watch_.newest().value();
-  result_.state_changes = state_->changed();
-  result_.moves_committed = topology_->committed();
-  result_.moves_turned_back = topology_->turned_back();
-  result_.members_left = topology_->left();
-  result_.members_joined = topology_->joined();
+  result_.hints = monitor_.hints().figures(), result_.handoff = handoff_.figures();
+  result_.state_versions = watch_.newest().value(), result_.state_changes = state_->changed();
+  result_.moves_committed = topology_->committed(), result_.moves_turned_back = topology_->turned_back();
+  result_.members_left = topology_->left(), result_.members_joined = topology_->joined();
   result_.copies_checked = moves_.checked();
+  result_.replicas_raised = moves_.raised(), result_.replicas_lowered = moves_.lowered();
   result_.backups = backups_->figures();
   result_.mutations = history_.mutations().size();
   for (const MutationRecord& m : history_.mutations()) {

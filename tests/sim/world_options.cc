@@ -253,6 +253,13 @@ void UseTypes(SimRandom random, Profile profile, WorldOptions* o) {
   o->typed.upgrades = false;
 }
 
+// N stays between three and five, where each key outlasts a lost disk. Quorums that are named would stop overlapping.
+bool MayChangeReplicas(const WorldOptions& o) {
+  const auto names_quorums = [](const WorkloadOptions& w) { return w.clients > 0 && (w.w != 0 || w.r != 0); };
+  return o.Moves() && o.replicas == kReplicasDefault && !names_quorums(o.workload) && !names_quorums(o.lww) &&
+         !names_quorums(o.strict);
+}
+
 }  // namespace
 
 WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
@@ -317,6 +324,7 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   profile == Profile::kUpdates ? CountOnly(updates, &o) : AddUpdates(updates, &o);
   if (profile == Profile::kLinearizable) Sequence(SimRandom(seed).Split("sequence-options"), &o);
   if (profile >= Profile::kTyped) UseTypes(SimRandom(seed).Split("typed-options"), profile, &o);
+  o.topology.changes_replicas = MayChangeReplicas(o) && !SimRandom(seed).Split("replicas").OneIn(3);
   return o;
 }
 
@@ -341,11 +349,11 @@ ClusterState WorldOptions::FirstState() const {
 std::string WorldOptions::Describe() const {
   const auto us = [](Duration d) { return std::chrono::duration_cast<microseconds>(d).count(); };
   return absl::StrCat(
-      "nodes=", nodes, " replicas=", replicas, " shards=", shards, " duration_ms=", us(duration) / 1000,
-      " | link: delay_us=", us(link.delay_min), "+", us(link.delay_mean), " loss=", link.loss,
-      " duplicate=", link.duplicate, " reorder=", link.reorder, " | faults: events=", faults.events,
-      faults.crashes ? " crashes" : "", faults.kills ? " kills" : "", faults.clean_restarts ? " clean-restarts" : "",
-      faults.blackouts ? " blackouts" : "",
+      "nodes=", nodes, " replicas=", replicas, topology.changes_replicas ? ",changing" : "", " shards=", shards,
+      " duration_ms=", us(duration) / 1000, " | link: delay_us=", us(link.delay_min), "+", us(link.delay_mean),
+      " loss=", link.loss, " duplicate=", link.duplicate, " reorder=", link.reorder,
+      " | faults: events=", faults.events, faults.crashes ? " crashes" : "", faults.kills ? " kills" : "",
+      faults.clean_restarts ? " clean-restarts" : "", faults.blackouts ? " blackouts" : "",
       faults.old_disk ? " old-disk"
       : faults.wipe   ? " wipe"
                       : "",

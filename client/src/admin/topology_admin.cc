@@ -2,6 +2,7 @@
 
 #include "client/src/admin/admin_call.h"
 #include "client/src/calls/wire.h"
+#include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "henge/admin.h"
 
@@ -86,6 +87,8 @@ absl::StatusOr<PlanView> GetPlan(std::string_view endpoints, const AdminOptions&
   view.reordered = reply.reordered();
   view.only_tablets = reply.only_tablets();
   view.valid_since = reply.valid_since();
+  view.replicas = reply.replicas();
+  view.other_replicas = {reply.other_replicas().begin(), reply.other_replicas().end()};
   return view;
 }
 
@@ -99,6 +102,7 @@ absl::StatusOr<uint64_t> ChangeTopology(std::string_view endpoints, const Topolo
   request.set_planned(order.planned);
   request.set_force(order.force);
   request.set_successor(order.successor);
+  request.set_replicas(order.replicas);
   HENGE_ASSIGN_OR_RETURN(auto reply, sdk::AskFirst(endpoints,
                                                    sdk::AdminMethod<v1::ChangeTopologyRequest, v1::ChangeTopologyReply>(
                                                        &v1::Admin::Stub::ChangeTopology),
@@ -108,6 +112,14 @@ absl::StatusOr<uint64_t> ChangeTopology(std::string_view endpoints, const Topolo
   if (is_about_splits && reply.code() == static_cast<uint32_t>(absl::StatusCode::kInvalidArgument)) {
     return absl::FailedPreconditionError(
         "nothing was changed, because the node runs a release that splits no tablets: finish the upgrade first");
+  }
+  // A node that knows the action has no other reason to call a number in this range invalid.
+  const bool is_about_replicas = order.action == TopologyOrder::Action::kSetReplicas && order.replicas >= 1 &&
+                                 order.replicas <= static_cast<uint32_t>(kReplicasMax);
+  if (is_about_replicas && reply.code() == static_cast<uint32_t>(absl::StatusCode::kInvalidArgument)) {
+    return absl::FailedPreconditionError(
+        "nothing was changed, because the node runs a release before 0.6, which can't change the number of copies: "
+        "finish the upgrade first");
   }
   if (reply.code() != 0) return sdk::StatusOf(reply.code(), reply.message());
   return reply.state_version();

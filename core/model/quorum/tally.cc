@@ -41,7 +41,10 @@ WriteTally::~WriteTally() = default;
 
 void WriteTally::AlsoNeed(std::span<const MemberId> owners, std::span<const MemberId> others, bool majority) {
   const int longer = static_cast<int>(others.size()) - static_cast<int>(owners.size());
-  const int needed = majority ? static_cast<int>(others.size()) / 2 + 1 : std::max(1, needed_ + longer);
+  const int size = static_cast<int>(others.size());
+  // As many may miss it as of the owners. But in a shorter list, that could leave too few to meet each majority (P27).
+  const int as_many_miss = std::max({1, needed_ + longer, std::min(needed_, (size + 1) / 2)});
+  const int needed = majority ? size / 2 + 1 : as_many_miss;
   // A tally can't be moved, so the list is made where it stays. NOLINTNEXTLINE(modernize-make-unique)
   second_.reset(new SecondList{.tally = WriteTally(needed, candidates_ + longer),
                                .owners = Nodes(owners.begin(), owners.end()),

@@ -1,6 +1,9 @@
 #include "core/model/ring/assignment.h"
 
 #include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -16,6 +19,8 @@ using List = absl::InlinedVector<int, kReplicasMax + 1>;  // member indexes, in 
 // An assignment this close to the shares, in thousandths, is balanced. If anything has to move, the solver aims closer.
 constexpr int64_t kBalancedPermille = 20;
 constexpr int64_t kAimPermille = 10;
+// Neighbouring lists are shortened alike, which keeps the cluster state small. The least share has so many such runs.
+constexpr int64_t kRunsOfShare = 200;
 
 // The share divided by `parts`, plus and minus `permille`, rounded so that a whole number always lies within.
 Leveller::Bounds BoundsOf(const Shares::Exact& share, int64_t parts, int64_t permille) {
@@ -35,7 +40,7 @@ class Solver {
         counts_(members_.size(), 0) {}
 
   void Solve(const Assignment& current) {
-    if (!Load(current)) {
+    if (!Load(Shortened(current))) {
       LayOut();
     } else {
       FillVacancies();
@@ -95,6 +100,14 @@ class Solver {
     return in_zone < shares_.per_zone_max;
   }
 
+  // kNobody for one that may own nothing.
+  int IndexOf(MemberId id) const {
+    const auto at = std::ranges::lower_bound(members_, id, {}, &Member::id);
+    return at != members_.end() && at->id == id ? static_cast<int>(at - members_.begin()) : kNobody;
+  }
+
+  Assignment Shortened(Assignment current) const;
+  List ChooseStayers(const List& list, const std::vector<int64_t>& lacking, const std::vector<int64_t>& offered) const;
   bool Load(const Assignment& current);
   void FillVacancies();
   int ChooseFiller(const List& list) const;
@@ -125,6 +138,49 @@ class Solver {
   std::vector<int64_t> counts_;  // replicas per member
 };
 
+// After N has fallen, the lists have more members than they may. Those stay that bring all members to their shares, so
+// that hardly any member has to copy a partition.
+Assignment Solver::Shortened(Assignment current) const {
+  const auto is_too_long = [this](const auto& list) { return std::cmp_greater(list.size(), shares_.replicas); };
+  if (std::ranges::none_of(current, is_too_long)) return current;
+  std::vector<List> able(current.size());
+  std::vector<int64_t> lacking = shares_.quotas;
+  std::vector<int64_t> offered(members_.size(), 0);  // places in the lists that are yet to be shortened
+  for (size_t p = 0; p < current.size(); ++p) {
+    for (const MemberId id : current[p]) {
+      if (const int m = IndexOf(id); m != kNobody) able[p].push_back(m);
+    }
+    for (const int m : able[p]) is_too_long(able[p]) ? ++offered[m] : --lacking[m];
+  }
+  const auto run_max = static_cast<size_t>(std::max<int64_t>(std::ranges::min(shares_.quotas) / kRunsOfShare, 1));
+  for (size_t begin = 0, end = 0; begin < current.size(); begin = end) {
+    while (end < current.size() && end - begin < run_max && able[end] == able[begin]) ++end;
+    if (!is_too_long(able[begin])) continue;
+    const List stayers = ChooseStayers(able[begin], lacking, offered);
+    PreferenceList shorter;
+    for (const int m : able[begin]) {
+      offered[m] -= static_cast<int64_t>(end - begin);
+      if (std::ranges::count(stayers, m) == 0) continue;
+      lacking[m] -= static_cast<int64_t>(end - begin);
+      shorter.push_back(members_[m].id);
+    }
+    for (size_t p = begin; p < end; ++p) current[p] = shorter;
+  }
+  return current;
+}
+
+// Those stay that need the greatest part of the places which are still on offer to them, as far as their zones allow.
+List Solver::ChooseStayers(const List& list, const std::vector<int64_t>& lacking,
+                           const std::vector<int64_t>& offered) const {
+  List by_need = list;
+  std::ranges::stable_sort(by_need, [&](int a, int b) { return lacking[a] * offered[b] > lacking[b] * offered[a]; });
+  List stayers;
+  for (const int m : by_need) {
+    if (std::cmp_less(stayers.size(), shares_.replicas) && MayJoin(stayers, m, kNobody)) stayers.push_back(m);
+  }
+  return stayers;
+}
+
 // Takes over the replicas of `current` that may stay, and leaves the other places vacant. False if none stays.
 bool Solver::Load(const Assignment& current) {
   if (current.size() != lists_.size()) return false;
@@ -132,13 +188,11 @@ bool Solver::Load(const Assignment& current) {
   for (int p = 0; p < kPartitionCount; ++p) {
     List& list = lists_[p];
     for (MemberId id : current[p]) {
-      auto it =
-          std::lower_bound(members_.begin(), members_.end(), id, [](const Member& m, MemberId i) { return m.id < i; });
-      const int m = it != members_.end() && it->id == id ? static_cast<int>(it - members_.begin()) : kNobody;
+      const int m = IndexOf(id);
       const bool stays = m != kNobody && MayJoin(list, m, kNobody);
       list.push_back(stays ? m : kNobody);
     }
-    // A list that is too long loses its vacancies first, then its last members.
+    // A list that is still too long has vacancies to lose.
     for (int i = static_cast<int>(list.size()) - 1; i >= 0 && static_cast<int>(list.size()) > shares_.replicas; --i) {
       if (list[i] == kNobody) list.erase(list.begin() + i);
     }
@@ -246,6 +300,97 @@ Assignment SolveAssignment(const std::vector<Member>& members, uint32_t replicas
   Solver solver(std::move(by_id), std::min<uint32_t>(replicas, kReplicasMax));
   solver.Solve(current);
   return solver.Result();
+}
+
+namespace {
+
+// For the lower bound of moves: a member keeps at most its share plus 2 %, and must get its share less 2 %.
+constexpr double kTolerance = 0.02;
+
+using Counts = std::map<MemberId, int64_t>;
+
+Counts CountOwned(const Assignment& assignment) {
+  Counts counts;
+  for (const PreferenceList& list : assignment) {
+    for (MemberId id : list) ++counts[id];
+  }
+  return counts;
+}
+
+int CountMoves(const Assignment& before, const Assignment& after) {
+  int moves = 0;
+  for (size_t p = 0; p < after.size(); ++p) {
+    for (MemberId id : after[p]) {
+      const bool had = p < before.size() && std::find(before[p].begin(), before[p].end(), id) != before[p].end();
+      if (!had) ++moves;
+    }
+  }
+  return moves;
+}
+
+int LeastMoves(const std::vector<Member>& members, const Shares& shares, Counts before) {
+  int64_t must_get = 0;
+  int64_t may_keep = 0;
+  for (size_t m = 0; m < members.size(); ++m) {
+    const double share = shares.exact[m].AsDouble();
+    const auto low = std::min<int64_t>(shares.quotas[m], std::floor(share * (1 - kTolerance)));
+    const auto high = std::max<int64_t>(shares.quotas[m], std::ceil(share * (1 + kTolerance)));
+    const int64_t had = before[members[m].id];
+    must_get += std::max<int64_t>(0, low - had);
+    may_keep += std::min(had, high);
+  }
+  return static_cast<int>(std::max(must_get, int64_t{kPartitionCount} * shares.replicas - may_keep));
+}
+
+void MeasureSpread(const std::vector<Member>& members, const Shares& shares, const Assignment& after,
+                   AssignmentFigures* figures) {
+  std::map<MemberId, int> zone_of;
+  for (size_t m = 0; m < members.size(); ++m) zone_of[members[m].id] = shares.zone_of[m];
+  std::set<PreferenceList> sets;
+  std::set<std::pair<MemberId, MemberId>> pairs;
+  const bool zones_suffice = shares.zone_count >= shares.replicas;
+  for (const PreferenceList& list : after) {
+    PreferenceList set = list;
+    std::sort(set.begin(), set.end());
+    std::set<int> zones;
+    for (MemberId id : set) zones.insert(zone_of[id]);
+    if (zones_suffice && zones.size() < set.size()) ++figures->zone_violations;
+    if (!sets.insert(set).second) continue;
+    for (MemberId a : set) {
+      for (MemberId b : set) {
+        if (a != b) pairs.emplace(a, b);
+      }
+    }
+  }
+  figures->replica_sets = static_cast<int>(sets.size());
+  figures->scatter_mean = static_cast<double>(pairs.size()) / static_cast<double>(members.size());
+}
+
+}  // namespace
+
+AssignmentFigures MeasureAssignment(const std::vector<Member>& members, uint32_t replicas, const Assignment& before,
+                                    const Assignment& after) {
+  AssignmentFigures figures;
+  if (members.empty()) return figures;
+  const Shares shares = ComputeShares(members, replicas);
+  Counts owned = CountOwned(after);
+  Counts firsts;
+  for (const PreferenceList& list : after) {
+    if (!list.empty()) ++firsts[list.front()];
+  }
+  for (size_t m = 0; m < members.size(); ++m) {
+    const double share = shares.exact[m].AsDouble();
+    const double first_share = share / shares.replicas;
+    const auto count = static_cast<double>(owned[members[m].id]);
+    const auto first_count = static_cast<double>(firsts[members[m].id]);
+    figures.imbalance_max = std::max(figures.imbalance_max, std::abs(count - share) / share);
+    figures.first_imbalance_max =
+        std::max(figures.first_imbalance_max, std::abs(first_count - first_share) / first_share);
+  }
+  figures.moves = CountMoves(before, after);
+  figures.moves_min = LeastMoves(members, shares, CountOwned(before));
+  MeasureSpread(members, shares, after, &figures);
+  return figures;
 }
 
 }  // namespace henge

@@ -9,6 +9,7 @@
 #include "core/base/nearest_name.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/databases.h"
+#include "core/model/ring/replica_count.h"
 #include "core/model/ring/shared_buckets.h"
 
 namespace henge {
@@ -17,8 +18,15 @@ namespace {
 constexpr std::string_view kDefaultName = "default";
 constexpr const char* kEvictionNames[] = {"noeviction", "allkeys-lru", "volatile-lru", "allkeys-lfu", "volatile-ttl"};
 
-absl::Status CheckQuorumDefault(const char* which, uint32_t quorum, uint32_t replicas) {
+absl::Status CheckQuorumDefault(const char* which, uint32_t quorum, const ClusterState& state) {
+  const uint32_t replicas = LeastReplicas(state);
   if (quorum <= replicas) return absl::OkStatus();
+  if (quorum <= std::max(state.replicas, state.WantedReplicas())) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the bucket's ", which, " = ", quorum, " can't be met while the number of copies changes: some keys have ",
+        replicas, ", or are to have that many. Give ", which, " from 1 to ", replicas,
+        " or 0 for a majority, or see 'henge cluster plan' for what is left of the change"));
+  }
   return absl::InvalidArgumentError(absl::StrCat("the bucket's ", which, " = ", quorum,
                                                  " can't be met: a key of this "
                                                  "cluster has ",
@@ -79,8 +87,8 @@ absl::Status Apply(const BucketSettings& settings, const ClusterState& state, Bu
   if (settings.ttl_ms.has_value()) bucket->ttl_ms = *settings.ttl_ms;
   if (bucket->linearizable()) HENGE_RETURN_IF_ERROR(CheckUsesMajority(*bucket));
   HENGE_RETURN_IF_ERROR(ApplyToCache(settings, bucket));
-  HENGE_RETURN_IF_ERROR(CheckQuorumDefault("r", bucket->read_quorum, state.replicas));
-  HENGE_RETURN_IF_ERROR(CheckQuorumDefault("w", bucket->write_quorum, state.replicas));
+  HENGE_RETURN_IF_ERROR(CheckQuorumDefault("r", bucket->read_quorum, state));
+  HENGE_RETURN_IF_ERROR(CheckQuorumDefault("w", bucket->write_quorum, state));
   return CheckTtl(bucket->ttl_ms);
 }
 

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/release_level.h"
+#include "core/model/ring/replica_count.h"
 
 namespace henge {
 namespace {
@@ -83,7 +84,10 @@ class Sight {
   // A partition that moves has a second list. A strict write needs its quorum there, too (P27).
   Reach ReachOf(std::span<const MemberId> owners, std::span<const MemberId> others) const {
     Reach reach = Count(owners);
-    if (!others.empty()) reach.strict_writers = std::min(reach.strict_writers, Count(others).strict_writers);
+    if (others.empty()) return reach;
+    // The lists may differ in length, so the other one counts by how far it is from its own majority.
+    const int greater_majority = static_cast<int>(owners.size() / 2) - static_cast<int>(others.size() / 2);
+    reach.strict_writers = std::min(reach.strict_writers, Count(others).strict_writers + greater_majority);
     return reach;
   }
 
@@ -380,10 +384,11 @@ const PreferenceList& OwnersAfterMoves(const ClusterState& state, PartitionId pa
 int CountShortOfCopies(const ClusterState& state) {
   const auto able =
       std::count_if(state.members.begin(), state.members.end(), [](const Member& m) { return m.MayOwn(); });
-  const size_t copies = std::min(static_cast<size_t>(able), size_t{state.replicas});
   int partitions = 0;
   for (size_t p = 0; p < state.owners.size(); ++p) {
-    partitions += OwnersAfterMoves(state, PartitionId(static_cast<uint16_t>(p))).size() < copies ? 1 : 0;
+    const PartitionId partition(static_cast<uint16_t>(p));
+    const size_t copies = std::min(static_cast<size_t>(able), size_t{ReplicasAfterMoves(state, partition)});
+    partitions += OwnersAfterMoves(state, partition).size() < copies ? 1 : 0;
   }
   return partitions;
 }

@@ -8,6 +8,7 @@
 #include "core/base/byte_codec.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/ring/replica_count.h"
 #include "core/model/ring/shared_buckets.h"
 
 namespace henge {
@@ -31,6 +32,8 @@ constexpr uint8_t kUpgradedFormat = 6;
 constexpr uint8_t kFormat = 7;
 // Added to any format: typed buckets and databases follow at the end. Clients get them without the release level.
 constexpr uint8_t kTypesBit = 0x80;
+// Added to any format while N changes: the wish and the N of each list follow `replicas`, and each move has its N.
+constexpr uint8_t kReplicasBit = 0x40;
 
 bool TellsOfSites(const ClusterState& state) { return state.sites != SiteState(); }
 
@@ -181,7 +184,7 @@ PreferenceList ReadList(ByteReader* in, const ClusterState& state) {
 
 // Writes the moves as runs of neighbouring partitions with equal ones. A run is its distance from the end of the one
 // before, the number of its partitions, and the move.
-void EncodeMoves(const PartitionMoves& moves, ByteWriter* out) {
+void EncodeMoves(const PartitionMoves& moves, bool with_replicas, ByteWriter* out) {
   struct Run {
     size_t first = 0;
     size_t size = 0;
@@ -204,12 +207,13 @@ void EncodeMoves(const PartitionMoves& moves, ByteWriter* out) {
     out->Varint(run.move->before.value());
     out->Varint(run.move->others.size());
     for (MemberId id : run.move->others) out->Varint(id.value());
+    if (with_replicas) out->Varint(run.move->replicas);
     end = run.first + run.size;
   }
 }
 
 // Fails for runs that overlap, that are empty, or that EncodeMoves would have joined.
-PartitionMoves ReadMoves(ByteReader* in, const ClusterState& state) {
+PartitionMoves ReadMoves(ByteReader* in, const ClusterState& state, bool with_replicas) {
   PartitionMoves moves;
   const size_t runs = in->Count(kMoveBytesMin);
   size_t at = 0;
@@ -225,6 +229,7 @@ PartitionMoves ReadMoves(ByteReader* in, const ClusterState& state) {
     move.turned_back = marked && !move.paused;
     move.before = LayoutEpoch(in->Varint());
     move.others = ReadList(in, state);
+    if (with_replicas) move.replicas = static_cast<uint32_t>(in->VarintUpTo(state.replicas));
     const bool is_step =
         step >= static_cast<uint8_t>(MoveStep::kPlanned) && step <= static_cast<uint8_t>(MoveStep::kClosing);
     const bool joined = gap == 0 && !moves.empty() && moves.rbegin()->second == move;
@@ -235,6 +240,19 @@ PartitionMoves ReadMoves(ByteReader* in, const ClusterState& state) {
     }
   }
   return moves;
+}
+
+void EncodeReplicaChange(const ClusterState& state, ByteWriter* out) {
+  out->Varint(state.replicas_wanted);
+  out->Varint(state.partition_replicas.empty() ? 0 : 1);
+  EncodeRuns(state.partition_replicas, out, [out](uint8_t replicas) { out->Varint(replicas); });
+}
+
+void ReadReplicaChange(ByteReader* in, ClusterState* state) {
+  state->replicas_wanted = static_cast<uint32_t>(in->VarintUpTo(kReplicasMax));
+  if (in->VarintUpTo(1) == 0) return;
+  state->partition_replicas = DecodeRuns<uint8_t>(
+      in, kPartitionCount, [in, most = state->replicas] { return static_cast<uint8_t>(in->VarintUpTo(most)); });
 }
 
 // About as many bytes as the encoded state has while members have small ids and runs are short.
@@ -266,7 +284,8 @@ std::string ClusterState::Encode() const {
   ByteWriter out(&bytes);
   const uint8_t format = FormatOf(*this);
   const bool with_types = TellsOfTypes(*this);
-  out.Byte(format | (with_types ? kTypesBit : 0));
+  const bool with_replicas = ChangesReplicas(*this);
+  out.Byte(format | (with_types ? kTypesBit : 0) | (with_replicas ? kReplicasBit : 0));
   out.Fixed64(cluster.value());
   if (format >= kRecoveredFormat) {
     out.Varint(former.size());
@@ -274,6 +293,7 @@ std::string ClusterState::Encode() const {
   }
   out.Varint(version.value());
   out.Varint(replicas);
+  if (with_replicas) EncodeReplicaChange(*this, &out);
   out.Varint(members.size());
   for (const Member& member : members) {
     out.Varint(member.id.value());
@@ -299,7 +319,7 @@ std::string ClusterState::Encode() const {
   }
   if (format >= kTopologyFormat) {
     out.Varint(removed_max.value());
-    EncodeMoves(moves, &out);
+    EncodeMoves(moves, with_replicas, &out);
   }
   if (format >= kJoinsFormat) {
     out.Varint(lost_stores.size());
@@ -319,8 +339,9 @@ std::string ClusterState::Encode() const {
 absl::StatusOr<ClusterState> ClusterState::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   const uint8_t first = in.Byte();
-  const auto format = static_cast<uint8_t>(first & ~kTypesBit);
-  const bool with_types = first != format;
+  const auto format = static_cast<uint8_t>(first & ~(kTypesBit | kReplicasBit));
+  const bool with_types = (first & kTypesBit) != 0;
+  const bool with_replicas = (first & kReplicasBit) != 0;
   if (!in.ok()) return NotAState("they are empty");
   if (format < kFirstFormat || format > kFormat) {
     return absl::InvalidArgumentError(absl::StrCat("the cluster state has format version ", static_cast<int>(first),
@@ -332,6 +353,7 @@ absl::StatusOr<ClusterState> ClusterState::Decode(std::string_view bytes) {
   if (format >= kRecoveredFormat) state.former = ReadFormer(&in, state.cluster);
   state.version = StateVersion(in.Varint());
   state.replicas = static_cast<uint32_t>(in.VarintUpTo(kReplicasMax));
+  if (with_replicas) ReadReplicaChange(&in, &state);
   if (!in.ok() || state.replicas == 0) return NotAState("the header is truncated or out of range");
   state.members = ReadMembers(&in, format);
   if (!in.ok()) return NotAState("the members are truncated, out of order or out of range");
@@ -346,7 +368,7 @@ absl::StatusOr<ClusterState> ClusterState::Decode(std::string_view bytes) {
   if (!in.ok()) return NotAState("the changes are truncated or too many");
   if (format >= kTopologyFormat) {
     state.removed_max = MemberId(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
-    state.moves = ReadMoves(&in, state);
+    state.moves = ReadMoves(&in, state, with_replicas);
   }
   if (!in.ok()) return NotAState("the moves are truncated or not canonical");
   if (format >= kJoinsFormat) state.lost_stores = ReadLostStores(&in);
@@ -362,6 +384,8 @@ absl::StatusOr<ClusterState> ClusterState::Decode(std::string_view bytes) {
   }
   if (FormatOf(state) != format || TellsOfTypes(state) != with_types)
     return NotAState("its content has another format");
+  if (with_replicas && (!ChangesReplicas(state) || !HasSoundReplicas(state)))
+    return NotAState("the numbers of copies don't fit the lists");
   if (!in.AtEnd()) return NotAState("bytes follow its end");
   return state;
 }

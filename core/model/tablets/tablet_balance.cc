@@ -82,7 +82,7 @@ PartitionSet PartitionsWithTablets(const ClusterState& state) {
 }
 
 TabletSeating::TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps, PartitionSet reserved)
-    : replicas_(state.replicas),
+    : replicas_(state.WantedReplicas()),
       prices_(state.members.size(), kTabletPriceScale),
       loads_(maps, std::vector<Load>(state.members.size())) {
   const auto place_of = [&state](MemberId id) {
@@ -90,7 +90,7 @@ TabletSeating::TabletSeating(const ClusterState& state, const Assignment& owners
   };
   std::vector<Member> able;
   std::ranges::copy_if(state.members, std::back_inserter(able), &Member::MayOwn);
-  const Shares shares = able.empty() ? Shares() : ComputeShares(able, state.replicas);
+  const Shares shares = able.empty() ? Shares() : ComputeShares(able, state.WantedReplicas());
   for (size_t i = 0; i < able.size(); ++i) {
     const uint64_t share = std::max<uint64_t>(shares.exact[i].numerator / shares.exact[i].denominator, 1);
     prices_[place_of(able[i].id)] = static_cast<int64_t>(kTabletPriceScale / share);
@@ -148,8 +148,9 @@ bool TabletSeating::Improve(Seat* seat, size_t new_copies_max) {
   for (auto& [list, offer] : offers_) {
     const size_t new_copies = CountNewCopies(seat->before, list);
     if (offer.taken == offer.partitions.size() || (new_copies > new_copies_max && &offer != former)) continue;
-    // A list lacks copies after the loss of a member.
-    const std::tuple rank(replicas_ - list.size(), CostOf(*seat, offer), new_copies, &offer != former);
+    // A list lacks copies after the loss of a member. While N changes, it may also have more than it will.
+    const std::tuple rank(replicas_ - std::min(replicas_, list.size()), CostOf(*seat, offer), new_copies,
+                          &offer != former);
     if (rank >= best) continue;
     best = rank;
     seat->offer = &offer;
@@ -165,7 +166,9 @@ void TabletSeating::Assign(std::vector<Seat>* seats) {
     if (same != offers_.end() && same->second.taken < same->second.partitions.size()) seat.offer = &same->second;
     Count(seat, 1);
   }
-  for (size_t new_copies = 0; new_copies <= replicas_; ++new_copies) {
+  size_t longest = replicas_;
+  for (const auto& [list, offer] : offers_) longest = std::max(longest, list.size());
+  for (size_t new_copies = 0; new_copies <= longest; ++new_copies) {
     for (bool has_changed = true; std::exchange(has_changed, false);) {
       for (Seat& seat : *seats) has_changed = Improve(&seat, new_copies) || has_changed;
     }

@@ -19,7 +19,7 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "henge.name" .) }}
 {{- $before := dig "metadata" "annotations" "henge/replicas" "" . }}
 {{- if ne $before (toString $.Values.replicas) }}
-{{- fail (printf "replicas is %s in this cluster, and can't change. To add or remove nodes, set nodes" $before) }}
+{{- fail (printf "replicas was %s when this cluster was installed, and the value can't change. 'henge cluster replicas' changes the number of copies. To add or remove nodes, set nodes" $before) }}
 {{- end }}
 {{- end }}
 {{- if and .Values.backup.url .Values.backup.existingClaim }}

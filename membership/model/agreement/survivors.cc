@@ -11,6 +11,7 @@
 #include "core/base/byte_codec.h"
 #include "core/base/hash.h"
 #include "core/base/status_macros.h"
+#include "core/model/ring/replica_count.h"
 
 namespace henge {
 namespace {
@@ -128,10 +129,15 @@ std::vector<PreferenceList> OwnersOfSurvivors(const ClusterState& base, const st
     EraseIf(&list, [&survivors](MemberId id) { return !Has(survivors, id); });
   }
   OwnerFiller filler(members, owners);
-  const size_t size = std::min<size_t>(base.replicas, members.size());
+  const auto size_of = [&](size_t partition) {
+    return std::min<size_t>(base.ReplicasOf(PartitionId(static_cast<uint16_t>(partition))), members.size());
+  };
   for (size_t begin = 0; begin < owners.size();) {
+    const size_t size = size_of(begin);
     size_t end = begin + 1;
-    while (end < owners.size() && end - begin < kFilledAtOnce && owners[end] == owners[begin]) ++end;
+    while (end < owners.size() && end - begin < kFilledAtOnce && owners[end] == owners[begin] && size_of(end) == size) {
+      ++end;
+    }
     PreferenceList list = owners[begin];
     filler.Fill(&list, size, static_cast<int>(end - begin));
     for (; begin < end; ++begin) owners[begin] = list;
@@ -267,6 +273,7 @@ ClusterState StateOfSurvivors(const ClusterState& base, const SurvivorWords& wor
   // A move has brought each acknowledged write to a quorum of the owners, whatever its step. The members of the other
   // lists send the owners all that these lack (P28).
   next.moves.clear();
+  SettleReplicas(&next);
   if (next.NextMemberId() < base.NextMemberId()) next.removed_max = MemberId(base.NextMemberId().value() - 1);
   next.next_bucket_id =
       BucketId(base.next_bucket_id.value() + std::min(kBucketIdsLeftOut, UINT32_MAX - base.next_bucket_id.value()));

@@ -460,11 +460,12 @@ void AdminServer::NoteCounters() {
 std::string AdminServer::Encoded(const RingPtr& ring, const v1::ClusterStateRequest& request) {
   std::lock_guard lock(mutex_);
   if (std::exchange(encoded_of_, ring) != ring) encoded_ = {};
-  std::string& encoded = encoded_[request.knows_tablets()        ? 4
-                                  : request.knows_caches()       ? 3
-                                  : request.knows_typed()        ? 2
-                                  : request.knows_linearizable() ? 1
-                                                                 : 0];
+  std::string& encoded = encoded_[request.knows_replica_changes() ? 5
+                                  : request.knows_tablets()       ? 4
+                                  : request.knows_caches()        ? 3
+                                  : request.knows_typed()         ? 2
+                                  : request.knows_linearizable()  ? 1
+                                                                  : 0];
   if (encoded.empty()) encoded = EncodeForClients(ring->state(), request);
   return encoded;
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "core/model/ring/databases.h"
+#include "core/model/ring/replica_count.h"
 #include "node/frontend/resp/resp_session.h"
 #include "node/frontend/sockets/reply_receipts.h"
 #include "redis/arguments.h"
@@ -54,9 +55,12 @@ bool CheckWaitArguments(ReplyWriter& out, const CommandWords& words) {
   return false;
 }
 
-// A write is answered after a majority has it (T4), or W nodes if its owner serves alone (T7).
+// A write is answered after a majority has it (T4), or W nodes if its owner serves alone (T7). While N changes, the
+// lowest one counts.
 int64_t CopiesOfWrite(const Ring& ring, const Bucket* bucket) {
-  const int64_t majority = std::ssize(ring.Owners(PartitionId(0))) / 2 + 1;
+  const int64_t owners =
+      std::min<int64_t>(std::ssize(ring.Owners(PartitionId(0))), CountByReplicas(ring.state()).begin()->first);
+  const int64_t majority = owners / 2 + 1;
   return bucket != nullptr && bucket->write_quorum > 0 ? std::min<int64_t>(majority, bucket->write_quorum) : majority;
 }
 

@@ -111,6 +111,16 @@ absl::StatusOr<StartPoint> Join(const NodeConfig& config, MetaStore& engine, Sto
       .state = std::move(state), .self = admission.member, .token = admission.token, .founded = std::nullopt};
 }
 
+void WarnOfIgnoredReplicas(const NodeConfig& config, const StartPoint& start, Tracer& tracer) {
+  if (!start.founded.has_value() || start.founded->replicas == config.replicas) return;
+  tracer.Event(Severity::kWarning, "ReplicasSettingIgnored",
+               {{"advice", absl::StrCat("replicas is ", config.replicas,
+                                        ", but counts only when a cluster is founded: "
+                                        "'henge cluster replicas' changes the number of copies. Set it back to ",
+                                        start.founded->replicas,
+                                        ", or this node would not find its cluster after the loss of its disk")}});
+}
+
 }  // namespace
 
 absl::StatusOr<NodeStores> OpenStoresUnless(StopEvent& stop, const StoreOptions& options, WorkerFactory& workers,
@@ -234,6 +244,7 @@ absl::StatusOr<StartPoint> FindStartPoint(const NodeConfig& config, MetaStore& e
     HENGE_ASSIGN_OR_RETURN(start, Join(config, engine, stop, tracer));
   }
   WarnOfIgnoredZone(config, start->member(), tracer);
+  WarnOfIgnoredReplicas(config, *start, tracer);
   return *std::move(start);
 }
 

@@ -1,4 +1,4 @@
-// One of four real nodes leaves while a client reads and writes (P19, P25). Then its process ends for good.
+// Four real nodes move data while a client reads and writes: one of them leaves (P19, P25), or N changes (P58, P59).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -40,6 +40,32 @@ class HengedMovesTest : public ::testing::Test {
     values_[at] = value;
   }
 
+  // Stages the number of copies, and commits its plan.
+  void BeginReplicaChange(uint32_t replicas) {
+    const std::string& endpoint = cluster_.client_address(0);
+    const auto staged =
+        ChangeTopology(endpoint, {.action = TopologyOrder::Action::kSetReplicas, .replicas = replicas}, seconds(10));
+    ASSERT_TRUE(staged.ok()) << staged.status();
+    const auto plan = GetPlan(endpoint, seconds(10));
+    ASSERT_TRUE(plan.ok()) << plan.status();
+    ASSERT_EQ(plan->replicas, replicas);
+    const auto begun = ChangeTopology(
+        endpoint, {.action = TopologyOrder::Action::kCommit, .planned = plan->state_version}, seconds(10));
+    ASSERT_TRUE(begun.ok()) << begun.status();
+  }
+
+  void WorkUntilKeysHave(uint32_t replicas, Client& client) {
+    const auto has_ended = [&] {
+      Work(client);
+      const auto now = GetPlan(cluster_.client_address(0), seconds(10));
+      return HasFatalFailure() || (now.ok() && now->refusal.empty() && now->other_replicas.empty());
+    };
+    ASSERT_TRUE(HengedCluster::AwaitTrue(has_ended));
+    const auto explained = ExplainKey(cluster_.client_address(0), "default", "key0", seconds(10));
+    ASSERT_TRUE(explained.ok()) << explained.status();
+    EXPECT_EQ(explained->owners.size(), replicas);
+  }
+
   HengedCluster cluster_{4};
   std::vector<std::string> values_ = std::vector<std::string>(kKeys);
   size_t next_ = 0;
@@ -73,6 +99,20 @@ TEST_F(HengedMovesTest, P19ANodeLeavesUnderLoad) {
   ASSERT_FALSE(HasFatalFailure());
   cluster_.process(3).Kill();
   for (int i = 0; i < 2 * kKeys; ++i) ASSERT_NO_FATAL_FAILURE(Work(*client));
+}
+
+TEST_F(HengedMovesTest, P58TheNumberOfCopiesRisesAndFallsWhileANodeIsKilled) {
+  auto client = Client::Connect(cluster_.client_address(0));
+  ASSERT_TRUE(client.ok()) << client.status();
+  for (int i = 0; i < kKeys; ++i) ASSERT_NO_FATAL_FAILURE(Work(*client));
+  for (const uint32_t replicas : {4U, 3U}) {
+    ASSERT_NO_FATAL_FAILURE(BeginReplicaChange(replicas));
+    cluster_.process(3).Kill();
+    for (int i = 0; i < kKeys / 4; ++i) ASSERT_NO_FATAL_FAILURE(Work(*client));
+    ASSERT_TRUE(cluster_.Start(3)) << "its setting is still that of the first start";
+    ASSERT_NO_FATAL_FAILURE(WorkUntilKeysHave(replicas, *client));
+  }
+  for (int i = 0; i < kKeys; ++i) ASSERT_NO_FATAL_FAILURE(Work(*client));
 }
 
 }  // namespace henged_moves_test

@@ -86,7 +86,6 @@ TEST_F(HengedRestartCheck, EditedSettingsAreToldWhileTheNodeRuns) {
   const std::pair<std::string, std::string> edits[] = {
       {"shard = 2", "shard"},
       {"name = 'other'", "the members are other, and n1 in the data"},
-      {"replicas = 2", "replicas is 2, and 3 in the data"},
       {"zone = 'b'", "henge cluster zone"},
       {"join = '" + FreeAddress() + "'", "a cluster of this node alone"},
       {"access_file = '" + scratch_ / "absent.toml" + "'", "absent.toml"},

@@ -48,7 +48,6 @@ TEST(HengedSettings, AChangedClusterIsRefusedByTheSettingThatChanged) {
     flags.push_back(flag);
     return ErrorOf(cluster.scratch(), flags, 1);
   };
-  EXPECT_THAT(refusal("--replicas=2"), HasSubstr("replicas is 2, and 3 in the data"));
   EXPECT_THAT(refusal("--cluster-token=other"),
               AllOf(HasSubstr("cluster_token is another one than in the data"), Not(HasSubstr("replicas"))));
   ASSERT_TRUE(cluster.Start(0)) << "nothing was changed";

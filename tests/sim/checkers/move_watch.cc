@@ -49,6 +49,7 @@ bool IsSound(const ClusterState& state, const PreferenceList& owners) {
 
 void MoveWatch::OnVersion(const Ring& before, const Ring& now) {
   if (before.state().owners != now.state().owners || before.state().moves != now.state().moves) CheckLists(before, now);
+  CheckReplicas(before, now);
   for (const RecordKey& key : keys_()) CheckKey(key, before, now);
 }
 
@@ -69,6 +70,32 @@ void MoveWatch::CheckLists(const Ring& before, const Ring& now) {
   }
 }
 
+// A partition gets another N only with the other list of its move. That must be complete, unless all owners are lost.
+void MoveWatch::CheckReplicas(const Ring& before, const Ring& now) {
+  const ClusterState& was = before.state();
+  const ClusterState& is = now.state();
+  if (was.replicas == is.replicas && was.partition_replicas == is.partition_replicas) return;
+  bool rises = false;
+  bool falls = false;
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    const PartitionId partition(p);
+    const uint32_t replicas = is.ReplicasOf(partition);
+    if (was.ReplicasOf(partition) == replicas) continue;
+    (replicas > was.ReplicasOf(partition) ? rises : falls) = true;
+    const PartitionMove* const move = before.MoveOf(partition);
+    const bool is_lost = WithoutLost(LayoutOf(was, partition), is).owners.empty();
+    if (move != nullptr && move->replicas == replicas &&
+        (is_lost || move->step == MoveStep::kCopying || move->step == MoveStep::kSwitched)) {
+      continue;
+    }
+    violations_.push_back({"I13", absl::StrCat("partition ", p, " has N = ", replicas, " in version ",
+                                               now.version().value(), " without a move that leads there")});
+    return;
+  }
+  raised_ += rises ? 1 : 0;
+  lowered_ += falls ? 1 : 0;
+}
+
 void MoveWatch::CheckKey(const RecordKey& key, const Ring& before, const Ring& now) {
   const PartitionMove* move = now.MoveOf(key.partition);
   if (move == nullptr || before.Epoch(key.partition) == now.Epoch(key.partition)) return;
@@ -83,11 +110,12 @@ void MoveWatch::CheckKey(const RecordKey& key, const Ring& before, const Ring& n
   if (move->step != MoveStep::kSwitched || copied == to_copy_.end()) return;
   if (copied->second.held.empty() || copied->second.lost_disks != monitor_.lost_disks()) return;
   for (MemberId owner : now.Owners(key.partition)) {
-    if (before.IsOwner(key.partition, owner)) continue;
+    const bool has_gathered = before.Gathers(key.partition, owner);
+    if (before.IsOwner(key.partition, owner) && !has_gathered) continue;
     ++checked_;
     const VersionVector& held = copied->second.held;
     const auto former = copied->second.held_by.find(owner);
-    const VersionVector& wanted = former == copied->second.held_by.end() ? held : former->second;
+    const VersionVector& wanted = has_gathered || former == copied->second.held_by.end() ? held : former->second;
     if (monitor_.Holds(static_cast<int>(owner.value()), key, wanted) || !StillHeld(key, before, held)) continue;
     violations_.push_back(
         {"I14", absl::StrCat("reads of ", key.key, " count from node ", owner.value(), " in version ",

@@ -38,6 +38,7 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"forget-levels", PlantedBug::kForgetLevels},
     {"forget-expiries", PlantedBug::kForgetExpiries},
     {"hasty-moves", PlantedBug::kHastyMoves},
+    {"ungathered-copies", PlantedBug::kUngatheredCopies},
     {"drop-unsent", PlantedBug::kDropUnsent},
     {"shared-leases", PlantedBug::kSharedLeases},
     {"ignored-roots", PlantedBug::kIgnoredRoots},

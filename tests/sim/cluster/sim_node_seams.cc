@@ -12,6 +12,38 @@ namespace henge::sim {
 
 namespace {
 
+// An owner that stays while N falls calls its copy whole at once.
+class UngatheredHandler final : public PeerHandler {
+ public:
+  UngatheredHandler(PeerHandler& inner, const Node& node) : inner_(inner), node_(node) {}
+
+  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
+    const auto* const asked = std::get_if<ControlRequest>(&request);
+    if (asked == nullptr || asked->kind != ControlKind::kMoves)
+      return inner_.Handle(from, std::move(request), deadline, std::move(reply));
+    inner_.Handle(from, std::move(request), deadline,
+                  [this, reply = std::move(reply)](absl::StatusOr<PeerReply> answer) mutable {
+                    auto* const control = answer.ok() ? std::get_if<ControlReply>(&*answer) : nullptr;
+                    if (control != nullptr) CallWhole(&control->body);
+                    reply(std::move(answer));
+                  });
+  }
+
+ private:
+  void CallWhole(std::string* body) const {
+    absl::StatusOr<MoveReport> report = MoveReport::Decode(*body);
+    if (!report.ok()) return;
+    const RingPtr ring = node_.ring();
+    for (const auto& [partition, move] : ring->state().moves) {
+      if (ring->Gathers(partition, node_.self())) report->partial.reset(partition.value());
+    }
+    *body = report->Encode();
+  }
+
+  PeerHandler& inner_;
+  const Node& node_;
+};
+
 // Grants the promise of a fence, and forgets it. Those of candidates come in lists.
 class UnfencedHandler final : public PeerHandler {
  public:
@@ -151,6 +183,8 @@ PeerHandler* SimNode::PlantedHandlerOf(int number) {
     handlers_.push_back(std::make_unique<CopyDroppingHandler>(shard));
   } else if (bug == PlantedBug::kSharedLeases) {
     handlers_.push_back(std::make_unique<GenerousHandler>(shard));
+  } else if (bug == PlantedBug::kUngatheredCopies) {
+    handlers_.push_back(std::make_unique<UngatheredHandler>(shard, *node_));
   } else if (bug == PlantedBug::kHastyMoves) {
     handlers_.push_back(std::make_unique<HastyHandler>(shard));
   } else if (bug == PlantedBug::kRevivingTouches || bug == PlantedBug::kOverwritingRepair) {

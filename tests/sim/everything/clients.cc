@@ -10,6 +10,7 @@ constexpr int64_t kOpeningBalance = 1000;
 constexpr int kGrowthOfPipeline = 20;  // so that a list soon has pages
 // An attempt that a node has forwarded before its client left may begin for so long (T8).
 constexpr Duration kAttemptLifeMax = std::chrono::seconds(5);
+constexpr Duration kVersionedPatience = std::chrono::seconds(5);
 
 int64_t NumberIn(const RespValue& value) {
   int64_t number = 0;
@@ -130,9 +131,8 @@ Task<void> UsePipelines(Stage* stage) {
   }
 }
 
-Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientOp op, std::string key) {
-  ClientRequest request =
-      stage->scene.RequestOf(op, key, op == ClientOp::kPut ? key : "", {.patience = std::chrono::seconds(5)});
+Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientRequest request) {
+  const std::string key = request.key;
   request.patient = true;
   const auto asking =
       stage->AskNode<ClientReply>(stage->AnyNode(), request.budget, [&request](SimNode& node, auto answer) {
@@ -143,6 +143,35 @@ Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientOp op, std::st
   if (reply.has_value() && reply->status.ok()) co_return reply;
   if (!stage->plan.has_faults()) stage->Report("I47", "a request has failed without a fault: " + key);
   co_return std::nullopt;
+}
+
+Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientOp op, const std::string& key) {
+  return AskVersioned(
+      stage, stage->scene.RequestOf(op, key, op == ClientOp::kPut ? key : "", {.patience = kVersionedPatience}));
+}
+
+// I20: a strict read shows the last strict put that was acknowledged, whichever N each of them had.
+Task<void> UseOwnVersionedKey(Stage* stage, std::string key) {
+  Ask ask{.strict = true, .patience = kVersionedPatience};
+  int64_t acked = 0;
+  for (int64_t number = 1; stage->clients_work(); ++number) {
+    ClientRequest put = stage->scene.RequestOf(ClientOp::kPut, key, absl::StrCat(number), ask);
+    const std::optional<ClientReply> written = co_await AskVersioned(stage, std::move(put));
+    if (written.has_value()) acked = number;
+    co_await Think(stage, 100);
+    if (acked == 0) continue;
+    ClientRequest get =
+        stage->scene.RequestOf(ClientOp::kGet, key, "", {.strict = true, .patience = kVersionedPatience});
+    const std::optional<ClientReply> read = co_await AskVersioned(stage, std::move(get));
+    if (!read.has_value()) continue;
+    ask.context = read->context;
+    const auto is_current = [acked](const std::string& value) {
+      int64_t shown = 0;
+      return absl::SimpleAtoi(value, &shown) && shown >= acked;
+    };
+    if (std::ranges::none_of(read->values, is_current))
+      stage->Report("I20", absl::StrCat("a strict read of ", key, " has missed write ", acked));
+  }
 }
 
 Task<void> PutVersions(Stage* stage) {
@@ -176,6 +205,8 @@ void StartClients(Stage* stage) {
     stage->Start("a writer", UseOwnKey(stage, bucket, tag + "own"));
   }
   stage->Start("the puts", PutVersions(stage));
+  if (!stage->plan.replica_changes.empty())
+    stage->Start("the strict puts", UseOwnVersionedKey(stage, stage->AnyTag() + "strict"));
   if (stage->plan.tablets > 0) stage->Start("the pipelines", UsePipelines(stage));
   StartWaitingClients(stage);
 }

@@ -15,6 +15,8 @@ constexpr uint64_t kHundredMegabits = 12'500'000;
 constexpr size_t kDrawnTabletsMax = 8;
 // For the clients and tasks that are under way when the last fault ends.
 constexpr Duration kTimeToEnd = seconds(180);
+// A change of N takes about so long without faults.
+constexpr Duration kReplicaChangeTime = seconds(2);
 
 bool IsFault(Happening what) { return what >= Happening::kCrash; }
 
@@ -40,6 +42,30 @@ Task<void> SetUp(Stage* stage) {
   if (!stage->plan.Has(Happening::kRestore)) co_return;
   co_await RunTask(stage, Happening::kBackup, /*node=*/0);
   stage->restored.insert(stage->backups.back());  // no client has written beside it
+}
+
+// Most runs with five nodes go from three copies to five and back. The others go through any numbers.
+void AddReplicaChanges(SimRandom random, EverythingPlan* plan) {
+  if (!random.OneIn(3)) plan->nodes = 5;
+  if (plan->nodes == 5 && !random.OneIn(3)) {
+    plan->replica_changes = {{5}, {kReplicasDefault}};
+  } else {
+    if (random.OneIn(2)) plan->replicas = static_cast<uint32_t>(1 + random.Below(plan->nodes));
+    for (uint32_t replicas = plan->replicas; plan->replica_changes.size() < 2;) {
+      replicas = static_cast<uint32_t>(1 + (replicas + random.Below(plan->nodes - 1)) % plan->nodes);
+      plan->replica_changes.push_back({replicas});
+    }
+  }
+  for (EverythingPlan::ReplicaChange& change : plan->replica_changes) {
+    if (random.OneIn(5)) change.aborts_after = random.Between(milliseconds(100), kReplicaChangeTime);
+  }
+  // The second change begins after most faults have ended, so each comes once more.
+  for (EverythingPlan::Event event : std::vector(plan->events)) {
+    event.at += random.Between(kReplicaChangeTime, 3 * kReplicaChangeTime);
+    event.node = static_cast<int>(1 + random.Below(plan->nodes));
+    if (IsFault(event.what)) plan->events.push_back(event);
+  }
+  plan->events.push_back({.what = Happening::kReplicaChange, .at = random.Between(Duration{0}, plan->duration / 2)});
 }
 
 Task<void> Judge(Stage* stage) {
@@ -87,6 +113,10 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
     plan.other_tablets = 1 + (plan.tablets + placing.Below(kDrawnTabletsMax - 1)) % kDrawnTabletsMax;
     plan.tablet_splits = placing.OneIn(8) ? 0 : 3 + placing.Below(5);
   }
+  SimRandom copying = random.Split("replicas");
+  if (bug == PlantedBug::kUngatheredCopies || (bug == PlantedBug::kNone && copying.OneIn(4))) {
+    AddReplicaChanges(copying.Split("changes"), &plan);
+  }
   return plan;
 }
 
@@ -95,10 +125,14 @@ bool EverythingPlan::Has(Happening what) const { return std::ranges::count(event
 bool EverythingPlan::has_faults() const { return std::ranges::any_of(events, IsFault, &Event::what); }
 
 std::string EverythingPlan::Describe() const {
-  std::string text =
-      absl::StrCat("nodes=", nodes, " shards=", shards, " tablets=", tablets, ",", other_tablets,
-                   " tablet_splits=", tablet_splits, " link=", link_bytes_per_second, " large=", large_bytes,
-                   " flush_deletes=", flush_deletes_max, " timeout_ms=", client_timeout / milliseconds(1), " |");
+  std::string text = absl::StrCat("nodes=", nodes, " shards=", shards, " tablets=", tablets, ",", other_tablets,
+                                  " tablet_splits=", tablet_splits, " link=", link_bytes_per_second,
+                                  " large=", large_bytes, " flush_deletes=", flush_deletes_max,
+                                  " timeout_ms=", client_timeout / milliseconds(1), " replicas=", replicas);
+  for (const ReplicaChange& change : replica_changes) {
+    absl::StrAppend(&text, ",", change.replicas, change.aborts_after > Duration{0} ? "(aborted)" : "");
+  }
+  text += " |";
   for (const Event& event : events) {
     absl::StrAppend(&text, " ", kHappeningNames[static_cast<size_t>(event.what)], ":n", event.node, "@",
                     event.at / milliseconds(1));
@@ -131,6 +165,9 @@ RunResult RunEverything(const EverythingPlan& plan, std::function<void(const std
   for (const std::string& trouble : stage.scene.Troubles(fills_disk ? "DiskClassChanged" : "")) {
     if (!fills_disk || !absl::StrContains(trouble, "StoreFailed")) stage.Report("I5", trouble);
   }
+  for (const Violation& violation : stage.moves.violations()) stage.result.violations.push_back(violation);
+  stage.result.replicas_raised = stage.moves.raised();
+  stage.result.replicas_lowered = stage.moves.lowered();
   stage.result.seed = plan.seed;
   stage.result.events = stage.scene.scheduler().executed();
   stage.result.fingerprint = stage.scene.scheduler().Unseed();

@@ -4,8 +4,10 @@
 
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
+#include "core/model/ring/replica_count.h"
 #include "core/model/ring/stored_key.h"
 #include "core/model/tablets/split_changes.h"
+#include "membership/topology/replica_change.h"
 #include "membership/topology/topology_changes.h"
 #include "membership/topology/topology_plan.h"
 #include "storage/model/backup_set.h"
@@ -127,6 +129,42 @@ Task<void> MovePartitions(Stage* stage, int node) {
     const bool is_committed = co_await ProposeChange(stage, commit);
     stage->result.moves_committed += is_committed ? 1 : 0;
   }
+}
+
+// The clients work until it has ended. An abort leaves the partitions with different numbers of copies.
+Task<void> ChangeReplicas(Stage* stage, EverythingPlan::ReplicaChange change) {
+  const StateChange wish = SetReplicas(change.replicas);
+  const StateChange abort = TurnMovesBack();
+  std::optional<SimTime> aborts_at;
+  for (bool is_aborted = false;;) {
+    stage->clients_until = std::max<SimTime>(stage->clients_until, stage->now() + kOrderTimeout / 5);
+    const RingPtr ring = stage->ring();
+    const ClusterState& state = ring->state();
+    if (state.WantedReplicas() != change.replicas) {
+      co_await ProposeChange(stage, wish);
+    } else if (!state.moves.empty()) {
+      if (!aborts_at.has_value()) aborts_at = stage->now() + change.aborts_after;
+      if (!is_aborted && change.aborts_after > Duration{0} && stage->now() >= *aborts_at) {
+        is_aborted = co_await ProposeChange(stage, abort);
+        stage->result.moves_turned_back += is_aborted ? 1 : 0;
+      }
+      co_await stage->Sleep(kOperatorPause);
+    } else if (is_aborted || !ChangesReplicas(state)) {
+      co_return;
+    } else {
+      absl::StatusOr<TopologyPlan> plan = PlanTopology(state);
+      if (!plan.ok()) co_return stage->Report("I47", absl::StrCat("no plan changes N: ", plan.status().message()));
+      const StateChange commit = CommitPlan(*std::move(plan), /*force=*/false);
+      const bool is_committed = co_await ProposeChange(stage, commit);
+      stage->result.moves_committed += is_committed ? 1 : 0;
+    }
+  }
+}
+
+Task<void> ChangeReplicasInTurn(Stage* stage) {
+  stage->has_moved = true;
+  for (const EverythingPlan::ReplicaChange& change : stage->plan.replica_changes)
+    co_await ChangeReplicas(stage, change);
 }
 
 Completion<std::optional<absl::Status>> SendOrder(Stage* stage, int node, const BackupOrder& order) {
@@ -286,6 +324,7 @@ Task<void> RunTask(Stage* stage, Happening what, int node) {
   if (what == Happening::kFlush) co_return co_await FlushScratch(stage, node);
   if (what == Happening::kConversion) co_return co_await ConvertBank(stage, node);
   if (what == Happening::kMove) co_return co_await MovePartitions(stage, node);
+  if (what == Happening::kReplicaChange) co_return co_await ChangeReplicasInTurn(stage);
   if (what == Happening::kBackup) co_return co_await TakeBackup(stage, node);
   co_await RestoreBanks(stage, stage->backups.back(), node);
 }

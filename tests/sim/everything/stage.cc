@@ -35,11 +35,20 @@ Stage::Stage(const EverythingPlan& run_plan, std::function<void(const std::strin
       scene(OptionsOfScene(show)),
       tracer(scene.scheduler(), "world", serious) {
   tracer.ShowLines(std::move(show));
+  watch.OnNewVersion([this](const Ring& before, const Ring& now) { moves.OnVersion(before, now); });
+}
+
+std::vector<RecordKey> Stage::VersionedKeys() const {
+  std::vector<RecordKey> keys;
+  keys.reserve(versioned_keys.size());
+  for (const std::string& key : versioned_keys) keys.push_back(scene.At(key));
+  return keys;
 }
 
 SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show) {
   using std::chrono::milliseconds;
   SceneOptions options{.seed = plan.seed, .nodes = plan.nodes, .shards = plan.shards, .planted = plan.bug};
+  options.replicas = plan.replicas;
   options.link = {.delay_min = std::chrono::microseconds(300), .bytes_per_second = plan.link_bytes_per_second};
   options.reaping.enabled = true;
   options.reaping.interval = milliseconds(1000);

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/runtime/task_scope.h"
+#include "tests/sim/checkers/move_watch.h"
 #include "tests/sim/cluster/command_client.h"
 #include "tests/sim/cluster/scene.h"
 #include "tests/sim/everything/everything.h"
@@ -98,10 +99,12 @@ class Stage {
   std::set<std::string> jobs_added;         // likewise, by their ids
   std::set<std::string> jobs_delivered;
   std::unique_ptr<SimWatcher> watcher;
+  MoveWatch moves{scene.monitor(), [this] { return VersionedKeys(); }};
 
  private:
   Task<void> Act(std::string name, Task<void> actor);
   SceneOptions OptionsOfScene(std::function<void(const std::string&)> show);
+  std::vector<RecordKey> VersionedKeys() const;
   void CheckTerm(const std::string& line);
 
   std::multiset<std::string> acting_;

@@ -11,6 +11,7 @@ Profile ProfileFor(PlantedBug bug) {
     case kUncutBackups:
       return Profile::kEverything;
     case kHastyMoves:
+    case kUngatheredCopies:
     case kDropUnsent:
     case kOverwritingTables:
     case kRevivingTables:
@@ -89,6 +90,8 @@ bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options) {
     case PlantedBug::kAppliedAtOnce:
     case PlantedBug::kAdoptOwn:
       return options.replicas > 2 && options.typed.blackouts > 0 && !options.Moves();
+    case PlantedBug::kUngatheredCopies:
+      return options.topology.changes_replicas;
     case PlantedBug::kOneListVotes:
       return options.Moves();
     case PlantedBug::kUnaskedPromises:

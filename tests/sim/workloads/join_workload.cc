@@ -5,7 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/model/ring/replica_count.h"
 #include "membership/topology/lost_member.h"
+#include "membership/topology/replica_change.h"
 #include "membership/topology/topology_changes.h"
 
 namespace henge::sim {
@@ -160,9 +162,10 @@ bool JoinWorkload::LacksCopies() const {
   const ClusterState& state = newest->state();
   const auto may_own =
       std::count_if(state.members.begin(), state.members.end(), [](const Member& member) { return member.MayOwn(); });
-  const size_t copies = std::min<size_t>(state.replicas, static_cast<size_t>(may_own));
-  return std::any_of(state.owners.begin(), state.owners.end(),
-                     [copies](const PreferenceList& owners) { return owners.size() < copies; });
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    if (state.owners[p].size() < std::min<size_t>(state.ReplicasOf(PartitionId(p)), may_own)) return true;
+  }
+  return false;
 }
 
 // Whether a member will still commit a plan for its own share. It would do so among the last checks. An operator's plan
@@ -177,11 +180,14 @@ bool JoinWorkload::OwesData() const {
 
 // ---- The operator who looks after them
 
-// For when too many members are to leave.
+// For when too many members are to leave, or too few are left for the N that is asked for.
 void JoinWorkload::KeepOne(SimNode& at, const ClusterState& state) {
   std::vector<std::string> leavers;
   for (const Member& member : state.members) {
     if (member.status == MemberStatus::kLeaving) leavers.push_back(member.name);
+  }
+  if (leavers.empty() && ChangesReplicas(state)) {
+    at.ChangeState(SetReplicas(kReplicasDefault), kDecisionTime, [](const absl::StatusOr<StateVersion>&) {});
   }
   if (leavers.empty()) return;
   at.ChangeState(LetStay(leavers[random_.Below(leavers.size())]), kDecisionTime,
@@ -197,7 +203,7 @@ void JoinWorkload::Tend() {
     absl::StatusOr<TopologyPlan> plan = PlanTopology(state);
     if (!plan.ok()) {
       KeepOne(node, state);
-    } else if (plan->copies > 0) {
+    } else if (plan->copies > 0 || !plan->resized.empty()) {
       node.ChangeState(CommitPlan(*std::move(plan), /*force=*/true), kDecisionTime,
                        [](const absl::StatusOr<StateVersion>&) {});
     }

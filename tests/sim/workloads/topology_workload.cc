@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "membership/topology/move_report.h"
+#include "membership/topology/replica_change.h"
 
 namespace henge::sim {
 namespace {
@@ -38,11 +39,18 @@ void TopologyWorkload::Start() {
   for (int i = 0; i < options_.orders; ++i) {
     place_.scheduler.After(random_.Between(Duration(0), i < 2 ? duration_ / 4 : duration_), [this] { Act(); });
   }
+  // No plan can follow while partitions move, so N would seldom fall again without further orders.
+  for (int i = 0; options_.changes_replicas && i < options_.orders; ++i) {
+    place_.scheduler.After(random_.Between(duration_ / 4, duration_), [this] {
+      if (!healed_ && Newest() != nullptr) Tell(AnyNode(), Order::kSetReplicas, "");
+    });
+  }
   if (!options_.sides_shrink) return;
   place_.scheduler.After(random_.Between(Duration(0), duration_), [this] { ShrinkBothSides(); });
 }
 
 TopologyWorkload::Order TopologyWorkload::DrawOrder() {
+  if (options_.changes_replicas && random_.OneIn(2)) return Order::kSetReplicas;
   const uint64_t dice = random_.Below(100);
   return dice < 40   ? Order::kWeigh
          : dice < 50 ? Order::kMoveToZone
@@ -71,8 +79,10 @@ StateChange TopologyWorkload::ChangeOf(Order order, const std::string& name) {
       return LetStay(name);
     case Order::kTurnBack:
       return TurnMovesBack();
-    case Order::kSetReplicas:
-      break;
+    case Order::kSetReplicas: {
+      const bool is_raised = Newest()->state().replicas > kReplicasDefault;
+      return SetReplicas(kReplicasDefault + (is_raised && !random_.OneIn(4) ? 0 : 1 + random_.Below(2)));
+    }
   }
   return nullptr;
 }
@@ -100,7 +110,7 @@ void TopologyWorkload::CopyDiskOf(const std::string& leaver) {
 void TopologyWorkload::Plan(size_t at) {
   if (healed_ || !place_.nodes[at]->running()) return;
   absl::StatusOr<TopologyPlan> plan = PlanTopology(place_.nodes[at]->node().ring()->state());
-  if (!plan.ok() || plan->copies == 0) return;
+  if (!plan.ok() || (plan->copies == 0 && plan->resized.empty())) return;
   place_.scheduler.After(random_.Between(Duration(0), kReadingTimeMax),
                          [this, plan = *std::move(plan)] { Commit(plan); });
 }

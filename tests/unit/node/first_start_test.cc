@@ -40,7 +40,8 @@ TEST_F(FirstStartTest, EachDifferenceIsNamedWithBothValues) {
 
   FirstStart other = Cluster();
   other.replicas = 2;
-  EXPECT_THAT(RefusalOf(other), HasSubstr("another one: replicas is 2, and 3 in the data."));
+  EXPECT_TRUE(CheckFirstStart(store_, random_, &other).ok()) << "the setting counts only at the first start";
+  EXPECT_EQ(other.replicas, 3u) << "the cluster id is a hash of the first one";
   other = Cluster();
   other.token = "secret";
   const std::string refusal = RefusalOf(other);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/assignment.h"
+#include "core/model/ring/replica_count.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/convergence.h"
 #include "tools/cli/common/plan_versions.h"
@@ -108,6 +109,7 @@ std::string NewClaim() {
 }
 
 bool HasStagedChange(const ClusterState& state) {
+  if (ChangesReplicas(state)) return true;
   const std::set<MemberId> owning = OwnersIn(state);
   std::vector<Member> owners;
   for (const Member& member : state.members) {
@@ -130,7 +132,7 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
   const std::vector<MemberAnswer> answers = AskMembers(state, options_);
   const std::set<MemberId> owners = OwnersIn(state), owners_later = OwnersAfterMoves(state);
   ClusterLook look{.version = state.version.value(),
-                   .replicas = state.replicas,
+                   .replicas = std::max(state.replicas, state.WantedReplicas()),
                    .moving = static_cast<uint32_t>(state.moves.size()),
                    .unconverged = FindDifference(state, answers, kWritesUnderWay),
                    .claims = ClaimsIn(state)};

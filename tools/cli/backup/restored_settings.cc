@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/replica_count.h"
 #include "tools/cli/common/giving_way.h"
 #include "tools/cli/transfer/all_buckets.h"
 
@@ -49,7 +50,7 @@ absl::Status CheckNumberIsFree(Context& context, const ClusterState& now, const 
 }
 
 absl::Status BringSettings(Context& context, const ClusterState& now, const WantedBucket& wanted, RestoreInto into) {
-  BucketOptions options = OptionsOfRestored(wanted, now.replicas);
+  BucketOptions options = OptionsOfRestored(wanted, LeastReplicas(now));
   const bool renamed = wanted.to != wanted.from->name;
   const Bucket* there = now.FindBucket(wanted.to);
   const bool keeps_settings = into == RestoreInto::kSame || (into == RestoreInto::kEmpty && renamed);
@@ -72,7 +73,7 @@ void BringCaches(Context& context, const ClusterState& then, const ClusterState&
   for (const Bucket& bucket : then.buckets) {
     const Bucket* there = now.FindBucket(bucket.name);
     if (!bucket.cache.has_value() || (there != nullptr && there->cache.has_value())) continue;
-    const absl::Status made = BringNewBucket(context, OptionsOfRestored({&bucket, bucket.name}, now.replicas));
+    const absl::Status made = BringNewBucket(context, OptionsOfRestored({&bucket, bucket.name}, LeastReplicas(now)));
     if (made.ok()) {
       context.Say(absl::StrCat("cache ", bucket.name, " was created; a backup has none of its keys"));
       continue;

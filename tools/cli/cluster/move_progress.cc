@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "core/model/ring/replica_count.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/progress.h"
@@ -120,7 +121,8 @@ std::string WaitText(const PlanView& plan, const PlanView::Wait& wait) {
 
 // Whether each member owns as much as was planned. If nothing would move now, a later plan was carried out.
 bool LiesAsPlanned(const std::vector<PlanView::OfMember>& planned, const PlanView& now) {
-  return now.copies == 0 || std::all_of(planned.begin(), planned.end(), [&now](const PlanView::OfMember& row) {
+  const bool is_done = now.copies == 0 && now.other_replicas.empty();
+  return is_done || std::all_of(planned.begin(), planned.end(), [&now](const PlanView::OfMember& row) {
            const auto at = std::find_if(now.members.begin(), now.members.end(),
                                         [&row](const PlanView::OfMember& member) { return member.name == row.name; });
            return row.owned_after == (at == now.members.end() ? 0 : at->owned_before);
@@ -174,8 +176,12 @@ Json JsonOfMoves(const PlanView& plan) {
   for (const PlanView::Wait& wait : plan.waits) {
     waits.push_back({{"name", wait.name}, {"reason", wait.reason}, {"partitions", wait.partitions}});
   }
+  Json other_replicas = Json::object();
+  for (const auto& [replicas, partitions] : plan.other_replicas) other_replicas[absl::StrCat(replicas)] = partitions;
   return {{"moving",
            {{"planned", plan.planned}, {"copying", plan.copying}, {"ending", plan.ending}, {"paused", plan.paused}}},
+          {"replicas", plan.replicas},
+          {"other_replicas", std::move(other_replicas)},
           {"copies", plan.copies_begun},
           {"copies_left", plan.copies_left},
           {"partitions_short_of_copies", plan.short_of_copies},
@@ -205,6 +211,10 @@ void ShowMoves(Context& context, const PlanView& plan) {
     context.out() << "no partition moves\n";
   }
   for (const PlanView::Wait& wait : plan.waits) context.out() << "  " << WaitText(plan, wait) << '\n';
+  if (!plan.other_replicas.empty()) {
+    context.out() << "the number of copies is to be " << plan.replicas << "; " << ReplicasText(plan.other_replicas)
+                  << (AnythingMoves(plan) ? "\n" : ": see 'henge cluster plan'\n");
+  }
   const std::string missing = ShortOfCopiesText(plan.short_of_copies, plan.state_version, AnythingMoves(plan));
   if (!missing.empty()) context.out() << missing << '\n';
 }

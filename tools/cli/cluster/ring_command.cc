@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/model/ring/assignment.h"
+#include "core/model/ring/replica_count.h"
 #include "core/model/ring/slot.h"
 #include "tools/cli/cluster/tablet_list.h"
 #include "tools/cli/common/cluster_view.h"
@@ -33,6 +34,7 @@ ExitCode ShowRing(Context& context, const Ring& ring) {
                  {"digest", Hex(ring.digest())},
                  {"partitions", kPartitionCount},
                  {"replicas", state.replicas},
+                 {"replicas_wanted", state.WantedReplicas()},
                  {"replica_sets", figures.replica_sets},
                  {"imbalance_max", figures.imbalance_max},
                  {"scatter_mean", figures.scatter_mean},
@@ -56,11 +58,13 @@ ExitCode ShowRing(Context& context, const Ring& ring) {
     context.out() << PrettyJson(json) << '\n';
     return ExitCode::kOk;
   }
+  const uint32_t least = CountByReplicas(state).begin()->first;
+  const uint32_t most = CountByReplicas(state).rbegin()->first;
   // A small cluster keeps fewer than N.
-  const size_t replicas = std::min<size_t>(state.replicas, state.members.size());
+  const size_t replicas = std::min<size_t>(most, state.members.size());
   context.out() << "cluster " << Hex(state.cluster.value()) << ", state version " << state.version.value() << '\n'
-                << kPartitionCount << " partitions, " << Counted(replicas, "replica") << " each, "
-                << Counted(figures.replica_sets, "replica set") << '\n'
+                << kPartitionCount << " partitions, " << (least < replicas ? absl::StrCat(least, " to ") : "")
+                << Counted(replicas, "replica") << " each, " << Counted(figures.replica_sets, "replica set") << '\n'
                 << (state.members.size() == 1
                         ? "\n"
                         : absl::StrFormat("worst imbalance %.1f %%, a node shares data with %.1f others on average\n\n",

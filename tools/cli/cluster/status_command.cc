@@ -296,6 +296,7 @@ void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswe
   Json json = {{"cluster", Hex(ring.cluster().value())},
                {"state_version", ring.version().value()},
                {"replicas", ring.state().replicas},
+               {"replicas_wanted", ring.state().WantedReplicas()},
                {"summary", Summary(health)},
                {"members_serving", health.serving},
                {"quorum", health.whole()},

@@ -8,6 +8,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/limits.h"
+#include "core/model/ring/replica_count.h"
 #include "henge/admin.h"
 #include "tools/cli/cluster/join_guide.h"
 #include "tools/cli/cluster/move_progress.h"
@@ -60,6 +62,7 @@ constexpr TopologyRow kTopologyRows[] = {
     {"join", "Tell how to start a node that becomes a member"},
     {"weight", "Stage another share of the data for a member", {kMemberArgument, {"WEIGHT", "A whole number from 1"}}},
     {"zone", "Stage another zone for a member", {kMemberArgument, {"ZONE", "The zone; empty for none"}}},
+    {"replicas", "Stage another number of copies for each key", {{"N", "A whole number from 1 to 7"}}},
     {"leave", "Stage that a member gives its data away, and leaves", {kMemberArgument}},
     {"stay", "Take back that a member is to leave", {kMemberArgument}},
     {"remove", "Remove a member that is gone", {kMemberArgument}, false, kForceLoss},
@@ -167,6 +170,21 @@ std::string HoldUpText(const PlanView::OfMember& member) {
                       member.name, "' says what its removal gives up");
 }
 
+// What a plan does that changes anything.
+std::string EffectText(const PlanView& plan) {
+  uint64_t gained = 0;
+  uint64_t given = 0;
+  for (const PlanView::OfMember& member : plan.members) {
+    gained += member.gains_bytes;
+    given += member.gives_bytes;
+  }
+  if (plan.copies > 0) return absl::StrCat(plan.copies, " copies of partitions would move, about ", HumanBytes(gained));
+  if (!plan.other_replicas.empty())
+    return absl::StrCat("no data would be copied, and about ", HumanBytes(given), " would be deleted");
+  return absl::StrCat("no data would be copied, but ", plan.reordered,
+                      plan.reordered == 1 ? " partition" : " partitions", " would get another first owner");
+}
+
 ExitCode ShowPlan(Context& context) {
   const auto plan = GetPlan(context.flags().endpoints, context.ForAdmin());
   if (!plan.ok()) return context.Fail(plan.status());
@@ -183,25 +201,19 @@ ExitCode ShowPlan(Context& context) {
   ShowZones(context, *plan);
   for (const std::string& rule : plan->broken_rules) context.out() << "\nbreaks a rule: " << rule << '\n';
   for (const std::string& rule : plan->unkept_rules) context.out() << "\nnote: " << rule << '\n';
-  if (plan->copies == 0 && plan->reordered > 0) {
-    context.out() << "\nno data would be copied, but " << plan->reordered
-                  << (plan->reordered == 1 ? " partition" : " partitions")
-                  << " would get another first owner. To do it: henge cluster commit " << plan->state_version
-                  << (plan->broken_rules.empty() ? "" : " --force") << '\n';
-    return ExitCode::kOk;
-  }
-  if (plan->copies == 0) {
+  if (plan->copies == 0 && plan->reordered == 0 && plan->other_replicas.empty()) {
     context.out() << "\nthe data lies where it should: nothing would move\n";
     return ExitCode::kOk;
   }
-  uint64_t bytes = 0;
   for (const PlanView::OfMember& member : plan->members) {
-    bytes += member.gains_bytes;
     if (member.holds_up > 0) context.out() << '\n' << HoldUpText(member) << '\n';
   }
-  context.out() << "\n"
-                << plan->copies << " copies of partitions would move, about " << HumanBytes(bytes)
-                << ". To do it: henge cluster commit " << plan->state_version
+  if (!plan->other_replicas.empty()) {
+    context.out() << "\nthe number of copies would be " << plan->replicas << "; now "
+                  << ReplicasText(plan->other_replicas) << '\n';
+  }
+  context.out() << '\n'
+                << EffectText(*plan) << ". To do it: henge cluster commit " << plan->state_version
                 << (plan->broken_rules.empty() ? "" : " --force") << '\n';
   return ExitCode::kOk;
 }
@@ -236,6 +248,12 @@ absl::StatusOr<TopologyOrder> OrderOf(const TopologyCommand& command) {
     order.action = Action::kCommit;
     if (absl::SimpleAtoi(words[0], &order.planned)) return order;
     return absl::InvalidArgumentError(absl::StrCat("'", words[0], "' is not a plan number"));
+  }
+  if (command.action == "replicas") {
+    order.action = Action::kSetReplicas;
+    if (absl::SimpleAtoi(words[0], &order.replicas)) return order;
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", words[0], "' is not a number of copies: give a whole number from 1 to ", kReplicasMax));
   }
   order.name = words[0];
   if (command.action == "remove" || command.action == "replace") {
@@ -272,7 +290,7 @@ std::string DoneText(const TopologyCommand& command) {
   if (command.action == "abort") {
     return absl::StrCat("the moves turn back", look,
                         ". A member that was to leave does so with the next plan, unless 'henge cluster stay NAME' "
-                        "keeps it");
+                        "keeps it. A staged weight, zone or number of copies stays staged, too");
   }
   if (command.action == "pause") return "the moves make no further copies until 'henge cluster resume'";
   if (command.action == "resume") return absl::StrCat("the moves go on", look);
@@ -286,9 +304,10 @@ std::string DoneText(const TopologyCommand& command) {
     return absl::StrCat(words[0],
                         " is no member any more; 'henge cluster plan' shows how its partitions get a new copy");
   }
-  const std::string what = command.action == "leave"  ? absl::StrCat(words[0], " is to leave")
-                           : command.action == "stay" ? absl::StrCat(words[0], " stays")
-                                                      : absl::StrCat("the ", command.action, " of ", words[0], " is ",
+  const std::string what = command.action == "replicas" ? absl::StrCat("the number of copies is to be ", words[0])
+                           : command.action == "leave"  ? absl::StrCat(words[0], " is to leave")
+                           : command.action == "stay"   ? absl::StrCat(words[0], " stays")
+                                                        : absl::StrCat("the ", command.action, " of ", words[0], " is ",
                                                                      words[1].empty() ? "none" : words[1]);
   return absl::StrCat(what, "; nothing moves until you commit: see 'henge cluster plan'");
 }

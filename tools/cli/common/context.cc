@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/model/ring/stored_key.h"
 #include "tools/cli/common/redis_url.h"
 #include "tools/cli/output/json.h"
 
@@ -45,11 +46,24 @@ absl::StatusOr<Client> Context::Connect() {
   return client;
 }
 
+namespace {
+
+// Keys differ in their number of owners while N changes, and after the loss of a member.
+uint32_t FewestOwners(const Client& client) {
+  size_t fewest = kReplicasMax;
+  for (uint16_t p = 0; p < kPartitionCount; ++p) {
+    fewest = std::min(fewest, client.Owners(PartitionTag(PartitionId(p))).size());
+  }
+  return static_cast<uint32_t>(fewest);
+}
+
+}  // namespace
+
 CallOptions Context::CallOptionsFor(const Client& client) const {
   CallOptions options;
   options.bucket = flags_.bucket;
-  // Every key has the same number of owners.
-  options.quorum = ToQuorum(flags_.consistency, static_cast<uint32_t>(client.Owners("").size()));
+  const bool is_all = flags_.consistency.kind == ConsistencyFlag::Kind::kAll;
+  options.quorum = ToQuorum(flags_.consistency, is_all ? FewestOwners(client) : 0);
   options.timeout = flags_.timeout;
   return options;
 }

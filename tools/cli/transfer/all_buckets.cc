@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/ring/replica_count.h"
 #include "henge/backups.h"
 #include "henge/sites.h"
 #include "tools/cli/common/cluster_view.h"
@@ -214,7 +215,7 @@ absl::Status LeaveOutTakenNumber(Context& context, BucketOptions* bucket) {
 absl::Status BringBucket(Context& context, BucketOptions bucket) {
   const std::string& endpoints = context.flags().endpoints;
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
-  const uint32_t replicas = ring.state().replicas;
+  const uint32_t replicas = LeastReplicas(ring.state());
   for (std::optional<uint32_t>* quorum : {&bucket.read_quorum, &bucket.write_quorum}) {
     if (!quorum->has_value() || **quorum <= replicas) continue;
     context.Say(absl::StrCat("bucket '", bucket.name, "' had a quorum of ", **quorum, ", and this cluster keeps ",

@@ -80,6 +80,8 @@ export class Ring {
     const paths = new Map();
     for (let band = 0; band < bands; band += 1) {
       const add = (owner, from, to) => {
+        // The lists differ in length while the number of copies changes.
+        if (owner === undefined) return;
         const outer = outside - band * step;
         const name = `${band}/${owner}`;
         paths.set(name, (paths.get(name) ?? '') + piece(outer - step + 1.2, outer, from / this.total, to / this.total));
@@ -101,7 +103,10 @@ export class Ring {
   }
 
   #drawPicture() {
-    const copies = this.#arcs[0]?.owners.length ?? 0;
+    const lengths = this.#arcs.map((arc) => arc.owners.length);
+    const most = Math.max(0, ...lengths);
+    const least = Math.min(most, ...lengths);
+    const copies = `${least < most ? `${least} to ` : ''}${counted(most, 'copy', 'copies')}`;
     show(
       this.picture,
       [...this.#paths()].map(([name, d]) => {
@@ -110,11 +115,11 @@ export class Ring {
       }),
       svg('text', { y: -4, class: 'middle' }, count(this.total)),
       svg('text', { y: 10, class: 'middle small' }, 'partitions'),
-      svg('text', { y: 22, class: 'middle small' }, counted(copies, 'copy', 'copies')),
+      svg('text', { y: 22, class: 'middle small' }, copies),
     );
     this.picture.setAttribute(
       'aria-label',
-      `${count(this.total)} partitions with ${counted(copies, 'copy', 'copies')} each. ` +
+      `${count(this.total)} partitions with ${copies} each. ` +
         'The outer band shows the first owners. The list has the shares.',
     );
     this.#mark();

@@ -8,9 +8,11 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/cluster_health.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/ring/replica_count.h"
 #include "core/model/tablets/split_changes.h"
 #include "membership/model/gossip/liveness.h"
 #include "membership/topology/lost_member.h"
+#include "membership/topology/replica_change.h"
 #include "membership/topology/topology_changes.h"
 #include "membership/topology/topology_plan.h"
 #include "node/peer/peer_hub.h"
@@ -46,6 +48,10 @@ void ProgressToProto(const ClusterState& state, const MoveProgress& progress, v1
     to->set_name(state.NameOf(wait.member));
     to->set_reason(NameOfWait(wait.what));
     to->set_partitions(wait.partitions);
+  }
+  out->set_replicas(state.WantedReplicas());
+  for (const auto& [replicas, partitions] : CountByReplicas(state)) {
+    if (replicas != state.WantedReplicas()) (*out->mutable_other_replicas())[replicas] = partitions;
   }
   out->set_paused(progress.paused);
   out->set_paused_ms(static_cast<uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(progress.paused_for).count()));
@@ -128,6 +134,8 @@ absl::StatusOr<StateChange> TopologyChangeOf(Node& node, const v1::ChangeTopolog
       if (request.has_zone()) settings.zone = request.zone();
       return SetMember(request.name(), std::move(settings));
     }
+    case v1::TOPOLOGY_ACTION_SET_REPLICAS:
+      return SetReplicas(request.replicas());
     case v1::TOPOLOGY_ACTION_LEAVE:
       return LetLeave(request.name());
     case v1::TOPOLOGY_ACTION_STAY:

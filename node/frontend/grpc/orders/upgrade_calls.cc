@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/model/ring/databases.h"
+#include "core/model/ring/replica_count.h"
 #include "core/model/ring/shared_buckets.h"
 #include "core/model/tablets/tablet_choice.h"
 #include "node/rpc/status_convert.h"
@@ -54,6 +55,8 @@ void ProgressToProto(const UpgradeProgress& progress, v1::UpgradeProgress* out) 
 std::string EncodeForClients(ClusterState state, const v1::ClusterStateRequest& request) {
   state = WithoutSites(WithoutSwaps(std::move(state)));
   state.level = kLevelFirst;
+  if (request.knows_replica_changes()) return state.Encode();
+  state = WithoutReplicaChanges(std::move(state));
   if (request.knows_tablets()) return state.Encode();
   state = WithoutTablets(std::move(state));
   if (request.knows_caches()) return state.Encode();

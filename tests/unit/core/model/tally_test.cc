@@ -110,6 +110,17 @@ TEST(WriteTallyTest, P27ADefaultQuorumIsAMajorityOfEitherList) {
   EXPECT_EQ(tally.verdict(), Verdict::kMet);
 }
 
+// If as many could miss it as of the five owners, one copy would do, and a read of the other two would miss that.
+TEST(WriteTallyTest, P27AShorterListStillMeetsEachOfItsMajorities) {
+  const MemberId five[] = {kA, kB, kC, kD, kE};
+  WriteTally tally(3, 5);
+  tally.AlsoNeed(five, kOld);
+  for (const MemberId node : {kC, kD, kE}) tally.AddDurable(node, node);
+  EXPECT_EQ(tally.verdict(), Verdict::kPending);
+  tally.AddDurable(kA, kA);
+  EXPECT_EQ(tally.verdict(), Verdict::kMet);
+}
+
 TEST(WriteTallyTest, P27AFallbackStandsInInTheListsOfItsTarget) {
   WriteTally tally(2, 3);
   tally.AlsoNeed(kOld, kNew);

@@ -242,6 +242,26 @@ TEST_F(TopologyCommandTest, SplitsHaveTheirOwnOrdersWhichAnOlderNodeRefuses) {
   EXPECT_EQ(asked_.action(), v1::TOPOLOGY_ACTION_RESUME_SPLITS);
 }
 
+TEST_F(TopologyCommandTest, AnotherNumberOfCopiesIsStagedAndAnOlderNodeRefusesIt) {
+  EXPECT_THAT(Run({"cluster", "replicas", "5"}).out, HasSubstr("is to be 5; nothing moves until you commit"));
+  EXPECT_EQ(asked_.action(), v1::TOPOLOGY_ACTION_SET_REPLICAS);
+  EXPECT_EQ(asked_.replicas(), 5u);
+  EXPECT_THAT(Run({"cluster", "replicas", "many"}).err, HasSubstr("'many' is not a number of copies"));
+  answer_.set_code(static_cast<uint32_t>(absl::StatusCode::kInvalidArgument));
+  EXPECT_THAT(Run({"cluster", "replicas", "5"}).err, HasSubstr("finish the upgrade first"));
+}
+
+TEST_F(TopologyCommandTest, APlanThatOnlyLowersTheNumberOfCopiesCanBeCommitted) {
+  plan_.set_copies(0);
+  plan_.set_replicas(3);
+  (*plan_.mutable_other_replicas())[5] = 16384;
+  Serve();
+  const std::string shown = Run({"cluster", "plan"}).out;
+  EXPECT_THAT(shown, HasSubstr("the number of copies would be 3; now 16384 partitions have 5 copies"));
+  EXPECT_THAT(shown, HasSubstr("would be deleted. To do it: henge cluster commit 12\n"));
+  EXPECT_EQ(json::parse(Run({"cluster", "status", "-o", "json"}).out)["other_replicas"]["5"], 16384);
+}
+
 TEST_F(TopologyCommandTest, APlanMayOnlyChangeFirstOwners) {
   plan_.set_copies(0);
   plan_.set_reordered(2);
