@@ -181,6 +181,16 @@ class Coordinator::Impl {
     scope_.Spawn(ServeJob(std::move(call), via, std::move(done), std::move(ticket), now));
   }
 
+  void HandleRange(RangeQuery&& query, PeerHandler& replicas, RangeDone done) {
+    if (draining_) return done({absl::UnavailableError("this node is shutting down: ask another one")});
+    const size_t bytes = query.prefix.size() + query.start.size() + query.end.size() + query.cursor.size();
+    Admission::Ticket ticket = core_->admission.Enter(bytes, WaitingForMemory());
+    if (!ticket.admitted()) return done({Overloaded().status});
+    ++core_->figures.range_pages;
+    core_->hedge_budget.OnRequest();
+    scope_.Spawn(ServeRange(std::move(query), &replicas, std::move(done), std::move(ticket)));
+  }
+
   void Drain(Closure idle) {
     draining_ = true;
     // They may wait for a client that reads nothing.
@@ -305,6 +315,18 @@ class Coordinator::Impl {
     TellSettled();
   }
 
+  // As Serve.
+  Task<void> ServeRange(RangeQuery query, PeerHandler* replicas, RangeDone done,
+                        [[maybe_unused]] Admission::Ticket ticket) {
+    RequestAges::Token begun = begun_.Begin();
+    [[maybe_unused]] const RequestAges::Token age = core_->BeginAge();
+    RangeResult result = co_await RunRange(core_, std::move(query), replicas);
+    Count({.status = result.status}, &core_->figures);
+    done(std::move(result));
+    begun.reset();
+    TellSettled();
+  }
+
   // It may wait for seconds. So it holds up no move and no reaping, and is neither slow nor an error. The sequencer
   // bounds such requests.
   Task<void> ServeLock(ClientRequest request, Via via, ReplyFn reply, MonotonicTime began_at) {
@@ -399,6 +421,10 @@ void Coordinator::Handle(ClientRequest request, Via via, ReplyFn reply, Duration
 
 void Coordinator::HandleJob(SequencedCallPtr call, Via via, JobDone done, MonotonicTime now, Duration waited) {
   impl_->HandleJob(std::move(call), via, std::move(done), now, waited);
+}
+
+void Coordinator::HandleRange(RangeQuery&& query, PeerHandler& replicas, RangeDone done) {
+  impl_->HandleRange(std::move(query), replicas, std::move(done));
 }
 
 void Coordinator::Drain(Closure idle) { impl_->Drain(std::move(idle)); }

@@ -5,10 +5,14 @@
 #include "coordinator/coordinator_core.h"
 #include "coordinator/request_checks.h"
 #include "core/model/messages/messages.h"
+#include "core/model/messages/range_message.h"
 #include "core/runtime/task.h"
 
 namespace henge {
 
 Task<ClientReply> RunGet(CorePtr core, CheckedRequest request);
+
+// Reads one page of a range, on any node (coordinator/range). `replicas` is as for Coordinator::HandleRange.
+Task<RangeResult> RunRange(CorePtr core, RangeQuery query, PeerHandler* replicas);
 
 }  // namespace henge

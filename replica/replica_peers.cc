@@ -42,11 +42,15 @@ absl::Status Replica::Impl::CheckKey(const RecordKey& key) const { return CheckR
 void Replica::Impl::ServeScan(ScanRequest request, PeerReplyFn reply) {
   const PartitionId partition = request.partition;
   absl::Status status = Fence(partition, request.epoch);
+  if (status.ok() && request.range.has_value()) {
+    status = CheckKey({partition, request.range->bucket, request.range->start.substr(0, kKeyBytesMax)});
+  }
   if (status.ok() && !request.for_exchange) status = CheckWhole(partition);
   if (status.ok()) status = CheckNotBehind(partition, request.era);
   if (!status.ok()) return reply(std::move(status));
   if (request.for_exchange || !IsInDoubt(partition)) return Scan(std::move(request), std::move(reply));
-  const size_t bytes = request.cursor.size() + request.known.size() * sizeof(uint64_t);
+  size_t bytes = request.cursor.size() + request.known.size() * sizeof(uint64_t);
+  if (request.range.has_value()) bytes += request.range->start.size() + request.range->end.size();
   if (absl::Status room = reaping_->doubts.CheckRoom(bytes); !room.ok()) return reply(std::move(room));
   reaping_->doubts.Await(partition, bytes, [this, request = std::move(request), reply = std::move(reply)]() mutable {
     ServeScan(std::move(request), std::move(reply));
@@ -80,7 +84,9 @@ void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
     reply(PeerReply(std::move(scanned)));
   };
   const size_t bytes = std::min<size_t>(bytes_max, kPeerFrameBytesMax / 2);
-  if (request.for_exchange) {
+  if (request.range.has_value()) {
+    engine_.ReadRange(request.partition, *request.range, bytes, env_.executor, std::move(done));
+  } else if (request.for_exchange) {
     engine_.Scan(request.partition, std::move(request.cursor), bytes, env_.executor, std::move(done));
   } else {
     engine_.ScanKeys(request.partition, request.only, std::move(request.cursor), bytes, env_.executor, std::move(done));

@@ -66,7 +66,8 @@ Task<absl::StatusOr<std::string>> ExpirySweep::SweepPage(std::string bucket, std
                        .cursor = std::move(cursor),
                        .bytes_max = kSweepPageBytes,
                        .with_expired = true,
-                       .keys_only = true},
+                       .keys_only = true,
+                       .of_majority = true},
                       [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
   absl::StatusOr<ScanResultPage> page = co_await read;
   if (!page.ok()) co_return page.status();

@@ -16,7 +16,8 @@ KeyWalk::KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from, uint32
              .bytes_max = std::clamp(bytes, kPageBytesMin, kPageBytesMax),
              .patient = true,
              .keys_only = true,
-             .any_owner = true},
+             .any_owner = true,
+             .of_majority = true},
       segment_(from) {
   const auto named = static_cast<int>(from / kPartitionSegments);
   const int listed = bucket_.tablets.is_ranged() ? bucket_.tablets.PartitionToResume(named) : named;

@@ -40,9 +40,10 @@ constexpr size_t kEmptyMin = 16;
 constexpr int kSparseGapMin = 2;
 constexpr int kSparseCreditMax = 32;
 
-// How many owners of `partition` must answer. `quorum` 0: a majority.
+// How many owners of `partition` must answer. `quorum` 0: a majority. A bucket's R may exceed the owners.
 size_t NeededOf(const Ring& ring, PartitionId partition, uint32_t quorum) {
-  return quorum > 0 ? quorum : ring.Owners(partition).size() / 2 + 1;
+  const size_t owners = ring.Owners(partition).size();
+  return quorum > 0 ? std::min<size_t>(quorum, owners) : owners / 2 + 1;
 }
 
 // The greatest answer of the owners of `partition`. A page holds a record at least, however few bytes the client asks
@@ -107,7 +108,10 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   HENGE_RETURN_IF_ERROR(CheckSiteRole(ring_->state(), *bucket, BucketUse::kRead));
   Scan scan;
   scan.bucket = bucket->id;
-  HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(query.cursor, ring_->cluster()));
+  HENGE_ASSIGN_OR_RETURN(scan.share, ScanShare::Of(query.part, query.prefix, bucket->tablets.is_together()));
+  if (query.part.count > 1)
+    HENGE_RETURN_IF_ERROR(CheckFeature("a parallel scan", kLevelOfRanges, ring_->state().level));
+  HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(query.cursor, ring_->cluster(), query.part));
   if (std::exchange(scan.cursor.is_of_together, false) && !bucket->tablets.is_together()) {
     return absl::FailedPreconditionError("the bucket has been spread since this scan began: start it again");
   }
@@ -122,13 +126,16 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   if (scans_ >= options_.scans_max + options_.waiting_max) {
     return absl::ResourceExhaustedError(absl::StrCat(scans_, " scans are under way at this node: try again later"));
   }
-  scan.quorum = query.has_quorum ? query.quorum : 0;
+  if (bucket->tablets.is_per_slot()) scan.cursor = scan.share.Confine(std::move(scan.cursor), bucket->tablets);
+  const uint32_t of_bucket = query.has_quorum || query.of_majority ? 0 : bucket->read_quorum;
+  // A single holder of a typed bucket may lack committed writes. So there R = 1 only says that one owner will do.
+  scan.quorum = query.has_quorum ? query.quorum : (bucket->typed ? 0 : of_bucket);
   scan.patient = query.patient;
   scan.strict = query.strict || bucket->mode == BucketMode::kStrict;
   scan.linearizable = bucket->linearizable();
   scan.with_expired = query.with_expired;
   scan.keys_only = query.keys_only;
-  scan.any_owner = query.any_owner && !scan.strict;
+  scan.any_owner = (query.any_owner || (bucket->typed && of_bucket == 1)) && !scan.strict;
   scan.reads_pages = bucket->typed && query.reads_pages && !query.keys_only;
   scan.typed = bucket->typed;
   scan.tablets = bucket->tablets;
@@ -214,11 +221,11 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
   int credit = 0;
   size_t partitions = 0;        // that were read
   size_t partitions_bytes = 0;  // that these hold
-  while (!full && at.partition < kPartitionCount) {
+  while (!full && at.partition < scan.share.end_partition()) {
     const size_t bytes_before = bytes;
     size_t bytes_read = 0;
     std::vector<Completion<Reading>> results;
-    for (int i = 0; i < std::min(window, kPartitionCount - at.partition); ++i) {
+    for (int i = 0; i < std::min(window, scan.share.end_partition() - at.partition); ++i) {
       const PartitionId partition(static_cast<uint16_t>(at.partition + i));
       Admission::Ticket room = reading_.Enter(AnswerBytesMax(*ring_, partition, scan.quorum, scan.bytes_max));
       if (!room.admitted() && i > 0) break;
@@ -248,7 +255,7 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
     if (!full) window = NextWindow(results.size(), bytes_read, scan.bytes_max - bytes, options_.window_max);
     empty = bytes > bytes_before ? 0 : empty + results.size();
     const bool asks = sparse || empty >= kEmptyMin || (empty > 0 && at.partition == scan.cursor.partition + 1);
-    if (full || !asks || at.partition == kPartitionCount) continue;
+    if (full || !asks || at.partition == scan.share.end_partition()) continue;
     empty = 0;
     const int next = co_await PassOver(scan, at.partition);
     credit = std::clamp(credit + next - at.partition - kSparseGapMin, 0, kSparseCreditMax);
@@ -360,7 +367,7 @@ Task<int> ScanCoordinator::PassOver(Scan scan, int from) {
     if (answer.ok()) until[member] = answer->until;
   }
   int at = from;
-  for (; at < kPartitionCount; ++at) {
+  for (; at < scan.share.end_partition(); ++at) {
     const PartitionId partition(static_cast<uint16_t>(at));
     const std::span<const MemberId> owners = ring->Owners(partition);
     const auto empty = std::count_if(owners.begin(), owners.end(), [&until, at](MemberId m) {
@@ -442,7 +449,8 @@ void ScanCoordinator::Take(const Scan& scan, MergedPage& merged, ScanResultPage*
   const size_t records_before = page->records.size();
   for (MergedRecord& record : merged.records) {
     if (record.key.bucket != scan.bucket || !HasPrefix(record.key.key, scan.prefix)) continue;
-    if (HasPassed(scan.cursor, scan.bucket, std::string_view(record.key.key).substr(scan.tag.size()))) continue;
+    const std::string_view key = std::string_view(record.key.key).substr(scan.tag.size());
+    if (!scan.share.Has(record.key, key) || HasPassed(scan.cursor, scan.bucket, key)) continue;
     if (scan.keys_only) *bytes += merged.bytes / merged.records.size();
     std::optional<ScanRecord> seen = Show(scan, record, now_ms);
     if (!seen.has_value()) continue;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "core/base/byte_codec.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
@@ -16,6 +17,8 @@ namespace {
 
 constexpr uint8_t kFormat = 1;
 constexpr uint8_t kTogetherCursorFormat = 2;
+// In the format byte: the number of a part, and that of all parts, follow the cluster id.
+constexpr uint8_t kCursorOfPartBit = 0x10;
 constexpr uint64_t kChecksumSeed = 0x7363'616e'6375'7273;
 constexpr size_t kChecksumBytes = 8;
 // A position begins with its partition and its segment, and the bucket follows (ScanPositionOf).
@@ -78,11 +81,15 @@ bool HasPassed(const ScanCursor& cursor, BucketId bucket, std::string_view key) 
   });
 }
 
-std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster, ScanPart /*part*/) {
+std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster, ScanPart part) {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.Byte(cursor.is_of_together ? kTogetherCursorFormat : kFormat);
+  out.Byte((cursor.is_of_together ? kTogetherCursorFormat : kFormat) | (part.count > 1 ? kCursorOfPartBit : 0));
   out.Fixed64(cluster.value());
+  if (part.count > 1) {
+    out.Varint(part.index);
+    out.Varint(part.count);
+  }
   out.Varint(static_cast<uint64_t>(cursor.partition));
   out.String(cursor.in_partition);
   if (cursor.conversions > 0 || !cursor.passed.empty()) out.Varint(cursor.conversions);
@@ -92,7 +99,7 @@ std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster, ScanPart
   return bytes;
 }
 
-absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId cluster, ScanPart /*part*/) {
+absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId cluster, ScanPart part) {
   if (sealed.empty()) return ScanCursor{};
   auto refused = [] {
     return absl::InvalidArgumentError(
@@ -102,10 +109,20 @@ absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId clu
   const std::string_view body = sealed.substr(0, sealed.size() - kChecksumBytes);
   if (ByteReader(sealed.substr(body.size())).Fixed64() != Hash64(body, kChecksumSeed)) return refused();
   ByteReader in(body);
-  const uint8_t format = in.Byte();
+  const uint8_t first = in.Byte();
+  const int format = first & ~kCursorOfPartBit;
   if (format != kFormat && format != kTogetherCursorFormat) return refused();
   if (in.Fixed64() != cluster.value()) {
     return absl::InvalidArgumentError("the scan cursor is of another cluster: start the scan again without a cursor");
+  }
+  const bool is_of_part = (first & kCursorOfPartBit) != 0;
+  const uint64_t index = is_of_part ? in.Varint() : 0;
+  const uint64_t count = is_of_part ? in.Varint() : 1;
+  if (is_of_part && count < 2) return refused();
+  if (index != part.index || count != part.count) {
+    return absl::InvalidArgumentError(absl::StrCat("the scan cursor is of part ", index, " of ", count,
+                                                   ", and this is part ", part.index, " of ", part.count,
+                                                   ": give each part its own cursor"));
   }
   ScanCursor cursor;
   cursor.is_of_together = format == kTogetherCursorFormat;

@@ -4,12 +4,6 @@
 #include <utility>
 
 namespace henge {
-namespace {
-
-// At most, for the tags and lengths of a record or of a value, with its expiry.
-constexpr size_t kFieldWireBytes = 16;
-
-}  // namespace
 
 size_t WireBytesOf(const ScanRecord& record) {
   const bool is_plain = record.version == 0 && record.type == KeyType::kNone;

@@ -1,4 +1,4 @@
-// What the source files of ScanCoordinator share. Internal to coordinator/scan.
+// What the source files of ScanCoordinator share. Ranges use the same bounds for their pages.
 #pragma once
 
 #include <cstddef>
@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "coordinator/scan/scan_coordinator.h"
+#include "coordinator/scan/scan_share.h"
 #include "core/base/limits.h"
 
 namespace henge {
@@ -16,6 +17,8 @@ namespace henge {
 inline constexpr size_t kGrpcMessageBytes = size_t{4} << 20;
 // The rest is for the cursor and the other fields.
 inline constexpr size_t kPageWireBytesMax = kGrpcMessageBytes - 2 * kKeyBytesMax;
+// At most, for the tags and lengths of a record or of a value, with its expiry.
+inline constexpr size_t kFieldWireBytes = 16;
 // A larger string or hash comes without its value or its fields.
 inline constexpr size_t kScannedValueBytesMax = size_t{3} << 20;
 
@@ -23,6 +26,7 @@ struct ScanCoordinator::Scan {
   BucketId bucket;
   ScanCursor cursor;
   std::string prefix;
+  ScanShare share;
   uint32_t bytes_max = 0;
   uint32_t quorum = 0;  // 0 = a majority
   bool patient = false;

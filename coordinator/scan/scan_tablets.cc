@@ -23,7 +23,7 @@ Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
       co_return absl::UnavailableError("a tablet is paused for its split: try again in a moment");
     co_await SleepUntil(loop_, clock_.Now() + kPausedTabletLookPause);
   }
-  scan->cursor = InListedTablet(std::move(scan->cursor), scan->tablets);
+  scan->cursor = scan->share.Confine(InListedTablet(std::move(scan->cursor), scan->tablets), scan->tablets);
   if (scan->cursor.partition == kPartitionCount) co_return absl::OkStatus();
   const std::string_view tag = PartitionTag(PartitionId(static_cast<uint16_t>(scan->cursor.partition)));
   scan->prefix.replace(0, std::exchange(scan->tag, tag).size(), tag);
@@ -31,6 +31,7 @@ Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
 }
 
 void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* page) const {
+  at = scan.share.Confine(std::move(at), scan.tablets);
   at.is_of_together = scan.tablets.is_together() && ring_->state().level >= kLevelOfSwaps;
   at.conversions = scan.conversions;
   at.passed = scan.cursor.passed;
@@ -42,7 +43,8 @@ void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* p
   if (scan.tablets.is_ranged() && tablet.has_value())
     page->partitions_done =
         tablet->first_slot + tablet->slots() * (page->segments_done % kPartitionSegments) / kPartitionSegments;
-  page->cursor = SealScanCursor(at, ring_->cluster());
+  page->partitions_done = scan.share.Progress(page->partitions_done, page->segments_done % kPartitionSegments);
+  page->cursor = SealScanCursor(at, ring_->cluster(), scan.share.part());
 }
 
 }  // namespace henge

@@ -136,7 +136,8 @@ void WatchTopic::Scan(std::string cursor) {
                   .budget = kTopicScanTimeout,
                   .strict = true,
                   .with_expired = bucket_.linearizable(),
-                  .reads_pages = false};
+                  .reads_pages = false,
+                  .of_majority = true};
   auto done = [weak = weak_from_this(), asked = sources_.env.clock.Now()](absl::StatusOr<ScanResultPage> page) {
     const std::shared_ptr<WatchTopic> self = weak.lock();
     if (self == nullptr || !self->status_.ok()) return;

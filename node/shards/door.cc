@@ -4,6 +4,7 @@
 #include "coordinator/scan/scan_coordinator.h"
 #include "coordinator/watch/watch_hub.h"
 #include "core/base/text.h"
+#include "core/model/messages/range_message.h"
 #include "core/model/ring/fence.h"
 
 namespace henge {
@@ -74,6 +75,11 @@ absl::StatusOr<Pass<ClientRequest>> Visit::Admit(ClientRequest&& request) const 
 absl::StatusOr<Pass<ScanQuery>> Visit::Admit(ScanQuery&& query) const {
   HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, {"scan", Role::kRead, BucketMeant(query.bucket)}));
   return Pass<ScanQuery>(std::move(query), entered_at_);
+}
+
+absl::StatusOr<Pass<RangeQuery>> Visit::Admit(RangeQuery&& query) const {
+  HENGE_RETURN_IF_ERROR(door_->CheckRight(caller_, {"range", Role::kRead, BucketMeant(query.bucket)}));
+  return Pass<RangeQuery>(std::move(query), entered_at_);
 }
 
 absl::StatusOr<Pass<WatchQuery>> Visit::Admit(WatchQuery&& query) const {

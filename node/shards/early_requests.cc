@@ -5,7 +5,7 @@
 namespace henge {
 namespace {
 
-// Whether the layout that `request` names is newer than that of `ring`. Only requests for one record name one.
+// Whether the layout that `request` names is newer than that of `ring`. Scans don't wait for one, but ranges do.
 bool IsEarly(const Ring& ring, const PeerRequest& request) {
   const auto newer = [&ring](PartitionId partition, LayoutEpoch epoch) { return epoch > ring.Epoch(partition); };
   if (const auto* merge = std::get_if<MergeRequest>(&request)) return newer(merge->key.partition, merge->epoch);
@@ -13,7 +13,8 @@ bool IsEarly(const Ring& ring, const PeerRequest& request) {
   if (const auto* hint = std::get_if<HintRequest>(&request)) return newer(hint->key.partition, hint->epoch);
   if (const auto* lease = std::get_if<LeaseRequest>(&request)) return newer(lease->key.partition, lease->epoch);
   if (const auto* vote = std::get_if<VoteRequest>(&request)) return newer(vote->key.partition, vote->epoch);
-  return false;
+  const auto* scan = std::get_if<ScanRequest>(&request);
+  return scan != nullptr && scan->range.has_value() && newer(scan->partition, scan->epoch);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
-// Connects the watchers of a node, and its signals to other nodes, with its shards.
+// Connects the watchers and the ranges of a node, and its signals to other nodes, with its shards.
 #include <utility>
 
+#include "core/model/messages/range_message.h"
 #include "core/model/ring/slot.h"
 #include "node/shards/node.h"
 
@@ -34,6 +35,13 @@ void Node::StartWatches() {
 
 absl::StatusOr<WatcherId> Node::OpenWatch(const Pass<WatchQuery>& pass, std::function<void()> wake) {
   return watches_->Open(pass.request(), std::move(wake));
+}
+
+void Node::Range(Pass<RangeQuery>&& pass, Coordinator::RangeDone done) {
+  const int index = ShardOfPartition(PartitionOf(pass.request().prefix));
+  executor(index).Post([this, index, pass = std::move(pass), done = std::move(done)]() mutable {
+    shards_[index]->HandleRange(std::move(pass), std::move(done));
+  });
 }
 
 }  // namespace henge

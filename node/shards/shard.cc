@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/dispatch/command_dispatcher.h"
 #include "coordinator/dispatch/own_commands.h"
+#include "core/model/messages/range_message.h"
 #include "sequencer/cache/cache_holder.h"
 #include "sites/shard/site_shard.h"
 
@@ -22,6 +23,7 @@ std::unique_ptr<HintKeeper> MakeKeeper(MemberId self, ShardEnvironment environme
 
 bool IsForHints(const PeerRequest& request) {
   if (std::holds_alternative<HintRequest>(request)) return true;
+  if (const auto* scan = std::get_if<ScanRequest>(&request)) return scan->from_hints;
   const auto* read = std::get_if<ReadRequest>(&request);
   return read != nullptr && read->from_hints;
 }
@@ -207,6 +209,13 @@ void Shard::HandleClient(Pass<ClientRequest>&& pass, Coordinator::ReplyFn reply,
   Coordinate(std::move(pass.request_), pass.entered_at_, std::move(reply), outlet);
 }
 
+void Shard::HandleRange(Pass<RangeQuery>&& pass, Coordinator::RangeDone done) {
+  Duration& budget = pass.request_.budget;
+  // A budget of 0 would stand for the default.
+  if (budget > Duration{0}) budget = std::max(budget - (clock_.Now() - pass.entered_at_), Duration{1});
+  coordinator_->HandleRange(std::move(pass.request_), *this, std::move(done));
+}
+
 void Shard::HandleCommands(Pass<CommandRequest>&& pass, absl::AnyInvocable<void(CommandReply)> reply) {
   dispatcher_->Handle(std::move(pass.request_), std::move(pass.rights_), clock_.Now() - pass.entered_at_,
                       std::move(reply));
@@ -349,7 +358,8 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
     return;
   }
   const auto* scan = std::get_if<ScanRequest>(&request);
-  if (scan != nullptr && !scan->for_exchange && scan->partition.value() < kPartitionCount) {
+  // A range reads a versioned bucket, which has no batches.
+  if (scan != nullptr && !scan->for_exchange && !scan->range.has_value() && scan->partition.value() < kPartitionCount) {
     return ScanWhenApplied(from, *scan, deadline, std::move(reply));
   }
   if (scan != nullptr && scan->for_exchange) {

@@ -155,6 +155,14 @@ void ToProto(ScanRequest request, v1::PeerCall* out) {
   call->set_era(request.era.value());
   call->mutable_known()->Assign(request.known.begin(), request.known.end());
   call->set_only(request.only.value());
+  if (!request.range.has_value()) return call->clear_range();
+  v1::ScanCall::Range* range = call->mutable_range();
+  range->set_bucket(request.range->bucket.value());
+  range->set_start(std::move(request.range->start));
+  range->set_end(std::move(request.range->end));
+  range->set_reverse(request.range->reverse);
+  range->set_limit(request.range->limit);
+  range->set_from_hints(request.from_hints);
 }
 
 void ToProto(ControlRequest request, v1::PeerCall* out) {
@@ -264,6 +272,15 @@ absl::StatusOr<PeerRequest> FromProto(v1::ScanCall* in) {
   if (request.known.size() > kScanKnownMax || !std::is_sorted(request.known.begin(), request.known.end())) {
     return Invalid("a scan with too many hashes of known records, or with hashes out of order");
   }
+  if (!in->has_range()) return request;
+  v1::ScanCall::Range& range = *in->mutable_range();
+  if (std::max(range.start().size(), range.end().size()) > kScanCursorBytesMax || range.limit() == 0 ||
+      range.limit() > kRangeKeysMax) {
+    return Invalid("a range with a bound that is too long, or with a limit out of bounds");
+  }
+  request.range = {BucketId(range.bucket()), std::move(*range.mutable_start()), std::move(*range.mutable_end()),
+                   range.reverse(), range.limit()};
+  request.from_hints = range.from_hints();
   return request;
 }
 

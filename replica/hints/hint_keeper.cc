@@ -301,6 +301,7 @@ void HintKeeper::HandlePeer(MemberId from, PeerRequest request, MonotonicTime de
     StoreFor(from, std::move(*hint), AnswerPeer<HintReply>(std::move(reply)));
     return;
   }
+  if (auto* scan = std::get_if<ScanRequest>(&request)) return ServeRange(std::move(*scan), std::move(reply));
   auto* read = std::get_if<ReadRequest>(&request);
   if (read == nullptr) {
     reply(absl::InvalidArgumentError("this kind of request is not for the keeper of hints"));

@@ -261,6 +261,7 @@ std::vector<HintStore::ReadResult> RocksHintStore::ReadNow(const std::vector<Hin
 }
 
 absl::StatusOr<HintStore::Page> RocksHintStore::PageNow(const PageQuery& query) {
+  if (query.range.has_value()) return RangeNow(*query.range, query.bytes_max);
   RangeReader at(*base_.db, HintRangeEnd(query.target));
   const absl::StatusOr<HintKey> last = DecodeHintKey(query.cursor);
   int partition = last.ok() ? last->record.partition.value() : query.shard;  // always one of the shard

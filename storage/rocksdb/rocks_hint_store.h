@@ -45,6 +45,7 @@ class RocksHintStore final : public HintStore {
   void SayBroken(const HintKey& key, const absl::Status& why);
   std::vector<ReadResult> ReadNow(const std::vector<HintKey>& keys);
   absl::StatusOr<Page> PageNow(const PageQuery& query);
+  absl::StatusOr<Page> RangeNow(const RangeQuery& query, size_t bytes_max);
   void RunReads(std::vector<std::unique_ptr<WorkItem>> work);
   void RunRead(std::unique_ptr<WorkItem> item);
   void RunCommits(std::vector<std::unique_ptr<WorkItem>> work);

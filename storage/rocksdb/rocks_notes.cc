@@ -1,12 +1,37 @@
-// The part of the engine that reads and changes several metadata notes at once.
+// The part of the engine that reads metadata notes, and changes several at once.
+#include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/base/text.h"
 #include "storage/records/commit_job.h"
+#include "storage/records/key_format.h"
+#include "storage/records/stored_record.h"
 #include "storage/rocksdb/batch_parts.h"
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/rocks_engine.h"
 
 namespace henge {
+
+absl::StatusOr<std::optional<std::string>> RocksEngine::ReadMeta(std::string_view name) {
+  std::string key = MetaKey(name);
+  std::string value;
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  rocksdb::Status status = parts_.db->Get(options, key, &value);
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) {
+    const absl::Status why =
+        ReadStatus(status, absl::StrCat("can't read the store's metadata \"", AbslText(name), "\""));
+    if (!absl::IsDataLoss(why)) return why;
+    return absl::DataLossError(absl::StrCat(why.message(), ": ", kRebuildAdvice));
+  }
+  absl::StatusOr<StoredRecord> record = DecodeStoredRecord(key, value);
+  if (!record.ok()) {
+    return absl::DataLossError(
+        absl::StrCat("the store's metadata \"", AbslText(name), "\" is damaged: ", kRebuildAdvice));
+  }
+  return std::move(record->object);
+}
 
 void RocksEngine::CommitNotes(NoteChanges changes, Sync sync, Executor& loop, MetaDone done) {
   auto job = std::make_unique<CommitJob>(

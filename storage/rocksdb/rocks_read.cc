@@ -1,14 +1,12 @@
-// The reads of the engine: by key, by page, and of metadata.
+// The reads of the engine: by key and by page.
 #include <rocksdb/db.h>
 #include <rocksdb/options.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
-#include "core/base/text.h"
 #include "core/model/ring/bucket.h"
 #include "storage/model/entry.h"
 #include "storage/records/key_format.h"
@@ -22,7 +20,7 @@
 namespace henge {
 namespace {
 
-// The kinds of work of the read workers (records, looks at the disk) and of the scan worker (the others).
+// The kinds of work of the read workers (records, ranges, looks at the disk) and of the scan worker (the others).
 enum class ReadKind { kRecords, kPage, kSeek, kLeaf, kDiskLook };
 
 // A worker reads its keys one after another. A read of more keys is divided among the workers.
@@ -151,6 +149,7 @@ struct RocksEngine::ScanJob : ReadWork {
   BucketId only;
   std::shared_ptr<const rocksdb::Snapshot> snapshot;
   std::vector<RecordKey> keys;
+  std::optional<RecordRange> range;
 };
 
 struct RocksEngine::SeekJob : ReadWork {
@@ -290,6 +289,15 @@ void RocksEngine::ScanKeys(PartitionId partition, BucketId only, std::string cur
   parts_.scan_worker->Submit(std::move(job));
 }
 
+// A client waits for it as for a get, so it doesn't queue behind the pages of moves and exports.
+void RocksEngine::ReadRange(PartitionId partition, const RecordRange& range, size_t bytes_max, Executor& loop,
+                            ScanDone done) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  auto job = std::make_unique<ScanJob>(partition, "", bytes_max, loop, std::move(done));
+  job->range = range;
+  parts_.read_worker->Submit(std::move(job));
+}
+
 void RocksEngine::ReadSnapshot(SnapshotRead read, Executor& loop, ScanDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);
   auto job = std::make_unique<ScanJob>(read.partition, std::move(read.cursor), read.bytes_max, loop, std::move(done));
@@ -374,6 +382,7 @@ void RocksEngine::RunReads(std::vector<std::unique_ptr<WorkItem>> work) {
 }
 
 absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
+  if (job.range.has_value()) return ReadRangePage(job.partition, *job.range, job.bytes_max);
   std::string begin = PartitionBegin(job.partition);
   std::string end = PartitionEnd(job.partition);
   if (!job.cursor.empty() && (job.cursor < begin || job.cursor >= end)) {
@@ -471,27 +480,6 @@ std::optional<LeafRecord> RocksEngine::HashStored(std::string_view storage_key, 
   RecordKey& key = stored->key;
   const uint64_t hash = RecordHash(tree_key_, key.bucket, key.key, stored->record.object);
   return LeafRecord{key.bucket, std::move(key.key), hash};
-}
-
-absl::StatusOr<std::optional<std::string>> RocksEngine::ReadMeta(std::string_view name) {
-  std::string key = MetaKey(name);
-  std::string value;
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  rocksdb::Status status = parts_.db->Get(options, key, &value);
-  if (status.IsNotFound()) return std::nullopt;
-  if (!status.ok()) {
-    const absl::Status why =
-        ReadStatus(status, absl::StrCat("can't read the store's metadata \"", AbslText(name), "\""));
-    if (!absl::IsDataLoss(why)) return why;
-    return absl::DataLossError(absl::StrCat(why.message(), ": ", kRebuildAdvice));
-  }
-  absl::StatusOr<StoredRecord> record = DecodeStoredRecord(key, value);
-  if (!record.ok()) {
-    return absl::DataLossError(
-        absl::StrCat("the store's metadata \"", AbslText(name), "\" is damaged: ", kRebuildAdvice));
-  }
-  return std::move(record->object);
 }
 
 }  // namespace henge

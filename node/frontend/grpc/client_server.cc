@@ -15,6 +15,7 @@
 #include "node/frontend/common/shard_batch.h"
 #include "node/frontend/grpc/blocking_call.h"
 #include "node/frontend/grpc/client_commands.h"
+#include "node/frontend/grpc/client_range.h"
 #include "node/frontend/grpc/client_watch.h"
 #include "node/grpc_compat/cancel_call.h"
 #include "node/rpc/grpc_reply_stream.h"
@@ -205,13 +206,18 @@ using SingleWrites = v1::Kv::WithCallbackMethod_Put<v1::Kv::WithCallbackMethod_D
 using SingleCommands = v1::Kv::WithCallbackMethod_Set<
     v1::Kv::WithCallbackMethod_DeleteIf<v1::Kv::WithCallbackMethod_Increment<v1::Kv::WithCallbackMethod_Lock<
         v1::Kv::WithCallbackMethod_Renew<v1::Kv::WithCallbackMethod_Unlock<SingleWrites>>>>>>;
-using SingleCalls = v1::Kv::WithCallbackMethod_Get<v1::Kv::WithCallbackMethod_Scan<v1::Kv::WithCallbackMethod_Watch<
-    v1::Kv::WithCallbackMethod_WatchMany<v1::Kv::WithCallbackMethod_Execute<SingleCommands>>>>>;
+using SingleCalls = v1::Kv::WithCallbackMethod_Get<
+    v1::Kv::WithCallbackMethod_Scan<v1::Kv::WithCallbackMethod_Watch<v1::Kv::WithCallbackMethod_WatchMany<
+        v1::Kv::WithCallbackMethod_Execute<v1::Kv::WithCallbackMethod_Range<SingleCommands>>>>>>;
 
 class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<SingleCalls> {
  public:
   explicit Service(ClientServer& server)
-      : server_(server), calls_(server.unread_), scans_(server.unread_), commands_(server.unread_) {
+      : server_(server),
+        calls_(server.unread_),
+        scans_(server.unread_),
+        ranges_(server.unread_),
+        commands_(server.unread_) {
     SetMessageAllocatorFor_Get(&calls_);
     SetMessageAllocatorFor_Put(&calls_);
     SetMessageAllocatorFor_Delete(&calls_);
@@ -224,6 +230,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     SetMessageAllocatorFor_Renew(&calls_);
     SetMessageAllocatorFor_Unlock(&calls_);
     SetMessageAllocatorFor_Scan(&scans_);
+    SetMessageAllocatorFor_Range(&ranges_);
     SetMessageAllocatorFor_Execute(&commands_);
     stalls_->Start();
   }
@@ -307,6 +314,8 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     query.budget = BudgetFromWire(BudgetOf(*context, request->budget_us()));
     query.patient = !request->asks_others();
     query.strict = request->strict();
+    query.part = {request->part(), std::max(request->parts(), 1U)};
+    reply->set_parts(request->parts());
     const absl::StatusOr<Visit> visit = server_.Enter(*context, caller);
     absl::StatusOr<Pass<ScanQuery>> pass = visit.ok() ? visit->Admit(std::move(query)) : visit.status();
     if (!pass.ok()) {
@@ -323,6 +332,29 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
       SingleCall<v1::ScanPageRequest, v1::ScanPageReply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
     });
+    return reactor;
+  }
+
+  grpc::ServerUnaryReactor* Range(grpc::CallbackServerContext* context, const v1::RangeRequest* request,
+                                  v1::RangeReply* reply) override {
+    server_.figures_.received += request->ByteSizeLong();
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    ClientIdentity client(ProofOf(*context), "unary");
+    const absl::StatusOr<Visit> visit = server_.Enter(*context, client.By(server_.node_.door()));
+    const Duration budget = BudgetFromWire(BudgetOf(*context, request->budget_us()));
+    absl::StatusOr<RangeQuery> query = visit.ok() ? RangeQueryFromProto(*request, budget) : visit.status();
+    absl::StatusOr<Pass<RangeQuery>> pass = query.ok() ? visit->Admit(*std::move(query)) : query.status();
+    auto finish = [context, reactor, reply](RangeResult&& result) {
+      RangeResultToProto(std::move(result), reply);
+      SingleCall<v1::RangeRequest, v1::RangeReply>::CountReply(context);
+      reactor->Finish(grpc::Status::OK);
+    };
+    if (pass.ok()) {
+      server_.node_.Range(*std::move(pass), finish);
+    } else {
+      ++server_.figures_.refused;
+      finish({pass.status()});
+    }
     return reactor;
   }
 
@@ -418,6 +450,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   const std::shared_ptr<StallGate> stalls_ = std::make_shared<StallGate>(server_.node_);
   SingleCallAllocator<v1::Request, v1::Reply> calls_;
   SingleCallAllocator<v1::ScanPageRequest, v1::ScanPageReply> scans_;
+  SingleCallAllocator<v1::RangeRequest, v1::RangeReply> ranges_;
   SingleCallAllocator<v1::ExecuteRequest, v1::ExecuteReply> commands_;
 };
 

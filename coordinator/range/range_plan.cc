@@ -1,0 +1,137 @@
+#include "coordinator/range/range_plan.h"
+
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/byte_codec.h"
+#include "core/base/hash.h"
+#include "core/base/limits.h"
+#include "core/base/release_level.h"
+#include "core/base/status_macros.h"
+#include "core/model/ring/bucket_changes.h"
+#include "core/model/ring/slot.h"
+
+namespace henge {
+namespace {
+
+constexpr uint8_t kRangeCursorFormat = 1;
+constexpr uint64_t kRangeCursorSeed = 0x7261'6e67'6563'7572;  // "rangecur"
+constexpr size_t kRangeChecksumBytes = sizeof(uint64_t);
+
+std::string QuotedBound(const std::string& key) {
+  constexpr size_t kShownBytesMax = 100;
+  return absl::StrCat("'", absl::CHexEscape(key.substr(0, kShownBytesMax)), key.size() > kShownBytesMax ? "...'" : "'");
+}
+
+absl::Status CheckBound(const char* name, const std::string& bound, const std::string& prefix) {
+  if (bound.size() > kKeyBytesMax) {
+    return absl::InvalidArgumentError(absl::StrCat("the ", name, " of the range has ", bound.size(),
+                                                   " bytes, and a key has at most ", kKeyBytesMax, ": shorten it"));
+  }
+  if (bound.empty() || bound.starts_with(prefix)) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("the ", name, " of the range, ", QuotedBound(bound),
+                                                 ", doesn't begin with its prefix ", QuotedBound(prefix),
+                                                 ": give a whole key as the bound, or leave it out"));
+}
+
+absl::Status CheckBounds(const RangeQuery& query) {
+  HENGE_RETURN_IF_ERROR(CheckBound("prefix", query.prefix, query.prefix));
+  if (HashTag(query.prefix).size() == query.prefix.size()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the prefix of a range needs a whole hash tag, as '{user7}:' has, and ", QuotedBound(query.prefix),
+                     " has none: put text between its first '{' and the next '}', or use a scan, which is unordered"));
+  }
+  HENGE_RETURN_IF_ERROR(CheckBound("start", query.start, query.prefix));
+  HENGE_RETURN_IF_ERROR(CheckBound("end", query.end, query.prefix));
+  if (query.end.empty() || query.start <= query.end) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("the start of the range, ", QuotedBound(query.start),
+                                                 ", is greater than its end, ", QuotedBound(query.end),
+                                                 ": the start is the lower bound, also in reverse"));
+}
+
+absl::Status CheckHasRanges(const ClusterState& state, const std::string& name) {
+  const Bucket* const bucket = state.FindBucket(name);
+  if (bucket == nullptr) return NoSuchBucket(state, name);
+  if (bucket->typed || bucket->linearizable()) {
+    const char* instead = bucket->typed ? "keep the keys in a sorted set and use ZRANGE" : "use a scan with the prefix";
+    return absl::InvalidArgumentError(absl::StrCat("a range needs a versioned bucket, and '", bucket->name, "' is a ",
+                                                   KindOf(*bucket), " one: ", instead));
+  }
+  return CheckFeature("a range", kLevelOfRanges, state.level);
+}
+
+// The least key behind all that begin with `prefix`. Its hash tag ends with '}', so there is one.
+std::string KeyBehindPrefix(std::string prefix) {
+  while (prefix.back() == '\xff') prefix.pop_back();
+  prefix.back() = static_cast<char>(static_cast<uint8_t>(prefix.back()) + 1);
+  return prefix;
+}
+
+uint64_t IdentityOf(ClusterId cluster, const RecordRange& keys) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.Fixed64(cluster.value());
+  out.Varint(keys.bucket.value());
+  out.String(keys.start);
+  out.String(keys.end);
+  out.Byte(keys.reverse ? 1 : 0);
+  return Hash64(bytes, kRangeCursorSeed);
+}
+
+// The last key of the page before.
+absl::StatusOr<std::string_view> OpenRangeCursor(const RangePlan& plan, std::string_view sealed) {
+  const std::string_view body = sealed.substr(0, sealed.size() - std::min(sealed.size(), kRangeChecksumBytes));
+  ByteReader in(body);
+  const uint8_t format = in.Byte();
+  const uint64_t identity = in.Fixed64();
+  const std::string_view last = in.String();
+  if (!in.AtEnd() || format != kRangeCursorFormat || last.size() > kKeyBytesMax ||
+      ByteReader(sealed.substr(body.size())).Fixed64() != Hash64(body, kRangeCursorSeed)) {
+    return absl::InvalidArgumentError(
+        "the cursor of the range is broken: give exactly what the last page returned, or none to start again");
+  }
+  if (identity == plan.identity && plan.keys.Contains(last)) return last;
+  return absl::InvalidArgumentError(
+      "the cursor belongs to another range: give the bucket, the prefix, the bounds and the order of the page that "
+      "returned it, or start again without a cursor");
+}
+
+}  // namespace
+
+absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring, const CoordinatorOptions& options,
+                                    MonotonicTime now) {
+  HENGE_RETURN_IF_ERROR(CheckBounds(query));
+  HENGE_RETURN_IF_ERROR(CheckHasRanges(ring.state(), query.bucket));
+  const ClientRequest get{.bucket = query.bucket,
+                          .key = query.prefix,
+                          .consistency = query.consistency,
+                          .budget = query.budget,
+                          .patient = query.patient};
+  RangePlan plan;
+  HENGE_ASSIGN_OR_RETURN(plan.read, CheckRequest(get, ring, options, now));
+  plan.keys = {.bucket = plan.read.key.bucket,
+               .start = query.start.empty() ? query.prefix : query.start,
+               .end = query.end.empty() ? KeyBehindPrefix(query.prefix) : query.end,
+               .reverse = query.reverse,
+               .limit = query.limit == 0 ? kRangeKeysDefault : std::min(query.limit, kRangeKeysMax)};
+  plan.bytes_max = query.bytes_max == 0 ? kRangeBytesDefault : std::min(query.bytes_max, kRangeBytesMax);
+  plan.identity = IdentityOf(ring.state().origin(), plan.keys);
+  if (query.cursor.empty()) return plan;
+  HENGE_ASSIGN_OR_RETURN(const std::string_view last, OpenRangeCursor(plan, query.cursor));
+  plan.keys.ResumeAfter(last);
+  return plan;
+}
+
+std::string SealRangeCursor(const RangePlan& plan, std::string_view last) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.Byte(kRangeCursorFormat);
+  out.Fixed64(plan.identity);
+  out.String(last);
+  const uint64_t checksum = Hash64(bytes, kRangeCursorSeed);
+  out.Fixed64(checksum);
+  return bytes;
+}
+
+}  // namespace henge

@@ -1,0 +1,16 @@
+// Converts the messages of the call Range. Pure.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "core/base/time.h"
+#include "core/model/messages/range_message.h"
+#include "henge/v1/client.pb.h"
+
+namespace henge {
+
+// INVALID_ARGUMENT for an unknown quorum mode. The coordinator checks the rest.
+absl::StatusOr<RangeQuery> RangeQueryFromProto(const v1::RangeRequest& request, Duration budget);
+
+void RangeResultToProto(RangeResult result, v1::RangeReply* out);
+
+}  // namespace henge
