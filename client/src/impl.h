@@ -17,7 +17,6 @@ inline namespace v0 {
 class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
  public:
   class UpdateRun;  // update.cc
-  class PageRun;    // scan.cc
   template <class Result>
   class BatchRun;  // batch.cc
 

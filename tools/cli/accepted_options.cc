@@ -33,6 +33,7 @@ constexpr CommandRow kCommands[] = {
     {"get", kForKeys, "table json raw"},
     {"mget", kForKeys, "table json raw"},
     {"scan", kForKeys, "table json raw"},
+    {"range", kForKeys, "table json raw"},
     {"incr", kForKeys, "table json raw"},
     {"redis", "endpoint output timeout bucket direct escaped", "table json raw"},
     {"watch", "endpoint output timeout bucket direct escaped"},

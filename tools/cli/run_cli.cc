@@ -293,6 +293,7 @@ void DeclareCommands(CLI::App& app, Action& chosen) {
   DeclareIncrCommand(app, chosen);
   DeclareRedisCommand(app, chosen);
   DeclareScanCommand(app, chosen);
+  DeclareRangeCommand(app, chosen);
   DeclareWatchCommand(app, chosen);
   DeclareLockCommands(app, chosen);
   DeclareImportCommand(app, chosen);

@@ -14,6 +14,7 @@ void DeclareRedisCommand(CLI::App& app, Action& chosen);
 void DeclareLockCommands(CLI::App& app, Action& chosen);  // lock, elect
 void DeclareWatchCommand(CLI::App& app, Action& chosen);
 void DeclareScanCommand(CLI::App& app, Action& chosen);
+void DeclareRangeCommand(CLI::App& app, Action& chosen);
 void DeclareImportCommand(CLI::App& app, Action& chosen);
 void DeclareExportCommand(CLI::App& app, Action& chosen);
 void DeclareVerifyCommand(CLI::App& app, Action& chosen);

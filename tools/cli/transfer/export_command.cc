@@ -52,6 +52,9 @@ std::string Misuse(const ExportFlags& flags) {
     return "an RDB file has all Redis databases, or --bucket, in one piece: leave out --all-buckets, --with-context, "
            "--resume-file, --cursor and --limit";
   }
+  if ((flags.walk.part > 0 || flags.walk.parts > 1) && (flags.form().rdb || flags.all_buckets)) {
+    return "--part divides the JSON lines or the CSV of one bucket: leave it out, or --all-buckets and --format rdb";
+  }
   if (flags.resume_file.empty()) return "";
   if (flags.to_standard_output()) {
     return "--resume-file needs a FILE to export to: what went to standard output can't be continued";
@@ -69,6 +72,7 @@ ResumeScope ScopeOf(Context& context, const Client& client, const ExportFlags& f
           {"cluster", Hex(client.cluster_id())},
           {"bucket", context.flags().bucket},
           {"prefix", flags.walk.prefix},
+          {"part", flags.walk.parts == 1 ? "" : absl::StrCat(flags.walk.part, " of ", flags.walk.parts)},
           {"format", absl::StrCat(flags.form().csv ? "csv" : "", flags.form().gzip ? ".gz" : "")},
           {"contexts", flags.with_context ? "yes" : "no"},
           {"file", std::filesystem::absolute(flags.file, unused).lexically_normal().string()}};

@@ -135,8 +135,7 @@ absl::StatusOr<WalkPosition> DecodePosition(const std::string& token) {
       absl::StrCat("'", token, "' is not a cursor: pass on what an earlier run printed, or start without one"));
 }
 
-void AddWalkOptions(CLI::App& command, WalkFlags& flags) {
-  command.add_option("--prefix", flags.prefix, "Only keys with this prefix");
+void AddPagingOptions(CLI::App& command, WalkFlags& flags) {
   command.add_option("--limit", flags.limit, "At most this many records")
       ->type_name("N")
       ->transform(CLI::Validator(ReadWholeNumber, ""))
@@ -144,6 +143,20 @@ void AddWalkOptions(CLI::App& command, WalkFlags& flags) {
   command.add_option("--cursor", flags.cursor, "Continue where an earlier run stopped")->type_name("CURSOR");
   AddSizeOption(command, "--page-bytes", flags.page_bytes, {.bytes_min = 1 << 10, .bytes_max = 4 << 20},
                 "Read about this much at once");
+}
+
+void AddWalkOptions(CLI::App& command, WalkFlags& flags) {
+  command.add_option("--prefix", flags.prefix, "Only keys with this prefix");
+  AddPagingOptions(command, flags);
+  CLI::Option* const part = command.add_option("--part", flags.part, "Only this one of the --parts, counted from 0")
+                                ->type_name("I")
+                                ->transform(CLI::Validator(ReadWholeNumber, ""));
+  command.add_option("--parts", flags.parts, "Divide the keys into so many parts, for runs in parallel")
+      ->type_name("N")
+      ->transform(CLI::Validator(ReadWholeNumber, ""))
+      ->check(CheckPositive, "POSITIVE")
+      ->needs(part);
+  part->needs("--parts");
 }
 
 absl::StatusOr<WalkPosition> StartOf(const WalkFlags& flags) {
@@ -160,6 +173,8 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
   options.replicas = context.CallOptionsFor(client).quorum.replicas;
   options.strict = context.flags().consistency.strict;
   options.timeout = context.flags().timeout;
+  options.part = flags.part;
+  options.parts = flags.parts;
   WalkResult result;
   result.next = EncodePosition(position);
   // These tablets are no newer than any page. If they are outdated or unknown, the next run only repeats a page.

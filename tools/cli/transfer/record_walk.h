@@ -34,7 +34,11 @@ struct WalkFlags {
   uint32_t page_bytes = 1 << 20;
   bool to_csv = false;      // a collection ends the walk
   bool incomplete = false;  // a collection that can't be read is left out
+  uint32_t part = 0;        // of a parallel scan
+  uint32_t parts = 1;
 };
+// Only --limit, --cursor and --page-bytes, which a range has too.
+void AddPagingOptions(CLI::App& command, WalkFlags& flags);
 void AddWalkOptions(CLI::App& command, WalkFlags& flags);
 
 // Where the flags say to begin. INVALID_ARGUMENT for a cursor that is none.

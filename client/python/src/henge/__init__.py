@@ -29,7 +29,7 @@ from ._errors import (
     WrongCluster,
 )
 from ._locks import AsyncLock, Lock
-from ._results import Bucket, Change, Item, Leader, Member, Read, Receipt, Replies
+from ._results import Bucket, Change, Item, Leader, Member, Page, Read, Receipt, Replies
 from ._update_plan import DELETE, KEEP, Action
 from ._watches import AsyncWatch, LiveMap, Watch
 
@@ -38,5 +38,5 @@ __all__ = [
     "DELETE", "KEEP", "AccessDenied", "Action", "AlreadyExists", "AsyncClient", "AsyncLock", "AsyncWatch", "BatchError",
     "Bucket", "Change", "Client", "Closed", "Code", "CommandError", "ConditionFailed", "Conflict", "Error", "Forked",
     "InvalidArgument", "Item", "Leader", "LiveMap", "Lock", "LockHeld", "LockLost", "Member", "NotApplied", "NotFound",
-    "OutcomeUnknown", "Read", "Receipt", "Replies", "Tls", "Unavailable", "Watch", "WrongCluster",
+    "OutcomeUnknown", "Page", "Read", "Receipt", "Replies", "Tls", "Unavailable", "Watch", "WrongCluster",
 ]

@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import AsyncIterator, Callable, Coroutine
 from typing import Any, Concatenate, Self, Unpack
 
-from . import _buckets, _cache, _commands, _keys, _locks, _update, _watches
+from . import _buckets, _cache, _commands, _keys, _locks, _range, _update, _watches
 from ._checks import Bytes, Key
 from ._handle import Handle, P, T, describe, factory
 from ._results import Item
@@ -42,6 +42,7 @@ class AsyncClient(Handle):
     get_many = _awaited(_keys.get_many)
     put_many = _awaited(_keys.put_many)
     delete_many = _awaited(_keys.delete_many)
+    range_page = _awaited(_range.range_page)
     update = _awaited(_update.update)
     execute = _awaited(_commands.execute)
     pipeline = _awaited(_commands.pipeline)
@@ -62,11 +63,20 @@ class AsyncClient(Handle):
     watch = factory(_watches.AsyncWatch)
     get_or_compute = factory(_cache.AsyncCached)
 
-    async def scan(self, prefix: Key = "", *, cursor: Bytes = b"", **options: Unpack[Options]) -> AsyncIterator[Item]:
+    async def scan(self, prefix: Key = "", *, cursor: Bytes = b"", part: int = 0, parts: int = 1,
+                   **options: Unpack[Options]) -> AsyncIterator[Item]:
         """As Client.scan(), for `async for`."""
-        scan = Scan(self._scope.using(options), prefix, cursor)
+        scan = Scan(self._scope.using(options), prefix, cursor, part, parts)
         while not scan.done:
             for item in await Waker().run(scan.next_page()):
+                yield item
+
+    async def range(self, prefix: Key, *, start: Key | None = None, end: Key | None = None, reverse: bool = False,
+                    limit: int | None = None, cursor: Bytes = b"", **options: Unpack[Options]) -> AsyncIterator[Item]:
+        """As Client.range(), for `async for`."""
+        keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor)
+        while not keys.done:
+            for item in await Waker().run(keys.next_page()):
                 yield item
 
     async def close(self) -> None:

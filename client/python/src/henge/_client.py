@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator
 from typing import Concatenate, Self, Unpack
 
-from . import _buckets, _cache, _commands, _keys, _locks, _update, _watches
+from . import _buckets, _cache, _commands, _keys, _locks, _range, _update, _watches
 from ._checks import Bytes, Key
 from ._handle import Handle, P, T, describe, factory
 from ._results import Item
@@ -37,6 +37,7 @@ class Client(Handle):
     get_many = _blocking(_keys.get_many)
     put_many = _blocking(_keys.put_many)
     delete_many = _blocking(_keys.delete_many)
+    range_page = _blocking(_range.range_page)
     update = _blocking(_update.update)
     execute = _blocking(_commands.execute)
     pipeline = _blocking(_commands.pipeline)
@@ -57,11 +58,25 @@ class Client(Handle):
     watch = factory(_watches.Watch)
     get_or_compute = factory(_cache.Cached)
 
-    def scan(self, prefix: Key = "", *, cursor: Bytes = b"", **options: Unpack[Options]) -> Iterator[Item]:
-        """The keys of a bucket, in ring order. The timeout is for each page."""
-        scan = Scan(self._scope.using(options), prefix, cursor)
+    def scan(self, prefix: Key = "", *, cursor: Bytes = b"", part: int = 0, parts: int = 1,
+             **options: Unpack[Options]) -> Iterator[Item]:
+        """The keys of a bucket, in ring order. The timeout is for each page.
+
+        A parallel scan reads only `part`, counted from 0, of so many `parts`. Each key is in exactly one of them.
+        """
+        scan = Scan(self._scope.using(options), prefix, cursor, part, parts)
         while not scan.done:
             yield from run(scan.next_page())
+
+    def range(self, prefix: Key, *, start: Key | None = None, end: Key | None = None, reverse: bool = False,
+              limit: int | None = None, cursor: Bytes = b"", **options: Unpack[Options]) -> Iterator[Item]:
+        """The keys that begin with `prefix`, sorted by their bytes. It needs a whole hash tag, as "{user7}:" has.
+
+        The bounds are whole keys: from `start` to before `end`, also in reverse. The timeout is for each page.
+        """
+        keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor)
+        while not keys.done:
+            yield from run(keys.next_page())
 
     def close(self) -> None:
         """Ends all calls and watches. Locks are no longer renewed."""

@@ -53,15 +53,25 @@ class Read(Record):
 
 @dataclass(slots=True)
 class Item(Record):
-    """A key of a scan."""
+    """A key of a scan or a range."""
 
     type: str  # in a typed bucket; only a string has a value
     fields: dict[bytes, bytes]  # of a hash
     members_omitted: bool  # read them with execute()
-    cursor: bytes = field(repr=False)  # a scan from here repeats the page of this item
+    cursor: bytes = field(repr=False)  # a scan or range from here repeats the page of this item
 
     def __bool__(self) -> bool:
         return True
+
+
+class Page(list[Item]):
+    """The keys of one page of a range."""
+
+    def __init__(self, items: list[Item], cursor: bytes, done: bool, facts: pb.Facts) -> None:
+        super().__init__(items)
+        self.cursor = cursor  # a range from here goes on behind the last item
+        self.done = done  # no key follows
+        self.facts = facts
 
 
 @dataclass(slots=True)

@@ -1,0 +1,152 @@
+// Fetches one page of a scan or of a range: chooses a node, and asks another one if that fails or takes too long.
+//
+// Its calls and timers keep it alive. It runs on the client's IO threads, on one at a time.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "client/src/calls/retry_policy.h"
+#include "client/src/calls/wire.h"
+#include "client/src/transport/engine.h"
+#include "client/src/transport/unary.h"
+#include "core/base/backoff.h"
+
+namespace henge::sdk {
+
+// The keys and values are moved out of `entries`. `now_ms` is that of their reply.
+std::vector<ScanItem> TakeItems(google::protobuf::RepeatedPtrField<v1::ScanEntry>* entries, int64_t now_ms);
+
+template <class Request, class Reply>
+class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
+ public:
+  // The reply counts only if the status is OK.
+  using Done = std::function<void(absl::Status, Reply&, int attempts)>;
+
+  // `engine` expires with the client. With a `partition`, its owners are asked first.
+  static void Start(const std::shared_ptr<Engine>& engine, Request request, std::optional<PartitionId> partition,
+                    SteadyTime deadline, Done done) {
+    auto call = std::make_shared<PageCall>(engine, std::move(request), partition, deadline, std::move(done));
+    engine->loop().Post([call = std::move(call)] { call->Ask(); });
+  }
+
+  PageCall(const std::shared_ptr<Engine>& engine, Request request, std::optional<PartitionId> partition,
+           SteadyTime deadline, Done done)
+      : engine_(engine),
+        partition_(partition),
+        deadline_(deadline),
+        done_(std::move(done)),
+        request_(std::move(request)) {}
+
+ private:
+  static constexpr bool kIsRange = std::is_same_v<Request, v1::RangeRequest>;
+  // A page takes longer than a call for one key.
+  static constexpr int kPagePatience = 2;
+  static constexpr SteadyDuration kBusyPause = std::chrono::milliseconds(20);
+
+  void Ask() {
+    const std::shared_ptr<Engine> engine = engine_.lock();
+    if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
+    const SteadyDuration left = deadline_ - SteadyClock::now();
+    if (left <= SteadyDuration::zero()) {
+      return Fail(absl::DeadlineExceededError(
+          absl::StrCat("the ", kIsRange ? "range" : "scan", "'s page did not come in time: give it a longer timeout")));
+    }
+    ++attempts_;
+    node_ = Choose(engine->topology());
+    const bool has_other = engine->topology().view()->HasOther(*node_);
+    const SteadyDuration time = has_other ? std::min(left, Patience(engine->options().retry)) : left;
+    cut_short_ = time < left;
+    request_.set_asks_others(has_other);
+    const auto budget = std::chrono::duration_cast<std::chrono::microseconds>(ServerBudget(node_->TimeAtNode(time))).count();
+    request_.set_budget_us(static_cast<uint64_t>(std::max<int64_t>(budget, 1)));
+    // On the loop of the connection, which learns from the answer.
+    UnaryCall<Reply>::Run(
+        node_->loop(), time,
+        [this](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
+          node_->Introduce(context);
+          if constexpr (kIsRange) {
+            return node_->kv().AsyncRange(context, request_, cq);
+          } else {
+            return node_->kv().AsyncScan(context, request_, cq);
+          }
+        },
+        [self = this->shared_from_this()](absl::Status transport, Reply& reply) {
+          self->OnReply(std::move(transport), reply);
+        });
+  }
+
+  std::shared_ptr<Connection> Choose(Topology& topology) {
+    if (!partition_.has_value()) return topology.AnyNode();
+    const SteadyTime now = SteadyClock::now();
+    const RingViewPtr view = topology.view();
+    Connection* const chosen = view->Find(
+        *partition_, [&](Connection* node) { return node->Serves(now) && std::ranges::count(tried_, node) == 0; });
+    if (chosen == nullptr) {
+      tried_.clear();
+      return topology.AnyNode();
+    }
+    tried_.push_back(chosen);
+    return chosen->shared_from_this();
+  }
+
+  // How long a node may take before another one is asked. It returns what it has by then, so this loses no work.
+  SteadyDuration Patience(const RetryPolicy& policy) const {
+    if (policy.patience <= Millis::zero()) return SteadyDuration::max();
+    return BackoffAfter(moves_, kPagePatience * policy.patience, kPatienceDoublingsMax);
+  }
+
+  void OnReply(absl::Status status, Reply& reply) {
+    const SteadyTime now = SteadyClock::now();
+    const std::shared_ptr<Engine> engine = engine_.lock();
+    if (absl::IsDeadlineExceeded(status)) {
+      status = absl::Status(status.code(), absl::StrCat("no page from ", node_->address(), " in time"));
+      node_->NoteSilence(now);
+    } else if (status.ok()) {
+      node_->NoteAnswer(now);
+      status = StatusOf(reply.code(), reply.message());
+      if constexpr (kIsRange) {
+        if (engine != nullptr) engine->topology().OnStateVersion(reply.facts().state_version());
+      }
+    }
+    if (status.ok() || engine == nullptr) return done_(std::move(status), reply, attempts_);
+    // gRPC has several words for a call that the end of a node has cut off.
+    if (absl::IsCancelled(status) || absl::IsUnknown(status)) status = absl::UnavailableError(status.message());
+    AttemptFailure failure = {.code = status.code(), .did_nothing = true};
+    if (absl::IsResourceExhausted(status)) failure.retry_after = kBusyPause;
+    if (cut_short_ && absl::IsDeadlineExceeded(status)) {
+      failure.cause = AttemptFailure::Cause::kLate;
+      ++moves_;
+    }
+    const RetryVerdict verdict =
+        DecideRetry(engine->options().retry, failure, attempts_, deadline_ - now - node_->TimeForAnswer(), engine->random().Next());
+    if (!verdict.retry) return Fail(node_->Explain(std::move(status)));
+    engine->loop().RunAt(now + verdict.delay, [self = this->shared_from_this()] { self->Ask(); });
+  }
+
+  void Fail(absl::Status why) {
+    Reply none;
+    done_(std::move(why), none, attempts_);
+  }
+
+  const std::weak_ptr<Engine> engine_;
+  const std::optional<PartitionId> partition_;
+  const SteadyTime deadline_;
+  const Done done_;
+  Request request_;
+  std::shared_ptr<Connection> node_;      // that is asked now
+  std::vector<const Connection*> tried_;  // only compared
+  bool cut_short_ = false;                // the node has less time than the page
+  int attempts_ = 0;
+  int moves_ = 0;  // attempts that took too long
+};
+
+}  // namespace henge::sdk
