@@ -6,7 +6,7 @@ henge_test(scenario_test SOURCES ${SCENARIO_SOURCES} DEPS henge_sim_search henge
          HintMarksTest.P17AFullStore* EntropyScenarioTest.ConvergesAfterFaults* MovesTest.RandomRuns*
          CrashStepsTest.I7APowerLoss* HintsTest.H17H20* UpdateScenarioTest.EachAcknowledged*
          LinearizableSeedsTest.* Rules/LinearizablePlantedTest.* TypedSeedsTest.* Rules/TypedPlantedTest.*
-         CacheSeedsTest.* Gossip.SevenDays* GossipNodeTest.I17_TheSweep* GossipNodeTest.H39_APartitionOfHalf*
+         CacheSeedsTest.* RangeSeedsTest.* Gossip.SevenDays* GossipNodeTest.I17_TheSweep* GossipNodeTest.H39_APartitionOfHalf*
          LwwScenarioTest.H45* EntropyScenarioTest.ALeafThatMisses* UpdateScenarioTest.I10SharedLeases*
          PlantedBugTest.I7ReapingWithout* HintsTest.H17Unsynced* HintMarksTest.P18MarksOutlive* SeedsTest.TwoRuns*
     Many/SiteSeedsTest.* Rules/SitePlantedTest.* SitesTest.*TenMinutes*)

@@ -5,6 +5,7 @@
 //   henge-sim --seeds A..B --seconds S       starts no further seed after S seconds, and prints how many ran
 //   henge-sim ... --profile churn|hot-keys   operators change the topology in every run
 //   henge-sim ... --profile updates          clients only count up keys, under many faults
+//   henge-sim ... --profile ranges           clients write, delete and list the keys under hash tags
 //   henge-sim ... --profile linearizable     clients use linearizable keys, locks and watches
 //   henge-sim ... --profile typed            clients run Redis commands on a typed bucket
 //   henge-sim ... --profile collections      the same, on sets, sorted sets, lists and streams
@@ -85,6 +86,7 @@ struct Totals {
   Meetings meetings = {};
   uint64_t tablets_split = 0;
   uint64_t replicas_raised = 0, replicas_lowered = 0;  // seeds
+  uint64_t range_pages = 0;
 
   void Add(const Totals& o) {
     seeds += o.seeds, acked += o.acked, mutations += o.mutations, reads += o.reads, events += o.events;
@@ -108,6 +110,7 @@ struct Totals {
     meetings.Add(o.meetings);
     tablets_split += o.tablets_split;
     replicas_raised += o.replicas_raised, replicas_lowered += o.replicas_lowered;
+    range_pages += o.range_pages;
     for (size_t i = 0; i < kHazardMarks.size(); ++i) marked[i] += o.marked[i];
   }
 };
@@ -117,6 +120,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "churn") return Profile::kChurn;
   if (name == "hot-keys") return Profile::kHotKeys;
   if (name == "updates") return Profile::kUpdates;
+  if (name == "ranges") return Profile::kRanges;
   if (name == "linearizable") return Profile::kLinearizable;
   if (name == "typed") return Profile::kTyped;
   if (name == "collections") return Profile::kCollections;
@@ -249,6 +253,7 @@ Totals RunSeed(const Arguments& args, uint64_t seed) {
   t.tablets_split = r.tablets_split;
   t.replicas_raised = r.replicas_raised > 0 ? 1 : 0;
   t.replicas_lowered = r.replicas_lowered > 0 ? 1 : 0;
+  t.range_pages = r.ranges_checked;
   if (!r.violations.empty()) ShowViolations(r, options, args);
   if (args.single) std::printf("seed %lu: %s\nfingerprint %016lx\n", seed, Describe(options).c_str(), r.fingerprint);
   if (args.single || seed % kDoubleRunEvery == 0) {
@@ -368,6 +373,7 @@ int ShowTotals(const Totals& all) {
       "backups: %lu taken, %lu sets of parts judged (%lu with thin ranges), %lu restores, %lu records refused\n",
       all.backups, all.backups_judged, all.backups_thin, all.backups_restored, all.records_refused);
   std::printf("updates: %lu applied, %lu in doubt\n", all.updates, all.updates_in_doubt);
+  if (all.range_pages > 0) std::printf("ranges: %lu pages judged\n", all.range_pages);
   std::printf("linearizable keys: %lu answered, %lu refused, %lu unknown; %lu locks granted; %lu changes watched\n",
               all.sequenced.answered, all.sequenced.refused, all.sequenced.unknown, all.sequenced.grants,
               all.sequenced.watched_changes);
@@ -463,14 +469,15 @@ int Main(int argc, char** argv) {
   if (argc == 2 && argv[1] == std::string_view("--bugs")) return std::puts(PlantedBugNames().c_str()) < 0;
   Arguments args;
   if (!Parse(argc, argv, &args)) {
-    std::fprintf(stderr,
-                 "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-                 "[--profile churn|hot-keys|updates|linearizable|typed|collections|caches|swaps|everything] [--plant "
-                 "BUG [--find N]] "
-                 "[--require-coverage] [--reduce NAMES]\n"
-                 "       henge-sim --seed N ... --shrink\n"
-                 "  BUG: %s\n",
-                 PlantedBugNames().c_str());
+    std::fprintf(
+        stderr,
+        "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
+        "[--profile churn|hot-keys|updates|ranges|linearizable|typed|collections|caches|swaps|everything] [--plant "
+        "BUG [--find N]] "
+        "[--require-coverage] [--reduce NAMES]\n"
+        "       henge-sim --seed N ... --shrink\n"
+        "  BUG: %s\n",
+        PlantedBugNames().c_str());
     return kExitUsage;
   }
   if (args.single) args.jobs = 1;

@@ -19,6 +19,7 @@
 #include "tests/sim/cluster/sim_node.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/provocations.h"
+#include "tests/sim/ranges/range_workload.h"
 #include "tests/sim/workloads/backup_workload.h"
 #include "tests/sim/workloads/sequenced_workload.h"
 
@@ -89,6 +90,7 @@ class World {
   std::unique_ptr<UpdateWorkload> updates_;
   std::unique_ptr<SequencedWorkload> sequenced_;  // null in runs without one
   std::unique_ptr<TypedWorkload> typed_;          // as well
+  std::unique_ptr<RangeWorkload> ranges_;
   std::unique_ptr<StateWorkload> state_;
   std::unique_ptr<TopologyWorkload> topology_;
   std::unique_ptr<BackupWorkload> backups_;
@@ -134,6 +136,7 @@ World::World(const WorldOptions& options, const std::function<void(const std::st
   // The searches for other bugs are tuned to runs with one N.
   operators.changes_replicas &= options_.bug == PlantedBug::kNone || options_.bug == PlantedBug::kUngatheredCopies;
   topology_ = std::make_unique<TopologyWorkload>(operators, options_.seed, options_.duration, topology);
+  ranges_ = std::make_unique<RangeWorkload>(options_, topology, &result_);
   if (options_.sequenced.clients > 0) {
     sequenced_ = std::make_unique<SequencedWorkload>(options_.sequenced, options_.seed, topology,
                                                      [this] { return workload_->Keys(); });
@@ -401,6 +404,7 @@ void World::JudgeAtRest(SimTime healed_at) {
     updates_->Finish(&result_.violations);
     if (sequenced_ != nullptr) sequenced_->Finish(&result_.violations);
     if (typed_ != nullptr) typed_->Finish();
+    ranges_->Finish();
     provocations_->Finish(&result_.violations);
     EntropyCheck(scheduler_, nodes_, ring_, UsedPartitions()).CheckTrees(&result_.violations);
     for (auto& node : nodes_) {
@@ -433,6 +437,7 @@ RunResult World::Run() {
   if (typed_ != nullptr) typed_->Start(options_.duration);
   for (Workload* workload : Workloads()) workload->Start();
   updates_->Start();
+  ranges_->Start();
   state_->Start();
   topology_->Start();
   nemesis_->Start();

@@ -164,6 +164,20 @@ void HeatKeys(SimRandom random, WorldOptions* o) {
   o->strict.clients = o->lww.clients = 0;
 }
 
+// Nothing but ranges and the writes that they list. The ledger's chains allow no write that is repeated.
+void ListRanges(SimRandom random, WorldOptions* o) {
+  o->duration = milliseconds(3000 + random.Below(4000));
+  if (random.Chance(0.5)) AddChurn(random.Split("churn"), o);
+  o->range_clients = static_cast<int>(2 + random.Below(3));
+  o->link.duplicate = 0;
+  o->faults.partitions = true;
+  // No strict read can tell that an owner's disk is an old copy, and the former release has no ranges.
+  o->faults.old_disk = o->faults.releases = false;
+  o->workload = {.clients = 1, .keys = 1, .ops_per_client = 0};
+  o->lww.clients = o->strict.clients = o->updates.clients = 0;
+  o->backups = 0;
+}
+
 void AddUpdates(SimRandom random, WorldOptions* o) {
   // An updater starts from the newest of several versions, which a clock that is off by hours can't tell.
   const bool may = !o->faults.wipe && !o->faults.clock_jumps && o->link.duplicate == 0;
@@ -322,6 +336,7 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   if (state.Chance(0.5)) o.state.changes = static_cast<int>(1 + state.Below(12));
   SimRandom updates = SimRandom(seed).Split("update-options");
   profile == Profile::kUpdates ? CountOnly(updates, &o) : AddUpdates(updates, &o);
+  if (profile == Profile::kRanges) ListRanges(SimRandom(seed).Split("range-options"), &o);
   if (profile == Profile::kLinearizable) Sequence(SimRandom(seed).Split("sequence-options"), &o);
   if (profile >= Profile::kTyped) UseTypes(SimRandom(seed).Split("typed-options"), profile, &o);
   o.topology.changes_replicas = MayChangeReplicas(o) && !SimRandom(seed).Split("replicas").OneIn(3);

@@ -37,6 +37,8 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"pass-hints-over", PlantedBug::kPassHintsOver},
     {"forget-levels", PlantedBug::kForgetLevels},
     {"forget-expiries", PlantedBug::kForgetExpiries},
+    {"overreaching-ranges", PlantedBug::kOverreachingRanges},
+    {"live-only-ranges", PlantedBug::kLiveOnlyRanges},
     {"hasty-moves", PlantedBug::kHastyMoves},
     {"ungathered-copies", PlantedBug::kUngatheredCopies},
     {"drop-unsent", PlantedBug::kDropUnsent},

@@ -7,6 +7,7 @@
 #include "tests/sim/cluster/planted_seams.h"
 #include "tests/sim/cluster/planted_terms.h"
 #include "tests/sim/cluster/sim_node.h"
+#include "tests/sim/ranges/planted_ranges.h"
 
 namespace henge::sim {
 
@@ -185,6 +186,8 @@ PeerHandler* SimNode::PlantedHandlerOf(int number) {
     handlers_.push_back(std::make_unique<GenerousHandler>(shard));
   } else if (bug == PlantedBug::kUngatheredCopies) {
     handlers_.push_back(std::make_unique<UngatheredHandler>(shard, *node_));
+  } else if (PlantedRangesHandler::Plants(bug)) {
+    handlers_.push_back(std::make_unique<PlantedRangesHandler>(shard, bug));
   } else if (bug == PlantedBug::kHastyMoves) {
     handlers_.push_back(std::make_unique<HastyHandler>(shard));
   } else if (bug == PlantedBug::kRevivingTouches || bug == PlantedBug::kOverwritingRepair) {

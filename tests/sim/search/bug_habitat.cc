@@ -19,6 +19,9 @@ Profile ProfileFor(PlantedBug bug) {
       return Profile::kChurn;
     case kSharedLeases:
       return Profile::kUpdates;
+    case kOverreachingRanges:
+    case kLiveOnlyRanges:
+      return Profile::kRanges;
     case kUnaskedPromises:
     case kNoTakeover:
     case kNoRewrite:

@@ -4,6 +4,7 @@
 #include <future>
 
 #include "henge/client.h"
+#include "henge/range.h"
 #include "tests/unit/client/fake_node.h"
 #include "tests/unit/client/fake_store.h"
 
@@ -11,6 +12,23 @@ namespace henge {
 namespace client_scan_test {
 
 using testing::ElementsAre;
+
+// The fake node is one of release 0.5: it ignores the part, and has no call for ranges.
+TEST(ClientScanTest, AnOlderNodeServesNeitherPartsNorRanges) {
+  FakeCluster cluster(1, 1);
+  cluster.node(0).OnScan([](const v1::ScanPageRequest&) {
+    v1::ScanPageReply reply;
+    reply.add_entries()->set_key("k");
+    reply.set_done(true);
+    return reply;
+  });
+  auto client = Client::Connect(cluster.endpoints());
+  EXPECT_TRUE(client->Scan("").ok());
+  for (const absl::Status& refused : {client->Scan("", {.parts = 2}).status(), ReadRange(*client, "{u1}:").status()}) {
+    EXPECT_TRUE(absl::IsUnimplemented(refused)) << refused;
+    EXPECT_THAT(std::string(refused.message()), testing::HasSubstr("upgrade the cluster to 0.6"));
+  }
+}
 
 TEST(ClientScanTest, APageCarriesRecordsAndWhereToGoOn) {
   FakeCluster cluster(1, 1);

@@ -143,6 +143,19 @@ TEST(PeerCodec, ScanSurvivesTheWire) {
   EXPECT_EQ(back.bytes_max, FullScan().bytes_max);
 }
 
+TEST(PeerCodec, ARangeSurvivesTheWireWithinItsLimits) {
+  ScanRequest scan = FullScan();
+  EXPECT_EQ(RoundTrip(scan).range, std::nullopt);
+  scan.range = {BucketId(3), std::string("{t}\0", 4), "{t~", /*reverse=*/true, kRangeKeysMax};
+  scan.from_hints = true;
+  EXPECT_EQ(RoundTrip(scan).range, scan.range);
+  EXPECT_TRUE(RoundTrip(scan).from_hints);
+  for (const uint32_t limit : {0U, kRangeKeysMax + 1}) {
+    scan.range->limit = limit;
+    EXPECT_FALSE(DecodePeerRequest(EncodePeerRequest(scan, kBudget)).ok());
+  }
+}
+
 TEST(PeerCodec, ControlSurvivesTheWire) {
   const ControlRequest back = RoundTrip(ControlRequest{ControlKind::kState, "body"});
   EXPECT_EQ(back.kind, ControlKind::kState);
