@@ -1,4 +1,4 @@
-"""Ranges and the parts of a scan on five nodes: by bare stubs, both Python clients, and the command with its C++ SDK."""
+"""Ranges and the parts of a scan on five nodes: by bare stubs, both Python clients, and the command."""
 
 import json
 import subprocess
