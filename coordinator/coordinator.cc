@@ -18,6 +18,7 @@
 #include "coordinator/request_checks.h"
 #include "coordinator/sequenced_operation.h"
 #include "core/base/check.h"
+#include "core/base/release_level.h"
 #include "core/model/messages/list_items.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
@@ -76,6 +77,11 @@ Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicT
   if (checked->linearizable) {
     HENGE_CHECK(core->sequencer != nullptr);
     return RunSequenced(std::move(core), std::move(request), *std::move(checked), via);
+  }
+  if (request.replace && request.op == ClientOp::kPut && via == Via::kClient) {
+    // An owner of the release before would take it for a blind put.
+    absl::Status known = CheckFeature("a put with `replace`", kLevelOfReplacingWrites, core->ring->state().level);
+    if (!known.ok()) return AtOnce(MakeReply(*core, std::move(known), MutationOutcome::kNotApplied));
   }
   if (!IsMutation(request.op)) checked->outlet = outlet;
   const bool owner = core->ring->IsOwner(checked->key.partition, core->options.self);

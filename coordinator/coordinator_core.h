@@ -12,11 +12,11 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "coordinator/coordinator.h"
+#include "coordinator/model/version_writers.h"
 #include "coordinator/pacing/admission.h"
 #include "coordinator/pacing/key_turns.h"
 #include "coordinator/pacing/replica_health.h"
 #include "coordinator/pacing/share_budget.h"
-#include "coordinator/version_writers.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_replica.h"

@@ -72,7 +72,9 @@ std::optional<size_t> ForwardRound::Next() {
 MonotonicTime ForwardRound::LateAt(MemberId member, MonotonicTime now) const {
   const Duration read = core_->health.HedgeDelay(member);
   if (!IsMutation(request_.op) && !needs_most_) return now + PatienceWith(read);
-  const bool strict = (!sloppy_ || needs_most_) && core_->StandingOf(member) < Standing::kSilent;
+  // A conditional write may wait for its turn and its lease.
+  const bool strict =
+      (!sloppy_ || needs_most_ || request_.if_unchanged) && core_->StandingOf(member) < Standing::kSilent;
   const Duration patience =
       PatienceWithMutation(read, core_->health.HedgeDelay(member, Work::kWrite), strict, deadline_ - now);
   return now + BackoffAfter(times_too_late_, patience, kDoublingsMax);

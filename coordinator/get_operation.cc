@@ -40,14 +40,18 @@ ClientReply GetReply(const CoordinatorCore& core, const CheckedRequest& request,
   reply.expires_at_ms = ExpiriesOf(visible);
   if (!reply.expires_at_ms.empty()) reply.now_ms = now_ms;
   reply.siblings = static_cast<uint32_t>(visible.size());
-  reply.context = SealForClient(core, round.key(), ReadContext(round.merged()));
+  Context context = ReadContext(round.merged());
+  context.without_owner = round.without_owner();
+  reply.context = SealForClient(core, round.key(), std::move(context));
   return reply;
 }
 
 void AddFacts(const CheckedRequest& request, const ReadRound& round, ClientReply* reply) {
   reply->facts.needed = static_cast<uint32_t>(request.quorum);
-  reply->facts.answered = static_cast<uint32_t>(round.answered());
-  reply->facts.fallbacks = static_cast<uint32_t>(round.answered_by_hints());
+  reply->facts.primaries = static_cast<uint32_t>(round.owners());
+  reply->facts.fallbacks = static_cast<uint32_t>(round.fallbacks());
+  reply->facts.answered = reply->facts.primaries + reply->facts.fallbacks;
+  reply->facts.partial = !request.strict && round.partial();
   reply->facts.without_owner = round.without_owner();
 }
 
@@ -64,6 +68,8 @@ absl::Status ReadError(Verdict verdict, int needed, const ReadRound& round) {
 }  // namespace
 
 Task<ClientReply> RunGet(CorePtr core, CheckedRequest request) {
+  // P14: a strict read of fewer owners would have to leave its answer on more than a majority.
+  if (request.strict) request.quorum = std::max(request.quorum, request.majority);
   const ReadPlan plan{.needed = request.quorum,
                       .strict = request.strict,
                       .as_fallback = request.as_fallback,
@@ -114,6 +120,7 @@ Task<ClientReply> RunGet(CorePtr core, CheckedRequest request) {
   if (end.verdict == Verdict::kPending) failed.status = absl::DeadlineExceededError(text);
   failed.facts.needed = reply.facts.needed;
   failed.facts.answered = reply.facts.answered;
+  failed.facts.primaries = reply.facts.primaries;
   failed.facts.stale = reply.facts.stale;
   co_return failed;
 }

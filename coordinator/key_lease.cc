@@ -111,20 +111,55 @@ Completion<Answers> Ask(const CorePtr& core, LeaseRequest request, MonotonicTime
   return question->done;
 }
 
-// Whether a majority of the owners can be read, with the patience that the client has.
-Task<absl::Status> CheckReach(CorePtr core, CheckedRequest request) {
-  const ReadPlan plan{.needed = request.majority, .strict = true, .patient = request.patient};
+// Whether more than half of `members` stand at least as well as `standing`.
+bool MostStand(const CoordinatorCore& core, std::span<const MemberId> members, Standing standing) {
+  const auto stands = [&](MemberId member) { return core.StandingOf(member) <= standing; };
+  return 2 * static_cast<size_t>(std::ranges::count_if(members, stands)) > members.size();
+}
+
+// Returns whether a majority of the owners can be read, with the patience that the client has. If none can, a strict
+// request gets an error. So does a sloppy one that would not find its W nodes either.
+Task<absl::StatusOr<bool>> ReachesMajority(CorePtr core, CheckedRequest request) {
+  ReadPlan plan{.needed = request.majority, .strict = request.strict, .as_fallback = request.as_fallback};
+  plan.patient = request.patient && !request.as_fallback;
+  plan.tests_reach = true;
+  if (!request.strict) plan.at_least = std::min(request.majority, request.quorum);
   BoundedRead read(core);
   const absl::StatusOr<Verdict> verdict = co_await read.Run(request.key, plan, request.apply_by);
-  if (!verdict.ok() || *verdict == Verdict::kMet) co_return verdict.status();
+  if (!verdict.ok()) co_return verdict.status();
+  if (*verdict == Verdict::kMet) co_return !read.round()->partial();
+  if (read.round()->without_owner()) co_return false;
   co_return QuorumError(
       *verdict == Verdict::kPending, /*needed=*/1,
       absl::StrCat("the lease on the key needs a majority of its owners: ", read.round()->Describe()));
 }
 
+// P55: returns whether the request needs the lease. An error sends its client to a node that can do better.
+Task<absl::StatusOr<bool>> NeedsLease(CorePtr core, CheckedRequest request) {
+  absl::StatusOr<bool> reached = co_await ReachesMajority(core, request);
+  if (!reached.ok() || request.strict) co_return reached;
+  const PartitionId partition = request.key.partition;
+  const auto is_hidden = [&core](MemberId owner) { return core->ReachedByOthers(owner); };
+  const bool others_reach = !request.patient && std::ranges::any_of(core->ring->Owners(partition), is_hidden);
+  if (*reached ? request.as_fallback : others_reach) {
+    co_return absl::UnavailableError(
+        "this node can't take the lease on the key, but one of its owners may: ask another node");
+  }
+  // In a move the lease needs a majority of both lists (P27).
+  const std::span<const MemberId> others = core->ring->Others(partition);
+  co_return *reached && (others.empty() || MostStand(*core, others, Standing::kDisqualified));
+}
+
 }  // namespace
 
-Task<absl::StatusOr<KeyLease>> TakeLease(CorePtr core, CheckedRequest request) {
+Task<absl::StatusOr<std::optional<KeyLease>>> TakeLease(CorePtr core, CheckedRequest request) {
+  const bool in_doubt =
+      request.as_fallback || !MostStand(*core, core->ring->Owners(request.key.partition), Standing::kWell);
+  if (!request.strict && in_doubt) {
+    const absl::StatusOr<bool> needed = co_await NeedsLease(core, request);
+    if (!needed.ok()) co_return needed.status();
+    if (!*needed) co_return std::nullopt;
+  }
   KeyLease lease{.holder = core->env.random.Next64()};  // a new one after each end, which may come late
   uint64_t seen = std::min(request.context.hlc_max, kSeenStampMax);
   Duration pause_max = kPauseFirstMax;
@@ -151,8 +186,9 @@ Task<absl::StatusOr<KeyLease>> TakeLease(CorePtr core, CheckedRequest request) {
       // The rival may wait as long, and a shorter pause would only meet it again.
       pause_max = std::max(pause_max, core->env.clock.Now() - now);
     } else {
-      absl::Status reach = co_await CheckReach(core, request);
-      if (!reach.ok()) co_return reach;
+      const absl::StatusOr<bool> needed = co_await NeedsLease(core, request);
+      if (!needed.ok()) co_return needed.status();
+      if (!*needed) co_return std::nullopt;
     }
     const auto pause =
         Duration(static_cast<int64_t>(core->env.random.Next64() % static_cast<uint64_t>(pause_max.count())));

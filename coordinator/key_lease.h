@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "coordinator/coordinator_core.h"
@@ -17,8 +18,9 @@ struct KeyLease {
 };
 
 // Waits while another coordinator has the lease, at most until `apply_by` of the request: then DEADLINE_EXCEEDED. If
-// too few owners answer, the error is that of a read from a majority.
-Task<absl::StatusOr<KeyLease>> TakeLease(CorePtr core, CheckedRequest request);
+// too few owners answer, the error is that of a read from a majority. A sloppy request then gets no lease and no error,
+// provided that as many nodes answer as its write needs (P55).
+Task<absl::StatusOr<std::optional<KeyLease>>> TakeLease(CorePtr core, CheckedRequest request);
 
 // After `until`: whether nobody else has had the lease since.
 Task<bool> HasKeptLease(CorePtr core, RecordKey key, KeyLease lease, MonotonicTime deadline);

@@ -1,5 +1,6 @@
 #include "coordinator/mutation_operation.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -7,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/bounded_read.h"
-#include "coordinator/key_lease.h"
 #include "coordinator/op_lookup.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
@@ -18,16 +18,12 @@
 #include "core/model/versions/read_edge.h"
 #include "core/model/versions/touch.h"
 #include "core/runtime/client_presence.h"
-#include "core/runtime/timer_await.h"
 
 namespace henge {
 namespace {
 
 // P7: a mint that meets amnesia again and again means that this store is broken for good.
 constexpr int kMintsMax = 3;
-// The shortest pause of a client that got no turn on a busy key. The longest one is twice as long. Several turns pass
-// meanwhile.
-constexpr uint64_t kTurnPauseMsMin = 50;
 
 void AddFacts(const WriteTally& tally, ClientReply* reply) {
   reply->facts.needed = static_cast<uint32_t>(tally.needed());
@@ -51,11 +47,6 @@ ClientReply WriteReply(const CoordinatorCore& core, const WriteRound& round, con
   return reply;
 }
 
-void SealInto(const CoordinatorCore& core, const RecordKey& key, const std::optional<Context>& context,
-              ClientReply* reply) {
-  if (context.has_value()) reply->context = SealForClient(core, key, *context);
-}
-
 WritePlan PlanOf(const CheckedRequest& checked) {
   return {.needed = checked.quorum,
           .majority = checked.by_default,
@@ -64,20 +55,39 @@ WritePlan PlanOf(const CheckedRequest& checked) {
           .patient = checked.patient};
 }
 
-// Brings a record that was read to W nodes before the ack.
-Task<ClientReply> Spread(CorePtr core, CheckedRequest checked, FoundOp found) {
-  std::shared_ptr<WriteRound> round = WriteRound::Replicate(core, checked.key, found.object, found.era, found.holders,
-                                                            PlanOf(checked), checked.deadline);
-  const WriteEnd end = co_await round->done();
-  ClientReply reply = WriteReply(*core, *round, end);
-  reply.siblings = found.siblings_live;
-  if (reply.status.ok()) SealInto(*core, checked.key, found.next_context, &reply);
-  co_return reply;
+// P52: the context of a reply covers the new version, and no value that the client has not seen.
+Context ReceiptContext(const WriteRound& round, const ReplyFacts& facts, bool blind) {
+  const MintResult& minted = round.minted();
+  Context context =
+      minted.next_context.has_value() ? *minted.next_context : ContextWithOwn(round.context(), minted.dot);
+  // P53: the client has learned nothing of what the owners hold.
+  if (facts.without_owner || (blind && facts.primaries == 0)) context.without_owner = true;
+  return context;
 }
 
-Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan plan, MonotonicTime deadline) {
+// What a replacing write has seen of the key's owners.
+struct OwnersSeen {
+  int wanted = 0;  // R; 0 = the write replaces only what its context covers
+  int count = 0;
+};
+
+void AddFacts(OwnersSeen seen, bool deletes, ClientReply* reply) {
+  if (seen.wanted == 0 || !reply->status.ok()) return;
+  reply->facts.answered = static_cast<uint32_t>(seen.count);
+  reply->facts.partial = seen.count < seen.wanted;
+  reply->facts.without_owner = seen.count == 0;
+  if (!deletes || seen.count > 0) return;
+  // P53: this owner has lost its disk, and has reached no other one.
+  reply->status = absl::UnavailableError(
+      "no owner with a whole copy of the key answers, and their values would come back after the delete: try again");
+  reply->outcome = MutationOutcome::kUnknown;
+}
+
+Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan plan, MonotonicTime deadline,
+                                OwnersSeen seen = {}) {
   const RecordKey key = command.key;
-  const bool blind = command.context.vv.empty() && !command.mutation.deletes();
+  const bool deletes = command.mutation.deletes();
+  const bool blind = command.context.vv.empty() && !command.context.own.has_value() && !command.replace && !deletes;
   const bool conditional = command.if_unchanged;
   const OpId op_id = command.mutation.op_id;
   const uint64_t request_hash = command.mutation.request_hash;
@@ -92,6 +102,14 @@ Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan pla
       command = *std::move(again);
       continue;
     }
+    seen.count = std::max(seen.count, round->owners_seen());
+    if (std::optional<MintCommand> second = round->TakeSecondRound(); second.has_value()) {
+      ++core->figures.second_rounds;
+      core->env.tracer.Event(Severity::kDebug, "ReplacedInSecondRound", {{"owners", int64_t{seen.count}}});
+      command = *std::move(second);
+      plan.reads = 0;  // P50: there is no third round
+      continue;
+    }
     ClientReply reply = WriteReply(*core, *round, end);
     // A mint before this one may have stayed somewhere.
     if (mints > 1 && reply.outcome == MutationOutcome::kNotApplied) reply.outcome = MutationOutcome::kUnknown;
@@ -104,7 +122,8 @@ Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan pla
     }
     if (minted.found) ++core->figures.op_id_hits;
     if (blind && !minted.found) ++core->figures.blind_writes;
-    if (reply.status.ok()) SealInto(*core, key, minted.next_context, &reply);
+    AddFacts(seen, deletes, &reply);
+    if (reply.status.ok()) reply.context = SealForClient(*core, key, ReceiptContext(*round, reply.facts, blind));
     co_return reply;
   }
 }
@@ -135,18 +154,6 @@ Mutation TakeMutation(ClientRequest& request, const CheckedRequest& checked, con
   return mutation;
 }
 
-// Whether the mutation replaces whatever this node reads before it (P14, P38).
-bool CoversWhatIsRead(const ClientRequest& request) {
-  return request.op == ClientOp::kDelete && request.context.empty();
-}
-
-ClientReply ChangedReply(const CoordinatorCore& core, const CheckedRequest& checked, bool in_doubt) {
-  const MutationOutcome outcome = in_doubt ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied;
-  ClientReply changed = MakeReply(core, ChangedError(), outcome);
-  changed.facts.needed = static_cast<uint32_t>(checked.quorum);  // replicas were asked
-  return changed;
-}
-
 // P43: an earlier attempt of the mutation has made a version, maybe without a lease that lasted. So a version that
 // nobody has seen yet may have a greater stamp. A new version with the same value gets the greatest one.
 Task<ClientReply> WriteAgain(CorePtr core, CheckedRequest checked, FoundOp found, Object object, uint64_t stamp) {
@@ -160,171 +167,51 @@ Task<ClientReply> WriteAgain(CorePtr core, CheckedRequest checked, FoundOp found
                       .stamp = std::max(stamp, seen.hlc_max + 1)};
   ClientReply reply = co_await MintAndSpread(core, std::move(command), PlanOf(checked), checked.deadline);
   if (!reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
-  if (!found.next_context.has_value()) reply.context.clear();
+  // The version that was found is a later one of another writer.
+  if (reply.status.ok() && !found.next_context.has_value())
+    reply.context = SealForClient(*core, checked.key, checked.context);
   co_return reply;
 }
 
-// `stamp`: for the new version, under a lease on the key; 0 = there is no lease.
-Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest checked, uint64_t stamp = 0) {
-  Mutation mutation = TakeMutation(request, checked, *core);
-  // A fallback's copy goes to the hints, which have bounds of their own.
-  const absl::Status admitted = checked.as_fallback ? absl::OkStatus() : core->local.AdmitWrite(mutation.deletes());
-  if (!admitted.ok()) co_return MakeReply(*core, admitted, MutationOutcome::kNotApplied);
+// P8: acknowledges the version of an earlier attempt. `stamp` is as in RunOnce.
+Task<ClientReply> AckFound(CorePtr core, CheckedRequest checked, FoundOp found, uint64_t stamp, OwnersSeen seen) {
+  ++core->figures.op_id_hits;
+  absl::StatusOr<Object> object = Object::Decode(*found.object);
+  if (stamp != 0 && object.ok() && object->siblings().size() == 1) {
+    co_return co_await WriteAgain(core, std::move(checked), std::move(found), *std::move(object), stamp);
+  }
+  ClientReply reply = co_await Spread(core, std::move(checked), std::move(found));
+  AddFacts(seen, /*deletes=*/false, &reply);
+  co_return reply;
+}
 
-  const bool covers_what_is_read = CoversWhatIsRead(request);
-  const bool retry = request.retry && !request.op_id.IsNone();
+// P50: whether the acks tell a replacing write what else to replace. Otherwise it reads first. A strict bucket does,
+// because a second round may write a value again that somebody has read and replaced since the first one.
+bool ReplacesByAcks(const CoordinatorCore& core, const ClientRequest& request, const CheckedRequest& checked) {
+  return ReplacesAll(request) && !checked.strict && !request.if_unchanged &&
+         core.ring->state().level >= kLevelOfReplacingWrites;
+}
+
+// Returns the read that must come before the mint, if any.
+std::optional<LookupQuery> LookupOf(const CoordinatorCore& core, const ClientRequest& request,
+                                    const CheckedRequest& checked, uint64_t request_hash) {
+  const bool replaces = ReplacesAll(request);
+  const LookupQuery query{.op_id = request.retry ? request.op_id : OpId{},
+                          .request_hash = request_hash,
+                          .for_context = replaces,
+                          .if_unchanged = request.if_unchanged,
+                          .needs_owner = checked.as_fallback && request.op == ClientOp::kDelete &&
+                                         (replaces || checked.context.without_owner)};
   // This replica may lack a write that the others have acknowledged.
-  const bool looks_around = request.if_unchanged && checked.strict;
-  if (covers_what_is_read || retry || looks_around) {
-    LookupQuery query{.op_id = retry ? request.op_id : OpId{},
-                      .request_hash = mutation.request_hash,
-                      .for_context = covers_what_is_read,
-                      .if_unchanged = request.if_unchanged};
-    absl::StatusOr<Lookup> lookup = co_await LookUp(core, checked, query);
-    if (!lookup.ok()) co_return NoRoomReply(*core, lookup.status());
-    if (lookup->found.has_value()) {
-      ++core->figures.op_id_hits;  // P8: it is not minted again
-      absl::StatusOr<Object> object = Object::Decode(*lookup->found->object);
-      if (stamp != 0 && object.ok() && object->siblings().size() == 1) {
-        co_return co_await WriteAgain(core, std::move(checked), *std::move(lookup->found), *std::move(object), stamp);
-      }
-      co_return co_await Spread(core, std::move(checked), *std::move(lookup->found));
-    }
-    if (request.if_unchanged && lookup->unseen && !covers_what_is_read) {
-      co_return ChangedReply(*core, checked, /*in_doubt=*/retry && !lookup->ruled_out);
-    }
-    if (covers_what_is_read) checked.context = lookup->context;
-    if (!checked.as_fallback && !core->ring->IsOwner(checked.key.partition, core->options.self)) {
-      co_return MakeReply(*core, absl::UnavailableError("this node ceased to own the key: retry"),
-                          MutationOutcome::kNotApplied);
-    }
-  }
-  // Not sooner: a retry of a put that was applied in time is no error.
-  const auto* value = std::get_if<NewValue>(&mutation.version);
-  if (absl::Status lives = CheckLives(value == nullptr ? 0 : value->expires_at_ms, WallMs(*core)); !lives.ok()) {
-    co_return MakeReply(*core, std::move(lives), MutationOutcome::kNotApplied);
-  }
-  if (stamp != 0 && covers_what_is_read) stamp = std::max(stamp, checked.context.hlc_max + 1);
-  MintCommand command{.key = std::move(checked.key),
-                      .context = std::move(checked.context),
-                      .mutation = std::move(mutation),
-                      .deadline = checked.apply_by,
-                      .if_unchanged = request.if_unchanged,
-                      .stamp = stamp};
-  ClientReply reply = co_await MintAndSpread(core, std::move(command), PlanOf(checked), checked.deadline);
-  // A version came between the look and the mint. It may have replaced what an earlier attempt wrote.
-  const bool in_doubt = retry && absl::IsAborted(reply.status) && reply.outcome == MutationOutcome::kNotApplied;
-  if (in_doubt) reply.outcome = MutationOutcome::kUnknown;
-  co_return reply;
+  const bool looks_around =
+      request.if_unchanged && (checked.strict || core.ring->state().level >= kLevelOfReplacingWrites);
+  const bool reads_first = replaces && !ReplacesByAcks(core, request, checked);
+  if (!query.op_id.IsNone() || query.needs_owner || looks_around || reads_first || checked.context.own.has_value())
+    return query;
+  return std::nullopt;
 }
 
-// Whether this node's own record shows that the key has changed. Then no other owner has to be asked.
-Task<bool> HasChangedHere(CorePtr core, RecordKey key, VersionVector seen, MonotonicTime deadline) {
-  Completion<absl::StatusOr<ReadReply>> read;
-  const CompleteAt<absl::StatusOr<ReadReply>> late(core->env.executor, read, deadline,
-                                                   absl::DeadlineExceededError("the record was not read in time"));
-  core->local.Read(std::move(key), [read](absl::StatusOr<ReadReply> reply) mutable { read.Set(std::move(reply)); });
-  const absl::StatusOr<ReadReply> record = co_await read;
-  if (!record.ok() || !record->found) co_return false;
-  const absl::StatusOr<Object> object = Object::Decode(record->object);
-  co_return object.ok() && HasUnseen(*object, seen);
-}
-
-Task<ClientReply> RunInTurn(CorePtr core, ClientRequest request, CheckedRequest checked) {
-  const RecordKey key = checked.key;
-  const MonotonicTime deadline = checked.deadline;
-  const bool looks_here = !request.retry && !CoversWhatIsRead(request);
-  if (looks_here && co_await HasChangedHere(core, key, checked.context.vv, checked.apply_by)) {
-    co_return ChangedReply(*core, checked, /*in_doubt=*/false);
-  }
-  const absl::StatusOr<KeyLease> lease = co_await TakeLease(core, checked);
-  if (!lease.ok()) co_return MakeReply(*core, lease.status(), MutationOutcome::kNotApplied);
-  checked.apply_by = std::min(checked.apply_by, lease->until);
-  ClientReply reply = co_await RunOnce(core, std::move(request), std::move(checked), lease->stamp);
-  const bool in_time = core->env.clock.Now() < lease->until;
-  if (reply.status.ok() && !in_time && !co_await HasKeptLease(core, key, *lease, deadline)) {
-    reply.status = absl::UnavailableError(
-        "the write is durable, but it took so long that another one may have come between: retry with its op_id");
-    reply.outcome = MutationOutcome::kUnknown;
-    reply.context.clear();
-  }
-  EndLease(core, key, *lease);
-  co_return reply;
-}
-
-// Too many wait for the key. Another coordinator would need the same lease, so the client has to come later.
-ClientReply NoTurnReply(const CoordinatorCore& core) {
-  ClientReply reply = MakeReply(
-      core,
-      absl::ResourceExhaustedError(absl::StrCat(
-          kTurnsWaitingMax,
-          " other conditional writes wait for this key: retry after the delay, or spread the changes over more keys")),
-      MutationOutcome::kNotApplied);
-  // A random time keeps those that were refused together from coming back together.
-  reply.retry_after_ms = static_cast<int64_t>(kTurnPauseMsMin + core.env.random.Next64() % kTurnPauseMsMin);
-  reply.busy_key = true;
-  return reply;
-}
-
-// P43: a conditional mutation of a strict bucket. Of several at the same time, one is applied and the others are told
-// that the key has changed.
-Task<ClientReply> RunLeased(CorePtr core, ClientRequest request, CheckedRequest checked) {
-  const RecordKey key = checked.key;
-  const std::optional<Completion<bool>> turn = core->turns.Await(key);
-  if (!turn.has_value()) co_return NoTurnReply(*core);
-  if (!turn->is_set()) {
-    // Later the version would not be made any more (P8).
-    const CompleteAt<bool> late(core->env.executor, *turn, checked.apply_by, false);
-    if (!co_await *turn) {
-      co_return MakeReply(
-          *core,
-          absl::DeadlineExceededError("other conditional writes of the key took all the time: give it more time"),
-          MutationOutcome::kNotApplied);
-    }
-  }
-  ClientReply reply = co_await RunInTurn(core, std::move(request), std::move(checked));
-  core->turns.End(key);
-  co_return reply;
-}
-
-// Before level 2 nobody gives leases. Two owners that mint at the same instant may both find the key unchanged. So the
-// key is read once more after the write. The later of two such reads shows both versions: at most one of the writers is
-// told that its version is alone.
-//
-// A version that a stalled owner minted long before, and sends only now, is no such rival. Its writer is told of the
-// later versions, if it gets an answer at all.
-Task<ClientReply> RunConfirmed(CorePtr core, ClientRequest request, CheckedRequest checked) {
-  const RecordKey key = checked.key;
-  const Context seen = checked.context;
-  const OpId op_id = request.op_id;
-  const ReadPlan plan{.needed = checked.majority, .strict = true, .patient = checked.patient};
-  const MonotonicTime deadline = checked.deadline;
-  ClientReply reply = co_await RunOnce(core, std::move(request), std::move(checked));
-  if (!reply.status.ok()) co_return reply;
-  absl::Status failed = absl::UnavailableError("this node ceased to own the key");
-  // P25: else the read would count this node beside the owners of the next step.
-  if (core->ring->IsOwner(key.partition, core->options.self)) {
-    BoundedRead read(core);
-    const absl::StatusOr<Verdict> verdict = co_await read.Run(key, plan, deadline);
-    const ReadRound* const round = read.round();
-    if (verdict.ok() && *verdict == Verdict::kMet) {
-      core->writers.Note(round->merged(), /*settled=*/static_cast<int>(round->Holders().size()) >= plan.needed);
-      reply.siblings = SiblingsAfter(round->merged(), WallMs(*core), op_id, seen);
-      co_return reply;
-    }
-    failed = verdict.ok() ? QuorumError(*verdict == Verdict::kPending, /*needed=*/1, round->Describe())
-                          : absl::UnavailableError(verdict.status().message());
-  }
-  reply.status = absl::Status(
-      failed.code(),
-      absl::StrCat("the write is durable, but the read that tells whether another one came between failed: ",
-                   failed.message()));
-  reply.outcome = MutationOutcome::kUnknown;
-  reply.context.clear();
-  co_return reply;
-}
-
-// Gives the new expiry to the values that a majority shows, or says why it can't.
+// Gives the new expiry to the values that the read shows, or says why it can't.
 absl::StatusOr<FoundOp> Touched(const CoordinatorCore& core, const ClientRequest& request,
                                 const CheckedRequest& checked, const ReadRound& round) {
   if (!checked.as_fallback && !core.ring->IsOwner(checked.key.partition, core.options.self)) {
@@ -347,7 +234,6 @@ absl::StatusOr<FoundOp> Touched(const CoordinatorCore& core, const ClientRequest
   touched.object = std::make_shared<const std::string>(object.Encode());
   touched.era = round.era();
   touched.siblings_live = static_cast<uint32_t>(VisibleAt(object, now_ms).size());
-  if (!request.context.empty()) touched.next_context = checked.context;
   return touched;
 }
 
@@ -355,11 +241,12 @@ absl::StatusOr<FoundOp> Touched(const CoordinatorCore& core, const ClientRequest
 Task<ClientReply> RunTouch(CorePtr core, ClientRequest request, CheckedRequest checked) {
   absl::Status admitted = checked.as_fallback ? absl::OkStatus() : core->local.AdmitWrite(/*tombstone=*/false);
   if (!admitted.ok()) co_return MakeReply(*core, std::move(admitted), MutationOutcome::kNotApplied);
-  const ReadPlan plan{.needed = checked.majority,
+  const ReadPlan plan{.needed = checked.read_quorum,
                       .strict = checked.strict,
                       .as_fallback = checked.as_fallback,
                       .stand_ins_suffice = true,
-                      .patient = checked.patient};
+                      .patient = checked.patient,
+                      .at_least = checked.strict ? 0 : std::min(checked.read_quorum, checked.quorum)};
   BoundedRead read(core);
   const absl::StatusOr<Verdict> ended = co_await read.Run(checked.key, plan, checked.deadline);
   if (!ended.ok()) co_return NoRoomReply(*core, ended.status());
@@ -375,26 +262,95 @@ Task<ClientReply> RunTouch(CorePtr core, ClientRequest request, CheckedRequest c
     co_return MakeReply(*core, touched.status(), in_doubt ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied);
   }
   ClientReply reply = co_await Spread(core, std::move(checked), *std::move(touched));
+  // A delete with a context that covers nothing would succeed, and leave the values.
+  if (request.context.empty()) reply.context.clear();
   reply.facts.without_owner = round->without_owner();
+  reply.facts.partial = round->partial();
   co_return reply;
 }
 
 }  // namespace
 
+ClientReply ChangedReply(const CoordinatorCore& core, const CheckedRequest& checked, bool in_doubt) {
+  const MutationOutcome outcome = in_doubt ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied;
+  ClientReply changed = MakeReply(core, ChangedError(), outcome);
+  changed.facts.needed = static_cast<uint32_t>(checked.quorum);  // replicas were asked
+  return changed;
+}
+
+Task<ClientReply> Spread(CorePtr core, CheckedRequest checked, FoundOp found) {
+  std::shared_ptr<WriteRound> round = WriteRound::Replicate(core, checked.key, found.object, found.era, found.holders,
+                                                            PlanOf(checked), checked.deadline);
+  const WriteEnd end = co_await round->done();
+  ClientReply reply = WriteReply(*core, *round, end);
+  reply.siblings = found.siblings_live;
+  if (reply.status.ok())
+    reply.context = SealForClient(*core, checked.key, found.next_context.value_or(checked.context));
+  co_return reply;
+}
+
+Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest checked, uint64_t stamp) {
+  Mutation mutation = TakeMutation(request, checked, *core);
+  // A fallback's copy goes to the hints, which have bounds of their own.
+  const absl::Status admitted = checked.as_fallback ? absl::OkStatus() : core->local.AdmitWrite(mutation.deletes());
+  if (!admitted.ok()) co_return MakeReply(*core, admitted, MutationOutcome::kNotApplied);
+
+  const bool replaces = ReplacesAll(request);
+  const bool by_acks = ReplacesByAcks(*core, request, checked);
+  OwnersSeen seen{.wanted = replaces ? checked.read_quorum : 0};
+  if (const auto query = LookupOf(*core, request, checked, mutation.request_hash); query.has_value()) {
+    absl::StatusOr<Lookup> lookup = co_await LookUp(core, checked, *query);
+    if (!lookup.ok()) co_return NoRoomReply(*core, lookup.status());
+    seen.count = lookup->owners;
+    // P50: the earlier attempt may have ended before its second round.
+    const bool unfinished = by_acks && (lookup->has_others || seen.count < seen.wanted);
+    if (lookup->found.has_value() && !unfinished) {
+      co_return co_await AckFound(core, std::move(checked), *std::move(lookup->found), stamp, seen);
+    }
+    if (request.if_unchanged && lookup->unseen && !replaces) {
+      co_return ChangedReply(*core, checked, /*in_doubt=*/request.retry && !lookup->ruled_out);
+    }
+    if (replaces) checked.context = lookup->context;
+    if (lookup->own_is_gone) checked.context.own.reset();
+    if (!checked.as_fallback && !core->ring->IsOwner(checked.key.partition, core->options.self)) {
+      co_return MakeReply(*core, absl::UnavailableError("this node ceased to own the key: retry"),
+                          MutationOutcome::kNotApplied);
+    }
+  }
+  // Not sooner: a retry of a put that was applied in time is no error.
+  const auto* value = std::get_if<NewValue>(&mutation.version);
+  if (absl::Status lives = CheckLives(value == nullptr ? 0 : value->expires_at_ms, WallMs(*core)); !lives.ok()) {
+    co_return MakeReply(*core, std::move(lives), MutationOutcome::kNotApplied);
+  }
+  if (stamp != 0 && replaces) stamp = std::max(stamp, checked.context.hlc_max + 1);
+  MintCommand command{.key = std::move(checked.key),
+                      .context = std::move(checked.context),
+                      .mutation = std::move(mutation),
+                      .deadline = checked.apply_by,
+                      .if_unchanged = request.if_unchanged,
+                      .again = by_acks && request.retry,
+                      .stamp = stamp,
+                      .replace = replaces && !request.if_unchanged,
+                      .client = replaces ? std::move(request.client) : nullptr};
+  WritePlan plan = PlanOf(checked);
+  if (by_acks && seen.count < seen.wanted) plan.reads = seen.wanted;
+  ClientReply reply = co_await MintAndSpread(core, std::move(command), plan, checked.deadline, seen);
+  // A version came between the look and the mint. It may have replaced what an earlier attempt wrote.
+  const bool in_doubt = request.retry && absl::IsAborted(reply.status) && reply.outcome == MutationOutcome::kNotApplied;
+  if (in_doubt) reply.outcome = MutationOutcome::kUnknown;
+  co_return reply;
+}
+
 Task<ClientReply> RunMutation(CorePtr core, ClientRequest request, CheckedRequest checked) {
   if (request.op == ClientOp::kTouch || request.op == ClientOp::kPersist) {
     return RunTouch(std::move(core), std::move(request), std::move(checked));
   }
-  if (request.if_unchanged && checked.strict) {
-    if (core->ring->state().level >= kLevelOfLeases) {
-      return RunLeased(std::move(core), std::move(request), std::move(checked));
-    }
-    return RunConfirmed(std::move(core), std::move(request), std::move(checked));
-  }
-  return RunOnce(std::move(core), std::move(request), std::move(checked));
+  if (request.if_unchanged) return RunConditional(std::move(core), std::move(request), std::move(checked));
+  return RunOnce(std::move(core), std::move(request), std::move(checked), /*stamp=*/0);
 }
 
 Task<void> MintAgain(CorePtr core, MintCommand command, WritePlan plan) {
+  plan.reads = 0;  // P51: the client has its answer, so nothing more may be replaced
   const MonotonicTime deadline = command.deadline;
   const ClientReply reply = co_await MintAndSpread(core, std::move(command), plan, deadline);
   core->env.tracer.Event(Severity::kWarning, "MintedAgain", {{"status", reply.status.ToString()}});

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "coordinator/coordinator_core.h"
+#include "coordinator/op_lookup.h"
 #include "coordinator/request_checks.h"
 #include "coordinator/write_round.h"
 #include "core/model/messages/messages.h"
@@ -14,5 +15,16 @@ Task<ClientReply> RunMutation(CorePtr core, ClientRequest request, CheckedReques
 // For P7, after the reply: mints a version again, because other replicas may take the first one for a version that they
 // know.
 Task<void> MintAgain(CorePtr core, MintCommand command, WritePlan plan);
+
+// The steps that mutation_operation.cc and conditional_write.cc share.
+
+// Runs a put or a delete with `if_unchanged`.
+Task<ClientReply> RunConditional(CorePtr core, ClientRequest request, CheckedRequest checked);
+// Runs a put or a delete. `stamp` is that of the new version under a lease on the key; 0 = there is no lease.
+Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest checked, uint64_t stamp);
+// Brings a record that was read to W nodes before the ack.
+Task<ClientReply> Spread(CorePtr core, CheckedRequest checked, FoundOp found);
+// Returns the refusal of a conditional mutation. `in_doubt`: an earlier attempt may have been applied.
+ClientReply ChangedReply(const CoordinatorCore& core, const CheckedRequest& checked, bool in_doubt);
 
 }  // namespace henge

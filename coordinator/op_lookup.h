@@ -1,5 +1,5 @@
-// The read before a mutation. It finds out whether the mutation was made already (P8), and what a delete without a
-// context covers (P38).
+// The read before a mutation. It finds out whether the mutation was made already (P8), whether the key has changed,
+// and what a replacing write covers (P50).
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,9 @@ namespace henge {
 struct LookupQuery {
   OpId op_id;  // none = look for nothing
   uint64_t request_hash = 0;
-  bool for_context = false;   // read as for a client, because the mutation replaces what is read (P14, P38)
+  bool for_context = false;   // read as for a client, because the mutation replaces what is read (P50)
   bool if_unchanged = false;  // the mutation is conditional: find it even if a later version was built on it
+  bool needs_owner = false;   // a fallback coordinates a delete that is no success without an owner (P53)
 };
 
 // The record that holds the mutation already, or a later version that was built on it.
@@ -36,16 +37,21 @@ struct FoundOp {
 
 struct Lookup {
   std::optional<FoundOp> found;
-  Context context;      // of all that was read
-  bool unseen = false;  // there is a version that the request's context doesn't cover
+  Context context;           // of all that was read
+  bool unseen = false;       // the key has changed since the request's context
+  int owners = 0;            // that have answered
+  bool partial = false;      // they are fewer than the read wanted (P54)
+  bool has_others = false;   // a replacing write has yet to replace a version beside the one that was found
+  bool own_is_gone = false;  // the version that the context names alone may have been reaped (P52)
   // If `found` is none: whether other mutations made all versions since the request's context. An owner that didn't
   // answer may still have this mutation, beside the other versions.
   bool ruled_out = true;
 };
 
-// Reads a majority of owners. A fallback that coordinates also reads hints. If the request covers no version, a
-// fallback whose hints lack the op_id counts as an answer: without an owner no node knows more (P8). UNAVAILABLE or
-// DEADLINE_EXCEEDED if too few nodes answer. INVALID_ARGUMENT if the op_id belongs to another mutation.
+// Reads a majority of owners, or R of them for a context. A sloppy request settles for as many nodes as its write
+// needs. A fallback that coordinates also reads hints. Unless the query needs an owner, a fallback without one counts
+// as an answer then: without an owner no node knows more (P8). UNAVAILABLE or DEADLINE_EXCEEDED if too few nodes
+// answer. INVALID_ARGUMENT if the op_id belongs to another mutation.
 Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, LookupQuery query);
 
 }  // namespace henge

@@ -12,6 +12,9 @@
 namespace henge {
 namespace {
 
+// A write that goes on without a lease may lose an update. So the owners get longer than a busy machine pauses.
+constexpr Duration kReachPatience = std::chrono::milliseconds(400);
+
 absl::StatusOr<ReadReply> AsReadReply(absl::StatusOr<PeerReply> reply) {
   if (!reply.ok()) return std::move(reply).status();
   if (auto* read = std::get_if<ReadReply>(&*reply)) return std::move(*read);
@@ -194,8 +197,8 @@ void ReadRound::OnDue() {
   if (finished_ || core_->stopped()) return;
   const MonotonicTime now = core_->env.clock.Now();
   if (now >= deadline_) {
-    Finish(StandInsDecide() ? Verdict::kMet : Verdict::kPending);
-    return;
+    if (MaySettle()) return Settle();
+    return Finish(StandInsDecide() ? Verdict::kMet : Verdict::kPending);
   }
   while (const std::optional<AttemptBook::Late> late = book_.NextLate(now)) {
     const std::optional<size_t> next = Next();
@@ -281,7 +284,7 @@ absl::Status ReadRound::CheckCounts(size_t index, const ReadReply& reply) {
   if (index == 0 && pass_ > 0 && core_->KnownIn(key_.partition) < known_) {
     return absl::FailedPreconditionError("its copy is older than the last reaping: it catches up first");
   }
-  if (!plan_.strict || reply.awaits == MemberId()) return absl::OkStatus();
+  if (!plan_.strict || plan_.counts_new_copies || reply.awaits == MemberId()) return absl::OkStatus();
   awaited_ = reply.awaits;
   return UnconfirmedError(core_->ring->state(), awaited_);
 }
@@ -293,7 +296,8 @@ void ReadRound::Record(size_t index, absl::StatusOr<ReadReply> reply) {
   const MemberId member = book_[index].member;
   const bool counts_as_owner = book_[index].IsOwner() || plan_.absent_hint_counts;
   absl::StatusOr<int> version = reply.ok() ? VersionOf(*reply) : absl::StatusOr<int>(reply.status());
-  if (version.ok() && !counts_as_owner && !reply->found) version = absl::NotFoundError("keeps no hint for the key");
+  const bool has_hint = version.ok() && reply->found && !plan_.tests_reach;
+  if (version.ok() && !counts_as_owner && !has_hint) version = absl::NotFoundError("keeps no hint for the key");
   if (version.ok()) {
     book_.Answer(index, *version);
     tally_.AddAnswer(member, counts_as_owner, reply->found);
@@ -331,12 +335,16 @@ void ReadRound::Decide() {
   // them, and the client can ask there.
   if (fallbacks_loaded_ && (hurried_ || tally_.verdict() == Verdict::kPending)) LeaveOutOfReach(&tally_);
   if (tally_.verdict() == Verdict::kMet) return Finish(Verdict::kMet);
-  if (tally_.verdict() == Verdict::kPending) return;
+  missing_until_ = AttemptBook::kNever;
+  if (tally_.verdict() == Verdict::kPending && !MaySettle()) return;
   // Calls that end with the deadline are no failures of their replicas: the time ran out.
   const bool in_time = core_->env.clock.Now() < deadline_;
   // Too few owners are left: the read asks the fallbacks before it fails.
-  if (in_time && LoadFallbacks()) AskPeers();
-  if (tally_.verdict() == Verdict::kMet) return Finish(Verdict::kMet);
+  if (in_time && tally_.verdict() == Verdict::kImpossible && LoadFallbacks()) AskPeers();
+  if (MaySettle()) {
+    if (!AwaitsMissing(plan_.tests_reach ? kReachPatience : kPatienceMin)) return Settle();
+    return WakeBy(shared_from_this(), NextWake());
+  }
   if (tally_.verdict() == Verdict::kPending) return;
   if (StandInsDecide()) {
     if (in_time && MoreToCome() && MayRepeat()) return WakeBy(shared_from_this(), NextWake());
@@ -345,6 +353,28 @@ void ReadRound::Decide() {
   if (!in_time) return Finish(Verdict::kPending);
   if (!IsFutile() && Persists(plan_.needed)) return WakeBy(shared_from_this(), NextWake());
   Finish(Verdict::kImpossible);
+}
+
+int ReadRound::owners() const {
+  return static_cast<int>(std::ranges::count_if(book_, [this](const Attempt& one) { return AnsweredAsOwner(one); }));
+}
+
+int ReadRound::without_hint() const {
+  return static_cast<int>(std::ranges::count_if(book_, [](const Attempt& one) {
+    return !one.IsOwner() && one.state == State::kFailed && absl::IsNotFound(one.error);
+  }));
+}
+
+// P54: a sloppy read goes on wherever a sloppy write does.
+bool ReadRound::MaySettle() const {
+  const int at_least = plan_.at_least == 0 ? plan_.needed : plan_.at_least;
+  return tally_.owner_answers() > 0 && tally_.answers() + without_hint() >= at_least;
+}
+
+void ReadRound::Settle() {
+  settled_ = true;
+  core_->env.tracer.Event(Severity::kDebug, "ReadOfFewOwners", {{"owners", int64_t{owners()}}});
+  Finish(Verdict::kMet);
 }
 
 // The owner that a strict read waits for is held dead, so it may be away for long. The client asks again by itself. The
@@ -421,64 +451,6 @@ std::string ReadRound::Describe() const {
     separator = "; ";
   }
   return absl::StrCat(text, ")");
-}
-
-void ReadRound::Repair() {
-  repairing_ = true;
-  const bool leaned_on_hints = tally_.answers() > tally_.owner_answers();
-  if (leaned_on_hints && (stale() > 0 || versions_.size() > 1)) {
-    core_->env.tracer.Event(Severity::kDebug, "RepairPassesFallbacksBy", {{"stale", int64_t{stale()}}});
-  }
-  for (const Attempt& attempt : book_) {
-    if (AnsweredAsOwner(attempt) && attempt.answer != merged_) SendRepair(attempt.member);
-  }
-}
-
-// A replica that answers after the reply may be behind, or may know more than all who were in time.
-void ReadRound::OnLateAnswer(size_t index, absl::StatusOr<ReadReply> reply) {
-  if (!repairing_) return;
-  const int merged_before = merged_;
-  Record(index, std::move(reply));
-  const Attempt& late = book_[index];
-  if (late.state != State::kAnswered || late.answer == merged_before) return;
-  MergeVersions();
-  if (late.IsOwner() && late.answer != merged_) SendRepair(late.member);
-  if (merged_ == merged_before) return;
-  for (const Attempt& other : book_) {
-    if (AnsweredAsOwner(other) && other.member != late.member) SendRepair(other.member);
-  }
-}
-
-namespace {
-
-// One repair under way; holds its place in the bounds.
-struct RepairCall {
-  CorePtr core;
-  MemberId member;
-  Admission::Ticket ticket;  // of `core`
-
-  void End(const absl::Status& status) const {
-    if (status.ok() || core->stopped()) return;
-    core->env.tracer.Event(Severity::kDebug, "ReadRepairFailed",
-                           {{"peer", uint64_t{member.value()}}, {"error", status.ToString()}});
-  }
-};
-
-}  // namespace
-
-void ReadRound::SendRepair(MemberId member) {
-  std::shared_ptr<RepairCall> repair(new RepairCall{core_, member, core_->repairs.Enter(merged_bytes().size())});
-  if (!repair->ticket.admitted()) return;
-  ++core_->figures.read_repairs;
-  MergeRequest request{
-      .key = key_, .epoch = epoch_, .object = merged_bytes(), .cause = MergeCause::kReadRepair, .era = era_};
-  if (member == core_->options.self) {
-    core_->local.Merge(std::move(request), [repair](absl::StatusOr<MergeReply> reply) { repair->End(reply.status()); });
-    return;
-  }
-  const MonotonicTime deadline = core_->env.clock.Now() + core_->options.budget_default;
-  core_->env.transport.Call(member, std::move(request), deadline,
-                            [repair](absl::StatusOr<PeerReply> reply) { repair->End(reply.status()); });
 }
 
 }  // namespace henge

@@ -5,7 +5,8 @@
 // A peer with an equal record answers only "same". If the local record is only on the disk, the peers get no digest.
 //
 // In sloppy mode, on a node with hints, the read asks fallbacks for their hints if too few owners are left. A hint
-// counts as an answer. A fallback without a hint doesn't. If no owner answers at all, the hints are the result (P14).
+// counts as an answer. A fallback without a hint counts only beside an owner, and only once the other owners are out of
+// reach (P54). If no owner answers at all, the hints are the result (P14).
 //
 // An answer may show a round of reaping that this node didn't know when the read began. The answers so far may then be
 // from old copies of disks, so the read starts over (P24).
@@ -35,7 +36,12 @@ struct ReadPlan {
   bool absent_hint_counts = false;  // to find out whether any node in reach knows an op_id
   bool stand_ins_suffice = false;   // if no owner answers, the hints of fallbacks are the result (P14)
   bool patient = false;             // the client asks no other node
-  BoundedRead* bound = nullptr;     // says whether there is memory for an answer; set by it
+  // The read settles for so many nodes, an owner among them, if the others are out of reach (P54). 0 = `needed`.
+  int at_least = 0;
+  // The read finds out whether `needed` owners are in reach. Hints count for nothing, and owners get more time.
+  bool tests_reach = false;
+  bool counts_new_copies = false;  // also in a strict read, an owner counts before it has confirmed its new disk (P15)
+  BoundedRead* bound = nullptr;    // says whether there is memory for an answer; set by it
 };
 
 class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadRound> {
@@ -55,9 +61,12 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   // The owners that answered with the merged record: they hold it durably.
   absl::InlinedVector<MemberId, 4> Holders() const;
 
-  int answered() const { return tally_.answers(); }
-  // Of those, fallbacks.
-  int answered_by_hints() const { return tally_.answers() - tally_.owner_answers(); }
+  // The owners that have answered.
+  int owners() const;
+  // Whether they are fewer than the read wanted.
+  bool partial() const { return owners() < plan_.needed; }
+  // The fallbacks that count: those with a hint, and those that have filled the quorum.
+  int fallbacks() const { return answered_by_hints() + (settled_ ? without_hint() : 0); }
   // Whether this was a sloppy read that no owner answered.
   bool without_owner() const { return sloppy_ && tally_.owner_answers() == 0; }
   // Owners that answered and were behind.
@@ -107,6 +116,10 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   // The index in versions_ of what was answered.
   absl::StatusOr<int> VersionOf(ReadReply& reply);
   void Decide();
+  int answered_by_hints() const { return tally_.answers() - tally_.owner_answers(); }
+  int without_hint() const;
+  bool MaySettle() const;
+  void Settle();
   bool IsFutile() const;
   bool StandInsDecide() const;
   bool MoreToCome() const;
@@ -129,6 +142,7 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   std::optional<uint64_t> own_leaf_;          // that includes the local answer
   bool peers_asked_ = false;
   bool fallbacks_loaded_;
+  bool settled_ = false;  // it has ended with fewer answers than it wanted (P54)
   bool repairing_ = false;
   std::optional<Admission::Ticket> kept_;  // of a large result, after Leave()
   Completion<Verdict> done_;

@@ -26,6 +26,11 @@ ClientReply MakeReply(const CoordinatorCore& core, absl::Status status, Mutation
 
 std::string SealForClient(const CoordinatorCore& core, const RecordKey& key, Context context) {
   context.era = core.ring->state().level >= kLevelOfEras ? core.EraOf(key.partition) : Era();
+  if (core.ring->state().level < kLevelOfReplacingWrites) {
+    // The release before has no form for it. An empty context tells the client that it has to read the key.
+    if (context.own.has_value()) return {};
+    context.without_owner = false;
+  }
   return SealContext(context, core.ring->cluster(), key.bucket, key.key);
 }
 

@@ -51,16 +51,21 @@ absl::Status CheckKind(const ClientRequest& request, const Bucket& bucket) {
   const char* what = IsLockOp(request.op)                 ? "a lock"
                      : request.op == ClientOp::kIncrement ? "an increment"
                                                           : "a conditional write";
+  const bool compares = !IsLockOp(request.op) && request.op != ClientOp::kIncrement;
   return absl::InvalidArgumentError(
       absl::StrCat(what, " needs a linearizable bucket, and '", bucket.name,
-                   "' is versioned: use one from 'henge bucket create NAME --kind linearizable'"));
+                   "' is versioned: use one from 'henge bucket create NAME --kind linearizable'",
+                   compares ? ", or make the context of a read the condition" : ""));
 }
 
 // A default of the bucket that is more than the owners of today counts as all of them.
+int DefaultQuorum(uint32_t of_bucket, int owners) {
+  return of_bucket == 0 ? owners / 2 + 1 : std::min(static_cast<int>(of_bucket), owners);
+}
+
 absl::StatusOr<int> CheckQuorum(const ClientRequest& request, const Bucket& bucket, int owners) {
   if (!request.consistency.has_quorum) {
-    const uint32_t quorum = IsMutation(request.op) ? bucket.write_quorum : bucket.read_quorum;
-    return quorum == 0 ? owners / 2 + 1 : std::min(static_cast<int>(quorum), owners);
+    return DefaultQuorum(IsMutation(request.op) ? bucket.write_quorum : bucket.read_quorum, owners);
   }
   const uint32_t quorum = request.consistency.quorum;
   if (quorum >= 1 && quorum <= static_cast<uint32_t>(owners)) return static_cast<int>(quorum);
@@ -102,6 +107,7 @@ absl::StatusOr<CheckedRequest> CheckRequest(const ClientRequest& request, const 
   checked.op_id = request.op_id;
   checked.owners = static_cast<int>(ring.Owners(checked.key.partition).size());
   checked.majority = checked.owners / 2 + 1;
+  checked.read_quorum = DefaultQuorum(bucket->read_quorum, checked.owners);
   checked.strict = request.consistency.mode == QuorumMode::kStrict || bucket->mode == BucketMode::kStrict;
   checked.patient = request.patient;
   HENGE_ASSIGN_OR_RETURN(checked.quorum, CheckQuorum(request, *bucket, checked.owners));

@@ -20,15 +20,17 @@ struct CheckedRequest {
   MonotonicTime apply_by;   // of a mutation: it is not minted after this time (P8); at most `deadline`
   int owners = 0;           // of the key: min(N, members)
   int quorum = 0;           // R or W
-  int majority = 0;         // the quorum of the reads that a mutation makes first
+  int majority = 0;         // of the owners
+  int read_quorum = 0;      // R of the bucket: what a mutation reads first, or replaces
   bool by_default = false;  // neither the request nor the bucket names a quorum
   bool strict = false;
-  bool linearizable = false;  // the bucket is
-  bool typed = false;         // as well
-  bool patient = false;       // the client asks no other node
-  bool as_fallback = false;   // this node is no owner, and coordinates all the same (P12); set by the coordinator
-  OpId op_id;                 // the request's
-  uint64_t ttl_ms = 0;        // of the request or else of the bucket, unless the request has expires_at_ms; 0 = never
+  bool counts_new_copies = false;  // the request is strict only for the sake of its lease (ReadPlan)
+  bool linearizable = false;       // the bucket is
+  bool typed = false;              // as well
+  bool patient = false;            // the client asks no other node
+  bool as_fallback = false;        // this node is no owner, and coordinates all the same (P12); set by the coordinator
+  OpId op_id;                      // the request's
+  uint64_t ttl_ms = 0;  // of the request or else of the bucket, unless the request has expires_at_ms; 0 = never
   ReplyOutlet* outlet = nullptr;  // of the reply, if it may have to wait for room; set by the coordinator
 };
 

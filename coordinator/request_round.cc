@@ -115,6 +115,34 @@ bool RequestRound::MayPersist() const {
   return 2 * in_touch > core_->ring->Owners(key_.partition).size();
 }
 
+MonotonicTime RequestRound::AwaitedUntil(const Attempt& attempt, Duration patience, MonotonicTime now) const {
+  const bool reads = work_ == Work::kRead;
+  if (attempt.state == State::kAnswered || (!reads && !attempt.IsOwner())) return now;
+  // A read asks it soon. A write has left it out, because it is held dead.
+  if (attempt.state == State::kIdle) return reads ? AttemptBook::kNever : now;
+  const bool failed = attempt.state == State::kFailed;
+  if (failed && (!attempt.IsOwner() || !MayPass(attempt))) return now;
+  // Gossip alone may be wrong.
+  if (core_->Dead(attempt.member) && (failed || core_->SeenOf(attempt.member) >= Standing::kDisqualified)) return now;
+  const Duration wait = std::max(patience, PatienceWith(core_->health.HedgeDelay(attempt.member, work_)));
+  return core_->health.SilentFor(attempt.member, now) >= wait ? now : attempt.sent_at + wait;
+}
+
+bool RequestRound::AwaitsMissing(Duration patience) {
+  const MonotonicTime now = core_->env.clock.Now();
+  MonotonicTime until = now;
+  bool any_failed = false;
+  for (const Attempt& attempt : book_) {
+    until = std::max(until, AwaitedUntil(attempt, patience, now));
+    any_failed |= attempt.state == State::kFailed;
+  }
+  const bool waits = now < std::min(until, deadline_);
+  missing_until_ = waits ? until : AttemptBook::kNever;
+  // A connection that has just broken may be back in a moment.
+  if (waits && any_failed) MayRepeat();
+  return waits;
+}
+
 bool RequestRound::Persists(int needed) {
   const auto may_succeed = [this](const Attempt& a) { return a.state != State::kFailed || MayPass(a); };
   return std::count_if(book_.begin(), book_.end(), may_succeed) >= needed && MayPersist() && MayRepeat();
@@ -137,8 +165,8 @@ void RequestRound::LeaveOutOfReach(NodeTally* tally) {
 }
 
 MonotonicTime RequestRound::NextWake() const {
-  const MonotonicTime wake = std::min(
-      deadline_, book_.NextWake(core_->env.clock.Now(), [this](const Attempt& a) { return PatienceBeforeLeaving(a); }));
+  const auto patience = [this](const Attempt& attempt) { return PatienceBeforeLeaving(attempt); };
+  const MonotonicTime wake = std::min({deadline_, missing_until_, book_.NextWake(core_->env.clock.Now(), patience)});
   if (!Repeats()) return wake;
   return std::min(wake, book_.NextRepeat([this](const Attempt& attempt) { return PauseBefore(attempt); }));
 }

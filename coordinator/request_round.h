@@ -62,6 +62,10 @@ class RequestRound {
   // Call it once all replicas were asked. Replicas that can't be reached count as failed in `tally`, if there is one,
   // after they had their time.
   void LeaveOutOfReach(NodeTally* tally);
+  // For a sloppy round that could end without the replicas that are missing (P54). Returns whether it waits for them
+  // still; if so, call WakeBy(NextWake()). Each one gets its usual time and at least `patience`, unless it has been
+  // silent for that long already.
+  bool AwaitsMissing(Duration patience);
   // Whether the round persists although a quorum of `needed` is out of reach now. If so, call WakeBy(NextWake()).
   bool Persists(int needed);
   // Whether the replica itself has sent this error, so that it is alive. Otherwise the error comes from the connection.
@@ -97,6 +101,7 @@ class RequestRound {
   AttemptBook book_;
   std::optional<TimerId> timer_;
   MonotonicTime timer_at_;
+  MonotonicTime missing_until_ = AttemptBook::kNever;  // when AwaitsMissing ends; kNever while it doesn't wait
 
  private:
   std::optional<Duration> PatienceBeforeLeaving(const Attempt& attempt) const;
@@ -105,6 +110,7 @@ class RequestRound {
   // same layout.
   bool MayPass(const Attempt& failed) const;
   bool MayPersist() const;
+  MonotonicTime AwaitedUntil(const Attempt& attempt, Duration patience, MonotonicTime now) const;
 
   std::optional<Admission::Ticket> place_;
   const RequestAges::Token age_;

@@ -28,7 +28,8 @@ absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request) 
                                                    "', which always uses a majority: leave the quorum out"));
   }
   request->consistency = {};
-  if (request->op == ClientOp::kPut && request->context.empty()) {
+  const bool replaces = std::exchange(request->replace, false);
+  if (request->op == ClientOp::kPut && request->context.empty() && !replaces) {
     return absl::InvalidArgumentError(absl::StrCat("a blind put would leave a sibling, and the linearizable bucket '",
                                                    request->bucket,
                                                    "' keeps none: put without 'blind', or use the operation Set"));

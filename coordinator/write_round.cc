@@ -7,6 +7,7 @@
 #include "coordinator/mutation_operation.h"
 #include "core/model/versions/conflict.h"
 #include "core/model/versions/object.h"
+#include "core/model/versions/read_edge.h"
 
 namespace henge {
 namespace {
@@ -46,6 +47,12 @@ std::shared_ptr<WriteRound> WriteRound::Mint(CorePtr core, MintCommand command, 
   auto round = std::make_shared<WriteRound>(std::move(core), command.key, plan, deadline);
   round->context_ = command.context;
   round->stamp_ = command.stamp;
+  round->replaces_all_ = command.replace;
+  if (plan.reads > 0) {
+    round->replacing_ = command.mutation.op_id;
+    round->apply_by_ = command.deadline;
+    round->client_ = command.client;
+  }
   round->own_is_final_ = true;  // a commit that fails ends the lifetime (P6)
   round->SetTimer(round, round->FirstDue());
   auto minted = [round](absl::StatusOr<MintResult> result) { round->OnMinted(std::move(result)); };
@@ -100,6 +107,15 @@ void WriteRound::OnMinted(absl::StatusOr<MintResult> result) {
   era_ = minted_->era;
   // A version that was found may be of any actor: there is no counter to hold against it.
   if (!minted_->found) minter_ = minted_->dot.actor;
+  // P7 may mint it again much later. It must then replace what it has replaced now, and no more.
+  if (replaces_all_ && !minted_->found && minted_->next_context.has_value()) context_ = *minted_->next_context;
+  if (plan_.reads > 0) {
+    std::optional<Context> others;
+    if (const absl::StatusOr<Object> own = minted_->found ? Object::Decode(*object_) : Object(); own.ok()) {
+      others = OtherVersions(*own, replacing_, core_->ring->ConflictOf(key_.bucket));
+    }
+    NoteVersionsAt(book_[0], others, minted_->incomplete);
+  }
   AddOwners();
   // The store is writing its copy, and says when that is durable.
   book_.Ask(0, core_->env.clock.Now(), AttemptBook::kNever);
@@ -167,8 +183,13 @@ void WriteRound::Transmit(size_t index) {
   MonotonicTime deadline = deadline_;
   if (attempt.IsOwner()) {
     const std::optional<RecordBase> base = minted_.has_value() ? minted_->base : std::nullopt;
-    request =
-        MergeRequest{.key = key_, .epoch = epoch_, .object = *object_, .minter = minter_, .era = era_, .base = base};
+    request = MergeRequest{.key = key_,
+                           .epoch = epoch_,
+                           .object = *object_,
+                           .minter = minter_,
+                           .era = era_,
+                           .base = base,
+                           .replacing = replacing_};
   } else {
     request = HintRequest{.key = key_,
                           .epoch = epoch_,
@@ -176,7 +197,8 @@ void WriteRound::Transmit(size_t index) {
                           .object = *object_,
                           .minter = minter_,
                           .needed = static_cast<uint32_t>(plan_.needed),
-                          .era = era_};
+                          .era = era_,
+                          .replacing = replacing_};
     if (finished_) deadline = core_->env.clock.Now() + core_->options.budget_default;
     ++core_->figures.hints_sent;
   }
@@ -217,7 +239,38 @@ void WriteRound::OnPeer(size_t index, absl::StatusOr<PeerReply> reply) {
     return;
   }
   if (attempt.first) core_->OnFirstAnswer(attempt.member, attempt.sent_at, work_);
+  if (plan_.reads > 0 && !finished_) {
+    const auto* const merge = std::get_if<MergeReply>(&*reply);
+    const bool by_owner = merge != nullptr;
+    NoteVersionsAt(attempt, by_owner ? merge->others : std::get<HintReply>(*reply).others,
+                   by_owner && merge->incomplete);
+  }
   OnAck(index, *counter);
+}
+
+void WriteRound::NoteVersionsAt(const Attempt& attempt, const std::optional<Context>& others, bool incomplete) {
+  // In a move, reads count only one of the two lists (P27).
+  const bool counts = attempt.IsOwner() && !incomplete && core_->ring->IsOwner(key_.partition, attempt.member);
+  if (counts && std::ranges::count(owners_seen_, attempt.member) == 0) owners_seen_.push_back(attempt.member);
+  if (!others.has_value()) return;
+  if (!others_.has_value()) others_.emplace();
+  others_->vv.Join(others->vv);
+  others_->hlc_max = std::max(others_->hlc_max, others->hlc_max);
+}
+
+// Whether a write that has its W copies waits for further owners, whose versions a read would see.
+bool WriteRound::AwaitsReaders() { return owners_seen() < plan_.reads && AwaitsMissing(kPatienceMin); }
+
+void WriteRound::PlanSecondRound() {
+  absl::StatusOr<MintCommand> command = CommandFrom(*object_);
+  // A record that was read anew lacks the version only if a later write has replaced it here.
+  if (!command.ok()) return;
+  command->context = *std::move(others_);
+  command->replace = true;
+  // P51: from then on the client may have its answer from another node, and write again.
+  command->deadline = apply_by_;
+  command->client = client_;
+  second_round_ = *std::move(command);
 }
 
 void WriteRound::StrikeFor(const Attempt& attempt, const absl::Status& error) {
@@ -351,6 +404,7 @@ void WriteRound::Decide() {
   if (EverybodyAsked() && tally_.verdict() == Verdict::kPending) LeaveOutOfReach(&tally_);
   Verdict verdict = tally_.verdict();
   if (verdict == Verdict::kPending) return;
+  if (verdict == Verdict::kMet && AwaitsReaders()) return WakeBy(shared_from_this(), NextWake());
   if (verdict == Verdict::kImpossible) {
     if (core_->env.clock.Now() >= deadline_) {
       // Calls that end with the deadline are no failures of their replicas: the time ran out.
@@ -367,6 +421,7 @@ void WriteRound::Finish(WriteEnd end) {
   CeaseToRepeat();
   if (minted_.has_value()) minted_->room.reset();  // a record that lingers has a limit of its own
   const bool met = end.verdict == Verdict::kMet && end.not_minted.ok() && !end.amnesia;
+  if (met && others_.has_value()) PlanSecondRound();
   if (met && tally_.primaries() < tally_.needed()) {
     core_->env.tracer.Event(Severity::kDebug, "AckLeansOnHint",
                             {{"primaries", int64_t{tally_.primaries()}}, {"fallbacks", int64_t{tally_.fallbacks()}}});

@@ -10,6 +10,9 @@
 // While the partition moves, the members of its second preference list count as owners here. W nodes are then needed in
 // each list (P27).
 //
+// The first round of a replacing write also waits for the acks of R owners, as long as these are in reach. It collects
+// the other versions that they name (P50).
+//
 // Once all nodes were asked, the round stops waiting for nodes that can't be reached and had their time. If fewer than
 // W nodes are left, it asks them again, or ends before its deadline (request_round.h).
 #pragma once
@@ -43,6 +46,7 @@ struct WritePlan {
   bool strict = false;
   bool as_fallback = false;  // this node is no owner: its copy is a hint (P12)
   bool patient = false;      // the client asks no other node
+  int reads = 0;             // R, in the first round of a replacing write; else 0
 };
 
 class WriteRound : public RequestRound, public std::enable_shared_from_this<WriteRound> {
@@ -62,6 +66,14 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   const MintResult& minted() const { return *minted_; }
   // After an end with `amnesia`: the command that mints the same mutation anew, under a new lifetime (P7).
   absl::StatusOr<MintCommand> CommandAgain() const { return CommandFrom(*object_); }
+
+  // After the first round of a replacing write has met its quorum: the command that replaces the other versions, if an
+  // ack has named any. Once.
+  std::optional<MintCommand> TakeSecondRound() { return std::exchange(second_round_, std::nullopt); }
+  // The owners whose versions that round has seen.
+  int owners_seen() const { return static_cast<int>(owners_seen_.size()); }
+  // The context that the version was minted with.
+  const Context& context() const { return context_; }
 
   const WriteTally& tally() const { return tally_; }
   // "1 of 2 needed copies are durable (n1: durable; n2: UNAVAILABLE: connection refused; n3: no answer)". For a
@@ -83,6 +95,9 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   void SendLocally();
   void StoreLocally(size_t index);
   void OnPeer(size_t index, absl::StatusOr<PeerReply> reply);
+  void NoteVersionsAt(const Attempt& attempt, const std::optional<Context>& others, bool incomplete);
+  bool AwaitsReaders();
+  void PlanSecondRound();
   void StrikeFor(const Attempt& attempt, const absl::Status& error);
   void OnAck(size_t index, uint64_t minter_counter);
   void CheckBelt(size_t index, uint64_t counter);
@@ -127,8 +142,16 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   std::optional<Actor> minter_;  // for the belt
   Context context_;              // the client's, for a mint
   uint64_t stamp_ = 0;           // of the version, if it was made under a lease (P43)
-  bool sending_ = false;         // there is a record: a later failure is "unknown", not "not applied"
+  bool replaces_all_ = false;
+  bool sending_ = false;  // there is a record: a later failure is "unknown", not "not applied"
   bool amnesia_ = false;
+  // The state of the first round of a replacing write.
+  OpId replacing_;  // its id; none in any other round
+  MonotonicTime apply_by_;
+  std::shared_ptr<const ClientPresence> client_;
+  absl::InlinedVector<MemberId, 4> owners_seen_;
+  std::optional<Context> others_;  // covers the versions that replicas hold beside the new one
+  std::optional<MintCommand> second_round_;
   std::optional<Admission::Ticket> lingering_;
   Completion<WriteEnd> done_;
 };

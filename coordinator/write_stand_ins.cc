@@ -22,6 +22,8 @@ void WriteRound::OnDue() {
   const MonotonicTime now = core_->env.clock.Now();
   if (!finished_ && now >= deadline_) {
     WriteEnd end;
+    // A replacing write may have waited only for further owners.
+    if (tally_.verdict() == Verdict::kMet) end.verdict = Verdict::kMet;
     // A mint that comes after the deadline refuses by itself, so what is not minted by now never will be.
     if (!sending_) end.not_minted = absl::DeadlineExceededError("the local record was not read in time");
     Finish(std::move(end));

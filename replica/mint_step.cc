@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/model/versions/object_builder.h"
 #include "core/model/versions/read_edge.h"
+#include "core/runtime/client_presence.h"
 #include "replica/record_caps.h"
 #include "replica/stamp_check.h"
 
@@ -26,6 +28,11 @@ uint64_t StampOfMint(const MintCommand& command, const Object& base, ConflictPol
   return command.stamp;
 }
 
+// P52: the vector of `base` covers the version, so the other replicas drop it too.
+void DropOwnVersion(const Dot& own, Object* base) {
+  std::erase_if(ObjectBuilder::Siblings(*base), [&own](const Sibling& sibling) { return sibling.dot == own; });
+}
+
 }  // namespace
 
 void DrawLifetime(Random& random, Minter* minter) {
@@ -40,18 +47,28 @@ const Sibling* FindFormerMint(const MintCommand& command, const Object& base) {
   return command.again ? nullptr : base.FindOp(command.mutation.op_id);
 }
 
+const VersionVector& ReplacedBy(const MintCommand& command, const Object& base) {
+  return command.replace ? base.vv() : command.context.vv;
+}
+
 absl::Status CheckMutation(const MintCommand& command, const Object& base, ConflictPolicy conflict,
                            const StampSource& stamps, int64_t wall_ms) {
   const Sibling* same_op = FindFormerMint(command, base);
   if (same_op != nullptr) {
     return same_op->request_hash == command.mutation.request_hash ? absl::OkStatus() : OpIdReuseError();
   }
+  if (command.client != nullptr && command.client->HasLeft(Duration::max())) return AbandonedError();
+  const std::optional<Dot>& own = command.context.own;
+  if (command.mutation.deletes() && own.has_value() && !base.vv().Covers(*own)) {
+    return absl::UnavailableError(
+        "no node in reach has the value that the context names, so it would come back after the delete: try again");
+  }
   if (command.if_unchanged && HasUnseen(base, command.context.vv)) return ChangedError();
   if (conflict == ConflictPolicy::kLastWriterWins) {
     absl::Status stamp = CheckStamp(stamps, command.context.hlc_max, base.MaxHlc(), wall_ms);
     if (!stamp.ok()) return stamp;
   }
-  return CheckCaps(base, command.context.vv, command.mutation);
+  return CheckCaps(base, ReplacedBy(command, base), command.mutation);
 }
 
 MintedVersion MintOver(Object base, const std::optional<Mark>& mark, ConflictPolicy conflict, int64_t wall_ms,
@@ -59,6 +76,11 @@ MintedVersion MintOver(Object base, const std::optional<Mark>& mark, ConflictPol
   HENGE_CHECK(minter->lifetime != Lifetime{});  // P3: a lifetime is drawn before the first mint
   // P8: a version that a retry finds is not minted again.
   HENGE_CHECK(FindFormerMint(*command, base) == nullptr);
+  if (command->replace) {
+    command->context.vv.Join(base.vv());
+    command->context.hlc_max = std::max(command->context.hlc_max, base.MaxHlc());
+  }
+  if (command->context.own.has_value()) DropOwnVersion(*command->context.own, &base);
   const uint64_t stamp = StampOfMint(*command, base, conflict, wall_ms, stamps);
   MintedVersion out;
   out.version =

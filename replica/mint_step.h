@@ -23,9 +23,12 @@ void DrawLifetime(Random& random, Minter* minter);
 // for a second mint.
 const Sibling* FindFormerMint(const MintCommand& command, const Object& base);
 
+// Returns the vector that covers the versions of `base` which the command replaces.
+const VersionVector& ReplacedBy(const MintCommand& command, const Object& base);
+
 // Checks the command against its base before the mint. It fails if the op_id belongs to another mutation (P8), or the
 // key has versions that the client has not seen. It also fails if there is no valid stamp (P9), or the record would be
-// too large (P38).
+// too large (P38), or if its client has left (P51).
 absl::Status CheckMutation(const MintCommand& command, const Object& base, ConflictPolicy conflict,
                            const StampSource& stamps, int64_t wall_ms);
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
+#include "core/model/versions/read_edge.h"
 #include "replica/merge_marks.h"
 #include "replica/model/record_traits.h"
 #include "replica/replica_impl.h"
@@ -18,6 +19,11 @@ absl::Status Replica::Impl::CheckWhole(PartitionId partition) {
   return absl::FailedPreconditionError(absl::StrCat("recovering: this node may have lost data of partition ",
                                                     partition.value(),
                                                     " and has not compared it with the other owners yet"));
+}
+
+bool Replica::Impl::CountsForReads(PartitionId partition) const {
+  const bool recovers = recovery_ != nullptr && recovery_->IsRecovering(partition);
+  return !recovers && !IsInDoubt(partition);
 }
 
 MemberId Replica::Impl::AwaitedIn(PartitionId partition) const {
@@ -115,7 +121,7 @@ void Replica::Impl::Merge(MergeRequest request, MergeFn done, bool given_up, Rea
           return;
         }
         if (base->object.empty() && IsCondemned(request)) {
-          done(MergeReply{.minter_counter = request.minter.has_value() ? incoming.vv().Get(*request.minter) : 0});
+          done(AckOf(request, incoming));
           return;
         }
         // A copy that brings nothing new needs no space. A former holder deletes its record only after this answer
@@ -158,7 +164,7 @@ void Replica::Impl::WriteOverBase(MergeRequest&& request, Object&& incoming, Mer
   ++figures_.merges;
   ++figures_.merges_unread;
   ObserveStamp(ring_->ConflictOf(request.key.bucket), incoming);
-  ReplicaStore::DurableCallback durable = AfterMerge(request.key, incoming, request.minter, std::move(done));
+  ReplicaStore::DurableCallback durable = AfterMerge(request, incoming, std::move(done));
   store_.WriteOver(request.base->record, std::move(request.key), std::move(incoming), std::move(request.object),
                    WallMs(), std::move(durable));
 }
@@ -170,9 +176,18 @@ void Replica::Impl::ObserveStamp(ConflictPolicy conflict, const Object& incoming
   }
 }
 
-ReplicaStore::DurableCallback Replica::Impl::AfterMerge(const RecordKey& key, const Object& merged,
-                                                        const std::optional<Actor>& minter, MergeFn done) {
-  const MergeReply reply{.minter_counter = minter.has_value() ? merged.vv().Get(*minter) : 0};
+MergeReply Replica::Impl::AckOf(const MergeRequest& request, const Object& merged) const {
+  MergeReply reply{.minter_counter = request.minter.has_value() ? merged.vv().Get(*request.minter) : 0};
+  if (request.replacing.IsNone()) return reply;
+  reply.others = OtherVersions(merged, request.replacing, ring_->ConflictOf(request.key.bucket));
+  reply.incomplete = !CountsForReads(request.key.partition);
+  return reply;
+}
+
+ReplicaStore::DurableCallback Replica::Impl::AfterMerge(const MergeRequest& request, const Object& merged,
+                                                        MergeFn done) {
+  const RecordKey& key = request.key;
+  const MergeReply reply = AckOf(request, merged);
   RecordTraits traits = TraitsOfRecord(merged);
   // No load joins the siblings of a shared typed record, so reaping has to see to that (S26).
   if (const Bucket* const shared = merged.siblings().size() > 1 ? ring_->state().FindShared(key.bucket) : nullptr) {
@@ -209,9 +224,8 @@ std::optional<RecordSummary> Replica::Impl::MergeInto(BaseRecord&& base, MergeRe
       ++(decides ? figures_.conflicts_decided : figures_.conflicts_kept);
   }
   if (!changed) {
-    MergeReply reply;
+    const MergeReply reply = AckOf(request, base.object);
     ++figures_.merges_without_change;
-    if (request.minter.has_value()) reply.minter_counter = base.object.vv().Get(*request.minter);
     if (base.durable) {
       done(reply);
       return std::nullopt;
@@ -225,7 +239,7 @@ std::optional<RecordSummary> Replica::Impl::MergeInto(BaseRecord&& base, MergeRe
   Object merged = std::move(base.object);
   std::string encoded = incoming_wins ? std::move(request.object) : merged.Encode();
   if (!collided && merged.HasDotCollision()) CountCollision();
-  ReplicaStore::DurableCallback durable = AfterMerge(request.key, merged, request.minter, std::move(done));
+  ReplicaStore::DurableCallback durable = AfterMerge(request, merged, std::move(done));
   const Caching caching = request.cause == MergeCause::kExchange ? Caching::kIfCached : Caching::kAlways;
   // A result that differs from the shipment goes back. The sender may have erased or folded what this site adds (S10).
   if (writes_arrival_) store_.SetArriving(incoming_wins);

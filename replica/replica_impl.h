@@ -138,8 +138,10 @@ class Replica::Impl final : public BatchReplica {
   std::optional<RecordSummary> MergeInto(BaseRecord&& base, MergeRequest&& request, Object&& incoming, MergeFn done);
   void ObserveStamp(ConflictPolicy conflict, const Object& incoming);
   // Tells reaping of the record once that is durable, and answers.
-  ReplicaStore::DurableCallback AfterMerge(const RecordKey& key, const Object& merged,
-                                           const std::optional<Actor>& minter, MergeFn done);
+  MergeReply AckOf(const MergeRequest& request, const Object& merged) const;
+  // Whether a read would count this replica's record at once (P15, P24).
+  bool CountsForReads(PartitionId partition) const;
+  ReplicaStore::DurableCallback AfterMerge(const MergeRequest& request, const Object& merged, MergeFn done);
   void CheckOwnHistory(PartitionId partition, const Object& base, const Object& incoming);
   bool IsCondemned(const MergeRequest& request) const;
   // Whether records of the partition may lack versions that this process has minted: they were reaped, or given up.

@@ -103,7 +103,8 @@ void Replica::Impl::Mint(MintCommand command, MintedFn minted, DurableFn durable
           minted(std::move(status));
           return;
         }
-        if (const size_t kept = KeptBytes(base->object, command.context.vv, *ring_, command.key.bucket); kept > 0) {
+        const VersionVector& replaced = ReplacedBy(command, base->object);
+        if (const size_t kept = KeptBytes(base->object, replaced, *ring_, command.key.bucket); kept > 0) {
           if (!minting_.Cover(&room, kept)) {
             return AwaitRoom(std::move(command), kept, std::move(minted), std::move(durable));
           }
@@ -150,6 +151,7 @@ bool Replica::Impl::AnswerFound(const MintCommand& command, const BaseRecord& ba
   MintResult result = MintResultOf(base.object, same_op->dot, command.context, base.object.Encode(), WallMs());
   result.found = true;
   result.era = EraOf(command.key.partition);
+  result.incomplete = !CountsForReads(command.key.partition);
   minted(std::move(result));
   if (base.durable) {
     durable(absl::OkStatus());
@@ -193,6 +195,7 @@ void Replica::Impl::MintOn(MintCommand command, BaseRecord base, MintedFn minted
   ++figures_.mints;
   if (made.result.siblings_live > 1) ++figures_.conflicts_kept;
   made.result.era = EraOf(command.key.partition);
+  made.result.incomplete = !CountsForReads(command.key.partition);
   const std::optional<ReapPlaces::Place> place = ReapPlaces::PlaceOf(command.key, made.version.object);
   if (reaping_ != nullptr && place.has_value()) ++reaping_->deletes;
   const std::optional<uint64_t> root = store_.NewestRoot(command.key.partition);

@@ -96,8 +96,7 @@ void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
 std::optional<ReadReply> Replica::Impl::AnswerByLeaf(const ReadRequest& request) {
   const PartitionId partition = request.key.partition;
   if (!request.known_leaf.has_value() || store_.DurableLeaf(request.key) != request.known_leaf) return std::nullopt;
-  const bool recovers = recovery_ != nullptr && recovery_->IsRecovering(partition);
-  if (recovers || IsInDoubt(partition) || !engine_.health().ok()) return std::nullopt;
+  if (!CountsForReads(partition) || !engine_.health().ok()) return std::nullopt;
   ++figures_.reads_by_leaf;
   const bool found = request.known_digest.has_value();
   return ReadReply{.found = found, .same = found, .era = EraOf(partition), .awaits = AwaitedIn(partition)};

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/limits.h"
 #include "core/model/ring/fence.h"
+#include "core/model/versions/read_edge.h"
 #include "replica/context_check.h"
 #include "replica/disk_admission.h"
 #include "replica/mint_step.h"
@@ -154,6 +155,12 @@ void HintKeeper::MergeInto(const HintShelf::Targets& targets, MemberId from, Hin
   const HintKey key{request.target, std::move(request.key)};
   auto kept = targets.find(request.target);
   HintReply reply;
+  if (!request.replacing.IsNone() && !targets.empty()) {
+    // A read would see the hints for all targets (P12).
+    Object all = MergeOf(key.record, targets);
+    MergeRecord(conflict, &all, incoming);
+    reply.others = OtherVersions(all, request.replacing, conflict);
+  }
   auto counter_of = [&request](const Object& object) {
     return request.minter.has_value() ? object.vv().Get(*request.minter) : uint64_t{0};
   };

@@ -1,4 +1,4 @@
-#include "coordinator/version_writers.h"
+#include "coordinator/model/version_writers.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,201 @@
+// Puts and deletes that are made only if the key has not changed (P43, P55). mutation_operation.h declares them.
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "coordinator/bounded_read.h"
+#include "coordinator/key_lease.h"
+#include "coordinator/mutation_operation.h"
+#include "coordinator/read_round.h"
+#include "coordinator/replies.h"
+#include "core/base/release_level.h"
+#include "core/model/versions/read_edge.h"
+#include "core/runtime/timer_await.h"
+
+namespace henge {
+namespace {
+
+// The shortest pause of a client that got no turn on a busy key. The longest one is twice as long. Several turns pass
+// meanwhile.
+constexpr uint64_t kTurnPauseMsMin = 50;
+
+Task<absl::StatusOr<ReadReply>> ReadHere(CorePtr core, RecordKey key, MonotonicTime deadline) {
+  Completion<absl::StatusOr<ReadReply>> read;
+  const CompleteAt<absl::StatusOr<ReadReply>> late(core->env.executor, read, deadline,
+                                                   absl::DeadlineExceededError("the record was not read in time"));
+  core->local.Read(std::move(key), [read](absl::StatusOr<ReadReply> reply) mutable { read.Set(std::move(reply)); });
+  co_return co_await read;
+}
+
+// Whether this node's own record shows that the key has changed. Then no other owner has to be asked.
+Task<bool> HasChangedHere(CorePtr core, RecordKey key, VersionVector seen, MonotonicTime deadline) {
+  const absl::StatusOr<ReadReply> record = co_await ReadHere(core, std::move(key), deadline);
+  if (!record.ok() || !record->found) co_return false;
+  const absl::StatusOr<Object> object = Object::Decode(record->object);
+  co_return object.ok() && HasUnseen(*object, seen);
+}
+
+// Sends this node's record to W nodes. A fallback keeps a hint for each owner that is missing.
+Task<ClientReply> SpreadOwnRecord(CorePtr core, CheckedRequest checked) {
+  absl::StatusOr<ReadReply> record = co_await ReadHere(core, checked.key, checked.deadline);
+  if (!record.ok() || !record->found || !core->ring->IsOwner(checked.key.partition, core->options.self)) {
+    co_return MakeReply(
+        *core,
+        absl::UnavailableError(
+            "the write is durable on a majority of the owners, but this node can't send it on: retry with its op_id"),
+        MutationOutcome::kUnknown);
+  }
+  FoundOp own;
+  own.object = std::make_shared<const std::string>(std::move(record->object));
+  own.era = record->era;
+  own.holders = {core->options.self};
+  co_return co_await Spread(core, std::move(checked), std::move(own));
+}
+
+Task<void> LeaveHints(CorePtr core, CheckedRequest checked) {
+  const ClientReply reply = co_await SpreadOwnRecord(core, std::move(checked));
+  if (!reply.status.ok()) core->env.tracer.Event(Severity::kDebug, "NoHintLeft", {{"error", reply.status.ToString()}});
+}
+
+// A sloppy write that was made under a lease has reached only owners. Returns `reply` once the write has its W copies.
+Task<ClientReply> CompleteSloppy(CorePtr core, CheckedRequest checked, ClientReply reply) {
+  if (static_cast<int>(reply.facts.durable) >= checked.quorum) {
+    const auto is_missing = [&core](MemberId owner) { return core->StandingOf(owner) != Standing::kWell; };
+    if (reply.facts.fallback_available && std::ranges::any_of(core->ring->Owners(checked.key.partition), is_missing)) {
+      core->scope->Spawn(LeaveHints(core, std::move(checked)));
+    }
+    co_return reply;
+  }
+  ClientReply spread = co_await SpreadOwnRecord(core, std::move(checked));
+  if (spread.status.ok()) spread.context = std::move(reply.context);
+  spread.siblings = reply.siblings;
+  co_return spread;
+}
+
+Task<ClientReply> RunUnderLease(CorePtr core, ClientRequest request, CheckedRequest checked, KeyLease lease) {
+  CheckedRequest leased = checked;
+  leased.apply_by = std::min(checked.apply_by, lease.until);
+  if (!checked.strict) {
+    // P55: the next holder of the lease reads a majority of the owners, and must find this write there.
+    leased.strict = true;
+    leased.counts_new_copies = true;
+    leased.quorum = checked.majority;
+    leased.by_default = true;
+  }
+  ClientReply reply = co_await RunOnce(core, std::move(request), std::move(leased), lease.stamp);
+  const bool in_time = core->env.clock.Now() < lease.until;
+  if (reply.status.ok() && !in_time && !co_await HasKeptLease(core, checked.key, lease, checked.deadline)) {
+    reply.status = absl::UnavailableError(
+        "the write is durable, but it took so long that another one may have come between: retry with its op_id");
+    reply.outcome = MutationOutcome::kUnknown;
+    reply.context.clear();
+  }
+  EndLease(core, checked.key, lease);
+  if (reply.status.ok() && !checked.strict) reply = co_await CompleteSloppy(core, std::move(checked), std::move(reply));
+  reply.facts.leased = true;
+  co_return reply;
+}
+
+Task<ClientReply> RunInTurn(CorePtr core, ClientRequest request, CheckedRequest checked) {
+  const bool looks_here = !request.retry && !ReplacesAll(request) && !checked.as_fallback;
+  if (looks_here && co_await HasChangedHere(core, checked.key, checked.context.vv, checked.apply_by)) {
+    co_return ChangedReply(*core, checked, /*in_doubt=*/false);
+  }
+  const absl::StatusOr<std::optional<KeyLease>> lease = co_await TakeLease(core, checked);
+  if (!lease.ok()) co_return MakeReply(*core, lease.status(), MutationOutcome::kNotApplied);
+  if (const std::optional<KeyLease>& taken = *lease; taken.has_value()) {
+    co_return co_await RunUnderLease(core, std::move(request), std::move(checked), *taken);
+  }
+  ++core->figures.unleased_writes;
+  core->env.tracer.Event(Severity::kDebug, "WriteWithoutLease",
+                         {{"partition", uint64_t{checked.key.partition.value()}}});
+  co_return co_await RunOnce(core, std::move(request), std::move(checked), /*stamp=*/0);
+}
+
+// Too many wait for the key. Another coordinator would need the same lease, so the client has to come later.
+ClientReply NoTurnReply(const CoordinatorCore& core) {
+  ClientReply reply = MakeReply(
+      core,
+      absl::ResourceExhaustedError(absl::StrCat(
+          kTurnsWaitingMax,
+          " other conditional writes wait for this key: retry after the delay, or spread the changes over more keys")),
+      MutationOutcome::kNotApplied);
+  // A random time keeps those that were refused together from coming back together.
+  reply.retry_after_ms = static_cast<int64_t>(kTurnPauseMsMin + core.env.random.Next64() % kTurnPauseMsMin);
+  reply.busy_key = true;
+  return reply;
+}
+
+// P43: of several conditional mutations at the same time, one is applied and the others are told that
+// the key has changed.
+Task<ClientReply> RunLeased(CorePtr core, ClientRequest request, CheckedRequest checked) {
+  const RecordKey key = checked.key;
+  const std::optional<Completion<bool>> turn = core->turns.Await(key);
+  if (!turn.has_value()) co_return NoTurnReply(*core);
+  if (!turn->is_set()) {
+    // Later the version would not be made any more (P8).
+    const CompleteAt<bool> late(core->env.executor, *turn, checked.apply_by, false);
+    if (!co_await *turn) {
+      co_return MakeReply(
+          *core,
+          absl::DeadlineExceededError("other conditional writes of the key took all the time: give it more time"),
+          MutationOutcome::kNotApplied);
+    }
+  }
+  ClientReply reply = co_await RunInTurn(core, std::move(request), std::move(checked));
+  core->turns.End(key);
+  co_return reply;
+}
+
+// Before level 2 nobody gives leases. Two owners that mint at the same instant may both find the key unchanged. So the
+// key is read once more after the write. The later of two such reads shows both versions: at most one of the writers is
+// told that its version is alone.
+//
+// A version that a stalled owner minted long before, and sends only now, is no such rival. Its writer is told of the
+// later versions, if it gets an answer at all.
+Task<ClientReply> RunConfirmed(CorePtr core, ClientRequest request, CheckedRequest checked) {
+  const RecordKey key = checked.key;
+  const Context seen = checked.context;
+  const OpId op_id = request.op_id;
+  const ReadPlan plan{.needed = checked.majority, .strict = true, .patient = checked.patient};
+  const MonotonicTime deadline = checked.deadline;
+  ClientReply reply = co_await RunOnce(core, std::move(request), std::move(checked), /*stamp=*/0);
+  if (!reply.status.ok()) co_return reply;
+  absl::Status failed = absl::UnavailableError("this node ceased to own the key");
+  // P25: else the read would count this node beside the owners of the next step.
+  if (core->ring->IsOwner(key.partition, core->options.self)) {
+    BoundedRead read(core);
+    const absl::StatusOr<Verdict> verdict = co_await read.Run(key, plan, deadline);
+    const ReadRound* const round = read.round();
+    if (verdict.ok() && *verdict == Verdict::kMet) {
+      core->writers.Note(round->merged(), /*settled=*/static_cast<int>(round->Holders().size()) >= plan.needed);
+      reply.siblings =
+          SiblingsAfter(round->merged(), core->env.clock.WallNow().time_since_epoch().count(), op_id, seen);
+      co_return reply;
+    }
+    failed = verdict.ok() ? QuorumError(*verdict == Verdict::kPending, /*needed=*/1, round->Describe())
+                          : absl::UnavailableError(verdict.status().message());
+  }
+  reply.status = absl::Status(
+      failed.code(),
+      absl::StrCat("the write is durable, but the read that tells whether another one came between failed: ",
+                   failed.message()));
+  reply.outcome = MutationOutcome::kUnknown;
+  reply.context.clear();
+  co_return reply;
+}
+
+}  // namespace
+
+Task<ClientReply> RunConditional(CorePtr core, ClientRequest request, CheckedRequest checked) {
+  if (core->ring->state().level >= (checked.strict ? kLevelOfLeases : kLevelOfReplacingWrites)) {
+    return RunLeased(std::move(core), std::move(request), std::move(checked));
+  }
+  if (checked.strict) return RunConfirmed(std::move(core), std::move(request), std::move(checked));
+  return RunOnce(std::move(core), std::move(request), std::move(checked), /*stamp=*/0);
+}
+
+}  // namespace henge
