@@ -1,4 +1,4 @@
-// The writes that only linearizable and typed buckets serve: compare-and-set and increments.
+// Conditional writes, and increments.
 #include <utility>
 
 #include "client/src/impl.h"
@@ -8,12 +8,19 @@ inline namespace v0 {
 namespace {
 
 sdk::CallPtr WithCondition(sdk::CallPtr call, WriteCondition condition, sdk::WriteDone done) {
+  call->write_done = std::move(done);
+  if (condition.context.has_value()) {
+    call->op = call->op == ClientOp::kSet ? ClientOp::kPut : ClientOp::kDelete;
+    call->context = *std::move(condition.context);
+    call->if_unchanged = true;
+    call->needs_context = true;
+    return call;
+  }
   call->condition = condition.value.has_value() ? KeyCondition::kValue
                     : condition.version != 0    ? KeyCondition::kVersion
                                                 : KeyCondition::kAbsent;
   call->version = condition.version;
   call->expected = std::move(condition.value).value_or("");
-  call->write_done = std::move(done);
   return call;
 }
 

@@ -35,8 +35,8 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
     return DeadlineOf(timeout, sdk::SteadyClock::now());
   }
 
-  // The first call of a put or a delete. Without a context that is a read, unless the put is to be blind; the mutation
-  // then follows by itself.
+  // The first call of a put or a delete. That is a read if the write has no context and the nodes can't replace values
+  // by themselves; the mutation then follows.
   sdk::CallPtr MutationCall(ClientOp op, std::string_view key, std::string value, std::string_view context,
                             CallOptions options, sdk::WriteDone done);
 
@@ -44,7 +44,9 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
   bool IsSequenced(const CallOptions& options) const;
   // Whether only owners count for the calls with these options.
   bool IsStrict(const CallOptions& options) const;
-  // Whether the nodes also take a lease on the key before they make a conditional version (P43).
+  // Whether the cluster has this release level, as far as the client knows.
+  bool HasLevel(ReleaseLevel level) const;
+  // Whether the nodes take a lease on the key before they make a conditional version (P43, P55).
   bool TakesLeases(const CallOptions& options) const;
 
   // FAILED_PRECONDITION on an IO thread, where a blocking call would wait for itself; else OK.

@@ -1,5 +1,7 @@
-// Puts and deletes. Without a context the client reads the key first: what it replaces is then what it saw. If other
-// writers fill the record between the read and the put, the client reads again.
+// Puts and deletes. Without a context the node replaces what the key holds (P50).
+//
+// Before cluster version 0.6 the client reads the key first: what it replaces is then what it saw. If other writers
+// fill the record between the read and the put, the client reads again.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -30,9 +32,13 @@ bool Client::Impl::IsStrict(const CallOptions& options) const {
   return bucket != nullptr && bucket->mode == BucketMode::kStrict;
 }
 
-bool Client::Impl::TakesLeases(const CallOptions& options) const {
+bool Client::Impl::HasLevel(ReleaseLevel level) const {
   const RingPtr ring = engine_->topology().view()->ring();
-  return ring != nullptr && ring->state().level >= kLevelOfLeases && IsStrict(options);
+  return ring != nullptr && ring->state().level >= level;
+}
+
+bool Client::Impl::TakesLeases(const CallOptions& options) const {
+  return HasLevel(IsStrict(options) ? kLevelOfLeases : kLevelOfReplacingWrites);
 }
 
 struct Client::Impl::Mutation {
@@ -50,8 +56,11 @@ CallPtr Client::Impl::MutationCall(ClientOp op, std::string_view key, std::strin
                                    CallOptions options, sdk::WriteDone done) {
   const bool put = op == ClientOp::kPut;
   const bool as_given = !context.empty() || (put && options.blind);
-  if (as_given || IsSequenced(options)) {
-    CallPtr call = NewCall(!as_given && put ? ClientOp::kSet : op, key, options);
+  const bool is_set = !as_given && IsSequenced(options);
+  const bool replaces = !as_given && !is_set && HasLevel(kLevelOfReplacingWrites);
+  if (as_given || is_set || replaces) {
+    CallPtr call = NewCall(is_set && put ? ClientOp::kSet : op, key, options);
+    call->replace = replaces;
     call->value = std::move(value);
     call->context = context;
     call->write_done = std::move(done);
@@ -90,6 +99,10 @@ CallPtr Client::Impl::ReadBefore(std::shared_ptr<Mutation> mutation, std::string
     const bool out_of_reach = absl::IsUnavailable(seen.status()) || absl::IsDeadlineExceeded(seen.status());
     if (!seen.ok() && !(out_of_reach && (mutation->may_be_blind || has_next))) {
       return mutation->done(NotApplied(seen.status()));
+    }
+    if (seen.ok() && seen->facts.without_owner && mutation->op == ClientOp::kDelete) {
+      return mutation->done(NotApplied(absl::UnavailableError(
+          "no owner of the key answers, and their values would come back after a delete: try again")));
     }
     const std::shared_ptr<Impl> impl = weak.lock();
     if (impl == nullptr) return mutation->done(NotApplied(absl::CancelledError("the client has ended")));

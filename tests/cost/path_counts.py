@@ -28,6 +28,7 @@ from perf.redis_kinds import CACHE  # noqa: E402
 COUNTER = Path("tests/cost/liballocation_counter.so")  # in the build folder
 KEYS = 3000
 REQUESTS = 64_000
+SINGLE_PUTS = 2000
 ROUNDS = 3
 TABLETS = 6  # of a new bucket: two for each shard
 JOBS = "henge_requests_total"  # a job that is sent on counts at both nodes
@@ -119,10 +120,10 @@ def pipelines(command: str, port: int) -> Callable[[], int]:
     return load
 
 
-def sdk_calls(kind: str, nodes: CountedNodes) -> Callable[[], int]:
+def sdk_calls(kind: str, nodes: CountedNodes, clients: int = 64, calls: int = REQUESTS // 2) -> Callable[[], int]:
     def load() -> int:
-        flags = ["--in-place", "--no-prefill", "--keys", str(KEYS), "--value-size", "256", "--clients", "64",
-                 "--read-share", "1" if kind == "get" else "0", "--warm-up", "0", "--ops", str(REQUESTS // 2)]
+        flags = ["--in-place", "--no-prefill", "--keys", str(KEYS), "--value-size", "256", "--clients", str(clients),
+                 "--read-share", "1" if kind == "get" else "0", "--warm-up", "0", "--ops", str(calls)]
         return int(nodes.bench(flags, COMMAND_S)["stages"][0][kind]["ops"])
 
     return load
@@ -181,6 +182,10 @@ def of_cache_with_tablets(nodes: CountedNodes) -> Iterator[Finding]:
 
 def of_versioned_bucket(nodes: CountedNodes) -> Iterator[Finding]:
     yield Finding("allocations for a versioned put", sum(nodes.count(sdk_calls("put", nodes)).allocations), 70)
+    # One client, so that the replicas are equal at each put. The few other calls are those of gossip and anti-entropy.
+    puts = sdk_calls("put", nodes, clients=1, calls=SINGLE_PUTS)
+    yield Finding("requests of the client for a plain put", nodes.least(JOBS, puts), 1.01)
+    yield Finding("peer calls for it, one for each other owner", nodes.least("henge_peer_calls_total", puts), 2.1)
     yield Finding("allocations for a versioned get", sum(nodes.count(sdk_calls("get", nodes)).allocations), 33)
 
 

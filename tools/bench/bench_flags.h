@@ -9,8 +9,9 @@ namespace henge::bench {
 struct BenchFlags {
   BenchOptions options;
   bool json = false;
-  bool allow_errors = false;  // requests may fail: they are what is measured
-  bool announce = false;      // a line on stderr as each phase begins, for programs that watch the run
+  bool allow_errors = false;   // requests may fail: they are what is measured
+  bool announce = false;       // a line on stderr as each phase begins, for programs that watch the run
+  bool with_contexts = false;  // each put of a versioned bucket has the context of the last one
 };
 
 // Declares the options on `command`. The parser writes their values to `flags`, which must outlive the parsing, and

@@ -1,9 +1,6 @@
 // A Henge cluster, through the SDK.
 //
-// A put replaces the version that the benchmark last wrote, as an application with contexts does; blind puts would pile
-// up siblings. If the context is unknown, or others wrote meanwhile, the put reads first. Both steps count as one put,
-// and TakeNotes counts these reads. It also counts the puts that are repeated because the record had no room for
-// another version.
+// A put has no context, as in most applications. For comparison it may have that of the benchmark's last write instead.
 #pragma once
 
 #include <array>
@@ -20,7 +17,8 @@ namespace henge::bench {
 struct HengeTargetOptions {
   std::string bucket = "default";
   Quorum quorum;
-  uint64_t keys = 0;  // contexts are kept for the indices below it
+  uint64_t keys = 0;  // contexts and versions are kept for the indices below it
+  bool with_contexts = false;
 };
 
 class HengeTarget : public BenchTarget {
@@ -46,21 +44,15 @@ class HengeTarget : public BenchTarget {
     std::vector<std::string> contexts_;  // entry i is guarded by mutexes_[i % 64]
   };
 
-  void ReadThenPut(uint64_t index, std::string_view key, std::string_view value, Done done);
-  void Put(uint64_t index, std::string_view key, std::string_view value, std::string_view context, Done done);
-  // The SDK reads and writes until the record has room, or until the deadline. Asks it `repeats` times at most.
-  void ReplaceAll(uint64_t index, std::string_view key, std::string_view value, int repeats, Done done);
   void EndPut(uint64_t index, WriteResult written, const Done& done);
 
   Client client_;
   CallOptions call_options_;
   ContextTable contexts_;
-  std::atomic<uint64_t> context_reads_{0};
   std::atomic<uint64_t> conflicts_read_{0};
   std::atomic<uint64_t> retries_{0};
   std::atomic<uint64_t> stale_replicas_{0};
   std::atomic<uint64_t> fallback_writes_{0};
-  std::atomic<uint64_t> full_records_{0};
 };
 
 }  // namespace henge::bench

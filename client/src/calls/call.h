@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -21,6 +22,10 @@ namespace henge::sdk {
 
 using ReadDone = std::function<void(absl::StatusOr<ReadResult>)>;
 using WriteDone = std::function<void(WriteResult)>;
+
+// Stands in for a context that covers no version, where a node returns an empty one. A put would take that
+// for the wish to replace all values (P52).
+inline constexpr std::string_view kCoversNothing{"\0", 1};
 
 struct Lane;  // client/src/calls/lanes.h
 
@@ -38,10 +43,11 @@ struct Call {
   // Of the read before a put: end it if no owner is in reach and the stand-ins hold nothing. The put goes on blind
   // (P14).
   bool may_give_way = false;
-  bool if_unchanged = false;  // of a mutation: only if the context covers all versions
-  bool replace = false;       // of a put or a delete: the node replaces all that the key holds (P50)
-  uint32_t sites = 0;         // of a mutation: other sites that the reply waits for
-  bool asks_others = false;   // another node is connected, and gets the next attempt
+  bool if_unchanged = false;   // of a mutation: only if the context covers all versions
+  bool needs_context = false;  // the user's condition names one
+  bool replace = false;        // of a put or a delete: the node replaces all that the key holds (P50)
+  uint32_t sites = 0;          // of a mutation: other sites that the reply waits for
+  bool asks_others = false;    // another node is connected, and gets the next attempt
 
   // For linearizable buckets, as in v1::Request.
   KeyCondition condition = KeyCondition::kNone;

@@ -67,7 +67,8 @@ RetryVerdict DecideRetry(const RetryPolicy& policy, const AttemptFailure& failur
   if (free && failure.valid_for == SteadyDuration::zero()) return {.retry = true};
   // A node that asks for more time than is left may have room sooner: the last attempt costs it one more refusal.
   const SteadyDuration asked = std::min(failure.retry_after, left / 2);
-  const SteadyDuration delay = std::max({Backoff(policy, failure, attempts, left, random), asked, failure.valid_for});
+  const SteadyDuration backoff = free ? SteadyDuration::zero() : Backoff(policy, failure, attempts, left, random);
+  const SteadyDuration delay = std::max({backoff, asked, failure.valid_for});
   if (left - delay < kAttemptTimeMin) return {};
   return {.retry = true, .delay = delay, .cost = CostsQuota(failure) && !free ? policy.retry_cost : 0};
 }

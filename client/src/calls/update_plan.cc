@@ -90,7 +90,7 @@ void UpdatePlan::NoteWritten(WriteResult result, SteadyTime since, SteadyTime no
   written_ = std::move(result);
   settled_by_ = now + kRivalWait;
   awaited_.clear();
-  left_out_after_ = since + kBystanderWait;
+  left_out_after_ = IsSloppyLease() ? since : since + kBystanderWait;
 }
 
 UpdatePlan::Next UpdatePlan::OnRead(absl::StatusOr<ReadResult> read, uint32_t own, SteadyTime now) {
@@ -106,6 +106,7 @@ UpdatePlan::Next UpdatePlan::OnRead(absl::StatusOr<ReadResult> read, uint32_t ow
     WriteResult surfaced;
     surfaced.outcome = Outcome::kApplied;
     surfaced.facts = read->facts;
+    surfaced.context = context_;
     NoteWritten(std::move(surfaced), /*since=*/unseen_at_, now);
   }
   const bool replaced = written_.has_value() && resolver_ == nullptr && own == 0;
@@ -114,9 +115,11 @@ UpdatePlan::Next UpdatePlan::OnRead(absl::StatusOr<ReadResult> read, uint32_t ow
                                    "read the key"),
                 Outcome::kUnknown);
   }
-  if (written_.has_value() && (replaced || !read->has_conflict())) {
+  const bool is_newest = resolver_ == nullptr && own == 1 && IsSloppyLease();
+  if (written_.has_value() && (replaced || is_newest || !read->has_conflict())) {
     written_->siblings = static_cast<uint32_t>(read->values.size());
-    written_->context = std::move(read->context);
+    // The read's context must not cover a value that the function has never seen.
+    if (own == 1 && !read->has_conflict()) written_->context = std::move(read->context);
     return End(*std::move(written_));
   }
   if (Awaits(*read, own, now)) return Next::kRead;
@@ -183,6 +186,7 @@ UpdatePlan::Next UpdatePlan::OnWritten(const OpId& op, WriteResult result, Stead
     }
     return End(std::move(result));
   }
+  if (!strict_) leased_ = result.facts.leased;
   const uint32_t versions_wanted = change_.kind == Change::Kind::kDelete ? 0 : 1;
   if (result.siblings <= versions_wanted) return End(std::move(result));
   ++collisions_;

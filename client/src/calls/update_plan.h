@@ -1,15 +1,16 @@
 // The decisions of Client::Update: what to write after a read, and what to do after a write. It does no I/O.
 //
 // Each write is conditional: a node refuses it if the key has a version that the read did not show. The change was then
-// not made, and the function runs again over a new read. In a strict bucket the node has a lease on the key (P43). So
-// versions stand side by side only after a failure, or if others write without conditions. In a sloppy bucket, two
-// nodes may also take writes at the same instant. The plan never makes its change twice:
+// not made, and the function runs again over a new read. The node has a lease on the key (P43). So versions stand
+// side by side only after a failure, or if others write without conditions. A sloppy write may lack the lease (P55),
+// and two nodes may then take writes at the same instant. The plan never makes its change twice:
 //
 // - With a resolver it merges the versions. Its change is in one of them.
 // - Without one, the writers of the two versions agree by the order in which every reader gets them. The writer of the
 //   older one takes its version back and makes its change on top of the newer one, on which others may have built. If
 //   that does not come, the writer of the newer one does so. Under leases the newest version has all acknowledged
 //   changes, and stays. Its writer waits for the others as everybody does, and then writes it once more over them.
+//   In a sloppy bucket the other versions may have acknowledged changes too. So there they stay, and nobody waits.
 // - Once its version is gone, somebody who had read it has replaced it. The change is then a part of what is there.
 //   If that took long, somebody may have gone on with the newer version alone: then the outcome is unknown.
 //
@@ -72,6 +73,8 @@ class UpdatePlan {
   Next Fail(absl::Status status, Outcome outcome);
   // Of a plan that fails now. A write that was refused may still come to light.
   Outcome OutcomeSoFar() const { return written_op_.IsNone() ? Outcome::kNotApplied : Outcome::kUnknown; }
+  // Whether the last write had a lease, although others may write the key without one.
+  bool IsSloppyLease() const { return leased_ && !strict_; }
   // Whether to wait for the writers of concurrent versions.
   bool Awaits(const ReadResult& read, uint32_t own, SteadyTime now);
   // The change is made, but other versions may stand beside it. Others may have seen them from `since` on.

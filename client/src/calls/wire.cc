@@ -29,6 +29,13 @@ absl::Status CheckCall(const Call& call) {
   if (call.context.size() > kContextBytesMax) {
     return TooLong("context", call.context.size(), kContextBytesMax, "pass on what a read of this key returned");
   }
+  if (call.context == kCoversNothing && (call.op != ClientOp::kPut || call.if_unchanged)) {
+    return absl::InvalidArgumentError(
+        "the context of this result covers no value: read the key, and pass that context");
+  }
+  if (call.needs_context && call.context.empty()) {
+    return absl::InvalidArgumentError("the condition has an empty context: pass that of a read of this key");
+  }
   if (call.bucket.size() > kBucketNameBytesMax) {
     return TooLong("bucket name", call.bucket.size(), kBucketNameBytesMax, "no bucket has such a name");
   }
@@ -48,7 +55,8 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
   request->set_op(static_cast<v1::Op>(call.op));
   if (call.bucket != "default") request->set_bucket(call.bucket);
   request->set_key(call.key);
-  if (!call.context.empty()) request->set_context(call.context);
+  const bool is_blind = call.op == ClientOp::kPut && call.context == kCoversNothing;
+  if (!call.context.empty() && !is_blind) request->set_context(call.context);
   request->set_op_id_high(call.op_id.high);
   request->set_op_id_low(call.op_id.low);
   if (call.is_mutation()) {
@@ -56,6 +64,7 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
     request->set_retry(call.maybe_applied);
     request->set_sites(call.sites);
     request->set_if_unchanged(call.if_unchanged);
+    request->set_replace(call.replace);
     request->set_expires_at_ms(call.expires_at_ms);
     if (call.ttl_ms.has_value()) request->set_ttl_ms(static_cast<uint64_t>(*call.ttl_ms));
   }
@@ -126,6 +135,8 @@ Facts FactsOf(const v1::Facts& wire, int attempts) {
   facts.linearizable = wire.linearizable();
   facts.typed = wire.typed();
   facts.sites = wire.sites();
+  facts.partial = wire.partial();
+  facts.leased = wire.leased();
   return facts;
 }
 

@@ -55,6 +55,7 @@ Connection::Connection(IoLoop& loop, CallSink& sink, RandomIds& random, std::str
       address_(std::move(address)),
       connect_timeout_(options.connect_timeout),
       patience_(options.retry.patience > Millis(0) ? SteadyDuration(options.retry.patience) : SteadyDuration::max()),
+      retries_freely_(options.retry.attempts_max == 0),
       credentials_(credentials),
       channel_(MakeChannel(address_, options.connect_timeout, credentials_, AfterFailure::kWaits)),
       kv_(v1::Kv::NewStub(channel_)),
@@ -195,6 +196,14 @@ bool Connection::Send(CallPtr& call, SteadyTime now, When when) {
   return true;
 }
 
+SteadyTime Connection::ValidUntil(const Call& call, SteadyTime now, SteadyTime due) const {
+  if (!call.replace) return due;
+  const SteadyDuration longest =
+      BackoffAfter(call.moves, SteadyDuration(RetryPolicy().patience), kPatienceDoublingsMax);
+  if (call.attempts > 1 || !retries_freely_) return std::min(due, now + longest);
+  return std::min(due, now + replace_validity_.For(call.bytes(), in_flight_.size(), longest));
+}
+
 SteadyTime Connection::Transmit(CallPtr call, SteadyTime now) {
   const SteadyDuration patience = Patience(*call);
   const SteadyTime due = call->deadline - now > patience ? now + patience : call->deadline;
@@ -202,12 +211,12 @@ SteadyTime Connection::Transmit(CallPtr call, SteadyTime now) {
   call->time_for_answer = TimeForAnswer();
   FillRequest(*call, call->deadline - TimeAtNode(call->deadline - now), request);
   if (call->is_mutation()) {
-    const std::optional<MonotonicTime> until = node_clock_.At(MonotonicTime(due.time_since_epoch()));
+    call->valid_until = ValidUntil(*call, now, due);
+    const std::optional<MonotonicTime> until = node_clock_.At(MonotonicTime(call->valid_until.time_since_epoch()));
     if (until.has_value()) request->set_valid_until_us(TimeToWire(*until));
-    call->valid_until = due;
     if (call->maybe_applied) {
-      request->set_retry_age_us(
-          static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(due - call->started).count()));
+      request->set_retry_age_us(static_cast<uint64_t>(
+          std::chrono::ceil<std::chrono::microseconds>(call->valid_until - call->started).count()));
     }
   }
   call->since = now;
@@ -319,7 +328,10 @@ void Connection::OnFrame(Session&, v1::ServerFrame& frame) {
     }
     for (const v1::Reply& reply : frame.replies()) {
       taken_.push_back(in_flight_.Take(reply.id()));
-      if (taken_.back() != nullptr) lanes_.OnReply(*taken_.back(), reply, heard_at_);
+      const Call* const call = taken_.back().get();
+      if (call == nullptr) continue;
+      lanes_.OnReply(*call, reply, heard_at_);
+      if (call->replace && call->sites == 0) replace_validity_.NoteAnswer(heard_at_ - call->since);
     }
     TransmitWaiting(heard_at_);
   }

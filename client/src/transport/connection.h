@@ -17,6 +17,7 @@
 #include "client/src/calls/in_flight_table.h"
 #include "client/src/calls/lanes.h"
 #include "client/src/calls/random_ids.h"
+#include "client/src/calls/replace_validity.h"
 #include "client/src/transport/channel.h"
 #include "client/src/transport/io_loop.h"
 #include "client/src/transport/recent_latency.h"
@@ -142,6 +143,8 @@ class Connection final : public SessionOwner,
   // These are called with mutex_ held.
   // Puts the call into a frame. Returns when it must be looked at.
   SteadyTime Transmit(CallPtr call, SteadyTime now);
+  // Returns when the node must no longer begin the mutation: at `due`, or sooner.
+  SteadyTime ValidUntil(const Call& call, SteadyTime now, SteadyTime due) const;
   void TransmitWaiting(SteadyTime now);
   void TakeStuck(SteadyTime now, std::vector<CallPtr>* stuck);
   v1::Request* AddRequest(size_t bytes);
@@ -159,6 +162,7 @@ class Connection final : public SessionOwner,
   const std::string address_;
   const SteadyDuration connect_timeout_;
   const SteadyDuration patience_;
+  const bool retries_freely_;  // only the deadline ends the attempts of a call
   const Credentials credentials_;
   const std::shared_ptr<grpc::Channel> channel_;
   const std::unique_ptr<v1::Kv::Stub> kv_;
@@ -195,6 +199,7 @@ class Connection final : public SessionOwner,
   InFlightTable in_flight_;
   Lanes lanes_;
   RemoteClock node_clock_;
+  ReplaceValidity replace_validity_;
   SteadyTime sweep_at_ = SteadyTime::max();
   absl::Status last_error_;
   std::string foreign_cluster_;

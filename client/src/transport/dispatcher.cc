@@ -68,6 +68,15 @@ bool MayUndoLaterWrites(const Call& call, const RingPtr& ring) {
   return UndoesLaterWrites(call.op, call.replaces_all(), conflict);
 }
 
+// Returns the result of a write that has succeeded.
+WriteResult ReceiptOf(const Call& call, v1::Reply& reply) {
+  WriteResult result = TakeWriteResult(reply, call.attempts);
+  result.blind = call.replace && result.facts.without_owner;
+  const bool is_versioned = !result.facts.linearizable && !result.facts.typed;
+  if (is_versioned && result.context.empty()) result.context = kCoversNothing;
+  return result;
+}
+
 // The last attempt may say that it wrote nothing. An earlier one may still have been applied, and the error says so.
 absl::Status ForWholeCall(const Call& call, const absl::Status& last) {
   if (!call.maybe_applied || last == call.doubt) return last;
@@ -216,7 +225,7 @@ void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
     from.NoteSuccess();
     Release(*call);
     if (call->is_mutation()) {
-      call->write_done(TakeWriteResult(reply, call->attempts));
+      call->write_done(ReceiptOf(*call, reply));
     } else {
       const bool known = reply.own() <= static_cast<uint32_t>(reply.values_size());
       if (call->own != nullptr) *call->own = known ? reply.own() : 0;
@@ -252,7 +261,9 @@ void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
   // The node has room for other keys. The call comes back later, since another node would need the same lease (P43).
   const bool busy_key = failure.did_nothing && reply.busy_key();
   if (busy_key) ForgetTried(*call);
-  if (failure.did_nothing && !busy_key && IsTransient(failure.code)) from.Avoid(SteadyClock::now());
+  // The first attempt of a replacing write has so little time that a healthy node may miss it.
+  const bool was_hurried = call->replace && call->attempts == 1 && failure.code == absl::StatusCode::kDeadlineExceeded;
+  if (failure.did_nothing && !busy_key && !was_hurried && IsTransient(failure.code)) from.Avoid(SteadyClock::now());
   if (!failure.did_nothing && IsTransient(failure.code)) from.NoteFailure(SteadyClock::now());
   // Only this node's copy of the record is damaged, until it is mended. Another owner can serve the call.
   if (failure.did_nothing && failure.code == absl::StatusCode::kDataLoss) failure.code = absl::StatusCode::kUnavailable;
@@ -341,6 +352,8 @@ void Dispatcher::End(CallPtr call, absl::Status status) {
   WriteResult result;
   result.outcome = call->maybe_applied ? Outcome::kUnknown : Outcome::kNotApplied;
   result.status = std::move(status);
+  // With an empty context the caller's next put would replace all values.
+  result.context = call->context;
   result.facts = call->facts;
   result.facts.attempts = call->attempts;
   call->write_done(std::move(result));

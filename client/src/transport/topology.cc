@@ -165,12 +165,12 @@ void Topology::Fetch(const std::shared_ptr<Connection>& from, SteadyDuration tim
         return from->admin().AsyncGetClusterState(context, StateRequest(), cq);
       },
       [this, done = std::move(done)](absl::Status status, v1::ClusterStateReply& reply) mutable {
-        if (status.ok()) status = Install(reply.state());
+        if (status.ok()) status = Install(reply.state(), ReleaseLevel(reply.level()));
         done(std::move(status));
       });
 }
 
-absl::Status Topology::Install(const std::string& encoded) {
+absl::Status Topology::Install(const std::string& encoded, ReleaseLevel level) {
   auto state = ClusterState::Decode(encoded);
   if (!state.ok()) {
     return absl::InternalError(absl::StrCat("it sent a cluster state that this client can't read (",
@@ -181,6 +181,8 @@ absl::Status Topology::Install(const std::string& encoded) {
   if (origin_ != ClusterId() && origin_ != state->origin()) return OtherCluster(state->origin(), origin_);
   if (state->version.value() <= current->version()) return absl::OkStatus();
   origin_ = state->origin();
+  // The encoding for clients lacks the level, and nodes before release 0.6 don't tell it.
+  state->level = std::max(state->level, level);
   std::vector<std::string> addresses;
   for (const Member& member : state->members) {
     if (!endpoints_only_) addresses.push_back(member.client_address);

@@ -49,7 +49,7 @@ class Topology {
   // As Fetch, but asks again while there is no connection and no other endpoint has answered.
   void FetchFirst(std::shared_ptr<Connection> from, SteadyTime deadline, std::function<void(absl::Status)> done);
   void FetchNewer();
-  absl::Status Install(const std::string& state);
+  absl::Status Install(const std::string& state, ReleaseLevel level);
   // Whether a connected endpoint turned out to be of another cluster.
   absl::Status CheckEndpoints() const;
   bool Closed() const;

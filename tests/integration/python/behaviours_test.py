@@ -36,8 +36,14 @@ def python_caller(make, endpoints, failover_ms):
             "put-if-absent": ("put_if", [key, b"2"], {"version": 0}),
             "append": ("update", [key, lambda now: now.value + b"+"], {}),
         }.get(name, ("execute", [name, key], {}) if name.isupper() else (name, [key], {}))
+        options = {"bucket": bucket, "timeout": timeout_ms / 1000}
         try:
-            getattr(client, method)(*arguments, bucket=bucket, timeout=timeout_ms / 1000, **keywords)
+            if name == "put-twice":
+                client.put(key, b"3", context=client.put(key, b"2", blind=True, **options).context, **options)
+            elif name == "put-if-unchanged":
+                client.put_if(key, b"2", context=client.get(key, **options).context, **options)
+            else:
+                getattr(client, method)(*arguments, **options, **keywords)
         except henge.NotApplied as error:
             return f"not-applied {error.code.name}"
         except henge.OutcomeUnknown as error:
@@ -57,7 +63,8 @@ def described(requests, owners):
             assert request.op_id_high and request.valid_until_us and bool(request.retry_age_us) == request.retry
             words += ["same"] * ((request.op_id_high, request.op_id_low) == last_id)
             last_id = request.op_id_high, request.op_id_low
-        yield " ".join(words + [flag for flag in ("context", "if_unchanged", "retry") if getattr(request, flag, False)])
+        flags = ("context", "if_unchanged", "replace", "retry")
+        yield " ".join(words + [flag for flag in flags if getattr(request, flag, False)])
 
 
 class BehaviourTest(SdkTest):
@@ -87,8 +94,10 @@ class BehaviourTest(SdkTest):
     def check_table(self, caller):
         direct = self.new_client(endpoints=self.nodes.direct, endpoints_only=True)
         for number, (name, row) in enumerate(TABLE.items()):
+            self.nodes.former = row.get("former", False)
             with self.subTest(name), caller(self.nodes.endpoints, row.get("failover_ms", LONG_MS)) as call:
                 self.check_row(call, direct, f"{row.get('key', '')}{self.id()}:{number}", row)
+        self.nodes.former = False
 
     def test_a_write_that_waits_for_sites_stays_at_its_node(self):
         client = self.new_client(failover_timeout=0.05, sites=1)

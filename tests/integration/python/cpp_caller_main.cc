@@ -27,6 +27,15 @@ std::string Call(henge::Client& client, const std::string& call, const std::stri
   if (call == "delete") return Ending(client.Delete(key, {}, options));
   if (call == "increment") return Ending(client.Increment(key, 1, options));
   if (call == "put-if-absent") return Ending(client.PutIf(key, "2", henge::WriteCondition::Absent(), options));
+  if (call == "put-twice") {
+    henge::CallOptions blind = options;
+    blind.blind = true;
+    return Ending(client.Put(key, "3", client.Put(key, "2", {}, blind).context, options));
+  }
+  if (call == "put-if-unchanged") {
+    const std::string context = client.Get(key, options).value_or(henge::ReadResult()).context;
+    return Ending(client.PutIf(key, "2", henge::WriteCondition::Unchanged(context), options));
+  }
   if (call == "append") {
     const auto append = [](const henge::ReadResult& now) { return henge::Change::Write(now.values.at(0) + "+"); };
     return Ending(client.Update(key, append, nullptr, options));

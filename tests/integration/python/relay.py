@@ -59,6 +59,10 @@ class Relay(grpc.GenericRpcHandler):
             reply = self._channel.unary_unary(method)(data)
         except grpc.RpcError as error:
             context.abort(error.code(), error.details())
+        if self._nodes.former and method.endswith("/GetRing"):
+            reply += b"\x38\x00"  # replacing_writes = false: the last value of a field counts
+        if self._nodes.former and method.endswith("/GetClusterState"):
+            reply += b"\x20\x00"  # level = 0
         return context.abort(grpc.StatusCode.UNAVAILABLE, "by the relay") if fault == "lose" else reply
 
     def _watch(self, data, context):
@@ -68,7 +72,7 @@ class Relay(grpc.GenericRpcHandler):
             yield from upstream
 
     def _session(self, frames, context):
-        replies, to_lose = queue.SimpleQueue(), set()
+        replies, to_lose, to_empty = queue.SimpleQueue(), set(), set()
 
         def passed():
             with contextlib.suppress(grpc.RpcError):
@@ -78,6 +82,7 @@ class Relay(grpc.GenericRpcHandler):
                         replies.put(pb.ServerFrame(replies=[fault]))
                     elif fault != "silent":
                         to_lose.update([request.id] if fault == "lose" else [])
+                        to_empty.update([request.id] if fault == "no-context" else [])
                         yield pb.ClientFrame(requests=[request]).SerializeToString()
 
         def receive():
@@ -91,11 +96,16 @@ class Relay(grpc.GenericRpcHandler):
         context.send_initial_metadata([one for one in upstream.initial_metadata() or () if one[0].startswith("henge")])
         threading.Thread(target=receive, daemon=True).start()
         while (frame := replies.get()) and not to_lose.intersection(reply.id for reply in frame.replies):
+            for reply in frame.replies:
+                if reply.id in to_empty:
+                    reply.context = b""
             yield frame
         context.abort(grpc.StatusCode.UNAVAILABLE, "by the relay")
 
 
 class RelayedNodes(RedisNodes):
+    former = False  # clients that connect now take the nodes for ones of cluster version 0.5
+
     def __enter__(self):
         self.script = Script()
         self.direct = [f"127.0.0.1:{port}" for port in processes.free_ports(self.size)]

@@ -4,6 +4,7 @@ import unittest
 
 from fixture import henge
 from henge._update_plan import UpdatePlan
+from henge.v1 import client_pb2 as pb
 
 OP = (1, 2)
 
@@ -15,7 +16,7 @@ def read(*values):
 def after_write(result=None, resolver=None, leased=False):
     plan = UpdatePlan(lambda now: now.value + b"+", resolver, None, strict=leased, leased=leased)
     write = plan.on_read(read(b"a"), 0, now=10)
-    assert plan.on_written(write, OP, result or henge.Receipt(b"", 2, 0, None), retried=True, now=10) is None
+    assert plan.on_written(write, OP, result or henge.Receipt(b"", 2, 0, pb.Facts()), retried=True, now=10) is None
     assert plan.sought == OP
     return plan
 
@@ -35,6 +36,11 @@ class UpdatePlanTest(unittest.TestCase):
         plan = after_write(leased=True)
         self.assertIsNone(plan.on_read(read(b"a+", b"ab"), 1, now=10.5))
         self.assertEqual(plan.on_read(read(b"a+", b"ab"), 1, now=11.6).value, b"a+")
+
+    def test_in_a_sloppy_bucket_a_lease_drops_no_other_version(self):
+        leased = henge.Receipt(b"mine", 2, 0, pb.Facts(leased=True))
+        self.assertEqual(after_write(leased).on_read(read(b"a+", b"ab"), 1, now=10).context, b"mine")
+        self.assertRaises(henge.OutcomeUnknown, after_write(leased).on_read, read(b"abc"), 0, now=10.1)
 
     def test_a_replaced_version_counts_unless_that_took_long(self):
         self.assertTrue(after_write().on_read(read(b"a+b"), 0, now=10.5).written)

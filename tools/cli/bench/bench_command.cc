@@ -126,6 +126,7 @@ void DeclareBenchCommand(CLI::App& app, Action& chosen) {
       "bench", "Measure the cluster under load, in a temporary bucket with the settings of --bucket");
   bench::DeclareBenchFlags(*command, *flags);
   command->add_flag("--in-place", *in_place, "use --bucket itself, and leave the keys there");
+  command->add_flag("--with-contexts", flags->with_contexts, "give each put the context of the key's last one");
   command->callback([&chosen, flags, in_place] {
     chosen = [flags, in_place](Context& context) {
       return *in_place ? BenchInPlace(context, *flags) : Bench(context, *flags);

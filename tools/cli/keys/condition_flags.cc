@@ -6,7 +6,8 @@
 
 namespace henge::cli {
 
-std::optional<WriteCondition> ConditionFlags::Condition() const {
+std::optional<WriteCondition> ConditionFlags::Condition(const std::string& context) const {
+  if (unchanged) return WriteCondition::Unchanged(context);
   if (value.has_value()) return WriteCondition::Value(*value);
   if (version.has_value()) return WriteCondition::Version(*version);
   return absent ? std::optional(WriteCondition::Absent()) : std::nullopt;
@@ -14,6 +15,8 @@ std::optional<WriteCondition> ConditionFlags::Condition() const {
 
 void AddConditionFlags(CLI::App& command, ConditionFlags& flags, bool with_absent) {
   CLI::Option* const context = command.get_option("--context");
+  command.add_flag("--if-unchanged", flags.unchanged, "Only if nobody has written the key since the read of --context")
+      ->needs(context);
   CLI::Option* const version =
       command.add_option("--if-version", flags.version, "Only if the key has this version; linearizable buckets")
           ->transform(CLI::Validator(ReadWholeNumber, ""))

@@ -1,4 +1,4 @@
-// The options by which put and delete become conditional in a linearizable bucket.
+// The options by which put and delete become conditional.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +12,12 @@ namespace henge::cli {
 
 struct ConditionFlags {
   bool absent = false;
+  bool unchanged = false;
   std::optional<uint64_t> version;
   std::optional<std::string> value;
 
-  // None if no option was given.
-  std::optional<WriteCondition> Condition() const;
+  // None if no option was given. `context` is that of --context.
+  std::optional<WriteCondition> Condition(const std::string& context) const;
 };
 
 // Call it after the command has its option --context. `with_absent`: also add --if-absent.

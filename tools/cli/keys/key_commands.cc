@@ -82,11 +82,11 @@ ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult
     context.out() << (result.facts.linearizable ? absl::StrCat(", version ", result.version) : "") << '\n';
   }
   if (result.blind) {
-    context.Say(
-        "the key could not be read first, so the value replaced nothing: put it again when its owners are back");
-  }
-  if (result.facts.without_owner) {
+    context.Say("no owner of the key answers, so their values stay beside this one: put it again when they are back");
+  } else if (result.facts.without_owner) {
     context.Say("no owner of the key answers: newer values than those in other nodes' hints are not touched");
+  } else if (result.facts.partial) {
+    context.Say("too few owners of the key answer: a value that only the others hold appears when they are back");
   }
   if (result.siblings > 1) {
     context.Say(absl::StrCat("the key now has ", result.siblings,
@@ -138,7 +138,7 @@ ExitCode Put(Context& context, const PutFlags& flags) {
   options.ttl = ttl;
   options.blind = flags.blind;
   options.sites = flags.sites;
-  const std::optional<WriteCondition> condition = flags.condition.Condition();
+  const std::optional<WriteCondition> condition = flags.condition.Condition(*causal);
   return ReportWrite(context, flags.key,
                      condition.has_value() ? client->PutIf(flags.key, *value, *condition, options)
                                            : client->Put(flags.key, *value, *causal, options),
@@ -152,7 +152,7 @@ ExitCode Delete(Context& context, const DeleteFlags& flags) {
   if (!client.ok()) return context.Fail(client.status());
   CallOptions options = context.CallOptionsFor(*client);
   options.sites = flags.sites;
-  const std::optional<WriteCondition> condition = flags.condition.Condition();
+  const std::optional<WriteCondition> condition = flags.condition.Condition(*causal);
   return ReportWrite(context, flags.key,
                      condition.has_value() ? client->DeleteIf(flags.key, *condition, options)
                                            : client->Delete(flags.key, *causal, options),
@@ -215,6 +215,9 @@ ExitCode Get(Context& context, const std::string& key) {
   if (output == Output::kJson) context.out() << PrettyJson(ReadJson(context.flags().bucket, key, *read)) << '\n';
   if (read->facts.without_owner) {
     context.Say("no owner of the key answers: this comes from other nodes' hints, and older values may be missing");
+  } else if (read->facts.partial) {
+    context.Say(absl::StrCat("only ", read->facts.primaries, " of the ", read->facts.needed,
+                             " owners that the read asks for answered: the others may hold a newer value"));
   }
   if (!read->found()) {
     context.Say(absl::StrCat("'", Escape(key), "' is not in bucket '", context.flags().bucket, "'"));
@@ -239,7 +242,7 @@ void DeclareKeyCommands(CLI::App& app, Action& chosen) {
       put->add_option("--value", put_flags->literal, "The value as it stands: --value=- writes a dash")
           ->type_name("TEXT")
           ->excludes(value);
-  put->add_flag("--blind", put_flags->blind, "Don't read first: the value becomes a sibling of what is there");
+  put->add_flag("--blind", put_flags->blind, "Replace nothing: the value becomes a sibling of what is there");
   put->add_option("--context", put_flags->context, "Replace what this context of an earlier read covers")
       ->type_name("BASE64");
   put->add_option("--ttl", put_flags->ttl, "Expire after this long; none for never, whatever the bucket sets")

@@ -50,6 +50,7 @@ int64_t UnixMillis(const Expiry& expiry) {
 Json ReadFactsJson(const Facts& facts) {
   return {{"state_version", facts.state_version}, {"needed", facts.needed},
           {"answered", facts.answered},           {"stale", facts.stale},
+          {"primaries", facts.primaries},         {"partial", facts.partial},
           {"coordinator", facts.coordinator},     {"attempts", facts.attempts},
           {"without_owner", facts.without_owner}};
 }
@@ -62,6 +63,8 @@ Json WriteFactsJson(const Facts& facts) {
           {"fallbacks", facts.fallbacks},
           {"fallback_available", facts.fallback_available},
           {"without_owner", facts.without_owner},
+          {"partial", facts.partial},
+          {"leased", facts.leased},
           {"coordinator", facts.coordinator},
           {"attempts", facts.attempts}};
 }

@@ -8,7 +8,7 @@ from typing import Any, TypeVar, Unpack
 from . import _checks
 from ._checks import Bytes, Key, Seconds
 from ._errors import BatchError, Code, Error, InvalidArgument, NotApplied, Unavailable
-from ._request import Request, read_of
+from ._request import COVERS_NOTHING, Request, read_of
 from ._results import Read, Receipt
 from ._retry import Attempts, refused
 from ._scope import Options, Scope
@@ -17,6 +17,7 @@ from .v1 import client_pb2 as pb
 
 T = TypeVar("T")
 K = TypeVar("K", bound=Key)
+COVERS_NO_VALUE = "this context covers no value: read the key, and pass that context"
 
 
 def get(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Read]:
@@ -30,7 +31,7 @@ def put(scope: Scope, key: Key, value: Bytes, *, context: Bytes | None = None, t
         blind: bool = False, **options: Unpack[Options]) -> Steps[Receipt]:
     """Replaces the values that `context` covers, or without one those that the key has now.
 
-    `ttl`: None for that of the bucket, 0 for never. `blind` saves the read, and adds the value as a sibling.
+    `ttl`: None for that of the bucket, 0 for never. `blind` replaces nothing: the value becomes a sibling.
     """
     return _mutate(scope.using(options), pb.OP_PUT, _checks.key(key), context, blind, value=_checks.data(value),
                    ttl_ms=_checks.ttl_ms(ttl))
@@ -43,14 +44,25 @@ def delete(scope: Scope, key: Key, *, context: Bytes | None = None, **options: U
 
 def _mutate(scope: Scope, op: pb.Op, key: bytes, context: Bytes | None, blind: bool, **fields: Any) -> Steps[Receipt]:
     given = b"" if context is None else _checks.data(context, "context")
+    if given == COVERS_NOTHING:
+        if op != pb.OP_PUT:
+            raise InvalidArgument(COVERS_NO_VALUE)
+        given, blind = b"", True
     deadline = yield from scope.begin()
     if given or blind:
         return (yield from Request(scope, deadline, op, key, context=given, **fields).write())
-    bucket, rounds = scope.known_bucket(), Attempts(deadline, scope.cluster.quota)
-    while bucket is None or bucket.kind == "versioned":
+    bucket = scope.known_bucket()
+    may_be_versioned = bucket is None or bucket.kind == "versioned"
+    if may_be_versioned and scope.cluster.ring.replacing_writes:
+        return (yield from Request(scope, deadline, op, key, replace=True, **fields).write())
+    # Before cluster version 0.6 the client reads what it replaces.
+    rounds = Attempts(deadline, scope.cluster.quota)
+    while may_be_versioned:
         seen = yield from _read_before(scope, deadline, key, may_be_blind=op == pb.OP_PUT)
         if seen is not None and (seen.facts.linearizable or seen.facts.typed):
             break
+        if seen is not None and seen.facts.without_owner and op == pb.OP_DELETE:
+            raise Unavailable("no owner of the key answers, and their values would come back after a delete: try again")
         try:
             receipt = yield from Request(scope, deadline, op, key, context=seen and seen.context, **fields).write()
         except NotApplied as error:
@@ -100,26 +112,37 @@ def persist(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Receipt
     return _write(scope.using(options), pb.OP_PERSIST, key)
 
 
-def _condition(version: int | None, equals: Bytes | None) -> dict[str, Any]:
-    if version is None and equals is not None:
-        return {"condition": pb.CONDITION_VALUE, "expected": _checks.data(equals)}
-    if version is None or equals is not None:
-        raise InvalidArgument("give either version= or equals=; an absent key has version 0")
-    return {"condition": pb.CONDITION_VERSION if version else pb.CONDITION_ABSENT,
-            "version": _checks.integer(version, "version", 0, 2**64 - 1)}
+def _write_if(scope: Scope, key: Key, deletes: bool, version: int | None, equals: Bytes | None, context: Bytes | None,
+              **fields: Any) -> Steps[Receipt]:
+    if [version, equals, context].count(None) != 2:
+        raise InvalidArgument("give either version=, equals= or context=; an absent key has version 0")
+    if context is not None:
+        if (seen := _checks.data(context, "context")) in (b"", COVERS_NOTHING):
+            raise InvalidArgument(COVERS_NO_VALUE)
+        return _write(scope, pb.OP_DELETE if deletes else pb.OP_PUT, key, context=seen, if_unchanged=True, **fields)
+    if equals is not None:
+        fields.update(condition=pb.CONDITION_VALUE, expected=_checks.data(equals))
+    elif version is not None:
+        fields.update(condition=pb.CONDITION_VERSION if version else pb.CONDITION_ABSENT,
+                      version=_checks.integer(version, "version", 0, 2**64 - 1))
+    return _write(scope, pb.OP_DELETE_IF if deletes else pb.OP_SET, key, **fields)
 
 
 def put_if(scope: Scope, key: Key, value: Bytes, *, version: int | None = None, equals: Bytes | None = None,
-           ttl: Seconds | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
-    """Compare-and-set in a linearizable bucket. An absent key has version 0. Raises ConditionFailed."""
-    return _write(scope.using(options), pb.OP_SET, key, value=_checks.data(value), ttl_ms=_checks.ttl_ms(ttl),
-                  **_condition(version, equals))
+           ttl: Seconds | None = None, context: Bytes | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
+    """Writes the value only if a condition holds. Otherwise it raises ConditionFailed.
+
+    `context`, in any bucket: nobody has written the key since the read that returned it. `version` and `equals` are for
+    linearizable buckets, in which an absent key has version 0.
+    """
+    return _write_if(scope.using(options), key, False, version, equals, context, value=_checks.data(value),
+                     ttl_ms=_checks.ttl_ms(ttl))
 
 
 def delete_if(scope: Scope, key: Key, *, version: int | None = None, equals: Bytes | None = None,
-              **options: Unpack[Options]) -> Steps[Receipt]:
+              context: Bytes | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
     """As put_if(), for a delete."""
-    return _write(scope.using(options), pb.OP_DELETE_IF, key, **_condition(version, equals))
+    return _write_if(scope.using(options), key, True, version, equals, context)
 
 
 def increment(scope: Scope, key: Key, by: int = 1, *, ttl: Seconds | None = None,

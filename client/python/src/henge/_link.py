@@ -19,6 +19,7 @@ from ._channel import Dialer, failure_of
 from ._errors import Code
 from ._retry import Cause, Failure
 from ._steps import Slot, Steps, filled
+from ._validity import ReplaceValidity
 from ._watch_stream import NodeWatch, SingleWatch, WatchStream
 from .v1 import client_pb2 as pb
 
@@ -38,6 +39,7 @@ class Link:
         self._calls: dict[grpc.Channel, set[Any]] = {self._channel: set()}  # the worker adds channels
         self._watches: WatchStream | None = None
         self._watching = threading.Lock()
+        self.replace_validity = ReplaceValidity()
         self._metadata = dialer.metadata()
         self._gone = Failure(Cause.UNSENT, Code.UNAVAILABLE, f"{address}: the connection has ended")
         self._ids = itertools.count(1)
@@ -146,6 +148,9 @@ class Link:
         else:
             self._outbox.put(number)
         return slot
+
+    def calls_in_flight(self) -> int:
+        return len(self._waiting)
 
     def forget(self, number: int) -> None:
         self._unsent.pop(number, None)

@@ -12,9 +12,13 @@ from ._results import Read, Receipt
 from ._retry import Attempts, Cause, Failure, budget_us
 from ._scope import Scope
 from ._steps import Steps
+from ._validity import LONGEST_S
 from .v1 import client_pb2 as pb
 
 TRIAL_S = 0.1  # for the answer of a suspect node, besides the round trip
+# It stands in for a context that covers no version, where a node returns an empty one. A put would take that
+# for the wish to replace all values (P52).
+COVERS_NOTHING = b"\0"
 
 
 def read_of(key: bytes, reply: pb.Reply) -> Read:
@@ -48,7 +52,11 @@ class Request:
 
     def write(self) -> Steps[Receipt]:
         reply = yield from self.send()
-        return Receipt(reply.context, reply.siblings, reply.version, reply.facts, self.attempts.count)
+        facts, context = reply.facts, reply.context
+        if not (context or facts.linearizable or facts.typed):
+            context = COVERS_NOTHING
+        return Receipt(context, reply.siblings, reply.version, facts, self.attempts.count,
+                       blind=self.message.replace and facts.without_owner)
 
     def send(self) -> Steps[pb.Reply]:
         in_flight = self._scope.cluster.in_flight
@@ -81,6 +89,8 @@ class Request:
         # A node that waits for other sites is not slow, and another one would have to wait for them, too.
         due = until = deadline if message.sites else min(now + timeout, deadline)
         message.budget_us, message.asks_others = budget_us(deadline - now, round_trip), cluster.has_other(node)
+        if message.replace:
+            due = min(due, now + self._validity(link))
         if self._writes:
             message.valid_until_us = max(int(link.node_time(due) * 1e6), 1)
             if self.attempts.doubt is not None:
@@ -95,6 +105,8 @@ class Request:
         finally:
             link.forget(message.id)
         answer = slot.value
+        if message.replace and not message.sites and isinstance(answer, pb.Reply):
+            link.replace_validity.note_answer(monotonic() - sent)
         if answer is None:
             return self._judge_silence(node, timeout, deadline - sent)
         if not isinstance(answer, Failure):
@@ -117,10 +129,17 @@ class Request:
             message += f". It may have waited for {' and '.join(missing)}, to which this client has no connection"
         return Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, message)
 
+    def _validity(self, link: Link) -> float:
+        if self.attempts.count > 1:
+            return self.attempts.stretched(LONGEST_S)
+        return link.replace_validity.seconds_for(self._size, link.calls_in_flight())
+
     def _may_undo_later_writes(self) -> bool:
         op, bucket = self.message.op, self._scope.known_bucket()
         if op in (pb.OP_GET, pb.OP_RENEW, pb.OP_UNLOCK):
             return False
+        if self.message.replace:
+            return True
         return op in (pb.OP_TOUCH, pb.OP_PERSIST) or bucket is None or bucket.conflict != "siblings"
 
     def _judge(self, node: Node, reply: pb.Reply) -> pb.Reply | Failure:
@@ -143,7 +162,9 @@ class Request:
         if refused and reply.busy_key:
             self.attempts.tried.clear()  # another node would wait for the same lease (P43)
         elif refused and code in TRANSIENT:
-            node.health.note_refusal()
+            # The first attempt of a replacing write has so little time that a healthy node may miss it.
+            if not (self.message.replace and self.attempts.count == 1 and code == Code.DEADLINE_EXCEEDED):
+                node.health.note_refusal()
         elif code in TRANSIENT:
             node.health.note_failure(cluster.settings.failover_timeout)
         if refused and code == Code.DATA_LOSS:

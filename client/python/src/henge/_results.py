@@ -78,12 +78,12 @@ class Page(list[Item]):
 class Receipt:
     """The result of a write that the quorum has on disk."""
 
-    context: bytes = field(repr=False)  # for the next write; empty if the key has versions that were not read
+    context: bytes = field(repr=False)  # for the next write: it covers this one, and no value that was not read
     siblings: int  # the values that the key has now
     version: int
     facts: pb.Facts = field(repr=False, compare=False)
     attempts: int = 1
-    blind: bool = False  # the key could not be read first, so that the value replaced nothing
+    blind: bool = False  # no owner was in reach, so that the value replaced only what fallbacks hold
     written: bool = True  # false if the function of an update has returned KEEP
 
     @property

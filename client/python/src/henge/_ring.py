@@ -18,6 +18,7 @@ def _bucket(of: admin_pb2.RingBucket) -> Bucket:
 class Ring:
     def __init__(self, reply: admin_pb2.RingReply) -> None:
         self.cluster, self.version, self.leases = reply.cluster, reply.version, reply.leases
+        self.replacing_writes = reply.replacing_writes
         self.members = {node.id: Member(node.id, node.name, node.address, node.zone) for node in reply.nodes}
         self.buckets = {bucket.name: _bucket(bucket) for bucket in reply.buckets}
         self.databases = {bucket.redis_db: bucket.name for bucket in reply.buckets if bucket.HasField("redis_db")}

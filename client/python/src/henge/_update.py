@@ -25,7 +25,8 @@ def update(scope: Scope, key: _checks.Key, function: Function, resolver: Resolve
     """
     scope, raw, ttl_ms = scope.using(options), _checks.key(key), _checks.ttl_ms(ttl)
     deadline = yield from scope.begin()
-    plan = UpdatePlan(function, resolver, ttl_ms, scope.is_strict(), scope.is_strict() and scope.cluster.ring.leases)
+    strict, ring = scope.is_strict(), scope.cluster.ring
+    plan = UpdatePlan(function, resolver, ttl_ms, strict, ring.leases if strict else ring.replacing_writes)
     rounds = 0
     while (receipt := (yield from _round(scope, deadline, raw, plan))) is None:
         rounds += 1

@@ -50,6 +50,7 @@ class UpdatePlan:
         self._strict, self._leased = strict, leased
         self.sought = NO_OP  # the write of `_written`, or a refused one that may still come to light
         self._written: Receipt | None = None  # a write that stood beside other versions
+        self._context = b""  # of the last write
         self._awaited: bytes | None = None  # the context of versions that their writers may resolve
         self._settled_by = self._left_out_after = self._unseen_at = self._last_step_at = 0.0
 
@@ -58,15 +59,18 @@ class UpdatePlan:
         if not own:
             self._unseen_at = self._last_step_at
         elif not self._written:
-            self._note_written(Receipt(b"", 0, 0, read.facts), self._unseen_at, now)
+            self._note_written(Receipt(self._context, 0, 0, read.facts), self._unseen_at, now)
         self._last_step_at = now
         conflict = len(read.values) > 1
         replaced = self._written is not None and not self._resolver and not own
         if replaced and now >= self._left_out_after:
             raise OutcomeUnknown("others have replaced the concurrent versions of the key, maybe without the change: "
                                  "read the key", Code.ABORTED)
-        if self._written and (replaced or not conflict):
-            return dataclasses.replace(self._written, context=read.context, siblings=len(read.values))
+        is_newest = not self._resolver and own == 1 and self._is_sloppy_lease()
+        if self._written and (replaced or is_newest or not conflict):
+            # The read's context must not cover a value that the function has never seen.
+            context = read.context if own == 1 and not conflict else self._written.context
+            return dataclasses.replace(self._written, context=context, siblings=len(read.values))
         if conflict and self._resolver:
             merged = _checks.data(self._resolver(list(read.values)), "resolver's result")
             return self._decide(dataclasses.replace(read, values=[merged], expires_at_ms=[read.last_expiry_ms]),
@@ -81,6 +85,10 @@ class UpdatePlan:
             raise OutcomeUnknown(f"the change is in one of {len(read.values)} concurrent versions: read the key and "
                                  "write what replaces them, or pass a resolver", Code.ABORTED)
         return self._decide(_only(read, 2 - own), has_change=False)
+
+    def _is_sloppy_lease(self) -> bool:
+        """Whether the last write had a lease, although others may write the key without one."""
+        return self._leased and not self._strict
 
     def _awaits(self, read: Read, own: int, now: float) -> bool:
         if self._written and (own != 1 or not self._leased):
@@ -102,11 +110,14 @@ class UpdatePlan:
 
     def _note_written(self, receipt: Receipt, since: float, now: float) -> None:
         self._written, self._awaited = receipt, None
-        self._settled_by, self._left_out_after = now + RIVAL_WAIT_S, since + BYSTANDER_WAIT_S
+        self._settled_by = now + RIVAL_WAIT_S
+        self._left_out_after = since if self._is_sloppy_lease() else since + BYSTANDER_WAIT_S
 
     def on_written(self, write: Write, op: OpId, result: Receipt | Error, retried: bool, now: float) -> Receipt | None:
-        begun, self._last_step_at = self._last_step_at, now
+        begun, self._last_step_at, self._context = self._last_step_at, now, write.context
         if isinstance(result, Receipt):
+            if not self._strict:
+                self._leased = result.facts.leased
             if result.siblings <= (write.value is not None):
                 return result
             self.sought = op
