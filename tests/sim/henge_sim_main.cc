@@ -6,6 +6,7 @@
 //   henge-sim ... --profile churn|hot-keys   operators change the topology in every run
 //   henge-sim ... --profile updates          clients only count up keys, under many faults
 //   henge-sim ... --profile ranges           clients write, delete and list the keys under hash tags
+//   henge-sim ... --profile plain-writes     clients put and delete without contexts, and count in a sloppy bucket
 //   henge-sim ... --profile linearizable     clients use linearizable keys, locks and watches
 //   henge-sim ... --profile typed            clients run Redis commands on a typed bucket
 //   henge-sim ... --profile collections      the same, on sets, sorted sets, lists and streams
@@ -121,6 +122,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "hot-keys") return Profile::kHotKeys;
   if (name == "updates") return Profile::kUpdates;
   if (name == "ranges") return Profile::kRanges;
+  if (name == "plain-writes") return Profile::kPlainWrites;
   if (name == "linearizable") return Profile::kLinearizable;
   if (name == "typed") return Profile::kTyped;
   if (name == "collections") return Profile::kCollections;
@@ -469,15 +471,12 @@ int Main(int argc, char** argv) {
   if (argc == 2 && argv[1] == std::string_view("--bugs")) return std::puts(PlantedBugNames().c_str()) < 0;
   Arguments args;
   if (!Parse(argc, argv, &args)) {
-    std::fprintf(
-        stderr,
-        "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] "
-        "[--profile churn|hot-keys|updates|ranges|linearizable|typed|collections|caches|swaps|everything] [--plant "
-        "BUG [--find N]] "
-        "[--require-coverage] [--reduce NAMES]\n"
-        "       henge-sim --seed N ... --shrink\n"
-        "  BUG: %s\n",
-        PlantedBugNames().c_str());
+    std::fprintf(stderr,
+                 "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] [--profile churn|"
+                 "hot-keys|updates|ranges|plain-writes|linearizable|typed|collections|caches|swaps|everything] "
+                 "[--plant BUG [--find N]] [--require-coverage] [--reduce NAMES]\n"
+                 "       henge-sim --seed N ... --shrink\n  BUG: %s\n",
+                 PlantedBugNames().c_str());
     return kExitUsage;
   }
   if (args.single) args.jobs = 1;

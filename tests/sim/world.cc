@@ -14,6 +14,7 @@
 #include "tests/sim/checkers/move_watch.h"
 #include "tests/sim/cluster/entropy_check.h"
 #include "tests/sim/cluster/handoff_check.h"
+#include "tests/sim/cluster/image_check.h"
 #include "tests/sim/cluster/liveness_checker.h"
 #include "tests/sim/cluster/release_check.h"
 #include "tests/sim/cluster/sim_node.h"
@@ -50,11 +51,6 @@ class World {
   // Those whose machines are still there.
   std::vector<MemberId> Nodes() const;
   void InspectImages(const Workload& workload, const MutationRecord& mutation);
-  // Whether the member may be an owner: while data moves, others than the first ones are.
-  bool MayOwn(PartitionId partition, MemberId member) const {
-    return options_.Moves() || ring_->IsOwner(partition, member);
-  }
-  uint32_t HintsOnDisks(const RecordKey& key, const std::vector<Dot>& dots);
   std::vector<RecordKey> UsedKeys(std::optional<ConflictPolicy> policy = std::nullopt) const;
   std::set<PartitionId> UsedPartitions() const;
   void ConvergeAlone();
@@ -88,6 +84,7 @@ class World {
   std::unique_ptr<Workload> lww_;     // null in runs without one
   std::unique_ptr<Workload> strict_;  // null in runs without one
   std::unique_ptr<UpdateWorkload> updates_;
+  std::unique_ptr<ReplaceWorkload> replaces_;
   std::unique_ptr<SequencedWorkload> sequenced_;  // null in runs without one
   std::unique_ptr<TypedWorkload> typed_;          // as well
   std::unique_ptr<RangeWorkload> ranges_;
@@ -116,9 +113,10 @@ World::World(const WorldOptions& options, const std::function<void(const std::st
   StartWorkload(options_.workload, &workload_);
   StartWorkload(options_.lww, &lww_);
   StartWorkload(options_.strict, &strict_);
-  updates_ = std::make_unique<UpdateWorkload>(
-      options_.updates, options_.seed,
-      UpdateWorkload::Place{scheduler_, network_, [this] { return watch_.At(watch_.newest()); }, serious_, show_});
+  const UpdateWorkload::Place of_sdk{scheduler_, network_, [this] { return watch_.At(watch_.newest()); }, serious_,
+                                     show_};
+  updates_ = std::make_unique<UpdateWorkload>(options_.updates, options_.seed, of_sdk);
+  replaces_ = std::make_unique<ReplaceWorkload>(options_.replaces, options_.seed, of_sdk, monitor_);
   ProvocationPlace place{
       scheduler_, network_, ring_, nodes_, serious_, monitor_, [this](size_t i) { nemesis_->RestartLater(i); }, show_};
   provocations_ = std::make_unique<Provocations>(options_, std::move(place), workload_->Keys()[0]);
@@ -179,6 +177,7 @@ void World::AddNode(SimNodeOptions n) {
   nodes_.back()->ShowLines([this](const std::string& line) {
     result_.deaths += line.find(" MemberDead ") != std::string::npos ? 1 : 0;
     result_.typed.CountEvent(line);
+    if (updates_ != nullptr) updates_->NoteLine(line);
     if (show_) show_(line);
   });
   if (options_.typed.upgrades) nodes_.back()->Install({kLevelFirst, kLevelOfTerms});
@@ -221,48 +220,16 @@ std::vector<Workload*> World::Workloads() const {
 
 bool World::WorkDone() const {
   const std::vector<Workload*> all = Workloads();
-  return updates_->finished() &&
+  return updates_->finished() && replaces_->finished() &&
          std::all_of(all.begin(), all.end(), [](const Workload* workload) { return workload->finished(); });
 }
 
-bool CoversAny(const absl::StatusOr<Object>& object, const std::vector<Dot>& dots) {
-  return object.ok() && std::any_of(dots.begin(), dots.end(), [&](const Dot& d) { return object->vv().Covers(d); });
-}
-
-// I12, checked on the disks: as many durable images must hold the write as the ack says, of owners and of fallbacks.
 void World::InspectImages(const Workload& workload, const MutationRecord& mutation) {
   constexpr uint64_t kInspectEvery = 61;
   if (mutation.id % kInspectEvery != options_.seed % kInspectEvery || nemesis_->figures().lost_disks() > 0) return;
   ++result_.images_inspected;
-  const RecordKey key{PartitionOf(mutation.key), workload.bucket(), mutation.key};
-  const std::vector<Dot> dots = monitor_.DotsOf(mutation.id);
-  if (dots.empty() && mutation.last_writer_wins) return;
-  uint32_t holders = 0;
-  for (const auto& node : nodes_) {
-    if (MayOwn(key.partition, node->member())) holders += CoversAny(node->ReadDurableImage(key), dots) ? 1 : 0;
-  }
-  if (holders < mutation.primaries) {
-    Report("I12", absl::StrCat("v", mutation.id, " was acknowledged as durable on ", mutation.primaries,
-                               " owners; the disks of ", holders, " have it"));
-  }
-  if (mutation.fallbacks == 0) return;
-  ++result_.hint_images_inspected;
-  if (const uint32_t keepers = HintsOnDisks(key, dots); keepers < mutation.fallbacks) {
-    Report("I12", absl::StrCat("v", mutation.id, " was acknowledged as durable on ", mutation.fallbacks,
-                               " fallbacks; the disks of ", keepers, " have a hint of it"));
-  }
-}
-
-// How many nodes other than owners hold the version as a hint. A hint that was delivered meanwhile counts too.
-uint32_t World::HintsOnDisks(const RecordKey& key, const std::vector<Dot>& dots) {
-  uint32_t keepers = 0;
-  for (const auto& node : nodes_) {
-    if (!options_.Moves() && ring_->IsOwner(key.partition, node->member())) continue;
-    const bool keeps = monitor_.MayHaveRemovedHint(static_cast<int>(node->member().value()), key.key) ||
-                       CoversAny(node->ReadDurableHints(key, nodes_.size()), dots);
-    keepers += keeps ? 1 : 0;
-  }
-  return keepers;
+  result_.hint_images_inspected += mutation.fallbacks > 0 ? 1 : 0;
+  CheckImages({nodes_, monitor_, *ring_, options_.Moves()}, workload.bucket(), mutation, &result_.violations);
 }
 
 // All nodes lose power at once (H16).
@@ -283,8 +250,8 @@ std::vector<RecordKey> World::UsedKeys(std::optional<ConflictPolicy> policy) con
   }
   // The history, by which others judge the keys of a policy, knows no counters.
   if (policy.has_value()) return used;
-  const BucketId strict = ring_->state().FindBucket(kStrictBucket)->id;
-  for (const std::string& key : updates_->Keys()) used.push_back({PartitionOf(key), strict, key});
+  for (const std::vector<RecordKey>& keys : {updates_->Keys(), replaces_->Keys()})
+    used.insert(used.end(), keys.begin(), keys.end());
   return used;
 }
 
@@ -402,6 +369,7 @@ void World::JudgeAtRest(SimTime healed_at) {
     scheduler_.RunFor(kSettle);
     CheckFinals();
     updates_->Finish(&result_.violations);
+    result_.replaces_acked = replaces_->Finish(nemesis_->figures().lost_disks() > 0, &result_.violations);
     if (sequenced_ != nullptr) sequenced_->Finish(&result_.violations);
     if (typed_ != nullptr) typed_->Finish();
     ranges_->Finish();
@@ -433,11 +401,13 @@ RunResult World::Run() {
   }
   if (!result_.violations.empty()) return result_;
   scheduler_.RunFor(milliseconds(20));
+  if (options_.replaces.clients > 0) AwaitNewestRelease(scheduler_, watch_, &result_.violations);
   if (sequenced_ != nullptr) sequenced_->Start(options_.duration, &result_.violations);
   if (typed_ != nullptr) typed_->Start(options_.duration);
   for (Workload* workload : Workloads()) workload->Start();
   updates_->Start();
   ranges_->Start();
+  replaces_->Start();
   state_->Start();
   topology_->Start();
   nemesis_->Start();

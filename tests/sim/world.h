@@ -18,6 +18,7 @@
 #include "tests/sim/cluster/planted_bug.h"
 #include "tests/sim/seams/sim_network.h"
 #include "tests/sim/workloads/backup_workload.h"
+#include "tests/sim/workloads/replace_workload.h"
 #include "tests/sim/workloads/sequenced_place.h"
 #include "tests/sim/workloads/state_workload.h"
 #include "tests/sim/workloads/topology_workload.h"
@@ -60,6 +61,7 @@ enum class Profile : uint8_t {
   kHotKeys,       // the same, while forty clients strictly read and write ten keys
   kUpdates,       // clients only count up keys, under many faults (I10)
   kRanges,        // clients write, delete and list the keys under hash tags, in half of the runs during moves
+  kPlainWrites,   // clients put and delete without contexts, and count in a sloppy bucket (I53, I10)
   kLinearizable,  // clients use linearizable keys, locks and watches, with 1, 2, 3 or 5 replicas (I27 to I29)
   kTyped,         // the same clusters and faults, with Redis commands on a typed bucket (I30 to I32)
   kCollections,   // the same, mostly on collections with pages (I33, I34)
@@ -80,6 +82,7 @@ struct WorldOptions {
   WorkloadOptions lww{.bucket = kLwwBucket, .first_client = 50, .clients = 0};  // beside it, in a bucket of its own
   WorkloadOptions strict{.bucket = kStrictBucket, .first_client = 70, .clients = 0};
   UpdateWorkloadOptions updates;
+  ReplaceWorkloadOptions replaces;
   SequencedOptions sequenced;
   TypedOptions typed;
   Duration clocks_apart{0};  // the wall clocks of two nodes differ by as much, at most
@@ -118,6 +121,7 @@ struct RunResult {
   uint64_t expiring_acked = 0;                  // puts of the main workload whose values expire
   uint64_t strict_acked = 0, strict_reads = 0;  // that were answered
   UpdateFigures updates;
+  uint64_t replaces_acked = 0;
   SequencedCounts sequenced;
   TypedCounts typed;
   uint64_t ranges_checked = 0, range_keys_checked = 0;

@@ -202,6 +202,23 @@ void CountOnly(SimRandom random, WorldOptions* o) {
   o->clocks_apart = DrawClocksApart(random.Split("clocks"));
 }
 
+// The calls that most programs make, under many faults. A fifth of the runs moves data.
+void WritePlainly(SimRandom random, WorldOptions* o) {
+  const FaultOptions drawn = o->faults;
+  CountOnly(random.Split("count"), o);
+  if (random.OneIn(5)) AddChurn(random.Split("churn"), o);
+  o->faults.wipe = drawn.wipe && !o->Moves();
+  o->faults.clock_jumps = drawn.clock_jumps;
+  o->faults.sync_failures = drawn.sync_failures;
+  o->faults.full_disks = drawn.full_disks;
+  o->updates.bucket = "default";
+  if (o->faults.wipe || o->faults.clock_jumps) o->updates.clients = 0;  // as in AddUpdates
+  o->replaces = {.clients = static_cast<int>(2 + random.Below(5)),
+                 .elsewhere = random.Chance(0.7) ? random.Unit() : 0,
+                 .timeout = milliseconds(700 + random.Below(3000))};
+  o->replaces.think_time_mean = o->duration * o->replaces.clients / (4 * o->replaces.keys);
+}
+
 // Linearizable keys, locks and watches under all faults that they are to survive. A third of the runs moves data.
 void Sequence(SimRandom random, WorldOptions* o) {
   constexpr uint32_t kReplicas[] = {1, 2, 3, 3, 3, 5, 5};
@@ -337,6 +354,7 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   SimRandom updates = SimRandom(seed).Split("update-options");
   profile == Profile::kUpdates ? CountOnly(updates, &o) : AddUpdates(updates, &o);
   if (profile == Profile::kRanges) ListRanges(SimRandom(seed).Split("range-options"), &o);
+  if (profile == Profile::kPlainWrites) WritePlainly(SimRandom(seed).Split("plain-options"), &o);
   if (profile == Profile::kLinearizable) Sequence(SimRandom(seed).Split("sequence-options"), &o);
   if (profile >= Profile::kTyped) UseTypes(SimRandom(seed).Split("typed-options"), profile, &o);
   o.topology.changes_replicas = MayChangeReplicas(o) && !SimRandom(seed).Split("replicas").OneIn(3);

@@ -34,10 +34,8 @@ bool IsServed(ClientOp op, const ClientReply& reply) {
 
 // How many owners must reach each other for the request.
 uint32_t OwnersNeeded(ClientOp op, bool strict, uint32_t quorum, uint32_t owners) {
-  // A strict read of R leaves its answer on N - R + 1 owners (P14).
-  if (op == ClientOp::kGet) return strict ? std::max(quorum, owners - quorum + 1) : quorum;
-  // A delete without a context and a touch begin with a read from a majority (P38, P41).
-  return op == ClientOp::kPut ? quorum : std::max(quorum, owners / 2 + 1);
+  // Each strict request but a blind put reads a majority (P14, P41, P50).
+  return strict && op != ClientOp::kPut ? std::max(quorum, owners / 2 + 1) : quorum;
 }
 
 // One request: its owners, and who may still answer it.

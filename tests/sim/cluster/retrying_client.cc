@@ -16,6 +16,7 @@ namespace {
 constexpr Duration kAvoidedAfterRefusal = std::chrono::milliseconds(100);
 constexpr Duration kAvoidedAfterSilence = std::chrono::milliseconds(1000);
 constexpr int kFailuresToAvoid = 3;
+constexpr Duration kLastReadTime = std::chrono::seconds(120);
 // How long a node may take to greet a client before it counts as not connected.
 constexpr Duration kGreetingTime = std::chrono::milliseconds(100);
 
@@ -45,6 +46,18 @@ RetryingClient::RetryingClient(Place place, HostId host, SimRandom random, doubl
 void RetryingClient::Start(ClientRequest request, SimTime deadline, Done done) {
   Attempt(std::make_shared<Call>(Call{
       .request = std::move(request), .deadline = deadline, .done = std::move(done), .begun = place_.scheduler.now()}));
+}
+
+std::optional<ClientReply> RetryingClient::ReadFromAll(const std::string& bucket, const std::string& key) {
+  ClientRequest request{.op = ClientOp::kGet, .bucket = bucket, .key = key};
+  const auto owners = static_cast<uint32_t>(place_.ring()->Owners(PartitionOf(key)).size());
+  request.consistency = {owners, /*has_quorum=*/true, QuorumMode::kStrict};
+  const SimTime deadline = place_.scheduler.now() + kLastReadTime;
+  const auto end = std::make_shared<std::optional<Result>>();
+  Start(std::move(request), deadline, [end](Result result) { *end = std::move(result); });
+  place_.scheduler.RunUntilTrue([&end] { return end->has_value(); }, deadline + std::chrono::seconds(1));
+  if (!end->has_value() || !(*end)->answered) return std::nullopt;
+  return std::move((*end)->reply);
 }
 
 std::vector<MemberId> RetryingClient::NodesFor(const std::string& key) const {
@@ -102,11 +115,15 @@ void RetryingClient::Send(const CallPtr& call, MemberId node) {
   absl::StrAppend(&call->via, call->via.empty() ? "" : ",", node.value());
   const Duration patience = RetryPolicy().patience * (int64_t{1} << std::min(call->moves, sdk::kPatienceDoublingsMax));
   request.retry_age = request.retry ? place_.scheduler.now() + std::min(left, patience) - call->begun : Duration{0};
-  call->valid_until = place_.scheduler.now() + std::min(left, patience);
-  client_.Call(node, request, std::min(left, patience), [this, call, node](absl::StatusOr<ClientReply> reply) {
-    if (reply.ok()) return OnReply(call, node, *std::move(reply));
-    OnSilence(call, node, reply.status());
-  });
+  Duration validity = std::min(left, patience);
+  if (request.replace && call->attempts == 1) validity = validities_[node].For(request.value.size(), 0, validity);
+  call->valid_until = place_.scheduler.now() + validity;
+  auto done = [this, call, node, sent = place_.scheduler.now()](absl::StatusOr<ClientReply> reply) {
+    if (!reply.ok()) return OnSilence(call, node, reply.status());
+    if (call->request.replace) validities_[node].NoteAnswer(place_.scheduler.now() - sent);
+    OnReply(call, node, *std::move(reply));
+  };
+  client_.Call(node, request, std::min(left, patience), std::move(done), validity);
 }
 
 // As Dispatcher::OnReply.
@@ -158,8 +175,7 @@ void RetryingClient::OnSilence(const CallPtr& call, MemberId node, absl::Status 
     Avoid(node, kAvoidedAfterSilence);
     failure.cause = sdk::AttemptFailure::Cause::kLate;
   } else if (const Bucket* bucket = place_.ring()->state().FindBucket(call->request.bucket);
-             bucket != nullptr && bucket->linearizable() &&
-             UndoesLaterWrites(call->request.op, false, bucket->conflict)) {
+             bucket != nullptr && UndoesLaterWrites(call->request.op, ReplacesAll(call->request), bucket->conflict)) {
     failure.valid_for = std::max(call->valid_until - place_.scheduler.now(), Duration{0});
   }
   RetryOrEnd(call, failure, std::move(why));

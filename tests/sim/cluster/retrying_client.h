@@ -10,10 +10,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "client/src/calls/replace_validity.h"
 #include "core/model/messages/messages.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/tracer.h"
@@ -50,6 +52,8 @@ class RetryingClient {
 
   // `done` runs exactly once. A mutation must have an op_id.
   void Start(ClientRequest request, SimTime deadline, Done done);
+  // Reads the key strictly from all its owners, and lets time pass. None if that fails for two minutes.
+  std::optional<ClientReply> ReadFromAll(const std::string& bucket, const std::string& key);
 
  private:
   struct Call;
@@ -74,6 +78,7 @@ class RetryingClient {
   SimRandom random_;
   SimClient client_;
   std::map<MemberId, Health> health_;
+  std::map<MemberId, sdk::ReplaceValidity> validities_;
 };
 
 }  // namespace henge::sim

@@ -2,6 +2,7 @@
 // to the folder of the backups.
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "sequencer/model/swaps/swap_message.h"
 #include "tests/sim/cluster/forgetful_transport.h"
 #include "tests/sim/cluster/planted_seams.h"
@@ -79,6 +80,36 @@ class CopyDroppingHandler final : public PeerHandler {
   PeerHandler& inner_;
 };
 
+// Answers a replacing write as any other one, and begins a forwarded one however late it comes.
+class PlainWriteHandler final : public PeerHandler {
+ public:
+  PlainWriteHandler(PeerHandler& inner, PlantedBug bug) : inner_(inner), bug_(bug) {}
+
+  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
+    if (bug_ == PlantedBug::kOneRoundReplaces) {
+      if (auto* merge = std::get_if<MergeRequest>(&request)) merge->replacing = {};
+      if (auto* hint = std::get_if<HintRequest>(&request)) hint->replacing = {};
+    } else if (auto* forward = std::get_if<ForwardRequest>(&request)) {
+      forward->request.valid_until.reset();
+    }
+    inner_.Handle(from, std::move(request), deadline, std::move(reply));
+  }
+
+ private:
+  PeerHandler& inner_;
+  const PlantedBug bug_;
+};
+
+// Applies the bugs that change the reply to a put or a delete.
+ClientReply PlantInReply(PlantedBug bug, ClientReply reply) {
+  if (bug == PlantedBug::kFallbackAsPrimary) reply.facts.primaries += std::exchange(reply.facts.fallbacks, 0);
+  if (bug == PlantedBug::kOwnerlessDeletes && absl::StrContains(reply.status.message(), "would come back")) {
+    reply.status = absl::OkStatus();
+    reply.outcome = MutationOutcome::kApplied;
+  }
+  return reply;
+}
+
 class ExtrasHandler final : public PeerHandler {
  public:
   ExtrasHandler(PeerHandler& inner, SimNode& node, NodeExtras& extras) : inner_(inner), node_(node), extras_(extras) {}
@@ -102,10 +133,15 @@ void SimNode::OnClientRequest(ClientRequest request, SimClientServer::ReplyFn re
   if (options_.planted == (is_read ? PlantedBug::kSloppyStrictReads : PlantedBug::kSloppyStrictWrites)) {
     request.consistency.mode = QuorumMode::kSloppy;
   }
-  if (options_.planted == PlantedBug::kFallbackAsPrimary && !is_read) {
-    reply = [reply = std::move(reply)](ClientReply answer) mutable {
-      answer.facts.primaries += std::exchange(answer.facts.fallbacks, 0);
-      reply(std::move(answer));
+  if (options_.planted == PlantedBug::kLateReplaces) request.valid_until.reset();
+  // Only a context of the third format names a version by itself. Without that, an SDK would have sent none.
+  if (options_.planted == PlantedBug::kEmptyReceipts && request.context.starts_with('\3')) {
+    request.context.clear();
+    request.replace = true;
+  }
+  if (options_.planted != PlantedBug::kNone && !is_read) {
+    reply = [bug = options_.planted, reply = std::move(reply)](ClientReply answer) mutable {
+      reply(PlantInReply(bug, std::move(answer)));
     };
   }
   absl::StatusOr<Pass<ClientRequest>> pass = node_->door().Admit({"simulated", ""}, std::move(request));
@@ -188,6 +224,8 @@ PeerHandler* SimNode::PlantedHandlerOf(int number) {
     handlers_.push_back(std::make_unique<UngatheredHandler>(shard, *node_));
   } else if (PlantedRangesHandler::Plants(bug)) {
     handlers_.push_back(std::make_unique<PlantedRangesHandler>(shard, bug));
+  } else if (bug == PlantedBug::kOneRoundReplaces || bug == PlantedBug::kLateReplaces) {
+    handlers_.push_back(std::make_unique<PlainWriteHandler>(shard, bug));
   } else if (bug == PlantedBug::kHastyMoves) {
     handlers_.push_back(std::make_unique<HastyHandler>(shard));
   } else if (bug == PlantedBug::kRevivingTouches || bug == PlantedBug::kOverwritingRepair) {

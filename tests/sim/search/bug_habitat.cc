@@ -22,6 +22,11 @@ Profile ProfileFor(PlantedBug bug) {
     case kOverreachingRanges:
     case kLiveOnlyRanges:
       return Profile::kRanges;
+    case kOneRoundReplaces:
+    case kLateReplaces:
+    case kOwnerlessDeletes:
+    case kEmptyReceipts:
+      return Profile::kPlainWrites;
     case kUnaskedPromises:
     case kNoTakeover:
     case kNoRewrite:

@@ -31,6 +31,7 @@ constexpr Reduction kReductions[] = {
     {"no-main-workload", [](auto& o) { return TurnOff(o.workload.ops_per_client); }},
     {"no-lww", [](auto& o) { return TurnOff(o.lww.clients); }},
     {"no-strict", [](auto& o) { return TurnOff(o.strict.clients); }},
+    {"no-replaces", [](auto& o) { return TurnOff(o.replaces.clients); }},
     {"no-updates", [](auto& o) { return TurnOff(o.updates.clients); }},
     {"no-typed", [](auto& o) { return TurnOff(o.typed.clients); }},
     {"no-locks", [](auto& o) { return TurnOff(o.sequenced.lockers); }},

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -15,7 +16,6 @@ namespace henge::sim {
 namespace {
 
 constexpr int kFirstUpdater = 110;  // clients of this workload have the hosts from here on
-constexpr Duration kLastReadTime = std::chrono::seconds(120);
 // A violation shows some changes before the one that went wrong, and some after it.
 constexpr size_t kChangesBefore = 6, kChangesAfter = 6;
 
@@ -72,8 +72,10 @@ class UpdateWorkload::Writer {
     const auto count_up = [](const ReadResult& now) {
       return henge::Change::Write(absl::StrCat(CountIn(now.values) + 1));
     };
-    const bool leased = load_.place_.ring()->state().level >= kLevelOfLeases;
-    plan_.emplace(count_up, nullptr, /*strict=*/true, CallOptions(), leased);
+    const RingPtr ring = load_.place_.ring();
+    const bool strict = ring->state().FindBucket(load_.options_.bucket)->mode == BucketMode::kStrict;
+    const bool leased = ring->state().level >= (strict ? kLevelOfLeases : kLevelOfReplacingWrites);
+    plan_.emplace(count_up, nullptr, strict, CallOptions(), leased);
     Read();
   }
 
@@ -119,6 +121,7 @@ class UpdateWorkload::Writer {
       write.context = std::move(result.reply.context);
       write.siblings = result.reply.siblings;
       write.facts.attempts = result.attempts;
+      write.facts.leased = result.reply.facts.leased;
       Go(plan_->OnWritten(op, std::move(write), Now()));
     });
   }
@@ -173,10 +176,20 @@ void UpdateWorkload::Start() {
   for (const auto& writer : writers_) writer->Think();
 }
 
-std::vector<std::string> UpdateWorkload::Keys() const {
-  std::vector<std::string> keys;
-  for (const Tally& tally : tallies_) keys.push_back(tally.key);
+std::vector<RecordKey> UpdateWorkload::Keys() const {
+  std::vector<RecordKey> keys;
+  for (const Tally& tally : tallies_) {
+    keys.push_back({PartitionOf(tally.key), place_.ring()->state().FindBucket(options_.bucket)->id, tally.key});
+  }
   return keys;
+}
+
+void UpdateWorkload::NoteLine(const std::string& line) {
+  if (line.find(" WriteWithoutLease ") == std::string::npos) return;
+  for (const Tally& tally : tallies_) {
+    const PartitionId partition = PartitionOf(tally.key);
+    if (absl::EndsWith(line, absl::StrCat("=", partition.value()))) unleased_.insert(partition);
+  }
 }
 
 UpdateFigures UpdateWorkload::figures() const {
@@ -189,28 +202,18 @@ UpdateFigures UpdateWorkload::figures() const {
   return sum;
 }
 
-std::optional<ClientReply> UpdateWorkload::ReadFromAll(const std::string& key) {
-  ClientRequest request{.op = ClientOp::kGet, .bucket = options_.bucket, .key = key};
-  const auto owners = static_cast<uint32_t>(place_.ring()->Owners(PartitionOf(key)).size());
-  request.consistency = {owners, /*has_quorum=*/true, QuorumMode::kStrict};
-  const SimTime deadline = place_.scheduler.now() + kLastReadTime;
-  const auto end = std::make_shared<std::optional<RetryingClient::Result>>();
-  reader_.Start(std::move(request), deadline, [end](RetryingClient::Result result) { *end = std::move(result); });
-  place_.scheduler.RunUntilTrue([&end] { return end->has_value(); }, deadline + std::chrono::seconds(1));
-  if (!end->has_value() || !(*end)->answered) return std::nullopt;
-  return std::move((*end)->reply);
-}
-
 void UpdateWorkload::Finish(Violations* violations) {
   for (const Tally& tally : tallies_) {
-    const std::optional<ClientReply> last = ReadFromAll(tally.key);
+    const std::optional<ClientReply> last = reader_.ReadFromAll(options_.bucket, tally.key);
     if (!last.has_value()) {
       violations->push_back({"I17", absl::StrCat("no owner can read ", tally.key, " from all others")});
       continue;
     }
     const uint64_t count = CountIn(last->values);
     const UpdateFigures& changes = tally.changes;
-    if (changes.applied <= count && count <= changes.applied + changes.in_doubt) continue;
+    // P55: a write without a lease may stand beside others, and these clients go on with the newest value only.
+    const bool may_lack = unleased_.contains(PartitionOf(tally.key));
+    if ((changes.applied <= count || may_lack) && count <= changes.applied + changes.in_doubt) continue;
     violations->push_back({"I10", Explain(tally, last->values)});
   }
 }

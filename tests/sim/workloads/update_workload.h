@@ -1,5 +1,5 @@
-// I10: clients count up a few keys of a strict bucket, as programs do with Client::Update. In the end each key must
-// show every acknowledged change once.
+// I10: clients count up a few keys, as programs do with Client::Update. In the end each key must show every
+// acknowledged change once. In a sloppy bucket that holds unless a node has written the key without a lease.
 //
 // The SDK's own UpdatePlan decides the steps of a change, and a RetryingClient sends its requests. Not for networks
 // that repeat requests, since a stream never does. Nor for runs in which a disk is lost or goes back to an old copy: a
@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -54,7 +54,9 @@ class UpdateWorkload {
 
   void Start();
   bool finished() const { return running_ == 0; }
-  std::vector<std::string> Keys() const;
+  std::vector<RecordKey> Keys() const;
+  // Takes each line of the nodes' logs.
+  void NoteLine(const std::string& line);
   // After the heal: reads each key from all its owners, and reports changes that are missing or were made twice. Lets
   // time pass.
   void Finish(Violations* violations);
@@ -76,7 +78,6 @@ class UpdateWorkload {
     std::vector<Change> ended = {};  // in this order
   };
 
-  std::optional<ClientReply> ReadFromAll(const std::string& key);
   // Tells what the key shows, and the changes around the first one that overlooked another.
   static std::string Explain(const Tally& tally, const std::vector<std::string>& values);
   // The ids of the history's mutations are far below.
@@ -90,6 +91,7 @@ class UpdateWorkload {
   int running_ = 0;
   uint64_t op_ids_ = 0;
   std::vector<Tally> tallies_;
+  std::set<PartitionId> unleased_;  // of the keys that were written without a lease
   std::vector<std::unique_ptr<Writer>> writers_;
   RetryingClient reader_;
 };

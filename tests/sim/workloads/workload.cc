@@ -297,11 +297,13 @@ void Workload::OnWriteDone(Write write, absl::StatusOr<ClientReply> reply) {
     monitor_.OnAck(m);
     if (on_ack_) on_ack_(m);
     if (m.is_delete && !m.covers_by_server && random_.Below(100) < options_.laid_to_rest) LayToRest(m.key);
-    if (!reply->context.empty()) {
+    // A context whose vector can't cover the write is the subject of replace_workload.h.
+    const absl::StatusOr<Context> context = OpenContext(reply->context, ring_->cluster(), bucket_, m.key);
+    const auto is_covered = [&context](const Dot& dot) { return context->vv.Covers(dot); };
+    if (context.ok() && std::ranges::any_of(monitor_.DotsOf(m.id), is_covered)) {
       Chain chain{reply->context, m.observed, m.in_passing};
       chain.observed.insert(m.id);
-      absl::StatusOr<Context> context = OpenContext(reply->context, ring_->cluster(), bucket_, m.key);
-      if (context.ok()) AddDeletes(m.key, context->vv, &chain);
+      AddDeletes(m.key, context->vv, &chain);
       chains_[{write.client, m.key}] = std::move(chain);
     }
     Think(write.client);
@@ -335,7 +337,8 @@ void Workload::FinalRead(const std::string& key, MemberId node, uint32_t owners,
   const MonotonicTime invoked = Now();
   clients_[0]->Call(node, request, std::chrono::seconds(6),
                     [=, this, done = std::move(done)](absl::StatusOr<ClientReply> reply) mutable {
-                      if (RecordRead(0, key, true, owners, invoked, reply).has_value()) {
+                      const bool partial = reply.ok() && reply->facts.partial;
+                      if (!partial && RecordRead(0, key, true, owners, invoked, reply).has_value()) {
                         done(true);
                         return;
                       }

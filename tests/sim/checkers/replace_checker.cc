@@ -1,0 +1,61 @@
+#include "tests/sim/checkers/replace_checker.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace henge::sim {
+namespace {
+
+bool WasAcked(const JudgedWrite& write) { return write.outcome == MutationOutcome::kApplied; }
+
+bool MustReplace(const JudgedKey& key, const JudgedWrite& later, const JudgedWrite& earlier) {
+  if (!WasAcked(later) || !WasAcked(earlier) || earlier.over > later.begun) return false;
+  if (earlier.minted_twice || key.disk_lost) return false;
+  if (!later.replaces_all) return later.deletes && later.follows == earlier.id;
+  const uint32_t owners_seen = std::max<uint32_t>(later.facts.answered, later.deletes ? 1 : 0);
+  return owners_seen + earlier.facts.primaries > key.owners;
+}
+
+bool MayReplace(const JudgedKey& key, const JudgedWrite& other, const JudgedWrite& write) {
+  if (other.id == write.id || other.outcome == MutationOutcome::kNotApplied) return false;
+  // An earlier write may have the greater timestamp.
+  if (key.last_writer_wins) return !MustReplace(key, write, other);
+  return other.replaces_all ? other.over > write.begun : other.follows == write.id;
+}
+
+std::string Story(const JudgedKey& key) {
+  constexpr auto kMicrosecond = std::chrono::microseconds(1);
+  std::string text = absl::StrCat("; it holds {", absl::StrJoin(key.values, ","), "}");
+  for (const JudgedWrite& write : key.writes) {
+    absl::StrAppend(&text, "\n    ", write.deletes ? "delete " : "put ", write.id, " from ",
+                    write.begun.time_since_epoch() / kMicrosecond, " to ", write.over.time_since_epoch() / kMicrosecond,
+                    " us, outcome ", static_cast<int>(write.outcome), ", by node ", write.facts.coordinator.value(),
+                    ", saw ", write.facts.answered, " owners, is on ", write.facts.primaries,
+                    write.minted_twice ? ", minted twice" : "");
+  }
+  return text;
+}
+
+}  // namespace
+
+void CheckReplacingWrites(const JudgedKey& key, Violations* out) {
+  for (const JudgedWrite& write : key.writes) {
+    if (write.deletes) continue;
+    const auto report = [&](const char* what) {
+      out->push_back({"I53", absl::StrCat("value ", write.id, " of ", key.key, " ", what, Story(key))});
+    };
+    const auto must = [&](const JudgedWrite& other) { return MustReplace(key, other, write); };
+    const auto may = [&](const JudgedWrite& other) { return MayReplace(key, other, write); };
+    if (std::ranges::count(key.values, absl::StrCat(write.id)) == 0) {
+      if (WasAcked(write) && std::ranges::none_of(key.writes, may)) report("is lost");
+    } else if (write.outcome == MutationOutcome::kNotApplied) {
+      report("was reported as not applied");
+    } else if (std::ranges::any_of(key.writes, must)) {
+      report("was replaced, and is still there");
+    }
+  }
+}
+
+}  // namespace henge::sim

@@ -1,0 +1,151 @@
+#include "tests/sim/workloads/replace_workload.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/model/ring/slot.h"
+
+namespace henge::sim {
+namespace {
+
+constexpr int kFirstReplacer = 130;  // clients of this workload have the hosts from here on
+// The ids of other workloads' mutations are far below.
+constexpr uint64_t kFirstReplacerId = uint64_t{5} * 1000 * 1000 * 1000 * 1000;
+// Every cluster of the simulator has these.
+constexpr const char* kReplacedBuckets[] = {"default", "default", "default", "strict", "lww"};
+
+}  // namespace
+
+ReplaceWorkload::ReplaceWorkload(ReplaceWorkloadOptions options, uint64_t seed, Place place, const Monitor& monitor)
+    : options_(options),
+      seed_(seed),
+      place_(std::move(place)),
+      monitor_(monitor),
+      random_(SimRandom(seed).Split("replaces")),
+      tracer_(place_.scheduler, "world", place_.serious),
+      next_id_(kFirstReplacerId) {
+  tracer_.ShowLines(place_.show);
+  for (int c = 0; c < options_.clients; ++c) {
+    clients_.push_back(std::make_unique<RetryingClient>(
+        RetryingClient::Place{place_.scheduler, place_.network, place_.ring, tracer_}, ClientHost(kFirstReplacer + c),
+        random_.Split("client", static_cast<uint64_t>(c)), options_.elsewhere));
+  }
+  for (int k = 0; options_.clients > 0 && k < options_.keys; ++k) {
+    Key& key = keys_.emplace_back();
+    key.bucket = kReplacedBuckets[random_.Below(std::size(kReplacedBuckets))];
+    key.judged.key = absl::StrCat("plain-", seed % 97, "-", k);
+    key.judged.last_writer_wins = key.bucket == "lww";
+    key.by_receipts = !key.judged.last_writer_wins && random_.OneIn(5);
+    key.writes_left = static_cast<int>((key.by_receipts ? 3 : 2) + random_.Below(3));
+  }
+}
+
+void ReplaceWorkload::Start() {
+  running_ = options_.clients;
+  for (const auto& client : clients_) Think(*client);
+}
+
+std::vector<RecordKey> ReplaceWorkload::Keys() const {
+  std::vector<RecordKey> keys;
+  for (const Key& key : keys_) {
+    keys.push_back({PartitionOf(key.judged.key), place_.ring()->state().FindBucket(key.bucket)->id, key.judged.key});
+  }
+  return keys;
+}
+
+void ReplaceWorkload::Think(RetryingClient& client) {
+  place_.scheduler.After(random_.Exponential(options_.think_time_mean), [this, &client] { Write(client); });
+}
+
+// Most writes follow the end of the one before, some overlap it. A few keys wait, so that a fault falls between two
+// writes.
+ReplaceWorkload::Key* ReplaceWorkload::DrawKey() {
+  Key* last = nullptr;
+  for (Key& key : keys_) {
+    if (key.writes_left == 0 || (key.writers > 0 && (key.by_receipts || !random_.OneIn(4)))) continue;
+    last = &key;
+    if (random_.OneIn(4)) break;
+  }
+  return last;
+}
+
+ClientRequest ReplaceWorkload::Plan(const Key& key, JudgedWrite* write) {
+  const bool is_first = key.judged.writes.empty();
+  write->id = next_id_++;
+  write->deletes =
+      key.by_receipts ? key.receipt != 0 && key.writes_left == 1 && random_.OneIn(2) : !is_first && random_.OneIn(3);
+  write->replaces_all = !key.by_receipts;
+  write->follows = key.receipt;
+  ClientRequest request{
+      .op = write->deletes ? ClientOp::kDelete : ClientOp::kPut, .bucket = key.bucket, .key = key.judged.key};
+  request.op_id = {uint64_t{1} << 62 | seed_, write->id};
+  if (!write->deletes) request.value = absl::StrCat(write->id);
+  request.context = key.context;
+  request.replace = write->replaces_all;
+  if (is_first && random_.OneIn(2)) {
+    const auto all = static_cast<uint32_t>(place_.ring()->Owners(PartitionOf(request.key)).size());
+    request.consistency = {.quorum = all, .has_quorum = true};
+  }
+  return request;
+}
+
+void ReplaceWorkload::NoteOwners(Key* key) const {
+  const RingPtr ring = place_.ring();
+  const PartitionId partition = PartitionOf(key->judged.key);
+  const size_t owners = std::max(ring->Owners(partition).size(), ring->Others(partition).size());
+  key->judged.owners = std::max(key->judged.owners, static_cast<uint32_t>(owners));
+}
+
+void ReplaceWorkload::Write(RetryingClient& client) {
+  Key* const key = DrawKey();
+  if (key == nullptr) {
+    --running_;
+    return;
+  }
+  JudgedWrite write{.begun = place_.scheduler.now(), .over = place_.scheduler.now() + options_.timeout};
+  ClientRequest request = Plan(*key, &write);
+  --key->writes_left;
+  ++key->writers;
+  NoteOwners(key);
+  key->judged.writes.push_back(write);
+  auto done = [this, &client, key, place = key->judged.writes.size() - 1](RetryingClient::Result result) {
+    JudgedWrite& ended = key->judged.writes[place];
+    ended.outcome = result.reply.outcome;
+    ended.facts = result.reply.facts;
+    if (result.answered) ended.over = place_.scheduler.now();
+    if (result.answered && key->by_receipts && place > 0 && !result.reply.context.empty()) {
+      key->context = std::move(result.reply.context);
+      key->receipt = ended.id;
+    }
+    --key->writers;
+    NoteOwners(key);
+    Think(client);
+  };
+  client.Start(std::move(request), write.over, std::move(done));
+}
+
+uint64_t ReplaceWorkload::Finish(bool disk_lost, Violations* violations) {
+  uint64_t acked = 0;
+  for (Key& key : keys_) {
+    JudgedKey& judged = key.judged;
+    std::optional<ClientReply> last = clients_.front()->ReadFromAll(key.bucket, judged.key);
+    if (!last.has_value()) {
+      violations->push_back({"I17", absl::StrCat("no owner can read ", judged.key, " from all others")});
+      continue;
+    }
+    judged.values = std::move(last->values);
+    judged.disk_lost = disk_lost;
+    for (JudgedWrite& write : judged.writes) {
+      const std::vector<Dot> dots = monitor_.DotsOf(write.id);
+      const auto is_of_another = [&dots](const Dot& dot) { return dot.actor.lifetime != dots.front().actor.lifetime; };
+      write.minted_twice = std::ranges::any_of(dots, is_of_another);
+      acked += write.outcome == MutationOutcome::kApplied ? 1 : 0;
+    }
+    CheckReplacingWrites(judged, violations);
+  }
+  return acked;
+}
+
+}  // namespace henge::sim
