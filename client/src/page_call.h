@@ -66,7 +66,8 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     const SteadyDuration time = has_other ? std::min(left, Patience(engine->options().retry)) : left;
     cut_short_ = time < left;
     request_.set_asks_others(has_other);
-    const auto budget = std::chrono::duration_cast<std::chrono::microseconds>(ServerBudget(node_->TimeAtNode(time))).count();
+    const auto budget =
+        std::chrono::duration_cast<std::chrono::microseconds>(ServerBudget(node_->TimeAtNode(time))).count();
     request_.set_budget_us(static_cast<uint64_t>(std::max<int64_t>(budget, 1)));
     // On the loop of the connection, which learns from the answer.
     UnaryCall<Reply>::Run(
@@ -126,8 +127,8 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
       failure.cause = AttemptFailure::Cause::kLate;
       ++moves_;
     }
-    const RetryVerdict verdict =
-        DecideRetry(engine->options().retry, failure, attempts_, deadline_ - now - node_->TimeForAnswer(), engine->random().Next());
+    const RetryVerdict verdict = DecideRetry(engine->options().retry, failure, attempts_,
+                                             deadline_ - now - node_->TimeForAnswer(), engine->random().Next());
     if (!verdict.retry) return Fail(node_->Explain(std::move(status)));
     engine->loop().RunAt(now + verdict.delay, [self = this->shared_from_this()] { self->Ask(); });
   }
