@@ -8,6 +8,7 @@
 #include "coordinator/probe.h"
 #include "coordinator/replies.h"
 #include "core/base/backoff.h"
+#include "core/runtime/client_presence.h"
 
 namespace henge {
 namespace {
@@ -127,6 +128,10 @@ void ForwardRound::OnLost(size_t index, const absl::Status& why) {
 }
 
 void ForwardRound::GoOn(bool free) {
+  // P51: the next node can't tell that the client has left.
+  if (ReplacesAll(request_) && IsAbandoned(request_, core_->env.clock.Now())) {
+    return Finish(MakeReply(*core_, AbandonedError(), MutationOutcome::kNotApplied));
+  }
   const bool waits = std::any_of(book_.begin(), book_.end(), [](const Attempt& a) { return a.HoldsPlace(); });
   const std::optional<size_t> next = waits ? std::nullopt : Next();
   if (next.has_value() && (free || core_->retry_budget.TryTake())) {

@@ -56,12 +56,12 @@ WritePlan PlanOf(const CheckedRequest& checked) {
 }
 
 // P52: the context of a reply covers the new version, and no value that the client has not seen.
-Context ReceiptContext(const WriteRound& round, const ReplyFacts& facts, bool blind) {
+Context ReceiptContext(const WriteRound& round, const ReplyFacts& facts) {
   const MintResult& minted = round.minted();
   Context context =
       minted.next_context.has_value() ? *minted.next_context : ContextWithOwn(round.context(), minted.dot);
   // P53: the client has learned nothing of what the owners hold.
-  if (facts.without_owner || (blind && facts.primaries == 0)) context.without_owner = true;
+  if (facts.without_owner) context.without_owner = true;
   return context;
 }
 
@@ -123,7 +123,7 @@ Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan pla
     if (minted.found) ++core->figures.op_id_hits;
     if (blind && !minted.found) ++core->figures.blind_writes;
     AddFacts(seen, deletes, &reply);
-    if (reply.status.ok()) reply.context = SealForClient(*core, key, ReceiptContext(*round, reply.facts, blind));
+    if (reply.status.ok()) reply.context = SealForClient(*core, key, ReceiptContext(*round, reply.facts));
     co_return reply;
   }
 }
