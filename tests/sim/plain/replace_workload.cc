@@ -1,4 +1,4 @@
-#include "tests/sim/workloads/replace_workload.h"
+#include "tests/sim/plain/replace_workload.h"
 
 #include <algorithm>
 #include <iterator>
