@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -31,31 +30,27 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
   // The reply counts only if the status is OK.
   using Done = std::function<void(absl::Status, Reply&, int attempts)>;
 
-  // `engine` expires with the client. With a `partition`, its owners are asked first.
-  static void Start(const std::shared_ptr<Engine>& engine, Request request, std::optional<PartitionId> partition,
-                    SteadyTime deadline, Done done) {
-    auto call = std::make_shared<PageCall>(engine, std::move(request), partition, deadline, std::move(done));
+  // `engine` expires with the client.
+  static void Start(const std::shared_ptr<Engine>& engine, Request request, SteadyTime deadline, Done done) {
+    auto call = std::make_shared<PageCall>(engine, std::move(request), deadline, std::move(done));
     engine->loop().Post([call = std::move(call)] { call->Ask(); });
   }
 
-  PageCall(const std::shared_ptr<Engine>& engine, Request request, std::optional<PartitionId> partition,
-           SteadyTime deadline, Done done)
-      : engine_(engine),
-        partition_(partition),
-        deadline_(deadline),
-        done_(std::move(done)),
-        request_(std::move(request)) {}
+  PageCall(const std::shared_ptr<Engine>& engine, Request request, SteadyTime deadline, Done done)
+      : engine_(engine), deadline_(deadline), done_(std::move(done)), request_(std::move(request)) {}
 
  private:
   static constexpr bool kIsRange = std::is_same_v<Request, v1::RangeRequest>;
   // A page takes longer than a call for one key.
   static constexpr int kPagePatience = 2;
+  static constexpr SteadyDuration kPageTrialPatience = std::chrono::milliseconds(100);
   static constexpr SteadyDuration kBusyPause = std::chrono::milliseconds(20);
 
   void Ask() {
     const std::shared_ptr<Engine> engine = engine_.lock();
     if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
-    const SteadyDuration left = deadline_ - SteadyClock::now();
+    asked_at_ = SteadyClock::now();
+    const SteadyDuration left = deadline_ - asked_at_;
     if (left <= SteadyDuration::zero()) {
       return Fail(absl::DeadlineExceededError(
           absl::StrCat("the ", kIsRange ? "range" : "scan", "'s page did not come in time: give it a longer timeout")));
@@ -85,24 +80,26 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
         });
   }
 
+  // A range goes where a get of its prefix would go, and a scan to any node.
   std::shared_ptr<Connection> Choose(Topology& topology) {
-    if (!partition_.has_value()) return topology.AnyNode();
-    const SteadyTime now = SteadyClock::now();
+    Connection* chosen = nullptr;
     const RingViewPtr view = topology.view();
-    Connection* const chosen = view->Find(
-        *partition_, [&](Connection* node) { return node->Serves(now) && std::ranges::count(tried_, node) == 0; });
-    if (chosen == nullptr) {
-      tried_.clear();
-      return topology.AnyNode();
+    if constexpr (kIsRange) {
+      route_.key = request_.prefix();
+      chosen = view->Choose(route_, asked_at_);
     }
-    tried_.push_back(chosen);
+    if (chosen == nullptr) return topology.AnyNode();
+    route_.tried.at(static_cast<size_t>(attempts_) % route_.tried.size()) = route_.tried_last = chosen;
     return chosen->shared_from_this();
   }
 
   // How long a node may take before another one is asked. It returns what it has by then, so this loses no work.
   SteadyDuration Patience(const RetryPolicy& policy) const {
     if (policy.patience <= Millis::zero()) return SteadyDuration::max();
-    return BackoffAfter(moves_, kPagePatience * policy.patience, kPatienceDoublingsMax);
+    SteadyDuration first = kPagePatience * policy.patience;
+    // Such a page is the trial that finds out whether the node is back.
+    if (kIsRange && !node_->Serves(asked_at_)) first = std::min(first, kPageTrialPatience + node_->round_trip());
+    return BackoffAfter(moves_, first, kPatienceDoublingsMax);
   }
 
   void OnReply(absl::Status status, Reply& reply) {
@@ -115,6 +112,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
       node_->NoteAnswer(now);
       status = StatusOf(reply.code(), reply.message());
       if constexpr (kIsRange) {
+        if (status.ok()) node_->LatencyOf(route_)->NoteAnswer(now - asked_at_, now);
         if (engine != nullptr) engine->topology().OnStateVersion(reply.facts().state_version());
       }
     }
@@ -139,13 +137,13 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
   }
 
   const std::weak_ptr<Engine> engine_;
-  const std::optional<PartitionId> partition_;
   const SteadyTime deadline_;
   const Done done_;
   Request request_;
-  std::shared_ptr<Connection> node_;      // that is asked now
-  std::vector<const Connection*> tried_;  // only compared
-  bool cut_short_ = false;                // the node has less time than the page
+  std::shared_ptr<Connection> node_;  // that is asked now
+  SteadyTime asked_at_;
+  Call route_;              // of a range: the get that stands for it in the choice of a node
+  bool cut_short_ = false;  // the node has less time than the page
   int attempts_ = 0;
   int moves_ = 0;  // attempts that took too long
 };

@@ -9,7 +9,6 @@
 #include "client/src/impl.h"
 #include "client/src/page_call.h"
 #include "core/base/status_macros.h"
-#include "core/model/ring/slot.h"
 
 namespace henge {
 inline namespace v0 {
@@ -49,7 +48,7 @@ void ReadRangeAsync(const Client& client, std::string_view prefix, const RangeOp
                    .facts = sdk::FactsOf(reply.facts(), attempts)});
   };
   sdk::PageCall<v1::RangeRequest, v1::RangeReply>::Start({parts.shared_from_this(), &parts.engine()},
-                                                         RangeRequestOf(prefix, options), PartitionOf(prefix),
+                                                         RangeRequestOf(prefix, options),
                                                          parts.DeadlineOf(options.timeout), std::move(take));
 }
 

@@ -75,8 +75,7 @@ void Client::ScanAsync(std::string_view cursor, ScanOptions options,
     done(status.ok() ? TakePage(reply, part, parts) : status);
   };
   sdk::PageCall<v1::ScanPageRequest, v1::ScanPageReply>::Start(
-      {impl_, &impl_->engine()}, ScanRequestOf(cursor, options),
-      /*partition=*/std::nullopt, impl_->DeadlineOf(options.timeout), std::move(take));
+      {impl_, &impl_->engine()}, ScanRequestOf(cursor, options), impl_->DeadlineOf(options.timeout), std::move(take));
 }
 
 std::future<absl::StatusOr<ScanPage>> Client::ScanFuture(std::string_view cursor, ScanOptions options) {

@@ -5,6 +5,7 @@ from typing import TypeVar
 
 from . import _checks
 from ._errors import Code, NotApplied
+from ._request import TRIAL_S
 from ._results import Item
 from ._retry import Attempts, Cause, Failure, budget_us, refused
 from ._scope import Scope
@@ -42,7 +43,7 @@ def items_of(page: pb.ScanPageReply | pb.RangeReply, cursor: bytes) -> list[Item
 
 def fetch_page(scope: Scope, method: str, request: pb.ScanPageRequest | pb.RangeRequest, reply: type[R],
                key: bytes | None = None) -> Steps[R]:
-    """Asks one node after another. With a `key`, its owners come first."""
+    """Asks one node after another. With a `key`, it chooses them as a get of that key would."""
     attempts = Attempts((yield from scope.begin()), scope.cluster.quota)
     while isinstance(page := (yield from _ask(scope, attempts, method, request, reply, key)), Failure):
         yield from attempts.retry(page)
@@ -52,14 +53,19 @@ def fetch_page(scope: Scope, method: str, request: pb.ScanPageRequest | pb.Range
 def _ask(scope: Scope, attempts: Attempts, method: str, request: pb.ScanPageRequest | pb.RangeRequest, reply: type[R],
          key: bytes | None) -> Steps[R | Failure]:
     cluster = scope.cluster
-    if not (choice := cluster.choose(() if key is None else cluster.ring.owners(scope.bucket, key), attempts.tried)):
+    owners = () if key is None else cluster.ring.owners(scope.bucket, key)
+    like = None if key is None else pb.Request(op=pb.OP_GET, key=key)
+    if not (choice := cluster.choose(owners, attempts.tried, like)):
         return cluster.why_none()
     node, link = choice
-    time = attempts.deadline - monotonic()
+    time = attempts.deadline - (sent := monotonic())
+    attempts.round_trip = node.health.round_trip()
     request.asks_others = cluster.has_other(node)
     if request.asks_others:  # the node returns what it has by then, so this loses no work
-        time = min(time, attempts.stretched(2 * cluster.settings.failover_timeout))
-    attempts.round_trip = node.health.round_trip()
+        patience = 2 * cluster.settings.failover_timeout
+        if node.health.suspect:  # the page finds out whether the node is back
+            patience = min(patience, TRIAL_S + attempts.round_trip)
+        time = min(time, attempts.stretched(patience))
     request.budget_us = budget_us(time, attempts.round_trip)
     page = yield from link.ask(method, request, reply, time)
     if isinstance(page, Failure):
@@ -69,4 +75,6 @@ def _ask(scope: Scope, attempts: Attempts, method: str, request: pb.ScanPageRequ
     node.health.note_served()
     if isinstance(page, pb.RangeReply):
         cluster.note_version(node, page.facts.state_version)
+        if not page.code:
+            node.health.reads.note_answer((now := monotonic()) - sent, now)
     return refused(scope.code_without_version(page.code, attempts.count), page.message) if page.code else page
