@@ -27,10 +27,12 @@ Task<absl::Status> RangeRound::Run() {
     if (IsMet()) co_return absl::OkStatus();
     const bool timed_out = core_->env.clock.Now() >= read_.deadline;
     if (!timed_out && AskMore()) continue;
-    const int owners_open = Count(/*owners=*/true, State::kLate, State::kAsked);
-    const int owners_in_reach = owners_open + owners_answered();
+    const int owners_in_reach = Count(/*owners=*/true, State::kLate, State::kAnswered);
     const int in_reach = owners_in_reach + Count(/*owners=*/false, State::kLate, State::kAnswered);
-    if (timed_out || owners_in_reach == 0 || in_reach < read_.quorum) {
+    // The owners that are in time may first answer, so that the error and the facts don't blame them.
+    const bool is_futile =
+        (owners_in_reach == 0 || in_reach < read_.quorum) && Count(/*owners=*/true, State::kAsked, State::kAsked) == 0;
+    if (timed_out || is_futile) {
       co_return QuorumError(timed_out, owners_answered() == 0 ? 1 : read_.quorum, Describe());
     }
     const Completion<bool> news = inbox_->news = Completion<bool>();

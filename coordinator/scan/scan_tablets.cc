@@ -24,6 +24,8 @@ Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
     co_await SleepUntil(loop_, clock_.Now() + kPausedTabletLookPause);
   }
   scan->cursor = scan->share.Confine(InListedTablet(std::move(scan->cursor), scan->tablets), scan->tablets);
+  // The share may begin in another tablet, of which the scan has passed nothing.
+  scan->cursor = InListedTablet(std::move(scan->cursor), scan->tablets);
   if (scan->cursor.partition == kPartitionCount) co_return absl::OkStatus();
   const std::string_view tag = PartitionTag(PartitionId(static_cast<uint16_t>(scan->cursor.partition)));
   scan->prefix.replace(0, std::exchange(scan->tag, tag).size(), tag);

@@ -259,6 +259,7 @@ std::set<PartitionId> World::UsedPartitions() const {
   std::set<PartitionId> used;
   for (const RecordKey& key : UsedKeys()) used.insert(key.partition);
   for (const std::string& key : provocations_->Keys()) used.insert(PartitionOf(key));
+  for (const PartitionId partition : ranges_->Partitions()) used.insert(partition);
   return used;
 }
 

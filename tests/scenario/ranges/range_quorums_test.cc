@@ -73,6 +73,7 @@ class RangeQuorumScenario : public RangeScene {
     if (live_owners < (strict ? r : 1)) {
       EXPECT_TRUE(absl::IsUnavailable(page.status)) << page.status;
       EXPECT_EQ(page.facts.without_owner, !strict);
+      EXPECT_EQ(page.facts.answered, live_owners);
       return;
     }
     EXPECT_EQ(KeysOf(page), keys) << page.status;

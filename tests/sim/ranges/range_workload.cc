@@ -51,6 +51,14 @@ RangeWorkload::RangeWorkload(const WorldOptions& options, TopologyPlace place, R
   }
 }
 
+std::vector<PartitionId> RangeWorkload::Partitions() const {
+  std::vector<PartitionId> partitions;
+  for (const RangeTag& tag : kRangeTags) {
+    if (!users_.empty()) partitions.push_back(PartitionOf(tag.prefix));
+  }
+  return partitions;
+}
+
 void RangeWorkload::Start() {
   until_ = place_.scheduler.now() + duration_;
   for (const std::unique_ptr<User>& user : users_) {

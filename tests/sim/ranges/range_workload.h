@@ -26,6 +26,8 @@ class RangeWorkload {
   void Start();
   // Once all is at rest: reads each tag whole, strictly and in both directions.
   void Finish();
+  // Those of the tags; none in a run without ranges.
+  std::vector<PartitionId> Partitions() const;
 
  private:
   struct KeyState {
