@@ -26,6 +26,12 @@ bool ShowsTrouble(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status);
 }
 
+bool AwaitsReachable(const CoordinatorCore& core, const AttemptBook& book) {
+  return std::any_of(book.begin(), book.end(), [&core](const Attempt& attempt) {
+    return attempt.IsOpen() && core.StandingOf(attempt.member) < Standing::kSilent;
+  });
+}
+
 int Candidates(const CoordinatorCore& core, const RecordKey& key, const ReadPlan& plan) {
   return static_cast<int>(core.ring->Owners(key.partition).size()) + (plan.as_fallback ? 1 : 0);
 }
@@ -340,7 +346,7 @@ void ReadRound::Decide() {
   // Calls that end with the deadline are no failures of their replicas: the time ran out.
   const bool in_time = core_->env.clock.Now() < deadline_;
   // Too few owners are left: the read asks the fallbacks before it fails.
-  if (in_time && tally_.verdict() == Verdict::kImpossible && LoadFallbacks()) AskPeers();
+  if (in_time && tally_.verdict() == Verdict::kImpossible && (LoadFallbacks() || (sloppy_ && !MaySettle()))) AskPeers();
   if (MaySettle()) {
     if (!AwaitsMissing(plan_.tests_reach ? kReachPatience : kPatienceMin)) return Settle();
     return WakeBy(shared_from_this(), NextWake());
@@ -351,6 +357,8 @@ void ReadRound::Decide() {
     return Finish(Verdict::kMet);
   }
   if (!in_time) return Finish(Verdict::kPending);
+  // The tally counts a fallback without a hint as lost, although it helps the read to settle (P54).
+  if (sloppy_ && without_hint() > 0 && AwaitsReachable(*core_, book_)) return WakeBy(shared_from_this(), NextWake());
   if (!IsFutile() && Persists(plan_.needed)) return WakeBy(shared_from_this(), NextWake());
   Finish(Verdict::kImpossible);
 }
@@ -381,9 +389,7 @@ void ReadRound::Settle() {
 // other replicas first get their time, so that the error doesn't blame them.
 bool ReadRound::IsFutile() const {
   if (patient_ || awaited_ == MemberId() || !core_->Dead(awaited_)) return false;
-  return std::none_of(book_.begin(), book_.end(), [this](const Attempt& attempt) {
-    return attempt.IsOpen() && core_->StandingOf(attempt.member) < Standing::kSilent;
-  });
+  return !AwaitsReachable(*core_, book_);
 }
 
 // P14: where no owner answers, what stand-ins hold is the result.
