@@ -103,6 +103,8 @@ class RangePage {
     facts.needed = static_cast<uint32_t>(plan_.read.quorum);
     facts.fallbacks = static_cast<uint32_t>(round.fallbacks_answered());
     facts.answered = owners + facts.fallbacks;
+    facts.primaries = owners;
+    facts.partial = !plan_.read.strict && owners < facts.needed;
     facts.without_owner = owners == 0 && !plan_.read.strict;
   }
 
