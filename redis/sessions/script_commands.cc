@@ -1,6 +1,8 @@
 // Lua scripts and functions. The client's node has turned EVALSHA into EVAL, and given FCALL its library.
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/strip.h"
 #include "core/base/text.h"
 #include "redis/command_table.h"
 #include "redis/lua/script_engine.h"
@@ -65,9 +67,15 @@ class CommandsOfScript final : public ScriptHost {
 // A cluster client follows such an error to the address in it, and shows its token there. Another client may have
 // written the function. Some libraries compare only the start of the code, and some skip "ERR" before it.
 bool ReadsAsRedirection(std::string_view error) {
-  if (error.starts_with("ERR ")) error.remove_prefix(4);
-  const bool has_code = error.starts_with("MOVED") || error.starts_with("ASK") || error.starts_with("REDIRECT");
-  return has_code && error.find(':', error.find(' ')) != std::string_view::npos;
+  // The reply turns line ends into spaces, and libraries split at any white space.
+  error = absl::StripAsciiWhitespace(error);
+  if (absl::ConsumePrefix(&error, "ERR")) error = absl::StripAsciiWhitespace(error);
+  for (std::string_view code : {"MOVED", "ASK", "REDIRECT"}) {
+    if (!error.starts_with(code)) continue;
+    const bool whole_word = error.size() > code.size() && absl::ascii_isspace(error[code.size()]);
+    return whole_word || error.find(':') != std::string_view::npos;
+  }
+  return false;
 }
 
 void WriteScriptValue(const RespValue& value, ReplyWriter& reply) {

@@ -84,6 +84,8 @@ class TrustTest(PortTest):
         for code in "MOVED 1", "ASK 1", "MOVEDX 1", "REDIRECT":
             for function in "refuse", "fail":
                 self.assertRegex(ops("FCALL", function, 0, f"{code} 127.0.0.1:2"), "^-ERR a script may not redirect")
+        for error in "MOVED\n1\nhost:2", "ASK\t1\thost:2", "ERR\rMOVED 1 host:2", "MOVED 1 host":
+            self.assertRegex(ops("FCALL", "refuse", 0, error), "^-ERR a script may not redirect")
         self.assertEqual(ops("FCALL", "refuse", 0, "ASK_TOO_LOW by 5"), "-ASK_TOO_LOW by 5")
 
     def test_line_ends_and_spaces_stay_inside_their_reply(self) -> None:
