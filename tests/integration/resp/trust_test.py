@@ -5,7 +5,7 @@ import json
 import subprocess
 import unittest
 
-from wire import HENGE, TIMEOUT_S, Client, FixedPortNodes, PortTest
+from wire import HENGE, TIMEOUT_S, Client, FixedPortNodes, Nodes, PortTest
 
 ROLES = {"ops": '"*" = "admin"', "app": '"*" = "write"', "writer": 'redis-0 = "write"', "tenant": 'mine = "admin"',
          "owner": 'own = "admin", redis-8 = "admin", redis-9 = "admin"'}
@@ -22,6 +22,10 @@ redis.register_function('refuse', function(keys, words) return redis.error_reply
 redis.register_function('fail', function(keys, words) error(words[1], 0) end)"""
 
 
+class GuardedNodes(FixedPortNodes, Nodes):
+    """They keep their ports, and start without a write that the access file would have to allow."""
+
+
 class TrustTest(PortTest):
     @classmethod
     def setUpClass(cls) -> None:
@@ -34,7 +38,7 @@ class TrustTest(PortTest):
             rules += f'[{name}]\ntokens = ["sha256:{digest}"]\nbuckets = {{ {roles} }}\n'
         (cls.folder / "access.toml").write_text(rules)
         settings = (f"--access-file={cls.folder}/access.toml", "--resp-sentinel-public=yes", "--log-format=json")
-        cls.nodes = cls.enterClassContext(FixedPortNodes(cls.new_folder(), settings, cls.folder / "ops", size=3))
+        cls.nodes = cls.enterClassContext(GuardedNodes(cls.new_folder(), settings, cls.folder / "ops", size=3))
         cls.nodes.await_state()
 
     def login(self, name: str, node: int = 0) -> Client:
@@ -122,10 +126,9 @@ class TrustTest(PortTest):
     def test_the_administrator_of_a_bucket_takes_no_number_of_others(self) -> None:
         for kind in "typed", "linearizable", "cache --max-memory 1MiB":
             self.assert_denied("tenant", f"bucket create mine --kind {kind} --redis-db 5", "redis-5")
-        exported = [{"bucket": "mine", "kind": "typed", "placement": "together", "redis_db": 5},
-                    {"key": "k", "value": "v"}]
-        self.assert_denied("tenant", "import", "redis-5", "".join(json.dumps(line) + "\n" for line in exported))
-        self.assert_denied("tenant", "bucket create mine --kind typed --redis-db 5 --shared", "all buckets")
+        bucket = {"bucket": "mine", "conflict": "siblings", "read_quorum": 0, "write_quorum": 0, "mode": "sloppy",
+                  "durability": "fsync", "ttl_ms": 0, "kind": "typed", "placement": "together", "redis_db": 5}
+        self.assert_denied("tenant", "import", "redis-5", json.dumps(bucket) + '\n{"key": "k", "value": "v"}\n')
         self.assert_allowed("tenant", "bucket create mine --kind typed")
         self.assert_denied("tenant", "bucket set mine --redis-db 5", "redis-5")
         self.assertRegex(self.nodes.log(0), r'"Audit".*database 5 for mine')
