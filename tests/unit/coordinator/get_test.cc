@@ -296,15 +296,15 @@ TEST(Get, P14AStrictReadOfEqualRecordsNeedsNoRepair) {
   EXPECT_EQ(rig.transport.Count<MergeRequest>(), 0);
 }
 
-TEST(Get, P14AStrictReadOfOneOwnerStillLeavesTheRecordOnAll) {
+TEST(Get, P14AStrictReadOfOneOwnerAsksAMajority) {
   Rig rig;
   rig.local.records["k"] = kNew;
   auto reply = rig.Send(With(Get(), 1, QuorumMode::kStrict));
-  rig.Ack(2);
   EXPECT_FALSE(reply->has_value());
-  rig.Ack(3);
+  rig.AnswerRead(rig.ReadPeer(), Same());
   ASSERT_TRUE(reply->has_value());
   EXPECT_THAT((*reply)->values, ElementsAre("new"));
+  EXPECT_EQ(rig.transport.Count<MergeRequest>(), 0) << "each later strict read meets one of the two";
 }
 
 TEST(Get, P14AStrictReadThatCantSpreadItsAnswerIsUnavailable) {

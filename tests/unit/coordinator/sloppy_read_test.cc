@@ -9,7 +9,6 @@ namespace sloppy_read_test {
 
 using std::chrono::milliseconds;
 using testing::ElementsAre;
-using testing::HasSubstr;
 
 const Object kOld = MakeObject({{.store = 2, .counter = 1, .value = "old"}});
 const Object kNew = MakeObject({{.store = 2, .counter = 2, .value = "new"}});
@@ -70,15 +69,25 @@ TEST_F(SloppyRead, H31AFallbackWhoseHintIsBehindIsNotRepaired) {
   EXPECT_EQ(rig_.transport.Count<MergeRequest>(), 0);
 }
 
-TEST_F(SloppyRead, P14ThatAFallbackKeepsNothingDoesNotCount) {
+TEST_F(SloppyRead, P54OneOwnerAndAFallbackWithoutAHintMakeAPartialAnswer) {
   auto reply = rig_.Send(Get(key_));
+  RefuseReadsOfOwners();
+  EXPECT_FALSE(reply->has_value());
+  AnswerFallbacks();
+  ASSERT_TRUE(reply->has_value());
+  EXPECT_THAT((*reply)->values, ElementsAre("old"));
+  EXPECT_TRUE((*reply)->facts.partial);
+  EXPECT_EQ((*reply)->facts.primaries, 1u);
+}
+
+TEST_F(SloppyRead, P54AReadOfThreeWaitsForTheSecondFallbackWithoutAHint) {
+  auto reply = rig_.Send(With(Get(key_), 3));
   RefuseReadsOfOwners();
   rig_.AnswerRead(f_, Absent());
   EXPECT_FALSE(reply->has_value());
   rig_.AnswerRead(g_, Absent());
   ASSERT_TRUE(reply->has_value());
-  EXPECT_TRUE(absl::IsUnavailable((*reply)->status)) << (*reply)->status;
-  EXPECT_THAT(std::string((*reply)->status.message()), HasSubstr("(hints): NOT_FOUND"));
+  EXPECT_THAT((*reply)->values, ElementsAre("old"));
 }
 
 TEST_F(SloppyRead, OwnersHeldDeadAreNotWaitedForButAsked) {
@@ -121,12 +130,10 @@ TEST_F(SloppyRead, NobodyWaitsForOwnersThatGossipAndRequestsHaveGivenUp) {
   const int asked = rig_.transport.CountTo<ReadRequest>(MemberId(a_));
   auto reply = rig_.Send(Get(key_));
   EXPECT_GT(rig_.transport.CountTo<ReadRequest>(MemberId(a_)), asked) << "gossip and strikes may both be wrong";
-  for (uint32_t fallback : {f_, g_}) {
-    EXPECT_FALSE(reply->has_value()) << "the fallback may keep a hint";
-    rig_.transport.Answer(rig_.transport.Open<ReadRequest>(MemberId(fallback)).back(), Absent());
-  }
+  EXPECT_FALSE(reply->has_value()) << "the fallback may keep a hint";
+  AnswerFallbacks();
   ASSERT_TRUE(reply->has_value()) << "the reply comes at once";
-  EXPECT_TRUE(absl::IsUnavailable((*reply)->status)) << (*reply)->status;
+  EXPECT_THAT((*reply)->values, ElementsAre("old"));
 }
 
 // The fallbacks are on this side of a cut and the other owners are not. Gossip does not know it yet.
@@ -152,7 +159,7 @@ TEST_F(SloppyReadOfALoneOwner, P39WaitsForNobodyWhomRequestsOfJustNowFoundSilent
   EXPECT_FALSE(reply->has_value());
   AnswerFallbacks();
   ASSERT_TRUE(reply->has_value()) << "the reply comes at once";
-  EXPECT_TRUE(absl::IsUnavailable((*reply)->status)) << (*reply)->status;
+  EXPECT_THAT((*reply)->values, ElementsAre("old"));
 }
 
 TEST_F(SloppyReadOfALoneOwner, WaitsForNobodyWithoutABudgetOfHedgesEither) {
