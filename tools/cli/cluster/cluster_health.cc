@@ -5,6 +5,8 @@
 #include <cmath>
 #include <map>
 
+#include "core/base/release_level.h"
+
 namespace henge::cli {
 namespace {
 
@@ -22,6 +24,16 @@ uint64_t RecordsOf(const NodeStatus& status) {
 
 }  // namespace
 
+ClusterState WithClusterVersion(ClusterState state, const std::vector<MemberAnswer>& answers) {
+  for (const MemberAnswer& answer : answers) {
+    if (!answer.status.ok() || answer.status->cluster != state.cluster.value()) continue;
+    for (const ReleaseLevel level : AllLevels()) {
+      if (answer.status->upgrade.release == ReleaseOf(level)) state.level = std::max(state.level, level);
+    }
+  }
+  return state;
+}
+
 ClusterHealth HealthOf(const Ring& ring, const std::vector<MemberAnswer>& answers) {
   std::map<MemberId, ServingMember> serving;
   for (const MemberAnswer& answer : answers) {
@@ -36,7 +48,8 @@ ClusterHealth HealthOf(const Ring& ring, const std::vector<MemberAnswer>& answer
   }
   const auto answering =
       std::count_if(answers.begin(), answers.end(), [](const MemberAnswer& answer) { return answer.status.ok(); });
-  return henge::HealthOf(ring, serving, static_cast<int>(answering));
+  return henge::HealthOf(Ring(WithClusterVersion(ring.state(), answers), ring.digest()), serving,
+                         static_cast<int>(answering));
 }
 
 std::string Summary(const ClusterHealth& health) {

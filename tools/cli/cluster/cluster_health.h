@@ -15,6 +15,9 @@ ClusterHealth HealthOf(const Ring& ring, const std::vector<MemberAnswer>& answer
 // One or two sentences, for the command line.
 std::string Summary(const ClusterHealth& health);
 
+// `state` with the cluster version that the members name. The encoding for clients lacks it.
+ClusterState WithClusterVersion(ClusterState state, const std::vector<MemberAnswer>& answers);
+
 // The keys of a bucket in the whole cluster. Each counts once, although several members hold it.
 struct ClusterKeys {
   std::string bucket;

@@ -272,7 +272,7 @@ std::vector<std::string> ProblemLines(const ClusterState& state, const std::vect
     for (const Problem& problem : problems)
       lines.push_back(absl::StrCat(name, " ", problem.what, ": ", problem.advice));
   }
-  for (const Problem& problem : ProblemsOfState(state))
+  for (const Problem& problem : ProblemsOfState(WithClusterVersion(state, answers)))
     lines.push_back(absl::StrCat(problem.what, ": ", problem.advice));
   return lines;
 }

@@ -128,7 +128,7 @@ void CheckConnections(const ExaminedCluster& cluster, std::vector<Finding>* find
 
 // The problems that the cluster state shows, and those that members report.
 void CheckReports(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
-  for (Problem& problem : ProblemsOfState(cluster.ring.state())) {
+  for (Problem& problem : ProblemsOfState(WithClusterVersion(cluster.ring.state(), cluster.answers))) {
     findings->push_back({Urgency::kWarning, "cluster", std::move(problem.what), std::move(problem.advice)});
   }
   for (const MemberAnswer& answer : cluster.answers) {

@@ -91,6 +91,18 @@ TEST(ClusterHealthTest, ABucketMayNeedMoreMembersThanTheDefaultOne) {
   EXPECT_EQ(HealthOf(ring, AnswersOf(ring, MemberId(2))).without_quorum, std::vector<std::string>{"money"});
 }
 
+TEST(ClusterHealthTest, P54TheMembersNameTheClusterVersionByWhichOneOwnerServesARead) {
+  ClusterState state = MovingRing().state();
+  state.buckets[0].mode = BucketMode::kSloppy;
+  const Ring ring(std::move(state));
+  std::vector<MemberAnswer> answers = AnswersOf(ring, MemberId(7));
+  answers[0].status = answers[1].status = absl::UnavailableError("away");
+  answers[2].status->upgrade.release = "0.5";
+  EXPECT_EQ(HealthOf(ring, answers).unreadable, kPartitionCount);
+  answers[2].status->upgrade.release = "0.6";
+  EXPECT_EQ(HealthOf(ring, answers).unreadable, 0);
+}
+
 TEST(ClusterHealthTest, APartitionIsShortOfCopiesIfItsMoveDoesNotMakeThem) {
   ClusterState state = MovingRing().state();
   EXPECT_EQ(CountShortOfCopies(state), 0);
