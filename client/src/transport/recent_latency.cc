@@ -6,8 +6,18 @@
 #include "client/src/calls/steady_time.h"
 
 namespace henge::sdk {
+namespace {
+
+// An answer counts for one part in so many of the usual time, and as at most so many times that time.
+constexpr int kUsualParts = 8;
+constexpr int kOutlierFactor = 4;
+
+}  // namespace
 
 void RecentLatency::NoteAnswer(SteadyDuration took, SteadyTime now) {
+  const SteadyDuration usual = usual_.load(std::memory_order_relaxed);
+  const SteadyDuration change = (std::min(took, kOutlierFactor * usual + kMargin) - usual) / kUsualParts;
+  usual_.store(usual == SteadyDuration::zero() ? took : usual + change, std::memory_order_relaxed);
   if (window_answers_ == 0) {
     window_began_ = now - took;
     window_min_ = took;
@@ -24,12 +34,15 @@ void RecentLatency::NoteAnswer(SteadyDuration took, SteadyTime now) {
 void RecentLatency::Forget() {
   previous_min_ = SteadyDuration::zero();
   window_answers_ = 0;
+  usual_.store(SteadyDuration::zero(), std::memory_order_relaxed);
   latency_.store(SteadyDuration::zero(), std::memory_order_relaxed);
 }
 
 bool RecentLatency::IsMuchSlowerThan(const RecentLatency& other, SteadyTime now) const {
   const bool is_known = now - other.answered_at_.load(std::memory_order_relaxed) < kMemory;
-  return latency() > 2 * (is_known ? other.latency() : SteadyDuration::zero()) + kMargin;
+  // The average lags behind when all nodes become slow.
+  const SteadyDuration usual = std::max(other.usual_.load(std::memory_order_relaxed), other.latency());
+  return latency() > 2 * (is_known ? usual : SteadyDuration::zero()) + kMargin;
 }
 
 SteadyDuration RecentLatency::TrialPause() const { return std::min(kLatenciesPerTrial * latency(), kTrialPauseMax); }

@@ -17,7 +17,7 @@ class RecentLatency {
   // A window ends once it has lasted this long, and has so many answers.
   static constexpr SteadyDuration kWindow = std::chrono::milliseconds(400);
   static constexpr int kWindowAnswersMin = 2;
-  // A node is much slower than another one if it takes twice as long, and this much more.
+  // A node is much slower than another one if its latency is twice the other's usual time, and this much more.
   static constexpr SteadyDuration kMargin = std::chrono::milliseconds(5);
   // A node that has not answered for so long may have become quick.
   static constexpr SteadyDuration kMemory = std::chrono::seconds(60);
@@ -33,7 +33,8 @@ class RecentLatency {
   SteadyDuration latency() const { return latency_.load(std::memory_order_relaxed); }
   // Whether no node can be much quicker.
   bool IsQuick() const { return latency() <= kMargin; }
-  // A node of which nothing recent is known counts as quick, so that calls find out.
+  // The other's shortest time would be an unfair measure, as the few trials of an avoided node seldom match it. A node
+  // of which nothing recent is known counts as quick, so that calls find out.
   bool IsMuchSlowerThan(const RecentLatency& other, SteadyTime now) const;
   // Counts a call that would avoid this node. True: it goes here after all, to find out whether the node is quick
   // again.
@@ -49,6 +50,7 @@ class RecentLatency {
   int window_answers_ = 0;
 
   std::atomic<SteadyDuration> latency_{SteadyDuration::zero()};
+  std::atomic<SteadyDuration> usual_{SteadyDuration::zero()};  // a moving average; zero before the first answer
   std::atomic<SteadyTime> answered_at_{SteadyTime()};
   std::atomic<SteadyTime> tried_at_{SteadyTime()};
   std::atomic<uint32_t> avoided_{0};  // calls since the last trial

@@ -37,6 +37,15 @@ class RecentLatencyTest(unittest.TestCase):
             self.answer(self.one, slower)
             self.assertFalse(self.is_avoided())
 
+    def test_on_a_busy_machine_an_ordinary_trial_clears_a_node(self):
+        for took in (0.001, 0.01, 0.02, 0.03) * 50:
+            self.answer(self.other, took, span=took / 2)
+        self.answer(self.one, 0.2)
+        self.other.note_answer(1, self.now)
+        self.assertTrue(self.is_avoided())
+        self.one.note_answer(0.02, self.now)
+        self.assertFalse(self.is_avoided())
+
     def test_slow_calls_among_quick_ones_do_not_count(self):
         for took in (0.001, 1) * 20:
             self.answer(self.one, took, span=took / 2)

@@ -56,6 +56,17 @@ TEST_F(RecentLatencyTest, P61_SimilarNodesKeepTheirShares) {
   EXPECT_FALSE(IsAvoided());
 }
 
+TEST_F(RecentLatencyTest, P61_OnABusyMachineAnOrdinaryTrialClearsANode) {
+  for (int round = 0; round < 50; ++round) {
+    for (const int took : {1, 10, 20, 30}) other_.NoteAnswer(milliseconds(took), now_ += milliseconds(took));
+  }
+  Answer(one_, milliseconds(200));
+  other_.NoteAnswer(seconds(1), now_);
+  EXPECT_TRUE(IsAvoided());
+  one_.NoteAnswer(milliseconds(20), now_);
+  EXPECT_FALSE(IsAvoided());
+}
+
 TEST_F(RecentLatencyTest, SlowCallsAmongQuickOnesDoNotCount) {
   for (int round = 0; round < 20; ++round) {
     one_.NoteAnswer(milliseconds(1), now_ += milliseconds(1));
@@ -112,6 +123,10 @@ TEST_P(SlowNodeTest, P61_ASlowOwnerKeepsOnlyConditionalWritesUntilItIsQuickAgain
     if (is_far) std::this_thread::sleep_for(kDistance);
     return Ok();
   });
+  // A new client has had no quick answer from that node.
+  client = Client::Connect(endpoints, options);
+  ASSERT_TRUE(client.ok()) << client.status();
+  while (node_of(get) != slow) continue;
   int calls = 0;
   while (node_of(get) == slow) ASSERT_LT(++calls, 50);
 
