@@ -107,24 +107,26 @@ void ForwardRound::Ask(size_t index) {
   // last-writer-wins put that hung here until then would undo that write.
   if (IsMutation(request_.op)) forward.request.valid_until = std::min(late_at, ValidUntil());
   const ConflictPolicy conflict = core_->ring->ConflictOf(key_.bucket);
-  const bool waits_if_lost =
-      UndoesLaterWrites(request_.op, ReplacesAll(request_), conflict) && core_->env.transport.IsConnected(member);
-  core_->env.transport.Call(member, std::move(forward), deadline_,
-                            [round = shared_from_this(), index, waits_if_lost](absl::StatusOr<PeerReply> reply) {
-                              if (waits_if_lost && absl::IsUnavailable(reply.status())) {
-                                round->OnLost(index, reply.status());
-                              } else {
-                                round->OnPeer(index, std::move(reply));
-                              }
-                            });
+  const bool connected = core_->env.transport.IsConnected(member);
+  const bool waits_if_lost = connected && UndoesLaterWrites(request_.op, ReplacesAll(request_), conflict);
+  core_->env.transport.Call(
+      member, std::move(forward), deadline_,
+      [round = shared_from_this(), index, connected, waits_if_lost](absl::StatusOr<PeerReply> reply) {
+        if (waits_if_lost && absl::IsUnavailable(reply.status())) {
+          round->OnLost(index, reply.status());
+        } else {
+          round->OnPeer(index, std::move(reply), connected);
+        }
+      });
   SetTimer(shared_from_this(), NextWake());
 }
 
 // P8: the node may live although the connection broke, and begin the mutation as long as it is valid.
 void ForwardRound::OnLost(size_t index, const absl::Status& why) {
   if (core_->stopped() || finished_) return;
-  core_->env.executor.RunAt(std::min(book_[index].due, ValidUntil()),
-                            [round = shared_from_this(), index, why] { round->OnPeer(index, why); });
+  core_->env.executor.RunAt(std::min(book_[index].due, ValidUntil()), [round = shared_from_this(), index, why] {
+    round->OnPeer(index, why, /*connected=*/true);
+  });
 }
 
 void ForwardRound::GoOn(bool free) {
@@ -207,7 +209,7 @@ void ForwardRound::OnDue() {
   GoOn(/*free=*/joined);
 }
 
-void ForwardRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply) {
+void ForwardRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply, bool connected) {
   if (core_->stopped()) return;
   core_->OnReply(book_[index].member, peer_reply.status());
   if (finished_) return;
@@ -215,7 +217,7 @@ void ForwardRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply) {
   if (here_.has_value()) {
     book_.Fail(index);
   } else if (!reply.ok()) {
-    OnFailure(index, reply.status());
+    OnFailure(index, reply.status(), connected);
   } else if (Undone(book_[index], reply->reply)) {
     const bool no_room = !book_[index].IsOwner() && absl::IsResourceExhausted(reply->reply.status);
     OnUndone(index, std::move(reply->reply), /*free=*/no_room);
@@ -235,10 +237,10 @@ bool ForwardRound::Undone(const Attempt& attempt, const ClientReply& reply) cons
   return !attempt.IsOwner() && no_room && reply.outcome == MutationOutcome::kNotApplied;
 }
 
-void ForwardRound::OnFailure(size_t index, const absl::Status& status) {
+void ForwardRound::OnFailure(size_t index, const absl::Status& status, bool connected) {
   const Attempt& attempt = book_[index];
   const bool not_sent = absl::IsResourceExhausted(status);  // the queue to this peer is full (P39)
-  if (!not_sent) may_have_run_ = true;
+  if (connected && !not_sent) may_have_run_ = true;
   if (!absl::IsDeadlineExceeded(status) && !attempt.WasLate()) core_->OnStrike(key_, attempt.member, attempt.sent_at);
   const std::string text =
       absl::StrCat("forwarding to ", core_->NameOf(attempt.member), attempt.IsOwner() ? ", an owner" : ", a fallback",

@@ -51,10 +51,11 @@ class ForwardRound : public RequestRound, public std::enable_shared_from_this<Fo
   // The time from which the client may ask another node.
   MonotonicTime ValidUntil() const;
   void OnDue();
-  void OnPeer(size_t index, absl::StatusOr<PeerReply> reply);
+  // `connected`: there was a connection when the node was asked. If not, the request was never sent.
+  void OnPeer(size_t index, absl::StatusOr<PeerReply> reply, bool connected);
   // The connection broke under a mutation that could undo later writes.
   void OnLost(size_t index, const absl::Status& why);
-  void OnFailure(size_t index, const absl::Status& status);
+  void OnFailure(size_t index, const absl::Status& status, bool connected);
   // The attempt at `index` has done nothing. `free`: it caused no load, so the next attempt costs no budget.
   void OnUndone(size_t index, ClientReply error, bool free);
   // If no attempt is open, asks the next node. This costs budget, unless it is `free`. Ends the round if no node is
