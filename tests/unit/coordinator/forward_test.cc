@@ -142,6 +142,16 @@ TEST_F(Forward, P13ARefusalAfterATryThatMayHaveRunIsUnknown) {
   EXPECT_EQ((*reply)->outcome, MutationOutcome::kUnknown);
 }
 
+TEST_F(Forward, P13ARefusalAfterATryWithoutAConnectionIsNotApplied) {
+  rig_.transport.connected = false;
+  auto reply = rig_.Send(Put("v", key_));
+  rig_.transport.Answer(0, absl::UnavailableError("no connection"));
+  EXPECT_FALSE(forwarded(1).retry);
+  Answer(1, absl::FailedPreconditionError("too many versions"), MutationOutcome::kNotApplied);
+  ASSERT_TRUE(reply->has_value());
+  EXPECT_EQ((*reply)->outcome, MutationOutcome::kNotApplied);
+}
+
 TEST_F(Forward, P13ARefusalOfTheOnlyOwnerAskedIsNotApplied) {
   auto reply = rig_.Send(Put("v", key_));
   Answer(0, absl::FailedPreconditionError("too many versions"), MutationOutcome::kNotApplied);
