@@ -72,7 +72,10 @@ class Sight {
   Sight(std::map<MemberId, ServingMember> members, const std::set<MemberId>& unreached, std::set<MemberId> coordinators)
       : members_(std::move(members)), coordinators_(std::move(coordinators)) {
     for (MemberId member : unreached) members_.erase(member);
-    for (const auto& [id, member] : members_) writers_ += member.writes ? 1 : 0;
+    replicas_ = members_;
+    // A member that waits may lack more than its links, so those that serve don't count on it.
+    if (Serves()) std::erase_if(replicas_, [](const auto& one) { return one.second.waiting; });
+    for (const auto& [id, member] : replicas_) writers_ += member.writes ? 1 : 0;
   }
 
   const std::set<MemberId>& coordinators() const { return coordinators_; }
@@ -95,20 +98,21 @@ class Sight {
   Reach Count(std::span<const MemberId> owners) const {
     Reach reach{.owners = static_cast<int>(owners.size()), .writers = writers_};
     for (MemberId owner : owners) {
-      const auto found = members_.find(owner);
-      if (found == members_.end()) continue;
+      const auto found = replicas_.find(owner);
+      if (found == replicas_.end()) continue;
       const ServingMember& member = found->second;
       ++reach.present;
       reach.readers += member.reads ? 1 : 0;
       reach.strict_readers += member.reads && member.strict_reads ? 1 : 0;
       reach.strict_writers += member.writes ? 1 : 0;
     }
-    reach.fallbacks = static_cast<int>(members_.size()) - reach.present;
+    reach.fallbacks = static_cast<int>(replicas_.size()) - reach.present;
     return reach;
   }
 
   std::map<MemberId, ServingMember> members_;
   std::set<MemberId> coordinators_;
+  std::map<MemberId, ServingMember> replicas_;  // the members that count for quorums
   int writers_ = 0;
 };
 

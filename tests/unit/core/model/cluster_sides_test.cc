@@ -97,6 +97,13 @@ TEST_F(ClusterSidesTest, AMemberThatWaitsAloneCountsLikeOneThatIsDown) {
   EXPECT_TRUE(Health().whole());
 }
 
+TEST_F(ClusterSidesTest, AMemberThatWaitsFillsNoQuorumOfTheOthers) {
+  Found(3);
+  members_.at(MemberId(1)).waiting = true;
+  members_.at(MemberId(2)).reads = false;
+  EXPECT_EQ(TextOf(Health()), "2 of 3 members serve. There is no quorum: no key can be read");
+}
+
 TEST_F(ClusterSidesTest, ACutInOneDirectionIsNamedInThatDirection) {
   Cut({1}, {3, 4, 5});
   EXPECT_EQ(TextOf(Health()),
