@@ -244,7 +244,7 @@ absl::StatusOr<std::string> FirstStartAgain(const std::string& bytes) {
   FirstStart same = SampleFirstStart();
   HENGE_RETURN_IF_ERROR(CheckFirstStart(notes.store, notes.random, &same));
   FirstStart other = SampleFirstStart();
-  other.replicas = 2;
+  other.token += " of another cluster";
   if (CheckFirstStart(notes.store, notes.random, &other).ok()) return absl::InternalError("the note was not read");
   Notes anew;
   HENGE_RETURN_IF_ERROR(KeepFirstStart(anew.store, same));
