@@ -35,9 +35,13 @@ void Voter::UpdateRing(RingPtr ring) {
   for (uint16_t p = 0; p < kPartitionCount; ++p) {
     const PartitionId partition(p);
     if (ring_->Epoch(partition) == before->Epoch(partition) || !ring_->Holds(partition, place_.self)) continue;
-    // A quorum of a lower N need not meet the quorum that remembers an earlier write, and logs are not gathered (P58).
-    const bool is_new = !before->Holds(partition, place_.self) || ring_->Gathers(partition, place_.self);
-    if (skipped || is_new) partitions_[partition].held_since = env_.clock.Now();
+    if (skipped || !before->Holds(partition, place_.self)) partitions_[partition].held_since = env_.clock.Now();
+    // Logs are not gathered. So a quorum of a lower N remembers only the writes since, which needed both lists (P58).
+    if (ring_->Gathers(partition, place_.self)) partitions_[partition].gathers_since = env_.clock.Now();
+    if (ring_->state().ReplicasOf(partition) < before->state().ReplicasOf(partition)) {
+      Partition& known = partitions_[partition];
+      known.held_since = std::max(known.held_since, known.gathers_since);
+    }
     const std::vector<MemberId> former = HoldersOf(*before, partition);
     const bool all_stay = std::ranges::all_of(former, [&](MemberId one) { return ring_->Holds(partition, one); });
     if (skipped || !all_stay || former.size() == 1) partitions_[partition].witness_left = env_.clock.Now();

@@ -53,6 +53,7 @@ class Voter {
     MemberId sequencer;     // that was last served
     MonotonicTime served_at;
     MonotonicTime held_since;
+    MonotonicTime gathers_since;     // the last time that this node began to gather it (P58)
     Term recalled, recalled_before;  // the last two terms that have sent a kRecall
     MonotonicTime witness_left;      // the present holders may not know of all batches before this time (T8)
   };
