@@ -83,6 +83,8 @@ class RangePage {
       request.bytes_max = plan_.bytes_max;
       request.era = era;
       request.range = open_;
+      // The lists of a move may have changed places since the request chose its R (P59).
+      plan_.read.quorum = core_->ring->QuorumOfRound(partition, plan_.read.quorum);
       RangeRound round(core_, replicas_, plan_.read, std::move(request));
       const absl::Status status = co_await round.Run();
       if (const std::optional<Era> raised = round.RaisedEra(); status.ok() && raised.has_value()) {
@@ -140,7 +142,7 @@ class RangePage {
 
   const CorePtr core_;
   PeerHandler& replicas_;
-  const RangePlan plan_;
+  RangePlan plan_;
   RecordRange open_;  // what the next round reads
   RangeResult& result_;
   std::string last_;  // the last key that the page covers; empty until a round has covered one
