@@ -49,8 +49,7 @@ void Change(Scene& scene, uint32_t replicas) {
 // are a majority now. They are a majority themselves afterwards. n1 owns none of it, and reaches all.
 class FallingScene {
  public:
-  explicit FallingScene(PlantedBug bug = PlantedBug::kNone)
-      : scene_({.nodes = 6, .replicas = 5, .planted = bug, .watch = &watch_}) {
+  explicit FallingScene(PlantedBug bug = PlantedBug::kNone) : scene_(OptionsOf(bug, &watch_)) {
     watch_.OnNewVersion([this](const Ring& before, const Ring& now) { moves_.OnVersion(before, now); });
     const auto create = [](const ClusterState& state) {
       return CreateBucket(state, kLocks, ConflictPolicy::kNone, {});
@@ -108,6 +107,13 @@ class FallingScene {
   const Violations& violations() const { return moves_.violations(); }
 
  private:
+  // All partitions move at once, since those that wait behind the cut would take the turn of the others.
+  static SceneOptions OptionsOf(PlantedBug bug, StateWatch* watch) {
+    SceneOptions options{.nodes = 6, .replicas = 5, .planted = bug, .watch = watch};
+    options.moves.under_way_max = options.moves.under_way_small_max = kPartitionCount;
+    return options;
+  }
+
   StateWatch watch_;
   Scene scene_;
   MoveWatch moves_{scene_.monitor(), [this] { return std::vector(key_.empty() ? 0 : 1, scene_.At(key_)); }};
@@ -121,11 +127,13 @@ TEST(ReplicaChangeScenario, P58TheQuorumFallsOnlyOnceThoseThatStayHaveEachWrite)
   Scene& scene = falling.scene();
   ASSERT_NO_FATAL_FAILURE(falling.WriteBesideTheTwo());
   ASSERT_NO_FATAL_FAILURE(BeginChange(scene, 3));
-  scene.Run(seconds(30));
-  ASSERT_TRUE(RingOf(scene)->Gathers(PartitionOf(falling.key()), MemberId(falling.behind())));
+  const auto gathers = [&] { return RingOf(scene)->Gathers(PartitionOf(falling.key()), MemberId(falling.behind())); };
+  ASSERT_TRUE(scene.Until(gathers, minutes(1)));
+  scene.Run(seconds(25));
+  ASSERT_TRUE(gathers());
   scene.node(falling.behind()).Kill();
   scene.Start(falling.behind());
-  scene.Run(seconds(20));
+  scene.Run(seconds(25));
   EXPECT_EQ(falling.replicas(), 5U) << "a restart doesn't end the gathering";
 
   scene.Heal();

@@ -113,8 +113,9 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
     plan.other_tablets = 1 + (plan.tablets + placing.Below(kDrawnTabletsMax - 1)) % kDrawnTabletsMax;
     plan.tablet_splits = placing.OneIn(8) ? 0 : 3 + placing.Below(5);
   }
+  // Such a run moves all partitions twice, which takes several times as long as the rest of it.
   SimRandom copying = random.Split("replicas");
-  if (bug == PlantedBug::kUngatheredCopies || (bug == PlantedBug::kNone && copying.OneIn(4))) {
+  if (bug == PlantedBug::kUngatheredCopies || (bug == PlantedBug::kNone && copying.OneIn(8))) {
     AddReplicaChanges(copying.Split("changes"), &plan);
   }
   return plan;

@@ -54,6 +54,10 @@ SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show)
   options.reaping.interval = milliseconds(1000);
   options.background_interval = milliseconds(20);
   options.moves.pause = options.moves.gather_time = milliseconds(150);
+  // Each version of the state costs every node a walk over all partitions. But an abort should find some of them done.
+  const auto aborts = [](const EverythingPlan::ReplicaChange& change) { return change.aborts_after > Duration{0}; };
+  if (!plan.replica_changes.empty() && std::ranges::none_of(plan.replica_changes, aborts))
+    options.moves.under_way_max = options.moves.under_way_small_max = kPartitionCount;
   options.watch = &watch;
   options.backups = &folder;
   options.speeds = plan.speeds;
