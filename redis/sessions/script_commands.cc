@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/strip.h"
 #include "core/base/text.h"
 #include "redis/command_table.h"
 #include "redis/lua/script_engine.h"
@@ -68,8 +67,12 @@ class CommandsOfScript final : public ScriptHost {
 // written the function. Some libraries compare only the start of the code, and some skip "ERR" before it.
 bool ReadsAsRedirection(std::string_view error) {
   // The reply turns line ends into spaces, and libraries split at any white space.
-  error = absl::StripAsciiWhitespace(error);
-  if (absl::ConsumePrefix(&error, "ERR")) error = absl::StripAsciiWhitespace(error);
+  const auto skip_white_space = [&error] {
+    while (!error.empty() && absl::ascii_isspace(error.front())) error.remove_prefix(1);
+  };
+  skip_white_space();
+  if (error.starts_with("ERR")) error.remove_prefix(3);
+  skip_white_space();
   for (std::string_view code : {"MOVED", "ASK", "REDIRECT"}) {
     if (!error.starts_with(code)) continue;
     const bool whole_word = error.size() > code.size() && absl::ascii_isspace(error[code.size()]);
