@@ -26,11 +26,14 @@ bool ShowsTrouble(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status);
 }
 
-bool AwaitsReachable(const CoordinatorCore& core, const AttemptBook& book) {
-  return std::any_of(book.begin(), book.end(), [&core](const Attempt& attempt) {
+// How many nodes are in reach and have yet to answer.
+int AnswersToCome(const CoordinatorCore& core, const AttemptBook& book) {
+  return static_cast<int>(std::ranges::count_if(book, [&core](const Attempt& attempt) {
     return attempt.IsOpen() && core.StandingOf(attempt.member) < Standing::kSilent;
-  });
+  }));
 }
+
+int AnswersToSettle(const ReadPlan& plan) { return plan.at_least == 0 ? plan.needed : plan.at_least; }
 
 int Candidates(const CoordinatorCore& core, const RecordKey& key, const ReadPlan& plan) {
   return static_cast<int>(core.ring->Owners(key.partition).size()) + (plan.as_fallback ? 1 : 0);
@@ -357,8 +360,11 @@ void ReadRound::Decide() {
     return Finish(Verdict::kMet);
   }
   if (!in_time) return Finish(Verdict::kPending);
-  // The tally counts a fallback without a hint as lost, although it helps the read to settle (P54).
-  if (sloppy_ && without_hint() > 0 && AwaitsReachable(*core_, book_)) return WakeBy(shared_from_this(), NextWake());
+  // P54: the quorum is lost, but the answers that are still to come may let the read settle.
+  const int to_come = sloppy_ ? AnswersToCome(*core_, book_) : 0;
+  if (to_come > 0 && tally_.answers() + without_hint() + to_come >= AnswersToSettle(plan_)) {
+    return WakeBy(shared_from_this(), NextWake());
+  }
   if (!IsFutile() && Persists(plan_.needed)) return WakeBy(shared_from_this(), NextWake());
   Finish(Verdict::kImpossible);
 }
@@ -375,8 +381,7 @@ int ReadRound::without_hint() const {
 
 // P54: a sloppy read goes on wherever a sloppy write does.
 bool ReadRound::MaySettle() const {
-  const int at_least = plan_.at_least == 0 ? plan_.needed : plan_.at_least;
-  return tally_.owner_answers() > 0 && tally_.answers() + without_hint() >= at_least;
+  return tally_.owner_answers() > 0 && tally_.answers() + without_hint() >= AnswersToSettle(plan_);
 }
 
 void ReadRound::Settle() {
@@ -389,7 +394,7 @@ void ReadRound::Settle() {
 // other replicas first get their time, so that the error doesn't blame them.
 bool ReadRound::IsFutile() const {
   if (patient_ || awaited_ == MemberId() || !core_->Dead(awaited_)) return false;
-  return !AwaitsReachable(*core_, book_);
+  return AnswersToCome(*core_, book_) == 0;
 }
 
 // P14: where no owner answers, what stand-ins hold is the result.

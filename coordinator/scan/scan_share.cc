@@ -33,7 +33,7 @@ absl::StatusOr<ScanShare> ScanShare::Of(ScanPart part, std::string_view prefix, 
 }
 
 ScanCursor ScanShare::Confine(ScanCursor cursor, const TabletMap& tablets) const {
-  const ScanCursor end{.partition = kPartitionCount};
+  ScanCursor end{.partition = kPartitionCount};
   if (cursor.partition == kPartitionCount || first_ >= end_) return end;
   if (by_segments_) {
     const uint32_t segment = RingSegmentOf(cursor) % kPartitionSegments;

@@ -20,8 +20,7 @@ absl::StatusOr<std::optional<std::string>> RocksEngine::ReadMeta(std::string_vie
   rocksdb::Status status = parts_.db->Get(options, key, &value);
   if (status.IsNotFound()) return std::nullopt;
   if (!status.ok()) {
-    const absl::Status why =
-        ReadStatus(status, absl::StrCat("can't read the store's metadata \"", AbslText(name), "\""));
+    absl::Status why = ReadStatus(status, absl::StrCat("can't read the store's metadata \"", AbslText(name), "\""));
     if (!absl::IsDataLoss(why)) return why;
     return absl::DataLossError(absl::StrCat(why.message(), ": ", kRebuildAdvice));
   }

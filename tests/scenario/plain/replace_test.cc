@@ -74,6 +74,7 @@ TEST(ReplaceTest, P50AStrictWriteReadsFirst) {
   Scene s({.nodes = 3});
   Begin(s);
   const int behind = WriteBehindThirdOwner(s, "old");
+  s.network().SetFilter(nullptr);
   ASSERT_TRUE(Await(s, behind, Replacing(s, "k", "new", {.strict = true})).status.ok());
   EXPECT_EQ(s.Count("ReplacedInSecondRound"), 0);
   EXPECT_EQ(AllValues(s, "k"), Values{"new"});
@@ -120,6 +121,7 @@ TEST(ReplaceTest, P52AnOwnerThatLacksTheWritersVersionFetchesIt) {
   const int behind = WriteBehindThirdOwner(s, "theirs");
   const ClientReply mine = s.Put(owners[0], "k", "mine");
   ASSERT_TRUE(s.Record(behind, "k").empty());
+  s.network().SetFilter(nullptr);
   ASSERT_TRUE(s.Delete(behind, "k", {.context = mine.context}).status.ok());
   EXPECT_EQ(AllValues(s, "k"), Values{"missed theirs"});
 }
