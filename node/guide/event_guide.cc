@@ -280,6 +280,11 @@ constexpr EventRow kEventRows[] = {
     {"RecoveringCluster", Severity::kWarning, "An operator makes a new cluster of the members that are left.",
      kNothing},
     {"RecoveryMet", Severity::kWarning, "This node has met the recovered cluster, and joins it.", kNothing},
+    {"ReplicasSettingIgnored", Severity::kWarning,
+     "The setting `replicas` differs from the one that founded the cluster. It counts only then, and is a part of the "
+     "cluster's id.",
+     "Set it back, or this node won't find its cluster after the loss of its disk. Change the number of copies with "
+     "`henge cluster replicas N`, then plan and commit."},
     {"RestartWouldFail", Severity::kWarning,
      "This node runs, but could not start again now. `why` names the setting or the file.",
      "Fix that before the node stops. `henge doctor` lists what is left."},
@@ -339,11 +344,6 @@ constexpr EventRow kEventRows[] = {
      "All members have the new release. It becomes the cluster version in `in_s` seconds, and then no member can be "
      "downgraded.",
      "Nothing, or `henge cluster upgrade hold` to keep a rollback possible ([upgrade.md](upgrade.md))."},
-    {"ReplicasSettingIgnored", Severity::kWarning,
-     "The setting `replicas` differs from the one that founded the cluster. It counts only then, and is a part of the "
-     "cluster's id.",
-     "Set it back, or this node won't find its cluster after the loss of its disk. Change the number of copies with "
-     "`henge cluster replicas N`, then plan and commit."},
     {"ZoneSettingIgnored", Severity::kWarning,
      "The setting `zone` differs from the zone that the cluster has for this member. It counts only when a node joins.",
      "Change the zone with `henge cluster zone NAME ZONE`, then plan and commit. Or correct the setting."},
