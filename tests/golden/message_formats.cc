@@ -285,6 +285,10 @@ std::string SampleContext() {
 std::string SampleContextOfEra() {
   return SealContext({.vv = VvOf({DotOf(1, 3)}), .hlc_max = 5, .era = Era(300)}, ClusterId(9), BucketId(3), "key");
 }
+std::string SampleContextOfReceipt() {
+  const Context context{.vv = VvOf({DotOf(1, 3)}), .hlc_max = 5, .own = DotOf(2, 9), .without_owner = true};
+  return SealContext(context, ClusterId(9), BucketId(3), "key");
+}
 absl::StatusOr<std::string> ContextAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const Context context, OpenContext(bytes, ClusterId(9), BucketId(3), "key"));
   return SealContext(context, ClusterId(9), BucketId(3), "key");
@@ -402,6 +406,7 @@ constexpr GoldenFormat kFormats[] = {
     {"signal-answer", SampleSignals, DecodeAndEncode<SignalAnswer>},
     {"scan-cursor-converted", ConvertedCursor, CursorAgain},
     {"scan-cursor-split", CursorAfterSplits, CursorAgain},
+    {"context-of-receipt", SampleContextOfReceipt, ContextAgain},
 };
 
 }  // namespace message_formats
