@@ -44,7 +44,7 @@ class BadInputTest(SdkTest):
                     (invalid, "give 1 to 4,096", lambda c: c.get("")),
                     (invalid, "ttl is nan", lambda c: c.put("k", b"v", ttl=float("nan"))),
                     (invalid, "timeout is 0", lambda c: c.get("k", timeout=0)),
-                    (invalid, "version= or equals=", lambda c: c.put_if("k", b"v")),
+                    (invalid, "version=, equals= or context=", lambda c: c.put_if("k", b"v")),
                     (invalid, "context", lambda c: c.put("k", b"v", context=b"nonsense")),
                     (invalid, "linearizable", lambda c: c.increment("k")),
                     (henge.NotFound, "no bucket is named", lambda c: list(c.scan(bucket="none")))):

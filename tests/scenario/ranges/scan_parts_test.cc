@@ -81,6 +81,7 @@ TEST_F(ScanPartsScenario, TabletsThatSplitMoveNoKeyToAnotherPart) {
   const Keys keys = Fill(200);
   std::vector<std::string> seen;
   std::vector<ScanQuery> parts;
+  parts.reserve(5);
   for (uint32_t part = 0; part < 5; ++part) parts.push_back({.bucket = "wide", .bytes_max = 1000, .part = {part, 5}});
   // Before each split, some parts read a page. The last one begins after all splits.
   for (const size_t tablet : {0, 1, 0}) {

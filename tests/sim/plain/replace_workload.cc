@@ -49,6 +49,7 @@ void ReplaceWorkload::Start() {
 
 std::vector<RecordKey> ReplaceWorkload::Keys() const {
   std::vector<RecordKey> keys;
+  keys.reserve(keys_.size());
   for (const Key& key : keys_) {
     keys.push_back({PartitionOf(key.judged.key), place_.ring()->state().FindBucket(key.bucket)->id, key.judged.key});
   }

@@ -72,8 +72,9 @@ TEST_F(SloppyRead, H31AFallbackWhoseHintIsBehindIsNotRepaired) {
 TEST_F(SloppyRead, P54OneOwnerAndAFallbackWithoutAHintMakeAPartialAnswer) {
   auto reply = rig_.Send(Get(key_));
   RefuseReadsOfOwners();
-  EXPECT_FALSE(reply->has_value());
   AnswerFallbacks();
+  EXPECT_FALSE(reply->has_value()) << "the owners may be back in a moment";
+  rig_.loop.Pass(milliseconds(150));
   ASSERT_TRUE(reply->has_value());
   EXPECT_THAT((*reply)->values, ElementsAre("old"));
   EXPECT_TRUE((*reply)->facts.partial);
@@ -86,6 +87,7 @@ TEST_F(SloppyRead, P54AReadOfThreeWaitsForTheSecondFallbackWithoutAHint) {
   rig_.AnswerRead(f_, Absent());
   EXPECT_FALSE(reply->has_value());
   rig_.AnswerRead(g_, Absent());
+  rig_.loop.Pass(milliseconds(150));
   ASSERT_TRUE(reply->has_value());
   EXPECT_THAT((*reply)->values, ElementsAre("old"));
 }
