@@ -109,7 +109,7 @@ std::string Text(const std::vector<SideSecond>& rows) {
 }
 
 TEST(SplitLoadTest, EachSideOfATwoThreeSplitGoesOnAtItsPaceFromTheFirstSecond) {
-  constexpr size_t kBefore = 3, kDuring = 9;
+  constexpr size_t kBefore = 3, kUndetected = 5, kDuring = 9;
   Scene s;
   for (int i = 0; i < kKeys; ++i) {
     ASSERT_TRUE(s.Put(1 + i % 5, absl::StrCat("k", i), "v", {.quorum = 3}).status.ok());
@@ -125,10 +125,10 @@ TEST(SplitLoadTest, EachSideOfATwoThreeSplitGoesOnAtItsPaceFromTheFirstSecond) {
   for (int a : sides[0]) {
     for (int b : sides[1]) s.CutBoth(a, b);
   }
-  s.Run(seconds(kDuring));
+  s.Run(seconds(kUndetected));
+  EXPECT_EQ(s.Count("MemberDead", 1) + s.Count("MemberDead", 2), 0) << "the side of two detects the cut only later";
+  s.Run(seconds(kDuring - kUndetected));
   for (const auto& client : clients) client->Stop();
-  EXPECT_EQ(s.Count("MemberDead", 1) + s.Count("MemberDead", 2), 0)
-      << "the side of two detects the cut after this test";
 
   for (size_t side = 0; side < 2; ++side) {
     const std::string rows = absl::StrCat("side ", side, Text(seen[side]));

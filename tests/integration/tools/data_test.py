@@ -107,7 +107,7 @@ class ImportTest(unittest.TestCase):
         lines = "".join(f"k{i}\tnew\n" for i in range(200))
         report = json.loads(nodes.henge("import", "--format", "tsv", "-o", "json", text=lines))
         self.assertEqual(report["written"], 200)
-        self.assertGreater(report["unread"], 0)
+        self.assertEqual(report["unread"], 0, "one owner is enough for a read")
         nodes.henge("bench", "--keys", "50", "--read-share", "0", "--ops", "20", "--warm-up", "0", "-t", "2s")
         nodes.start("n4", "n5")
         nodes.converge()
