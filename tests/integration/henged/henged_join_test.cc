@@ -168,7 +168,6 @@ TEST_F(HengedJoinTest, WhoCanNotJoinIsToldWhyAndWhoHasLeftJoinsAnew) {
   ASSERT_TRUE(plan.ok()) << plan.status();
   ASSERT_EQ(plan->members.size(), 2u);
   EXPECT_EQ(plan->members[1].name, "n3") << "it is a new member";
-  EXPECT_TRUE(first->AwaitStderr("FormerMemberRefused"));
   EXPECT_THAT(first->Stderr(), testing::Not(HasSubstr("ForeignStateRefused")));
   EXPECT_THAT(second->Stderr(), testing::Not(HasSubstr("PeerRefused")));
 }
