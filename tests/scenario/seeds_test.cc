@@ -245,7 +245,7 @@ TEST(PlantedBugTest, P28RecordsThatGoBeforeTheOwnersHaveThemAreFound) {
 }
 
 TEST(PlantedBugTest, P45ATableThatReplacesRecordsIsFound) {
-  EXPECT_NE(FirstSeed(PlantedBug::kOverwritingTables, "I6", 60, 34, Profile::kChurn), 0u);
+  EXPECT_NE(FirstSeed(PlantedBug::kOverwritingTables, "I6", 60, 151, Profile::kChurn), 0u);
 }
 
 TEST(PlantedBugTest, P45ATableThatBringsAReapedKeyBackIsFound) {
