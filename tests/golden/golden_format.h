@@ -28,7 +28,7 @@ std::span<const GoldenFormat> TypedDiskFormats();
 std::span<const GoldenFormat> TypedMessageFormats();
 // What sites store and send.
 std::span<const GoldenFormat> SiteFormats();
-// What members tell each other beside their calls on keys.
+// The messages between members, other than their calls on keys.
 std::span<const GoldenFormat> NoticeFormats();
 
 // For a type with Encode() and Decode().

@@ -1,4 +1,4 @@
-// What members tell each other beside their calls on keys: pieces of large frames, notices of large work, and the
+// The messages between members, other than their calls on keys: pieces of large frames, notices of large work, and the
 // questions of their Redis ports.
 #include <optional>
 #include <string>

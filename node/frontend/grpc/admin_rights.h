@@ -36,8 +36,8 @@ grpc::ServerUnaryReactor* Refuse(const Door& door, grpc::CallbackServerContext* 
   return RefuseCall(door, context, NeedOf(request));
 }
 
-// `change` is that of a request which Refuse() has let pass. Who has a database's number, and which buckets are shared,
-// may change until it is decided. So the result checks the roles that depend on those, in each state that it is given.
+// `change` is that of a request which Refuse() has let pass. Database numbers and the sharing of buckets may change
+// until it is decided. So the result checks the roles that depend on those, in each state that it is given.
 // `door` must outlive it.
 StateChange WithinRights(const Door& door, const grpc::CallbackServerContext& context,
                          const v1::ChangeBucketRequest& request, StateChange change);

@@ -1,4 +1,4 @@
-// Which nodes ranges and scans ask, and how many of them they need (P57).
+// The nodes that ranges and scans ask, and the quorums that they need (P57).
 #include <tuple>
 
 #include "tests/scenario/ranges/range_scene.h"

@@ -1,4 +1,4 @@
-// What the summary of a cluster says while its members don't all reach each other.
+// The summary of a cluster whose members don't all reach each other.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
