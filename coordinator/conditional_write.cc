@@ -94,8 +94,11 @@ Task<ClientReply> RunUnderLease(CorePtr core, ClientRequest request, CheckedRequ
     reply.context.clear();
   }
   EndLease(core, checked.key, lease);
+  // An owner with a new disk was a part of the majority. It may have had the only copy of a rival's write among them.
+  const bool partial = reply.facts.partial;
   if (reply.status.ok() && !checked.strict) reply = co_await CompleteSloppy(core, std::move(checked), std::move(reply));
-  reply.facts.leased = true;
+  reply.facts.partial = partial;
+  reply.facts.leased = !partial;
   co_return reply;
 }
 

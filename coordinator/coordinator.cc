@@ -68,6 +68,14 @@ absl::Status NoOwnerError(const CoordinatorCore& core) {
                    core.ring->version().value(), "; refresh the ring and ask an owner"));
 }
 
+// P8: a peer names no time limit on a connection on which it has not heard this node's clock yet. The mutation may then
+// be of any age.
+bool LacksTimeLimit(const CoordinatorCore& core, const ClientRequest& request, const RecordKey& key, Via via) {
+  return via != Via::kClient && !request.valid_until.has_value() &&
+         core.ring->state().level >= kLevelOfReplacingWrites &&
+         UndoesLaterWrites(request.op, ReplacesAll(request), core.ring->ConflictOf(key.bucket));
+}
+
 Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicTime now, ReplyOutlet* outlet) {
   absl::StatusOr<CheckedRequest> checked = CheckRequest(request, *core->ring, core->options, now);
   if (!checked.ok()) return AtOnce(MakeReply(*core, checked.status(), MutationOutcome::kNotApplied));
@@ -82,6 +90,10 @@ Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicT
     // An owner of the release before would take it for a blind put.
     absl::Status known = CheckFeature("a put with `replace`", kLevelOfReplacingWrites, core->ring->state().level);
     if (!known.ok()) return AtOnce(MakeReply(*core, std::move(known), MutationOutcome::kNotApplied));
+  }
+  if (LacksTimeLimit(*core, request, checked->key, via)) {
+    return AtOnce(MakeReply(*core, absl::UnavailableError("the sender has not heard this node's clock yet: retry"),
+                            MutationOutcome::kNotApplied));
   }
   if (!IsMutation(request.op)) checked->outlet = outlet;
   const bool owner = core->ring->IsOwner(checked->key.partition, core->options.self);

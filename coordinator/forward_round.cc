@@ -106,9 +106,8 @@ void ForwardRound::Ask(size_t index) {
   // P8: then another node may be asked, and the client may have its answer and write again. A delete, a touch or a
   // last-writer-wins put that hung here until then would undo that write.
   if (IsMutation(request_.op)) forward.request.valid_until = std::min(late_at, ValidUntil());
-  const ConflictPolicy conflict = core_->ring->ConflictOf(key_.bucket);
   const bool connected = core_->env.transport.IsConnected(member);
-  const bool waits_if_lost = connected && UndoesLaterWrites(request_.op, ReplacesAll(request_), conflict);
+  const bool waits_if_lost = connected && MayUndoLaterWrites();
   core_->env.transport.Call(
       member, std::move(forward), deadline_,
       [round = shared_from_this(), index, connected, waits_if_lost](absl::StatusOr<PeerReply> reply) {
@@ -191,6 +190,7 @@ std::optional<ClientReply> ForwardRound::EndHere(ClientReply reply) {
 
 void ForwardRound::OnDue() {
   if (finished_ || here_.has_value() || core_->stopped()) return;
+  if (held_reply_.has_value()) return FinishOrHold(*std::exchange(held_reply_, std::nullopt));
   const MonotonicTime now = core_->env.clock.Now();
   if (now >= deadline_) {
     const MutationOutcome outcome = IsMutation(request_.op) ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied;
@@ -216,14 +216,35 @@ void ForwardRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply, bo
   absl::StatusOr<ForwardReply> reply = AsForwardReply(std::move(peer_reply));
   if (here_.has_value()) {
     book_.Fail(index);
+  } else if (held_reply_.has_value()) {
+    book_.Answer(index);
+    ClientReply held = *std::exchange(held_reply_, std::nullopt);
+    const bool did_better = !held.status.ok() && reply.ok() && reply->reply.status.ok();
+    FinishOrHold(did_better ? std::move(reply->reply) : std::move(held));
   } else if (!reply.ok()) {
     OnFailure(index, reply.status(), connected);
   } else if (Undone(book_[index], reply->reply)) {
     const bool no_room = !book_[index].IsOwner() && absl::IsResourceExhausted(reply->reply.status);
     OnUndone(index, std::move(reply->reply), /*free=*/no_room);
   } else {
-    Finish(std::move(reply->reply));
+    book_.Answer(index);
+    FinishOrHold(std::move(reply->reply));
   }
+}
+
+bool ForwardRound::MayUndoLaterWrites() const {
+  return UndoesLaterWrites(request_.op, ReplacesAll(request_), core_->ring->ConflictOf(key_.bucket));
+}
+
+// P8: a late node may answer after the next one was asked. The client writes again once it has the reply, and the next
+// node must not begin the mutation after that.
+void ForwardRound::FinishOrHold(ClientReply reply) {
+  const auto last_asked = std::ranges::find(book_, State::kAsked, &Attempt::state);
+  if (last_asked == book_.end() || !MayUndoLaterWrites()) return Finish(std::move(reply));
+  const MonotonicTime valid_until = std::min(last_asked->due, ValidUntil());
+  if (core_->env.clock.Now() >= valid_until) return Finish(std::move(reply));
+  held_reply_ = std::move(reply);
+  SetTimer(shared_from_this(), valid_until);
 }
 
 MonotonicTime ForwardRound::ValidUntil() const { return std::min(deadline_, request_.valid_until.value_or(deadline_)); }

@@ -3,9 +3,9 @@
 // Loop-affine; kept alive by its callbacks. If an owner fails or is late, the round asks the next one too, within the
 // retry budget. The first final reply wins. If an owner may have applied a mutation already, the next one gets it as a
 // retry of the same op_id (P8). One that could undo later writes goes to the next node only once the one before would
-// refuse it. If no owner is left, or all are believed dead, the first live fallback coordinates a
-// sloppy request. This node may be that fallback. If none of these nodes can be reached, the round begins again after a
-// pause, or ends early (request_round.h).
+// refuse it, and its reply waits until no node would begin it any more. If no owner is left, or all are believed dead,
+// the first live fallback coordinates a sloppy request. This node may be that fallback. If none of these nodes can be
+// reached, the round begins again after a pause, or ends early (request_round.h).
 #pragma once
 
 #include <memory>
@@ -63,6 +63,10 @@ class ForwardRound : public RequestRound, public std::enable_shared_from_this<Fo
   void GoOn(bool free);
   // Asks all owners and fallbacks once more.
   void BeginAnew();
+  // Whether the mutation would undo later writes if a node began it late.
+  bool MayUndoLaterWrites() const;
+  // Ends the round with `reply` as soon as no other node may begin the mutation.
+  void FinishOrHold(ClientReply reply);
   void Finish(ClientReply reply);
 
   // The book lists the owners in the order in which to ask them, then the fallbacks that may coordinate.
@@ -71,7 +75,8 @@ class ForwardRound : public RequestRound, public std::enable_shared_from_this<Fo
   bool needs_most_ = false;  // more owners than a majority
   bool may_have_run_ = false;
   std::optional<ClientReply> last_error_;
-  std::optional<size_t> here_;  // of the book: this node, while it coordinates
+  std::optional<ClientReply> held_reply_;  // is final, but the node that was asked last may still begin the mutation
+  std::optional<size_t> here_;             // of the book: this node, while it coordinates
   std::optional<MonotonicTime> anew_at_;
   int times_begun_ = 0;
   int times_too_late_ = 0;  // nodes that refused the mutation because their time was over

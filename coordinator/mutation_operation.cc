@@ -298,10 +298,12 @@ Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest ch
   const bool replaces = ReplacesAll(request);
   const bool by_acks = ReplacesByAcks(*core, request, checked);
   OwnersSeen seen{.wanted = replaces ? checked.read_quorum : 0};
+  bool may_have_missed = false;
   if (const auto query = LookupOf(*core, request, checked, mutation.request_hash); query.has_value()) {
     absl::StatusOr<Lookup> lookup = co_await LookUp(core, checked, *query);
     if (!lookup.ok()) co_return NoRoomReply(*core, lookup.status());
     seen.count = lookup->owners;
+    may_have_missed = checked.counts_new_copies && lookup->has_new_copy;
     // P50: the earlier attempt may have ended before its second round.
     const bool unfinished = by_acks && (lookup->has_others || seen.count < seen.wanted);
     if (lookup->found.has_value() && !unfinished) {
@@ -338,6 +340,7 @@ Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest ch
   // A version came between the look and the mint. It may have replaced what an earlier attempt wrote.
   const bool in_doubt = request.retry && absl::IsAborted(reply.status) && reply.outcome == MutationOutcome::kNotApplied;
   if (in_doubt) reply.outcome = MutationOutcome::kUnknown;
+  if (may_have_missed) reply.facts.partial = true;
   co_return reply;
 }
 

@@ -51,6 +51,7 @@ Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, Lookup
   lookup.unseen = erased || HasUnseen(merged, request.context.vv);
   lookup.owners = round->owners();
   lookup.partial = round->partial();
+  lookup.has_new_copy = round->has_new_copy();
   if (const std::optional<Dot>& own = request.context.own; own.has_value()) {
     lookup.own_is_gone = reaped_since && !lookup.partial && !merged.vv().Covers(*own);
     // P52: the mint can replace that version only if this node has it. The repair reaches the local record first.

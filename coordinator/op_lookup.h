@@ -37,12 +37,13 @@ struct FoundOp {
 
 struct Lookup {
   std::optional<FoundOp> found;
-  Context context;           // of all that was read
-  bool unseen = false;       // the key has changed since the request's context
-  int owners = 0;            // that have answered
-  bool partial = false;      // they are fewer than the read wanted (P54)
-  bool has_others = false;   // a replacing write has yet to replace a version beside the one that was found
-  bool own_is_gone = false;  // the version that the context names alone may have been reaped (P52)
+  Context context;            // of all that was read
+  bool unseen = false;        // the key has changed since the request's context
+  int owners = 0;             // that have answered
+  bool partial = false;       // they are fewer than the read wanted (P54)
+  bool has_new_copy = false;  // one of them has a new disk, and may lack acknowledged writes (P15)
+  bool has_others = false;    // a replacing write has yet to replace a version beside the one that was found
+  bool own_is_gone = false;   // the version that the context names alone may have been reaped (P52)
   // If `found` is none: whether other mutations made all versions since the request's context. An owner that didn't
   // answer may still have this mutation, beside the other versions.
   bool ruled_out = true;

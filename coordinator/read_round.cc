@@ -309,6 +309,7 @@ void ReadRound::Record(size_t index, absl::StatusOr<ReadReply> reply) {
   if (version.ok() && !counts_as_owner && !has_hint) version = absl::NotFoundError("keeps no hint for the key");
   if (version.ok()) {
     book_.Answer(index, *version);
+    if (reply->awaits != MemberId()) has_new_copy_ = true;
     tally_.AddAnswer(member, counts_as_owner, reply->found);
   } else {
     book_.Fail(index, std::move(version).status());

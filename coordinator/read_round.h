@@ -65,6 +65,8 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   int owners() const;
   // Whether they are fewer than the read wanted.
   bool partial() const { return owners() < plan_.needed; }
+  // Whether an owner has answered that has not confirmed its new disk yet, and so may lack acknowledged writes (P15).
+  bool has_new_copy() const { return has_new_copy_; }
   // The fallbacks that count: those with a hint, and those that have filled the quorum.
   int fallbacks() const { return answered_by_hints() + (settled_ ? without_hint() : 0); }
   // Whether this was a sloppy read that no owner answered.
@@ -144,6 +146,7 @@ class ReadRound : public RequestRound, public std::enable_shared_from_this<ReadR
   bool fallbacks_loaded_;
   bool settled_ = false;  // it has ended with fewer answers than it wanted (P54)
   bool repairing_ = false;
+  bool has_new_copy_ = false;
   std::optional<Admission::Ticket> kept_;  // of a large result, after Leave()
   Completion<Verdict> done_;
 };

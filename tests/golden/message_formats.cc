@@ -344,6 +344,26 @@ PeerRequest SampleMergeWithBase() {
   return request;
 }
 
+PeerRequest SampleReplacingMerge() {
+  PeerRequest request = SampleMerge();
+  std::get<MergeRequest>(request).replacing = {11, 22};
+  return request;
+}
+
+PeerRequest SampleRange() {
+  ScanRequest request{PartitionId(300), LayoutEpoch(7), "", 4096};
+  request.range = RecordRange{.bucket = BucketId(3), .start = "{u}a", .end = "{u}z", .reverse = true, .limit = 100};
+  request.from_hints = true;
+  return request;
+}
+
+constexpr ScanPart kSamplePart{.index = 2, .count = 5};
+std::string CursorOfPart() { return SealScanCursor({7000, "storage key"}, ClusterId(9), kSamplePart); }
+absl::StatusOr<std::string> CursorOfPartAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const ScanCursor cursor, OpenScanCursor(bytes, ClusterId(9), kSamplePart));
+  return SealScanCursor(cursor, ClusterId(9), kSamplePart);
+}
+
 std::string SamplePoll() { return SignalPoll{1, {BucketId(2), true, "flag/"}, 3, 4, true}.Encode(); }
 std::string SampleSignals() { return SignalAnswer{3, 5, {"flag/a"}}.Encode(); }
 
@@ -407,6 +427,9 @@ constexpr GoldenFormat kFormats[] = {
     {"scan-cursor-converted", ConvertedCursor, CursorAgain},
     {"scan-cursor-split", CursorAfterSplits, CursorAgain},
     {"context-of-receipt", SampleContextOfReceipt, ContextAgain},
+    {"merge-call-replacing", Call<SampleReplacingMerge>, CallAgain},
+    {"range-call", Call<SampleRange>, CallAgain},
+    {"scan-cursor-of-part", CursorOfPart, CursorOfPartAgain},
 };
 
 }  // namespace message_formats

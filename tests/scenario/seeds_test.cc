@@ -74,6 +74,12 @@ TEST(SeedsTest, SeedsOfFormerViolationsAreClean) {
   }
 }
 
+// A put was forwarded over a new connection, without a time limit, and replaced a put that came after its ack (I53).
+TEST(SeedsTest, P8APutWithoutATimeLimitIsNotForwardedLate) {
+  const RunResult result = RunWorld(WorldOptions::FromSeed(57, Profile::kPlainWrites));
+  EXPECT_TRUE(result.violations.empty()) << Show(result);
+}
+
 // A node found its disk to be an old copy while the cluster state was at version 1, and reported a lost partition (I5).
 TEST(SeedsTest, AnOldCopyBeforeTheStoresAreBoundIsNoLoss) {
   const RunResult result = RunWorld(WorldOptions::FromSeed(1227));

@@ -137,6 +137,7 @@ TEST(TouchTest, P41ATouchThatWasAckedOutlastsTheReaping) {
   ForwardRequest forward{
       .request = s.RequestOf(ClientOp::kTouch, "k", "", {.expires_at_ms = s.WallMs() + 60 * kMinuteMs}),
       .as_fallback = true};
+  forward.request.valid_until = MonotonicTime::max();
   ClientReply touch{.status = absl::UnknownError("no answer")};
   s.node(fallback).HandlePeer(MemberId(static_cast<uint32_t>(o[0])), std::move(forward), seconds(5),
                               [&touch](absl::StatusOr<PeerReply> reply) {

@@ -71,6 +71,23 @@ TEST(SloppyLeaseTest, P55ADeadOwnerGetsAHint) {
   EXPECT_EQ(s.Hints(), 1u);
 }
 
+TEST(SloppyLeaseTest, P55AMajorityWithANewDiskClaimsNoLease) {
+  Scene s;
+  Begin(s);
+  s.node(3).Kill();
+  ASSERT_TRUE(s.Put(1, "k", "on nodes 1 and 2").status.ok());
+  s.node(1).Kill();
+  s.node(2).Kill();
+  s.node(2).Wipe();
+  s.Start(2);
+  s.Start(3);
+  s.Run(seconds(30));
+  const ClientReply put = Await(s, 3, IfUnchanged(s, "k", "has missed it", {}));
+  ASSERT_TRUE(put.status.ok()) << put.status;
+  EXPECT_FALSE(put.facts.leased);
+  EXPECT_TRUE(put.facts.partial);
+}
+
 TEST(SloppyLeaseTest, AKeyThatWasDeletedAndReapedHasChanged) {
   Scene s({.nodes = 3, .reaping = {}});
   Begin(s);

@@ -90,7 +90,7 @@ class PlainWriteHandler final : public PeerHandler {
       if (auto* merge = std::get_if<MergeRequest>(&request)) merge->replacing = {};
       if (auto* hint = std::get_if<HintRequest>(&request)) hint->replacing = {};
     } else if (auto* forward = std::get_if<ForwardRequest>(&request)) {
-      forward->request.valid_until.reset();
+      forward->request.valid_until = MonotonicTime::max();
     }
     inner_.Handle(from, std::move(request), deadline, std::move(reply));
   }

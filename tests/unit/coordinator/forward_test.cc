@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/base/release_level.h"
 #include "core/model/ring/slot.h"
 #include "tests/unit/coordinator/fakes.h"
 
@@ -72,6 +73,18 @@ TEST_F(Forward, P8AnOwnerThatWasTooLateLeavesTheMutationToTheNextOne) {
   EXPECT_EQ((*reply)->outcome, MutationOutcome::kApplied);
 }
 
+TEST_F(Forward, P8APeersDeleteWithoutATimeLimitIsRefused) {
+  ClusterState state = rig_.ring->state();
+  state.level = kLevelOfReplacingWrites;
+  rig_.coordinator->UpdateRing(std::make_shared<const Ring>(std::move(state)));
+  const auto reply = rig_.Send(Delete(key_), Via::kAsFallback);
+  ASSERT_TRUE(reply->has_value());
+  EXPECT_EQ((*reply)->status.code(), absl::StatusCode::kUnavailable);
+  EXPECT_EQ((*reply)->outcome, MutationOutcome::kNotApplied);
+  EXPECT_THAT(std::string((*reply)->status.message()), HasSubstr("has not heard this node's clock"));
+  EXPECT_TRUE(rig_.transport.sent.empty());
+}
+
 TEST_F(Forward, AForwardedRequestIsNeverForwardedAgain) {
   auto reply = rig_.Send(Put("v", key_), Via::kForwarded);
   ASSERT_TRUE(reply->has_value());
@@ -125,6 +138,44 @@ TEST(ForwardLost, P8OnlyWhatCouldUndoLaterWritesWaitsUntilTheOwnerWouldRefuseIt)
     ASSERT_EQ(rig.transport.sent.size(), 2u);
     EXPECT_TRUE(std::get<ForwardRequest>(rig.transport.sent[1].request).request.retry);
   }
+}
+
+// A delete without a context whose first owner is late, and answers after the second one was asked.
+class ForwardOvertaken : public Forward {
+ protected:
+  auto SendAndAnswerLate(absl::Status status, MutationOutcome outcome) {
+    auto reply = rig_.Send(Delete(key_));
+    rig_.loop.Pass(*forwarded(0).valid_until - rig_.clock.now);
+    for (size_t i = 1; i < rig_.transport.sent.size(); ++i) {
+      if (std::holds_alternative<ForwardRequest>(sent(i).request)) second_ = i;
+    }
+    Answer(0, std::move(status), outcome);
+    return reply;
+  }
+
+  size_t second_ = 0;
+};
+
+TEST_F(ForwardOvertaken, P8TheReplyWaitsUntilTheNextOwnerWouldRefuseTheMutation) {
+  const auto reply = SendAndAnswerLate(absl::OkStatus(), MutationOutcome::kApplied);
+  ASSERT_GT(second_, 0u);
+  const MonotonicTime until = *forwarded(second_).valid_until;
+  rig_.transport.Answer(second_, absl::UnavailableError("the connection broke"));
+  rig_.loop.Pass(until - rig_.clock.now - milliseconds(1));
+  EXPECT_FALSE(reply->has_value());
+  rig_.loop.Pass(milliseconds(1));
+  ASSERT_TRUE(reply->has_value());
+  EXPECT_TRUE((*reply)->status.ok());
+  EXPECT_EQ(rig_.transport.Count<ForwardRequest>(), 2);
+}
+
+TEST_F(ForwardOvertaken, P8TheAnswerOfTheNextOwnerEndsTheWaitAndASuccessWins) {
+  const auto reply = SendAndAnswerLate(absl::UnavailableError("1 of 2 copies"), MutationOutcome::kUnknown);
+  ASSERT_GT(second_, 0u);
+  EXPECT_FALSE(reply->has_value());
+  Answer(second_, absl::OkStatus(), MutationOutcome::kApplied);
+  ASSERT_TRUE(reply->has_value());
+  EXPECT_TRUE((*reply)->status.ok());
 }
 
 TEST_F(Forward, P39AMutationThatWasNotSentIsNoRetry) {
