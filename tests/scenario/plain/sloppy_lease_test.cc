@@ -76,6 +76,7 @@ TEST(SloppyLeaseTest, P55AMajorityWithANewDiskClaimsNoLease) {
   Begin(s);
   s.node(3).Kill();
   ASSERT_TRUE(s.Put(1, "k", "on nodes 1 and 2").status.ok());
+  s.Run(seconds(5));
   s.node(1).Kill();
   s.node(2).Kill();
   s.node(2).Wipe();
