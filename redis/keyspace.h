@@ -45,8 +45,8 @@ class Keyspace {
   virtual void Delete(std::string_view key) = 0;
   // The key is absent. If it has only expired, it now stays away even if another side has renewed it (T18).
   virtual void DeleteExpired(std::string_view /*key*/) {}
-  // Whether other sites write the selected database. A command that changes nothing here may have to outlast their
-  // writes, so it is written all the same (S29).
+  // Whether other sites may write the selected database, as any can after a forced move of its home. A command that
+  // changes nothing here may have to outlast their writes, so it is written all the same (S29).
   virtual bool others_write() const { return false; }
   // For a command that would have deleted or replaced the key, and finds it absent.
   void DeleteUnseen(std::string_view key) {
@@ -133,11 +133,17 @@ class Keyspace {
   struct Origin {
     uint64_t stamp = 0;   // (Unix milliseconds << 16) + a counter, below 2^63; grows with each write of the key
     uint64_t writer = 0;  // random, for each tenure
-    std::optional<MemberId> alone;  // this node, if it serves without a majority (T7)
+    std::optional<MemberId> alone;      // this node, if it serves without a majority (T7)
+    std::optional<uint32_t> site = {};  // in a shared database: the number of this site, which is 0 for the oldest
   };
   virtual Origin OriginOfNextWrite(std::string_view /*key*/) { return {}; }
   // Whether it serves alone, and marks the stream entries that it adds and delivers (T53).
   virtual bool marks_streams() const { return false; }
+  // Whether the streams of the selected database note which entries they owe to their groups (S38).
+  virtual bool shares_streams() const { return false; }
+  // Returns a time up to which all other sites know the writes of the selected database. It has all that they have
+  // written without that knowledge.
+  virtual int64_t sites_exchanged_until_ms() const { return INT64_MAX; }
 
   // The functions after this one are only for a cache. Each new value resets the marks, and has a new `cas`.
   virtual bool is_cache() const { return false; }

@@ -77,6 +77,15 @@ inline constexpr ReleaseLevel kLevelOfReplacingWrites{6};
 inline constexpr ReleaseLevel kLevelOfRanges{6};
 // From this level on, a plan may change the number of copies.
 inline constexpr ReleaseLevel kLevelOfReplicaChanges{6};
+// From this level on, a write records which life of a field or a bitmap it belongs to (T54). A shared bucket waits
+// until all sites have the level.
+inline constexpr ReleaseLevel kLevelOfLives{6};
+// Once all sites have this level, a shared stream notes what it owes to its groups (S38).
+inline constexpr ReleaseLevel kLevelOfOwedEntries{6};
+// Once all sites have this level, a site tells the others when all its members have started anew (S40).
+inline constexpr ReleaseLevel kLevelOfColdStarts{6};
+// From this level on, a backup has a sequence number, which orders it among the others without a clock.
+inline constexpr ReleaseLevel kLevelOfBackupSequence{6};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -8,6 +8,7 @@
 #include "redis/ranked_members.h"
 #include "redis/sets/scores.h"
 #include "redis/streams/consumer_group.h"
+#include "redis/streams/stream_marks.h"
 #include "redis/strings/sparse_text.h"
 
 namespace henge {
@@ -60,7 +61,7 @@ class Dumper {
 
   bool AddGroup(const ConsumerGroup& group) {
     const std::string name(group.name());
-    const GroupCursor cursor = group.Cursor();
+    const GroupCursor cursor = CursorWithoutGaps(group);
     Add(RdbSection::kGroup, {name, cursor.last.Text(), absl::StrCat(cursor.read.value_or(-1))});
     for (const auto& [consumer, facts] : group.Consumers()) {
       if (!Add(RdbSection::kConsumer, {name, std::string(consumer), absl::StrCat(facts.seen_at_ms)})) return false;

@@ -148,7 +148,7 @@ bool CheckStreamOfInfo(CommandCall& call) {
 }
 
 void DescribeCursor(CommandCall& call, const ConsumerGroup& group) {
-  const GroupCursor cursor = ShownCursor(group);
+  const GroupCursor cursor = CursorWithoutGaps(group);
   InfoText(call, "last-delivered-id", cursor.last.Text());
   InfoNumber(call, "entries-read", cursor.read);
   InfoNumber(call, "lag", ShownLag(group));

@@ -4,6 +4,7 @@
 #include "absl/strings/ascii.h"
 #include "redis/command_table.h"
 #include "redis/streams/consumer_group.h"
+#include "redis/streams/stream_marks.h"
 
 namespace henge {
 namespace {
@@ -180,7 +181,7 @@ void RunXClaim(CommandCall& call) {
   EntryClaim claim{.idle_ms_min = *idle_ms, .delivered_at_ms = call.keys.now_ms()};
   if (!ReadClaimOptions(call, 5 + ids.size(), &claim)) return;
   if (const GroupCursor cursor = group->Cursor(); cursor.last < claim.cursor_min) {
-    group->SetCursor({claim.cursor_min, cursor.read});
+    MoveCursor(*group, {claim.cursor_min, cursor.read});
   }
   for (const StreamId id : ids) {
     if (!ClaimEntry(call, *group, id, &claim)) return;

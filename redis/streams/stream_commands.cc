@@ -1,6 +1,7 @@
 // The entries of a stream: adding, reading by range, deleting and trimming.
 #include <algorithm>
 
+#include "core/model/ring/site_map.h"
 #include "redis/command_table.h"
 #include "redis/ranked_members.h"
 #include "redis/streams/entry_deleter.h"
@@ -103,12 +104,33 @@ void RunXTrim(CommandCall& call) {
   call.reply.Integer(static_cast<int64_t>(TrimStream({call, call.key()}, options)));
 }
 
+// Returns a number that no other sequencer of the stream has at the same time, or nothing if there can be no other one.
+// It is 0 at the oldest site, which so makes the ids that Redis would.
+std::optional<uint32_t> WriterOfIds(const Keyspace::Origin& origin) {
+  const uint32_t member = origin.alone.value_or(MemberId()).value();
+  if (origin.site.has_value()) return *origin.site + static_cast<uint32_t>(kSiteEntriesMax) * member;
+  return origin.alone.has_value() ? std::optional(member) : std::nullopt;
+}
+
+// The client insists on a millisecond in which a former home has greater ids. Each writer has further numbers for that,
+// in equal steps. Returns the first one that is not below that of `last`.
+uint32_t LaterWriterOfIds(uint32_t writer, StreamId last) {
+  constexpr uint64_t kWriterStep = uint64_t{1} << 20;
+  const uint64_t of_last = last.sequence >> 32;
+  const uint64_t later =
+      writer + (of_last - std::min<uint64_t>(of_last, writer) + kWriterStep - 1) / kWriterStep * kWriterStep;
+  return static_cast<uint32_t>(later <= UINT32_MAX ? later : of_last);
+}
+
 // `word` is "*", "ms-*" or an id, and `given` is that with a zero for the star.
 std::optional<StreamId> IdOfNewEntry(CommandCall& call, std::string_view word, StreamId given, StreamId last) {
   std::optional<StreamId> id = given;
   if (word.ends_with('*')) {
     const uint64_t ms = word == "*" ? static_cast<uint64_t>(call.keys.now_ms()) : given.ms;
-    id = NewStreamId(last, ms, call.keys.OriginOfNextWrite(call.key()).alone);
+    const Keyspace::Origin origin = call.keys.OriginOfNextWrite(call.key());
+    id = NewStreamId(last, ms, WriterOfIds(origin));
+    if (word != "*" && id.has_value() && id->ms != ms && last.ms == ms && origin.site.has_value())
+      id = NewStreamId(last, ms, LaterWriterOfIds(*WriterOfIds(origin), last));
   }
   if (!id || last == kGreatestStreamId) {
     call.reply.Error("ERR The stream has exhausted the last possible ID, unable to add more items");

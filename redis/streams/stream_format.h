@@ -7,9 +7,11 @@
 //   entry      3 id                                    (string(field) string(value))+
 //   pending    4 string(group) id                      number(delivered at) number(deliveries) string(consumer)
 //   owned      5 string(group) string(consumer) id     empty
-//   stray      6 id                                    empty; stream_marks.h explains this and the next two
+//   stray      6 id                                    empty; stream_marks.h explains this and the next four
 //   owed       7 string(group) id                      empty
 //   given      8 string(group) id                      empty
+//   start      9 string(group) id                      number(created at)
+//   taken      10 string(group) id                     empty
 //
 //   id := number(ms) number(sequence)      string := varint(size) bytes
 //   number := its size in one byte, then its bytes, big-endian and without leading zeros
@@ -40,6 +42,8 @@ enum class StreamMember : uint8_t {
   kStray = 6,
   kOwed = 7,
   kGiven = 8,
+  kStart = 9,
+  kTaken = 10,
 };
 
 std::string StreamPrefix(StreamMember kind, std::initializer_list<std::string_view> strings = {});

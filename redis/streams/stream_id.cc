@@ -40,10 +40,10 @@ std::optional<StreamId> StreamId::Previous() const {
 
 std::string StreamId::Text() const { return absl::StrCat(ms, "-", sequence); }
 
-std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<MemberId> alone) {
+std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<uint32_t> writer) {
   const std::optional<StreamId> id = ms > last.ms ? StreamId{ms, 0} : last.Next();
-  if (!id || !alone || id->sequence >> kSequenceHalfBits == alone->value()) return id;
-  const uint64_t own = uint64_t{alone->value()} << kSequenceHalfBits;
+  if (!id || !writer || id->sequence >> kSequenceHalfBits == *writer) return id;
+  const uint64_t own = uint64_t{*writer} << kSequenceHalfBits;
   if (id->sequence < own) return StreamId{id->ms, own};
   return id->ms == UINT64_MAX ? std::nullopt : std::optional(StreamId{id->ms + 1, own});
 }

@@ -37,9 +37,9 @@ struct StreamIdRange {
   }
 };
 
-// The least id above `last` from the millisecond `ms` on, if there is one. A node that serves `alone` takes only
-// sequences with its number in their upper half, so the two sides of a network partition make different ids.
-std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<MemberId> alone);
+// The least id above `last` from the millisecond `ms` on, if there is one. With a `writer` it takes only
+// sequences with that number in their upper half, so two sequencers of one stream make different ids.
+std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<uint32_t> writer);
 
 // "ms-sequence", or "ms" with the given sequence.
 std::optional<StreamId> ParseStreamId(std::string_view text, uint64_t sequence = 0);

@@ -34,6 +34,10 @@ class EntryMarks {
     const Element* const mark = stream_.Find(WithStreamId(prefix_, id));
     return mark != nullptr && mark->value() != kStartMark;
   }
+  std::string_view ValueOf(StreamId id) const {
+    const Element* const mark = stream_.Find(WithStreamId(prefix_, id));
+    return mark != nullptr ? mark->value() : "";
+  }
   void Add(StreamId id, std::string_view value = "") const { stream_.Write(WithStreamId(prefix_, id), value); }
   void Erase(StreamIdRange range = {}) const {
     for (const StreamId id : Ids(range, SIZE_MAX)) {
@@ -49,6 +53,13 @@ class EntryMarks {
 bool HasMarks(const StreamKey& stream) {
   const MemberIndex& members = stream.members();
   return !members.empty() && members.At(members.size() - 1).name() >= StreamPrefix(StreamMember::kStray);
+}
+
+// Whether the group's cursor doesn't tell which entries it has got.
+bool HasGaps(const ConsumerGroup& group) {
+  if (!HasMarks(group.stream())) return false;
+  return EntryMarks(group.stream()).Count() > 0 || EntryMarks(group, StreamMember::kGiven).Count() > 0 ||
+         EntryMarks(group, StreamMember::kOwed).Count({kLeastStreamId, group.Cursor().last}) > 0;
 }
 
 bool ServesAlone(const StreamKey& stream) { return stream.call().keys.marks_streams(); }
@@ -68,6 +79,82 @@ std::optional<StreamId> SettleStrays(const StreamKey& stream, size_t most) {
   if (!ids.empty()) strays.Erase({ids.front(), ids.back()});
   const std::vector<StreamId> left = strays.Ids({}, 1);
   return left.empty() ? std::nullopt : std::optional(left.front());
+}
+
+void NoteStart(const ConsumerGroup& group, StreamId start) {
+  const Keyspace& keys = group.stream().call().keys;
+  if (keys.shares_streams()) EntryMarks(group, StreamMember::kStart).Add(start, EncodeSeenTime(keys.now_ms()));
+}
+
+void ForgetStart(const ConsumerGroup& group, StreamIdRange range = {}) {
+  EntryMarks(group, StreamMember::kStart).Erase(range);
+  EntryMarks(group, StreamMember::kTaken).Erase(range);
+}
+
+// Returns the ids between the start of a new group and its cursor, or nothing if it isn't new. If both homes have
+// created the group, the earlier start counts.
+std::optional<StreamIdRange> PassedSinceStart(const ConsumerGroup& group) {
+  const std::vector<StreamId> starts = EntryMarks(group, StreamMember::kStart).Ids({}, 1);
+  if (starts.empty() || starts.front() >= group.Cursor().last) return std::nullopt;
+  return StreamIdRange{StreamIdRange::After(starts.front()).first, group.Cursor().last};
+}
+
+// Returns how many entries of the range are neither taken by a new group nor owed to it.
+size_t CountMissed(const ConsumerGroup& group, StreamIdRange range) {
+  const size_t entries = group.stream().Ranks(StreamPrefix(StreamMember::kEntry), range).size();
+  const size_t marks =
+      EntryMarks(group, StreamMember::kTaken).Count(range) + EntryMarks(group, StreamMember::kOwed).Count(range);
+  return entries - std::min(entries, marks);
+}
+
+bool HasTakenOrOwed(const ConsumerGroup& group, StreamId id) {
+  return EntryMarks(group, StreamMember::kTaken).Has(id) || EntryMarks(group, StreamMember::kOwed).Has(id);
+}
+
+// Appends the first of those entries, until there are `most`. It halves the range, so it passes the others quickly.
+void FindMissed(const ConsumerGroup& group, StreamIdRange range, size_t most, std::vector<StreamId>* missed) {
+  if (missed->size() >= most || CountMissed(group, range) == 0) return;
+  const std::string prefix = StreamPrefix(StreamMember::kEntry);
+  const RankSpan ranks = group.stream().Ranks(prefix, range);
+  const Element& entry = group.stream().members().At(ranks.begin + (ranks.size() - 1) / 2);
+  const StreamId middle = DecodeStreamId(entry.name().substr(prefix.size()));
+  if (ranks.size() == 1) {
+    if (!HasTakenOrOwed(group, middle)) missed->push_back(middle);
+    return;
+  }
+  FindMissed(group, {range.first, middle}, most, missed);
+  FindMissed(group, {StreamIdRange::After(middle).first, range.last}, most, missed);
+}
+
+// Owes a new group some of the entries that its cursor has passed before they came. Once no further one can come, it
+// checks the entries one by one, and forgets their marks.
+void SettleStart(const ConsumerGroup& group) {
+  const StreamKey& stream = group.stream();
+  const EntryMarks starts(group, StreamMember::kStart);
+  const std::vector<StreamId> ids = starts.Ids({}, kSettledStraysMax);
+  if (ids.empty() || ServesAlone(stream)) return;
+  const EntryMarks owed(group, StreamMember::kOwed);
+  const std::optional<StreamIdRange> passed = PassedSinceStart(group);
+  std::vector<StreamId> missed;
+  if (passed.has_value()) FindMissed(group, *passed, kSettledStraysMax, &missed);
+  for (const StreamId id : missed) owed.Add(id);
+  const auto is_unknown_elsewhere = [&](StreamId id) {
+    return DecodeSeenTime(starts.ValueOf(id)) >= stream.call().keys.sites_exchanged_until_ms();
+  };
+  if (std::ranges::any_of(ids, is_unknown_elsewhere)) return;
+  if (!passed.has_value()) return ForgetStart(group);
+  const std::vector<StreamEntry> entries = stream.Entries(*passed, kSettledStraysMax);
+  for (const StreamEntry& entry : entries) {
+    if (!HasTakenOrOwed(group, entry.id)) owed.Add(entry.id);
+  }
+  if (entries.size() < kSettledStraysMax) return ForgetStart(group);
+  ForgetStart(group, {kLeastStreamId, entries.back().id});
+  starts.Add(entries.back().id, EncodeSeenTime(0));
+}
+
+size_t CountMissed(const ConsumerGroup& group) {
+  const std::optional<StreamIdRange> passed = HasMarks(group.stream()) ? PassedSinceStart(group) : std::nullopt;
+  return passed.has_value() ? CountMissed(group, *passed) : 0;
 }
 
 // A mark stays until its entry has come.
@@ -126,6 +213,7 @@ void RecountReadEntries(const ConsumerGroup& group) {
 
 void StartCursor(const ConsumerGroup& group, const GroupCursor& cursor) {
   const StreamKey& stream = group.stream();
+  NoteStart(group, cursor.last);
   if (!ServesAlone(stream)) return group.SetCursor(cursor);
   const std::vector<StreamId> strays = EntryMarks(stream).Ids({kLeastStreamId, cursor.last}, 1);
   if (strays.empty()) return group.SetCursor(cursor);
@@ -138,6 +226,15 @@ void StartCursor(const ConsumerGroup& group, const GroupCursor& cursor) {
 void NoteAddedEntry(const StreamKey& stream, StreamId id) {
   if (ServesAlone(stream)) return EntryMarks(stream).Add(id);
   if (HasMarks(stream)) SettleStrays(stream, kSettledStraysMax);
+  if (!stream.call().keys.shares_streams()) return;
+  for (const ConsumerGroup& group : GroupsOfStream(stream)) {
+    // As in Redis, a cursor that was set beyond the last entry skips the next ones.
+    if (id > group.Cursor().last) {
+      EntryMarks(group, StreamMember::kOwed).Add(id);
+    } else if (EntryMarks(group, StreamMember::kStart).Count() > 0) {
+      EntryMarks(group, StreamMember::kTaken).Add(id);
+    }
+  }
 }
 
 void ForgetMarks(const StreamKey& stream, StreamIdRange range) {
@@ -146,12 +243,15 @@ void ForgetMarks(const StreamKey& stream, StreamIdRange range) {
   for (const ConsumerGroup& group : GroupsOfStream(stream)) {
     EntryMarks(group, StreamMember::kOwed).Erase(range);
     EntryMarks(group, StreamMember::kGiven).Erase(range);
+    EntryMarks(group, StreamMember::kTaken).Erase(range);
   }
 }
 
 std::vector<StreamEntry> TakeNewEntries(const ConsumerGroup& group, size_t most) {
   const StreamKey& stream = group.stream();
   const bool has_marks = HasMarks(stream);
+  if (has_marks) SettleStart(group);
+  const bool has_gaps = HasGaps(group);
   std::vector<StreamEntry> taken;
   std::optional<StreamId> stray;
   do {
@@ -161,7 +261,10 @@ std::vector<StreamEntry> TakeNewEntries(const ConsumerGroup& group, size_t most)
     }
     TakeLaterEntries(group, most, stray, &taken);
   } while (stray.has_value() && taken.size() < most && stream.call().Spend(kStepsOfElement));
-  if (has_marks && !stray.has_value() && !ServesAlone(stream)) {
+  if (has_marks && EntryMarks(group, StreamMember::kStart).Count() > 0) {
+    for (const StreamEntry& entry : taken) EntryMarks(group, StreamMember::kTaken).Add(entry.id);
+  }
+  if (has_gaps && !stray.has_value() && !ServesAlone(stream)) {
     const EntryMarks given(group, StreamMember::kGiven);
     const std::vector<StreamId> passed = given.Ids({kLeastStreamId, group.Cursor().last}, kSettledStraysMax);
     if (!passed.empty()) given.Erase({passed.front(), passed.back()});
@@ -174,7 +277,9 @@ bool IsUndelivered(const ConsumerGroup& group, StreamId id) {
   const bool is_ahead = id > group.Cursor().last;
   if (!HasMarks(group.stream())) return is_ahead;
   if (EntryMarks(group, StreamMember::kGiven).Has(id)) return false;
-  return is_ahead || EntryMarks(group.stream()).Has(id) || EntryMarks(group, StreamMember::kOwed).Has(id);
+  if (is_ahead || EntryMarks(group.stream()).Has(id) || EntryMarks(group, StreamMember::kOwed).Has(id)) return true;
+  const std::optional<StreamIdRange> passed = PassedSinceStart(group);
+  return passed.has_value() && id >= passed->first && !EntryMarks(group, StreamMember::kTaken).Has(id);
 }
 
 GroupCursor ShownCursor(const ConsumerGroup& group) {
@@ -188,10 +293,26 @@ GroupCursor ShownCursor(const ConsumerGroup& group) {
   return cursor;
 }
 
+GroupCursor CursorWithoutGaps(const ConsumerGroup& group) {
+  const GroupCursor cursor = ShownCursor(group);
+  if (!HasMarks(group.stream())) return cursor;
+  std::vector<StreamId> late = EntryMarks(group, StreamMember::kOwed).Ids({kLeastStreamId, group.Cursor().last}, 1);
+  if (const std::optional<StreamIdRange> passed = PassedSinceStart(group); passed.has_value())
+    FindMissed(group, *passed, late.size() + 1, &late);
+  if (late.empty()) return cursor;
+  return {std::ranges::min(late).Previous().value_or(kLeastStreamId), std::nullopt};
+}
+
 std::optional<int64_t> ShownLag(const ConsumerGroup& group) {
   const StreamKey& stream = group.stream();
   const GroupCursor cursor = group.Cursor();
-  if (!HasMarks(stream)) return stream.Extent().Lag(cursor);
+  const size_t missed = CountMissed(group);
+  if (!HasGaps(group) && missed == 0) {
+    const std::optional<int64_t> lag = stream.Extent().Lag(cursor);
+    if (!lag.has_value() || !stream.call().keys.shares_streams()) return lag;
+    // Each of two homes has counted only the entries that it has delivered itself.
+    return std::min(*lag, static_cast<int64_t>(EntriesAfter(stream, cursor.last)));
+  }
   if (ServesAlone(stream)) return static_cast<int64_t>(EntriesAfter(stream, ShownCursor(group).last));
   const StreamIdRange passed{kLeastStreamId, cursor.last};
   const StreamIdRange later = StreamIdRange::After(cursor.last);
@@ -200,7 +321,7 @@ std::optional<int64_t> ShownLag(const ConsumerGroup& group) {
   const size_t strays = EntryMarks(stream).Count(passed);
   return static_cast<int64_t>(behind - std::min(behind, given.Count(later)) + strays -
                               std::min(strays, given.Count(passed)) +
-                              EntryMarks(group, StreamMember::kOwed).Count(passed));
+                              EntryMarks(group, StreamMember::kOwed).Count(passed) + missed);
 }
 
 void MoveCursor(const ConsumerGroup& group, const GroupCursor& cursor) {
@@ -209,6 +330,10 @@ void MoveCursor(const ConsumerGroup& group, const GroupCursor& cursor) {
     const bool goes_back = cursor.last < ShownCursor(group).last;
     EntryMarks(group, StreamMember::kGiven).Erase(StreamIdRange::After(cursor.last));
     if (!goes_back) EntryMarks(group, StreamMember::kOwed).Erase({kLeastStreamId, cursor.last});
+    if (EntryMarks(group, StreamMember::kStart).Count() > 0) {
+      ForgetStart(group);
+      NoteStart(group, cursor.last);
+    }
     // A step back among the given entries must not pass those of the other side.
     if (goes_back && cursor.last > group.Cursor().last) return;
   }
@@ -220,6 +345,7 @@ void ForgetMarksOfGroup(const ConsumerGroup& group) {
   SettleStrays(group.stream(), SIZE_MAX);
   EntryMarks(group, StreamMember::kOwed).Erase();
   EntryMarks(group, StreamMember::kGiven).Erase();
+  ForgetStart(group);
 }
 
 }  // namespace henge

@@ -256,7 +256,7 @@ Ending CutReceiver::Stage(const CutPart& part) {
   cut->changed_at_ms = UnixMsOf(tenure_);
   for (const SharedRecord& record : part.parcel.records) {
     const Bucket* const bucket = tenure_.core.ring->state().FindBucket(record.share);
-    // The only writer gets back what it has, or the late writes of a former home.
+    // The only writer may delete keys meanwhile, which ApplyNextPart has to know.
     if (bucket == nullptr || bucket->role == SiteRole::kOnlyWriter) continue;
     if (std::ranges::count(cut->buckets, bucket->id) == 0) cut->buckets.push_back(bucket->id);
   }
@@ -315,7 +315,9 @@ void CutReceiver::BeginWork(Owner owner) {
 void CutReceiver::ShowDueBuckets() {
   std::vector<BucketId> buckets;
   for (const StagedCut& cut : staged_) {
-    if (cut.is_due()) buckets.insert(buckets.end(), cut.buckets.begin(), cut.buckets.end());
+    if (!cut.is_due()) continue;
+    std::ranges::copy(BucketsAwaiting(cut, tenure_.core.ring->state(), tenure_.partition()),
+                      std::back_inserter(buckets));
   }
   if (std::exchange(tenure_.half_filled, buckets) != buckets) NoteChange();
 }

@@ -211,7 +211,9 @@ bool JobKeyspace::Select(int number) {
 void JobKeyspace::UseBucket(const Bucket* bucket) {
   bucket_ = bucket;
   last_ = nullptr;
-  write_.writer = bucket != nullptr && bucket->shared() ? shared_writer_ : local_writer_;
+  const bool is_shared = bucket != nullptr && bucket->shared();
+  write_.writer = is_shared ? shared_writer_ : local_writer_;
+  write_.records_lives = (is_shared ? ring_->state().sites.level : ring_->state().level) >= kLevelOfLives;
 }
 
 void JobKeyspace::Name(const Bucket& bucket, std::string_view key) {
@@ -376,13 +378,16 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
     const int64_t expires_at_ms = bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms);
     // The key is new to the client, but another site may yet renew its fields.
     if (found.hides_all_fields()) found.head.SetExpiry(write_, expires_at_ms);
-    if (found.type() != type) {
+    const uint64_t former = found.head.created.first;
+    const bool creates = found.type() != type;
+    if (creates) {
       if (found.type() != KeyType::kNone) found.Delete(write_);
       if (found.head.newest == 0) found.head.born = tenure_.FloorOf(bucket_->id);
       found.Create(write_, type, expires_at_ms);
     }
     if (is_cache() && found.collection != nullptr) found.collection->KeepSingleCopies();
     change(found);
+    if (creates && type == KeyType::kString && write_.records_lives) found.head.NoteNewString(former);
     if (is_cache()) found.marks = {.cas = tenure_.caches.NextCas(*bucket_)};
   });
   disk_need_.NoteStored(call_, bytes);
@@ -393,6 +398,7 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
 Keyspace::Origin JobKeyspace::OriginOfNextWrite(std::string_view key) {
   Origin origin{Held(key).head.PeekStamp(now_ms()), tenure_.id(), std::nullopt};
   if (tenure_.alone()) origin.alone = tenure_.core.self;
+  if (others_write()) origin.site = ring_->state().sites.OwnNumber();
   return origin;
 }
 

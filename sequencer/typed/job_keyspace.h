@@ -103,7 +103,7 @@ class JobKeyspace final : public Keyspace {
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
   void Delete(std::string_view key) override;
   void DeleteExpired(std::string_view key) override;
-  bool others_write() const override { return bucket_->role == SiteRole::kHome || bucket_->role == SiteRole::kGuest; }
+  bool others_write() const override { return bucket_->shared(); }
   bool Flush() override;
   int64_t ExpiresAt(std::string_view key) override;
   void SetExpiry(std::string_view key, int64_t expires_at_ms) override;
@@ -139,6 +139,10 @@ class JobKeyspace final : public Keyspace {
   void SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) override;
   Origin OriginOfNextWrite(std::string_view key) override;
   bool marks_streams() const override { return tenure_.alone() && ring_->state().level >= kLevelOfStreamMarks; }
+  bool shares_streams() const override { return others_write() && ring_->state().sites.level >= kLevelOfOwedEntries; }
+  int64_t sites_exchanged_until_ms() const override {
+    return others_write() ? tenure_.core.reaping.sites_exchanged_until_ms : INT64_MAX;
+  }
   bool is_cache() const override { return cache_ != nullptr; }
   CacheMarks MarksOf(std::string_view key) override;
   void SetMarks(std::string_view key, const CacheMarks& marks) override;
@@ -215,7 +219,7 @@ class JobKeyspace final : public Keyspace {
   bool HasUsableListing(const KeySelection& wanted) const;
   // Those of the listing and those in memory. Null after an abort.
   const ListedKeys* ListKeys(const KeySelection& wanted);
-  void AddToListed(const LoadedKey& key, ListedKeys* listed);
+  void AddToListed(const RecordKey& key, ListedKeys* listed);
   void Need(JobResult::Need need, int database);
   // Aborts unless all its members are in memory.
   bool CheckComplete(const LoadedKey& key);

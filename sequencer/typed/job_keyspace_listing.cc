@@ -13,17 +13,18 @@ bool JobKeyspace::HasUsableListing(const KeySelection& wanted) const {
   if (!database_->listing.has_value() || !database_->listed.Includes(wanted)) return false;
   if (database_->listing_mark == 0 || listed_.contains(database_->number)) return true;
   const uint64_t asked_in = database_->listing_mark - tenure_.id();
+  if (bucket_->shared() && tenure_.keys.last_forgotten_arrival() >= asked_in) return false;
   return tenure_.keys.last_unloaded_write() < asked_in && asked_in < command_;
 }
 
-void JobKeyspace::AddToListed(const LoadedKey& key, ListedKeys* listed) {
-  if (key.tenure != tenure_.id() || key.key.bucket != bucket_->id) return;
-  const uint32_t segment = selects_keys() ? SegmentOf(key.key.bucket, key.key.key) : 0;
+void JobKeyspace::AddToListed(const RecordKey& key, ListedKeys* listed) {
+  if (key.partition != tenure_.partition() || key.bucket != bucket_->id) return;
+  const uint32_t segment = selects_keys() ? SegmentOf(key.bucket, key.key) : 0;
   if (segment < database_->listed.first || segment >= database_->listed.end) return;
-  listed->names[segment].emplace(ClientKey(*bucket_, key.key.key));
+  listed->names[segment].emplace(ClientKey(*bucket_, key.key));
 }
 
-// The keys that were created since the listing are still loaded.
+// The keys that were created since the listing are still loaded, or have come from another site.
 const JobKeyspace::ListedKeys* JobKeyspace::ListKeys(const KeySelection& wanted) {
   crosses_slots_ = true;
   if (!flushes_ && !HasUsableListing(wanted) && !aborted()) {
@@ -38,10 +39,14 @@ const JobKeyspace::ListedKeys* JobKeyspace::ListKeys(const KeySelection& wanted)
     for (const std::string& name : *database_->listing) listed.names[SegmentOfKey(name)].insert(name);
     tenure_.keys.ForEach([&](const LoadedKey& key) {
       const bool may_be_unlisted = !selects_keys() || key.saved_in != 0;
-      if (may_be_unlisted && key.type() != KeyType::kNone) AddToListed(key, &listed);
+      if (may_be_unlisted && key.tenure == tenure_.id() && key.type() != KeyType::kNone) AddToListed(key.key, &listed);
     });
+    if (database_->listing_mark != 0) {
+      tenure_.keys.ForEachArrivalSince(database_->listing_mark - tenure_.id(),
+                                       [&](const RecordKey& key) { AddToListed(key, &listed); });
+    }
   }
-  for (; listed.used < used_.size(); ++listed.used) AddToListed(*used_[listed.used].key, &listed);
+  for (; listed.used < used_.size(); ++listed.used) AddToListed(used_[listed.used].key->key, &listed);
   return &listed;
 }
 

@@ -28,20 +28,21 @@ void JobKeyspace::CheckUse(BucketUse use) {
 
 // One site does it for all, so that its listeners get each event.
 bool JobKeyspace::MayLapseHere(const LoadedKey& key) const {
-  if (!bucket_->shared() || bucket_->role == SiteRole::kOnlyWriter) return true;
-  return bucket_->role == SiteRole::kHome && tenure_.core.reaping.sites_heard_until_ms >= key.head.expires_at_ms();
+  if (!bucket_->shared()) return true;
+  return IsHome(bucket_->role) && tenure_.core.reaping.sites_heard_until_ms >= key.head.expires_at_ms();
 }
 
 int64_t JobKeyspace::FieldsLapseUntil() const {
-  if (!bucket_->shared() || bucket_->role == SiteRole::kOnlyWriter) return now_ms();
-  if (bucket_->role != SiteRole::kHome || tenure_.alone()) return 0;
+  if (!bucket_->shared()) return now_ms();
+  if (!IsHome(bucket_->role) || tenure_.alone()) return 0;
   return std::min(now_ms(), tenure_.core.reaping.sites_heard_until_ms);
 }
 
 // Where all sites write, the keys merge one by one. Only a list or a stream could show a gap.
 bool JobKeyspace::MustAwaitCut(const LoadedKey& key) const {
   if (std::ranges::count(tenure_.half_filled, bucket_->id) == 0) return false;
-  return !others_write() || key.head.created.second == KeyType::kList || key.head.created.second == KeyType::kStream;
+  const KeyType type = key.head.created.second;
+  return !AllSitesWrite(bucket_->role) || type == KeyType::kList || type == KeyType::kStream;
 }
 
 // The increment is the exact difference of the two texts, so one writer gets the digits that Redis would have (S33).

@@ -90,7 +90,7 @@ void JobKeyspace::SetMember(std::string_view key, KeyType type, std::string_view
 
 void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) {
   // With a fraction of 0 it also adds to a concurrent score that is no integer.
-  const std::string_view fraction = type == KeyType::kSortedSet && others_write() && SitesKnowAllParts() ? "0" : "";
+  const std::string_view fraction = type == KeyType::kSortedSet && SitesKnowAllParts() ? "0" : "";
   Store(key, type, name.size(), [&](LoadedKey& found) { found.collection->Add(write_, name, delta, fraction); });
 }
 
@@ -116,8 +116,7 @@ void JobKeyspace::SetFieldExpiry(std::string_view key, std::string_view name, in
   if (field == nullptr || field->expires_at_ms() == expires_at_ms) return;
   held_bytes_ += field->bytes();
   Store(key, KeyType::kHash, 0, [&](LoadedKey& found) {
-    if (others_write() && SitesKnowAllParts() && !tenure_.alone())
-      return found.collection->Renew(write_, name, expires_at_ms);
+    if (SitesKnowAllParts() && !tenure_.alone()) return found.collection->Renew(write_, name, expires_at_ms);
     found.collection->SetExpiry(write_, name, expires_at_ms);
   });
 }

@@ -253,6 +253,7 @@ absl::StatusOr<bool> KeyLoader::AbsorbHead(LoadedKey& key, const Object& record,
 void KeyLoader::TakeArrival(const RecordKey& name, const Object& record) {
   PageNumber page = 0;
   LoadedKey* const key = tenure_->keys.PeekOfRecord(name, &page);
+  if (!IsPageBucket(name.bucket) && name.bucket != kPromiseBucket) tenure_->keys.NoteArrival(name);
   if (key != nullptr && !JoinInPlace(*key, page, record)) tenure_->keys.OnWrite(name, record);
 }
 

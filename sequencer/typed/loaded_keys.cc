@@ -15,6 +15,9 @@ constexpr size_t kLoadedCacheBytesMax = size_t{2} << 20;
 // To unpack a larger collection of a cache again would cost much more than a command does.
 constexpr size_t kUnpackedAgainBytesMax = size_t{32} << 10;
 
+// The names of about 50,000 keys, which is more than arrive while a client's node lists a database for a script.
+constexpr size_t kArrivalBytesMax = size_t{4} << 20;
+
 LoadedKey::Kind KindOfLoaded(const LoadedKey& key) {
   using Kind = LoadedKey::Kind;
   if (!key.in_cache) return key.head.pages > 0 ? Kind::kPaged : Kind::kWhole;
@@ -93,6 +96,20 @@ bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
     ++loaded.changes;
   }
   return is_news;
+}
+
+void LoadedKeys::NoteArrival(const RecordKey& key) {
+  arrivals_.emplace_back(NewMark(), key);
+  arrival_bytes_ += kLinkBytes + key.key.size();
+  for (; arrival_bytes_ > kArrivalBytesMax; arrivals_.pop_front()) {
+    const auto& [mark, oldest] = arrivals_.front();
+    last_forgotten_arrival_ = mark;
+    arrival_bytes_ -= kLinkBytes + oldest.key.size();
+  }
+}
+
+void LoadedKeys::ForEachArrivalSince(uint64_t mark, absl::FunctionRef<void(const RecordKey&)> visit) const {
+  for (auto at = arrivals_.rbegin(); at != arrivals_.rend() && at->first > mark; ++at) visit(at->second);
 }
 
 void LoadedKeys::Count(LoadedKey& key, size_t bytes) {

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <list>
 #include <memory>
 #include <optional>
@@ -113,6 +114,11 @@ class LoadedKeys {
   uint64_t NewMark() { return ++marks_; }
   // The newest mark with which a stored key was written that is no longer loaded.
   uint64_t last_unloaded_write() const { return last_unloaded_write_; }
+  // Another site has written the key. A listing that was asked for before may lack it. The oldest such notes give way.
+  void NoteArrival(const RecordKey& key);
+  // The mark of the newest note that has given way.
+  uint64_t last_forgotten_arrival() const { return last_forgotten_arrival_; }
+  void ForEachArrivalSince(uint64_t mark, absl::FunctionRef<void(const RecordKey&)> visit) const;
 
  private:
   using Place = std::list<LoadedKeyPtr>::iterator;
@@ -143,6 +149,9 @@ class LoadedKeys {
   uint64_t news_ = 0;
   uint64_t marks_ = 0;
   uint64_t last_unloaded_write_ = 0;
+  std::deque<std::pair<uint64_t, RecordKey>> arrivals_;  // with their marks, ascending
+  size_t arrival_bytes_ = 0;
+  uint64_t last_forgotten_arrival_ = 0;
   const LoadedKey* largest_ = nullptr;
   Group whole_;  // each is one record
   Group paged_;

@@ -1,6 +1,7 @@
 // The timers by which a TypedSequencer ends the keys and fields in its memory on time.
 #include <algorithm>
 
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/stored_key.h"
 #include "sequencer/typed/typed_sequencer.h"
 
@@ -27,13 +28,12 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   // In a shared bucket, expired keys and fields stay until the home has heard from the other sites (S28).
   const bool is_over = expires_at_ms != 0 && key.head.HasExpired(now_ms);
   const Bucket* const shared = is_over || key.hides_fields() ? core_.ring->state().FindShared(key.key.bucket) : nullptr;
-  if (shared != nullptr && shared->role != SiteRole::kOnlyWriter) {
+  if (shared != nullptr) {
     const int64_t since_ms =
         is_over ? key.head.expires_at_ms() : key.collection->hidden()->ExpiringAt(0).expires_at_ms();
     const int64_t look_at_ms = now_ms + std::max(kExpiredLookPauseMs, (now_ms - since_ms) / 4);
     if (is_over) expires_at_ms = 0;
-    if (shared->role == SiteRole::kHome && (expires_at_ms == 0 || look_at_ms < expires_at_ms))
-      expires_at_ms = look_at_ms;
+    if (IsHome(shared->role) && (expires_at_ms == 0 || look_at_ms < expires_at_ms)) expires_at_ms = look_at_ms;
   }
   if (std::exchange(key.timed_expiry_ms, expires_at_ms) == expires_at_ms) return;
   if (key.expiry_timer.has_value()) core_.env.executor.Cancel(*std::exchange(key.expiry_timer, std::nullopt));

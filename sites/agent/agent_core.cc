@@ -54,7 +54,7 @@ Completion<absl::Status> AgentCore::Edit(SiteEdit edit, Duration budget) {
 Completion<absl::Status> AgentCore::JoinMap(SiteMap map) {
   return Edit([map = std::move(map)](ClusterState* state) {
     // This cluster may have left meanwhile, and even have joined others.
-    if (map.Find(state->sites.self) != nullptr) state->sites.map.Join(map);
+    if (map.Find(state->sites.self) != nullptr) state->sites.JoinMap(map);
     return absl::OkStatus();
   });
 }

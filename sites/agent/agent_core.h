@@ -38,8 +38,15 @@ struct Link {
   std::string refusal = {};
   MonotonicTime refusal_shown_until = {};
   int64_t clock_offset_ms = 0;
-  RecoveryPoint theirs = {};  // as it has last said
-  RecoveryPoint ours = {};    // as this member tells it
+  RecoveryPoint theirs = {};      // as it has last said
+  bool is_point_trusted = false;  // a point has come that was found after this member's start was checked (S40)
+  RecoveryPoint ours = {};        // as this member tells it
+  // The other site had this one's writes up to `shipped_ms` when its clock showed `by_ms`.
+  struct Exchange {
+    int64_t shipped_ms = 0;
+    int64_t by_ms = 0;
+  };
+  std::optional<Exchange> exchange = {};  // waits for a recovery point after `by_ms`
 
   void NoteFlushed(const RecoveryPoint& point, int64_t now_ms) {
     ours = {point.site, LaterPoint(ours.at_ms, point.at_ms, now_ms), point.map};
@@ -126,6 +133,8 @@ struct AgentCore : SiteAgentParts {
   const LinkEnd end;
   std::map<SiteId, Link> links_to;  // each other site that is not removed
   bool stopped = false;
+  // Another member has run since before this one's start, or the map tells of a cold start since then (S40).
+  bool is_start_checked = false;
   RepeatGuard said;
   // Of the present map.
   uint64_t map_digest = 0;

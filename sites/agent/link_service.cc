@@ -35,8 +35,8 @@ void LinkService::Serve(const std::optional<std::string>& caller, const std::str
 
 Task<void> LinkService::NoteLevel(LinkHeader header) {
   const auto is_news = [header](const ClusterState& state) {
-    return std::min(header.level, state.level) >= kLevelOfSiteCuts && state.sites.self == header.to &&
-           !state.sites.uses_cuts() && std::ranges::count(state.sites.upgraded, header.from) == 0;
+    return std::min(header.level, state.level) > state.sites.level && state.sites.self == header.to &&
+           std::ranges::count(state.sites.upgraded, header.from) == 0;
   };
   if (!is_news(core_.ring()->state()) || std::exchange(notes_level_, true)) co_return;
   const Completion<absl::Status> noting = core_.Edit([is_news, header](ClusterState* state) {

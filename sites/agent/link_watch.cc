@@ -36,6 +36,13 @@ struct BehindMetric : FigureSet {
   Gauge behind{this, "henge_site_behind", "1 if the site, which may be this one, has started from old disks.", site};
 };
 
+void NoteExchange(Link::Exchange now, Link* link) {
+  const bool has_ended = link->exchange.has_value() && link->view.recovery_point_ms > link->exchange->by_ms;
+  if (has_ended) link->view.exchanged_until_ms = link->exchange->shipped_ms;
+  // A clock that has gone back would not reach the awaited time for long.
+  if (has_ended || !link->exchange.has_value() || now.by_ms < link->exchange->by_ms) link->exchange = now;
+}
+
 }  // namespace
 
 void LinkWatch::Look() {
@@ -51,6 +58,7 @@ void LinkWatch::Look() {
       link = {.view = {.site = site->id, .target = {}}, .address = core_.self.value() - 1, .heard_at = core_.now()};
       const auto stored = std::ranges::find(stored_, site->id, &RecoveryPoint::site);
       if (stored != stored_.end()) link.view.recovery_point_ms = stored->at_ms;
+      link.is_point_trusted = core_.is_start_checked;
       begun.push_back(site->id);
     }
     Aim(link);
@@ -77,11 +85,13 @@ void LinkWatch::TellShards() {
 Task<void> LinkWatch::Watch(SiteId site) {
   for (int different_maps = 0; !core_.stopped && core_.links_to.contains(site);) {
     const MonotonicTime sent = core_.now();
+    const int64_t shipped_ms = core_.links_to.at(site).ours.at_ms;
     const auto asking = core_.AskSite(site, Heartbeat(), kHeartbeatTime);
     const AnswerTo<Heartbeat> reply = co_await asking;
     if (!core_.links_to.contains(site)) break;
     Link& link = core_.links_to.at(site);
     reply.ok() ? NoteAnswer(link, *reply, core_.now() - sent) : NoteFailure(link, reply.status());
+    if (reply.ok()) NoteExchange({shipped_ms, reply->now_ms}, &link);
     TellShards();
     const MonotonicTime next =
         !reply.ok() && link.view.is_up ? core_.now() + kHeartbeatRetryPause : sent + core_.options.heartbeat;
@@ -108,7 +118,11 @@ void LinkWatch::NoteAnswer(Link& link, const Heartbeat::Reply& reply, Duration r
   link.error.clear();
   view.same_map = reply.map == core_.map_digest;
   link.theirs = reply.point;
-  view.recovery_point_ms = LaterPoint(view.recovery_point_ms, reply.point.at_ms, reply.now_ms);
+  // S40: after a cold start, only a point that was found under the map with that start has waited for the comparison.
+  if (!link.is_point_trusted && core_.is_start_checked)
+    link.is_point_trusted = reply.point.map == core_.ring()->state().sites.map.Digest();
+  if (link.is_point_trusted)
+    view.recovery_point_ms = LaterPoint(view.recovery_point_ms, reply.point.at_ms, reply.now_ms);
   if (core_.now() >= stored_at_ + kPointsStorePause) StorePoints();
   for (const FloorOfPartition& floor : reply.floors) CheckBehind(floor);
 }

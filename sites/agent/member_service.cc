@@ -127,6 +127,12 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, StampCall call) {
   co_return EncodeFields(ShipmentStamp(core_.eras(call.partition), core_.ring()->state().sites.own().generation));
 }
 
+Task<std::string> MemberService::Answer(MemberId /*from*/, StartCall /*call*/) {
+  const RingPtr ring = core_.ring();
+  const SiteState& sites = ring->state().sites;
+  co_return EncodeFields(StartCall::Reply{core_.is_start_checked, sites.is_site() ? sites.own().cold_start_ms : 0});
+}
+
 Task<std::string> MemberService::Answer(MemberId /*from*/, RootCall call) {
   std::map<int, RootCall> of_shards;
   for (const PartitionId partition : call.partitions)

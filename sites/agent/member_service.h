@@ -31,6 +31,7 @@ class MemberService {
   Task<std::string> Answer(MemberId from, StampCall call);
   Task<std::string> Answer(MemberId from, JointCall call);
   Task<std::string> Answer(MemberId from, RootCall call);
+  Task<std::string> Answer(MemberId from, StartCall call);
 
   AgentCore& core_;
   TaskScope tasks_;

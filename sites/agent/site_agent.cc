@@ -7,6 +7,7 @@
 #include "sites/agent/member_service.h"
 #include "sites/agent/site_duties.h"
 #include "sites/agent/site_orders.h"
+#include "sites/agent/start_check.h"
 
 namespace henge {
 
@@ -18,6 +19,7 @@ struct SiteAgent::Parts {
   void LogChanges(const SiteState& now);
 
   AgentCore core;
+  StartCheck start{core};
   LinkWatch watch;
   Distributor distributor{core};
   LinkService server{core, watch, distributor};
@@ -59,6 +61,7 @@ void SiteAgent::Look() {
     for (auto& [site, link] : core.links_to) link.view.same_map = false;
   }
   parts_->LogChanges(ring->state().sites);
+  parts_->start.Look();
   parts_->watch.Look();
   parts_->duties.Look();
 }

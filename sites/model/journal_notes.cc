@@ -95,8 +95,14 @@ std::vector<MarkCause> MarkCausesOf(const SiteState& sites) {
     if (site.is_linked()) causes.push_back({CauseId("site", site.id.value()), site.id, MarkKind::kOwn});
     if (site.is_removed()) causes.push_back({CauseId("removal", site.id.value()), SiteId(), MarkKind::kRelay});
     if (site.losses > 0) causes.push_back({CauseId("loss", site.id.value(), site.losses), SiteId(), MarkKind::kRelay});
+    if (site.cold_start_ms > 0)
+      causes.push_back({CauseId("start", site.id.value(), site.cold_start_ms), site.id, MarkKind::kOwn});
   }
   for (const Share& share : sites.map.shares) {
+    // S39: the last writes of the former home may have reached only some of the other sites.
+    if (!share.dropped && share.forced_moves() > 0 && sites.map.sites.size() > 2) {
+      causes.push_back({CauseId("force", share.id.value(), share.forced_moves()), SiteId(), MarkKind::kOwn, share.id});
+    }
     if (share.dropped || !share.had_data || share.origin != sites.self) continue;
     causes.push_back({CauseId("share", share.id.value()), SiteId(), MarkKind::kOwn, share.id});
   }

@@ -64,7 +64,7 @@ struct StoredJournal {
 std::vector<StoredJournal> DivideJournal(const std::vector<std::pair<std::string, std::string>>& notes,
                                          uint32_t shards);
 
-// A fact of the cluster state for which each owner marks all its records once (S13, S21).
+// A fact of the cluster state for which each owner marks all its records once (S13, S21, S39, S40).
 struct MarkCause {
   uint64_t id = 0;
   SiteId site;  // that may lack records; 0: each one

@@ -160,8 +160,17 @@ struct StagingNews {
   static auto Fields(auto& m) { return std::tie(m.site, m.partition, m.age_ms); }
 };
 
+// Asks whether the callee knows that its site has not lost records by starting from old disks (S40).
+struct StartCall : NoFields {
+  struct Reply {
+    bool is_checked = false;
+    uint64_t cold_start_ms = 0;  // that its map has for the site
+    static auto Fields(auto& m) { return std::tie(m.is_checked, m.cold_start_ms); }
+  };
+};
+
 using MemberMessage = std::variant<Delivery, MissedParcels, Receipt, FlushOpening, FlushCall, PointNews, ReportCall,
-                                   CheckCall, StampCall, JointCall, RootCall, StagingNews>;
+                                   CheckCall, StampCall, JointCall, RootCall, StagingNews, StartCall>;
 
 // With it, the next two give the bytes of a message without a copy of its call.
 template <class Variant, class Call, size_t kIndex = 0>

@@ -33,6 +33,14 @@ absl::Status CheckKnowsBuckets(const ClusterState& state, const Parcel& parcel) 
   return absl::UnavailableError("a member there has yet to learn of a shared bucket");
 }
 
+std::vector<BucketId> BucketsAwaiting(const StagedCut& cut, const ClusterState& state, PartitionId partition) {
+  std::vector<BucketId> buckets = cut.buckets;
+  for (const Bucket& bucket : state.buckets) {
+    if (bucket.role == SiteRole::kOnlyWriter && SharesTypedKeysIn(bucket, partition)) buckets.push_back(bucket.id);
+  }
+  return buckets;
+}
+
 const Bucket* FindTypedShareIn(const ClusterState& state, PartitionId partition) {
   for (const Bucket& bucket : state.buckets) {
     if (SharesTypedKeysIn(bucket, partition)) return &bucket;

@@ -9,6 +9,7 @@
 #include "core/model/messages/messages.h"
 #include "core/model/ring/cluster_state.h"
 #include "sites/model/link_message.h"
+#include "sites/model/staged_cuts.h"
 
 namespace henge {
 
@@ -25,6 +26,9 @@ inline bool SharesTypedKeysIn(const Bucket& bucket, PartitionId partition) {
 }
 // Any such bucket, or null.
 const Bucket* FindTypedShareIn(const ClusterState& state, PartitionId partition);
+// Returns the buckets that would show half of a complete cut while it is applied. That includes those which only this
+// site writes, because the cut may have the last writes of a former home (S32).
+std::vector<BucketId> BucketsAwaiting(const StagedCut& cut, const ClusterState& state, PartitionId partition);
 // Whether the records with this id are heads or pages of a shared bucket.
 inline bool IsTypedShare(const ClusterState& state, BucketId id) {
   const Bucket* const bucket = state.FindShared(id);

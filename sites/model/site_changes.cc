@@ -267,6 +267,16 @@ absl::Status ShareBucket(const SiteOrder& order, ShareId id, ClusterState* state
   HENGE_ASSIGN_OR_RETURN(Share share, ShareOf(*state, order, id));
   // From now on no site of release 0.4 can join, since it couldn't read the map.
   if (share.tablets.is_ranged()) state->sites.level = std::max(state->sites.level, kLevelOfTablets);
+  // The same holds for release 0.5 and the records that a local bucket has got since the upgrade.
+  if (share.typed && share.had_data && state->level >= kLevelOfLives && state->sites.level < kLevelOfLives) {
+    if (!state->sites.Others().empty()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the bucket \"", share.name, "\" may have records of release ", ReleaseOf(kLevelOfLives),
+          ", and not all sites are known to have that release: upgrade the others and finalize that, or if a site "
+          "has only just joined, try again in a moment"));
+    }
+    state->sites.level = kLevelOfLives;
+  }
   Bucket& bucket = *std::ranges::find(state->buckets, order.bucket, &Bucket::name);
   bucket.share = id;
   bucket.tablets = bucket.tablets.WithSplitCancelled();
@@ -295,9 +305,7 @@ absl::Status ChangeHome(ShareId id, SiteId home, bool only_writer, bool force, C
     if (force) wanted.site = home;
   }
   if (wanted == map.HomeOf(share)) return absl::OkStatus();
-  // The old home may have made changes that this site has not heard of.
-  constexpr uint64_t kLeadOfForce = 1024;
-  share.home = {share.home.changes + (force ? kLeadOfForce : 1), state->sites.self, wanted};
+  share.home = {share.home.changes + (force ? kChangesOfForcedMove : 1), state->sites.self, wanted};
   return absl::OkStatus();
 }
 

@@ -136,14 +136,14 @@ void CutSender::Send() {
   if (!cuts.empty()) tasks_.Spawn(Start(std::move(cuts)));
 }
 
-// The journal doesn't say what a third site lacks of the home's writes. So a standby passes on all of them, or none.
-bool CutSender::RelaysToStandby(PartitionId id, const Backlog& backlog) const {
+// The journal doesn't say what another site lacks of a third one's writes. That holds for the home, too, since it may
+// have been forced. So a standby passes on all of them, or none (S39).
+bool CutSender::RelaysAsStandby(PartitionId id, const Backlog& backlog) const {
   const SiteMap& map = core_.sites().map;
   return std::ranges::any_of(core_.ring->state().buckets, [&](const Bucket& bucket) {
     if (bucket.role != SiteRole::kReader && bucket.role != SiteRole::kLoading) return false;
     const ShareHome home = map.HomeOf(*map.Find(bucket.share));
-    if (!SharesTypedKeysIn(bucket, id) || !home.only_writer || home.site == feed_->site ||
-        home.site == core_.sites().self)
+    if (!SharesTypedKeysIn(bucket, id) || !home.only_writer || map.sites.size() <= 2 || home.site == core_.sites().self)
       return false;
     const auto is_of_bucket = [&](uint64_t number) {
       const Journal::Entry* const entry = core_.journal.Find(number);
@@ -163,7 +163,7 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
   const Marks::Mark* const mark = feed_->cut_marks.Waiting(id);
   Cut cut{.plan = {.header = {.site = core_.sites().self, .sender = core_.self, .parcel = {id, core_.StampOf(id)}}}};
   if (mark != nullptr) cut.plan.segments = mark->segments;
-  if (RelaysToStandby(id, partition.backlog)) cut.plan.segments.set();
+  if (RelaysAsStandby(id, partition.backlog)) cut.plan.segments.set();
   cut.plan.offers = cut.plan.segments.any() || partition.failures > 0 || core_.ShipperOf(id) != core_.self ||
                     !partition.backlog.included.empty();
   if (cut.plan.offers && !has_large_room) return std::nullopt;

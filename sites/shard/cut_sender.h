@@ -58,7 +58,7 @@ class CutSender {
   bool IsOwnTurn(PartitionId id, Partition& partition, MonotonicTime oldest);
   // The other owners are told of it, and wait with their marks.
   void NoteWalk();
-  bool RelaysToStandby(PartitionId id, const Backlog& backlog) const;
+  bool RelaysAsStandby(PartitionId id, const Backlog& backlog) const;
   // None if it has to wait for the cuts under way.
   std::optional<Cut> Plan(PartitionId id, Partition& partition);
   void Begin(Partition& partition, Cut& cut);

@@ -5,6 +5,7 @@
 #include <list>
 
 #include "core/base/check.h"
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/slot.h"
 #include "core/model/trees/recovery.h"
 #include "core/runtime/timer_await.h"
@@ -114,8 +115,11 @@ class CutTransfer {
 
 Task<bool> CutTransfer::Run() {
   bool goes_on = snapshot_ != nullptr;
-  // Only a comparison passes the records of one site on to a third.
-  if (goes_on && plan_.offers && core_.sites().map.sites.size() > 2) goes_on = co_await IsSnapshotWhole();
+  // A comparison passes the records of one site on to a third, and so does a home (S39).
+  const bool is_home = std::ranges::any_of(core_.ring->state().buckets, [this](const Bucket& bucket) {
+    return bucket.role == SiteRole::kOnlyWriter && SharesTypedKeysIn(bucket, partition());
+  });
+  if (goes_on && (plan_.offers || is_home) && core_.sites().map.sites.size() > 2) goes_on = co_await IsSnapshotWhole();
   while (goes_on && !has_read_all()) {
     std::optional<Parcel> read = co_await Read();
     if (!read.has_value()) co_return false;
@@ -157,11 +161,11 @@ Task<bool> CutTransfer::IsSnapshotWhole() {
   if (!list.ok()) co_return false;
   const auto has_one_writer = [this](BucketId id) {
     const Bucket* const bucket = core_.ring->state().FindShared(id);
-    return bucket != nullptr && bucket->role != SiteRole::kHome && bucket->role != SiteRole::kGuest;
+    return bucket != nullptr && !AllSitesWrite(bucket->role);
   };
   const auto tears = [&](const StagedCut& cut) {
     return cut.is_due() && cut.applied > 0 && cut.site != feed_.site &&
-           std::ranges::any_of(cut.buckets, has_one_writer);
+           std::ranges::any_of(BucketsAwaiting(cut, core_.ring->state(), partition()), has_one_writer);
   };
   const std::vector<StagedCut> staged = StagedCutsIn(*list);
   const auto half = std::ranges::find_if(staged, tears);

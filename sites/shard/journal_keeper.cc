@@ -73,10 +73,13 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
   const ClusterState& state = core_.ring->state();
   JournalRow row;
   for (CommitItem& item : items) {
-    if (item.erase || item.arrived || !owned_[item.key.partition.value()]) continue;
+    if (item.erase || !owned_[item.key.partition.value()]) continue;
     const Bucket* const bucket = state.FindShared(item.key.bucket);
     if (bucket == nullptr || bucket->tablets.IsFormer(item.key.partition)) continue;
     const bool is_cut = bucket->typed && state.sites.uses_cuts();
+    // S39: the only writer builds on the late writes of a former home, so a third site must get these with its own.
+    const bool passes_on = is_cut && bucket->role == SiteRole::kOnlyWriter && core_.feeds.size() > 1;
+    if (item.arrived && !passes_on) continue;
     item.read_soon = !is_cut && core_.ShipperOf(item.key.partition) == core_.self;
     const auto bytes = static_cast<uint32_t>(item.record.object.size());
     const bool is_new =

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/model/ring/shared_buckets.h"
 #include "core/model/trees/recovery.h"
 #include "replica/reaping/reaper.h"
 #include "replica/replica.h"
@@ -17,8 +18,6 @@ namespace {
 
 constexpr Duration kStorePause = std::chrono::seconds(1);
 constexpr Duration kFeedFailureShownFor = std::chrono::seconds(10);
-
-bool TakesPops(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kOnlyWriter; }
 
 bool HasMarks(const Feed& feed) { return !std::ranges::all_of(feed.marks, &Marks::empty) || !feed.cut_marks.empty(); }
 
@@ -90,15 +89,18 @@ void SiteShard::Parts::FollowLinks() {
   for (auto at = cuts.begin(); at != cuts.end();)
     at = at->first->is_gone && at->second.Close() ? cuts.erase(at) : std::next(at);
   int64_t heard_until_ms = INT64_MAX;
+  int64_t exchanged_until_ms = INT64_MAX;
   for (const Site* const site : core.sites().Others()) {
     const auto view = std::ranges::find(links, site->id, &LinkView::site);
     const FeedPtr feed = core.FeedOf(site->id);
     if (feed == nullptr) continue;
     if (view != links.end()) feed->link = *view;
     heard_until_ms = std::min(heard_until_ms, feed->link.recovery_point_ms);
+    exchanged_until_ms = std::min(exchanged_until_ms, feed->link.exchanged_until_ms);
     if (core.IsOpen(*feed) && (core.journal.CountOpen(feed->lane) > 0 || HasMarks(*feed))) TickSoon();
   }
   core.books.sites_heard_until_ms = heard_until_ms;
+  core.books.sites_exchanged_until_ms = exchanged_until_ms;
 }
 
 // Its own replica may have missed a shipment that a majority has taken (S24).
@@ -106,7 +108,7 @@ void SiteShard::Parts::EndTenuresOfNewHomes(const ClusterState& before) {
   for (const Bucket& bucket : core.ring->state().buckets) {
     const Bucket* const former = bucket.typed && bucket.shared() ? before.FindBucket(bucket.id) : nullptr;
     if (former == nullptr || !former->shared() || former->role == bucket.role) continue;
-    if (former->role != SiteRole::kLoading && (TakesPops(former->role) || !TakesPops(bucket.role))) continue;
+    if (former->role != SiteRole::kLoading && (IsHome(former->role) || !IsHome(bucket.role))) continue;
     for (uint32_t p = core.shard; p < kPartitionCount; p += core.shards) {
       const PartitionId partition(static_cast<uint16_t>(p));
       if (bucket.tablets.Uses(partition)) core.end_tenure(partition);

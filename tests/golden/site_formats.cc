@@ -252,6 +252,15 @@ constexpr GoldenFormat kFormats[] = {
     }>("site-staging"),
     OfLink<[] { return MapExchange{MapWithTablets()}; }>("link-map-with-tablets"),
     {"state-with-upgraded-sites", StateOfUpgradedSites, DecodeAndEncode<ClusterState>},
+    OfLink<[] {
+      SiteMap map = Map();
+      map.Find(kWest)->cold_start_ms = 1'700'000'000'000;
+      return MapExchange{map};
+    }>("link-map-with-cold-start"),
+    OfMember<[] { return StartCall(); }>("site-start"),
+    Alone<[] {
+      return StartCall::Reply{true, 1'700'000'000'000};
+    }>("site-start-reply"),
 };
 
 }  // namespace site_formats

@@ -282,6 +282,24 @@ std::string StreamMarks() {
   return head.Encode();
 }
 
+// What a new group of a shared stream notes (S38).
+std::string MarksOfNewGroup() {
+  using enum StreamMember;
+  Head head = EmptyHead(KeyType::kStream);
+  AddMember(head, KeyType::kStream, WithStreamId(StreamPrefix(kStart, {"group"}), kEntryId), EncodeSeenTime(kNowMs));
+  AddMember(head, KeyType::kStream, WithStreamId(StreamPrefix(kTaken, {"group"}), kEntryId), "");
+  return head.Encode();
+}
+
+// A second writer has counted on in a field that expires (T54).
+std::string FieldWithLife() {
+  Head head = EmptyHead(KeyType::kHash);
+  Cell& cell = AddMember(head, KeyType::kHash, "user", "10");
+  cell.parts.back().expiry = {cell.parts.back().stamp, kNowMs + 5000};
+  head.AddTo({kSecondWriter, kNowMs + 1000}, 1, cell.parts.back().place, &cell, "");
+  return head.Encode();
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"head-string", [] { return Text(PartKind::kValue, "text").Encode(); }, DecodeAndEncode<Head>},
     {"head-bitmap", [] { return Text(PartKind::kBits, "\x81").Encode(); }, DecodeAndEncode<Head>},
@@ -321,6 +339,8 @@ constexpr GoldenFormat kFormats[] = {
     {"tablet-counts", TabletCountsNote, MadeAgain<TabletCountsNote>},
     {"tablet-key", TabletKeyBytes, MadeAgain<TabletKeyBytes>},
     {"stream-marks", StreamMarks, MadeAgain<StreamMarks>},
+    {"stream-marks-of-new-group", MarksOfNewGroup, MadeAgain<MarksOfNewGroup>},
+    {"head-field-with-life", FieldWithLife, DecodeAndEncode<Head>},
 };
 
 }  // namespace typed_disk_formats

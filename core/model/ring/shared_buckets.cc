@@ -66,7 +66,7 @@ void NameSharedBuckets(ClusterState* state) {
 void RaiseLevelOfSites(SiteState* sites) {
   const auto is_upgraded = [sites](const Site* site) { return std::ranges::count(sites->upgraded, site->id) > 0; };
   if (sites->upgraded.empty() || !std::ranges::all_of(sites->Others(), is_upgraded)) return;
-  sites->level = kLevelOfSiteCuts;
+  sites->level = LevelAfter(sites->level);
   sites->upgraded.clear();
 }
 

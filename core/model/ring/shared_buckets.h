@@ -25,6 +25,10 @@ enum class BucketUse : uint8_t {
   kConsume,  // it pops an element or changes a stream, which two sites must not do at once
 };
 
+inline bool IsHome(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kOnlyWriter; }
+// Whether the bucket has `writers = all`. Its keys then merge one by one, and no site sees whole transactions.
+inline bool AllSitesWrite(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kGuest; }
+
 inline bool Allows(SiteRole role, BucketUse use) {
   if (role <= SiteRole::kOnlyWriter) return true;
   return role == SiteRole::kGuest ? use != BucketUse::kConsume : role == SiteRole::kReader && use == BucketUse::kRead;

@@ -20,6 +20,7 @@ void JoinEntry(const Site& theirs, Site* ours) {
   ours->phase = std::max(ours->phase, theirs.phase);
   ours->behind = ours->behind || theirs.behind;
   ours->losses = std::max(ours->losses, theirs.losses);
+  ours->cold_start_ms = std::max(ours->cold_start_ms, theirs.cold_start_ms);
   ours->addresses = std::max(ours->addresses, theirs.addresses);
 }
 
@@ -105,6 +106,25 @@ std::vector<const Site*> SiteState::Others() const {
 
 void SiteState::NoteLoss() {
   if (is_site()) ++map.Find(self)->losses;
+}
+
+void SiteState::NoteColdStart(uint64_t now_ms) {
+  if (is_site()) map.Find(self)->cold_start_ms = std::max(own().cold_start_ms + 1, now_ms);
+}
+
+// Only this site raises its own cold start. If another one knows a later one, this site has old disks and a clock that
+// has gone back, and its last note would be lost in the join.
+void SiteState::JoinMap(const SiteMap& other) {
+  const uint64_t noted_ms = own().cold_start_ms;
+  map.Join(other);
+  if (own().cold_start_ms > noted_ms) NoteColdStart(/*now_ms=*/0);
+}
+
+uint32_t SiteState::OwnNumber() const {
+  const auto is_older = [place = std::pair(own().generation, self)](const Site& site) {
+    return std::pair(site.generation, site.id) < place;
+  };
+  return static_cast<uint32_t>(std::ranges::count_if(map.sites, is_older));
 }
 
 bool IsSiteName(std::string_view name) {

@@ -56,6 +56,8 @@ struct Site {
   bool behind = false;  // it has started from disks that are older than a joint round (S19)
   uint64_t losses = 0;  // of disks and members (S13)
   SiteSetting<std::vector<std::string>> addresses = {};
+  // About the Unix time at which all its members last had to start anew, perhaps from old disks; 0 = never (S40).
+  uint64_t cold_start_ms = 0;
 
   bool operator==(const Site&) const = default;
 
@@ -80,6 +82,10 @@ struct ShareHome {
   auto operator<=>(const ShareHome&) const = default;
 };
 
+// A forced move of the home counts as so many changes, because the old home may have made some that nobody has heard
+// of.
+inline constexpr uint64_t kChangesOfForcedMove = 1024;
+
 struct Share {
   ShareId id;
   std::string name;
@@ -95,6 +101,9 @@ struct Share {
   SiteSetting<ShareHome> home = {};
 
   bool operator==(const Share&) const = default;
+
+  // Rises with each forced move of the home, and seldom otherwise.
+  uint64_t forced_moves() const { return home.changes / kChangesOfForcedMove; }
 };
 
 struct SiteMap {
@@ -153,6 +162,12 @@ struct SiteState {
   std::vector<const Site*> Others() const;
   // A write may have reached one other site, and its only sender is gone (S13).
   void NoteLoss();
+  // All members have started anew at about that time (S40).
+  void NoteColdStart(uint64_t now_ms);
+  // Joins the map of another site into this one's.
+  void JoinMap(const SiteMap& other);
+  // Returns how many sites were added before this one, removed ones included. It is below kSiteEntriesMax.
+  uint32_t OwnNumber() const;
 
   void Write(ByteWriter* out) const;
   static SiteState Read(ByteReader* in);

@@ -8,6 +8,10 @@
 namespace henge {
 namespace {
 
+// The flags of a site.
+constexpr uint8_t kSiteIsBehind = 1;
+constexpr uint8_t kSiteHasColdStart = 2;
+
 bool ReadMapFlag(ByteReader* in) { return in->VarintUpTo(1) == 1; }
 
 uint32_t ReadGeneration(ByteReader* in) { return static_cast<uint32_t>(in->VarintUpTo(INT32_MAX)); }
@@ -29,7 +33,8 @@ void WriteSite(const Site& site, ByteWriter* out) {
   out->String(site.name);
   out->Varint(site.generation);
   out->Byte(static_cast<uint8_t>(site.phase));
-  out->Byte(site.behind ? 1 : 0);
+  out->Byte((site.behind ? kSiteIsBehind : 0) | (site.cold_start_ms != 0 ? kSiteHasColdStart : 0));
+  if (site.cold_start_ms != 0) out->Varint(site.cold_start_ms);
   out->Varint(site.losses);
   WriteChanges(site.addresses, out);
   out->Varint(site.addresses.value.size());
@@ -42,7 +47,12 @@ Site ReadSite(ByteReader* in) {
   site.name = in->String();
   site.generation = ReadGeneration(in);
   site.phase = static_cast<SitePhase>(in->VarintUpTo(static_cast<uint8_t>(SitePhase::kRemoved)));
-  site.behind = ReadMapFlag(in);
+  const uint64_t flags = in->VarintUpTo(kSiteIsBehind | kSiteHasColdStart);
+  site.behind = (flags & kSiteIsBehind) != 0;
+  if ((flags & kSiteHasColdStart) != 0) {
+    site.cold_start_ms = in->VarintUpTo(INT64_MAX);
+    if (site.cold_start_ms == 0) in->Fail();
+  }
   site.losses = in->VarintUpTo(INT64_MAX);
   ReadSettingChanges(in, &site.addresses);
   site.addresses.value.resize(in->VarintUpTo(kSiteAddressesMax));

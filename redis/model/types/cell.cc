@@ -76,10 +76,13 @@ const CellPart& WinningScoreOf(std::span<const CellPart> parts) {
   return winner == nullptr ? parts.back() : *winner;
 }
 
-// Whether these increments have all begun after `expiry` had passed, and none has taken an older expiry over.
+// Whether these increments are a life of their own, which has begun after `expiry` had passed. Only writers that have
+// not seen the earlier parts make such a life, and any other one has recorded the life that it found. Parts of releases
+// before 0.6 have no such record, but one that has taken an older expiry over has seen the earlier parts, too.
 bool BeginAfter(const FieldExpiry& expiry, std::span<const CellPart> parts) {
-  if (expiry.at_ms == 0) return false;
-  const uint64_t begun = std::ranges::min_element(parts, {}, &CellPart::begun)->begun();
+  // Stamps that ran ahead of the clock can't be compared with a time.
+  if (expiry.at_ms == 0 || expiry.stamp >= StampAt(expiry.at_ms)) return false;
+  const uint64_t begun = std::ranges::min_element(parts, {}, &CellPart::alive_since)->alive_since();
   const auto inherits = [begun](const CellPart& part) { return part.expiry.stamp != 0 && part.expiry.stamp < begun; };
   return begun >= StampAt(expiry.at_ms) && std::ranges::none_of(parts, inherits);
 }
@@ -157,6 +160,13 @@ size_t Cell::FirstLiving() const {
   return living;
 }
 
+uint64_t Cell::LifeToRecord() const {
+  const auto has_expiry = [](const CellPart& part) { return part.expiry.stamp != 0; };
+  if (std::ranges::none_of(parts, has_expiry)) return 0;
+  // A sum has forgotten its beginning, so the least stamp stands for it.
+  return std::max<uint64_t>(std::ranges::min_element(parts, {}, &CellPart::alive_since)->alive_since(), 1);
+}
+
 FieldExpiry Cell::Expiry() const {
   const size_t living = FirstLiving();
   const size_t first = std::max(FirstCounted(), living);
@@ -185,6 +195,7 @@ void Cell::Compute(std::span<const SubtotalReset> resets) {
 void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
   const auto folds = [settled](const CellPart& part) { return part.adds() && part.writer.era < settled; };
   std::optional<CellPart> sum;
+  bool has_increments = false;
   Addends addends;
   DropFormerLives();
   for (size_t i = FirstCounted(); i < parts.size(); ++i) {
@@ -192,8 +203,14 @@ void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
     if (!folds(part)) continue;
     addends.Add(part, resets);
     const FieldExpiry expiry = std::max(part.expiry, sum.has_value() ? sum->expiry : FieldExpiry());
-    sum = CellPart{part.stamp,    part.writer, PartKind::kSum,   settled.value(),
-                   addends.total, part.place,  addends.fraction, expiry};
+    // The next renewal at another site removes this one, and would take a sum with its identity along.
+    if (!has_increments || part.kind != PartKind::kRenewal)
+      sum = CellPart{.stamp = part.stamp, .writer = part.writer, .kind = PartKind::kSum, .place = part.place};
+    has_increments = has_increments || part.kind != PartKind::kRenewal;
+    sum->since = settled.value();
+    sum->total = addends.total;
+    sum->bytes = addends.fraction;
+    sum->expiry = expiry;
   }
   RemoveParts(folds);
   if (sum.has_value()) parts.insert(std::ranges::lower_bound(parts, *sum), *sum);

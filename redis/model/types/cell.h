@@ -62,6 +62,8 @@ struct CellPart {
   uint64_t place = 0;       // of a field, in the order of creation
   std::string bytes = {};   // of increments: empty, or a Decimal that comes on top of `total` (S33)
   FieldExpiry expiry = {};  // as its writer has left it
+  // Not 0: the writer has found the field alive and with an expiry, and its life had begun at this stamp (T54).
+  uint64_t life = 0;
 
   auto operator<=>(const CellPart&) const = default;
   std::pair<uint64_t, CellWriter> identity() const { return {stamp, writer}; }
@@ -69,6 +71,8 @@ struct CellPart {
   bool is_bound() const { return kind == PartKind::kHighest || kind == PartKind::kLowest || kind == PartKind::kFirst; }
   // The stamp of its first write; 0 if that is forgotten.
   uint64_t begun() const;
+  // The stamp from which on its writer knows the field to have lived.
+  uint64_t alive_since() const { return life != 0 ? life : begun(); }
 };
 
 // A subtotal as another writer saw it when it replaced the cell. If it goes on elsewhere, it counts from here (T12).
@@ -111,6 +115,8 @@ struct Cell {
   // Not 0 if a field was created anew after the parts before this one had expired. Those don't count (T54).
   size_t FirstLiving() const;
   void DropFormerLives() { parts.erase(parts.begin(), parts.begin() + FirstLiving()); }
+  // Returns the `life` for a part that joins these, which are of one life. It is 0 while none has an expiry.
+  uint64_t LifeToRecord() const;
   // The newest of those that the newest value and the increments after it carry. A value without one removes older
   // ones, so the stamp is that of the value then.
   FieldExpiry Expiry() const;

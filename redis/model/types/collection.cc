@@ -23,13 +23,6 @@ uint64_t LastPlainWriteOf(const Element* member) {
   return stamp;
 }
 
-// Stamps may run ahead of the clock. The subtotal that renews a field must not look like a new life of it then.
-void SetExpiryOfCounter(int64_t expires_at_ms, Cell* cell) {
-  const FieldExpiry expiry = cell->parts.back().expiry = {cell->parts.back().stamp, expires_at_ms};
-  if (cell->FirstLiving() == 0) return;
-  for (CellPart& part : cell->parts) part.expiry = expiry;
-}
-
 bool IsPlainValue(const Element& element) {
   Cell cell;
   element.Unpack(&cell);
@@ -131,9 +124,14 @@ void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t 
   const Element* const old = copies.empty() ? nullptr : copies.back();
   const PageNumber number = old != nullptr ? old->page() : PageFor(name.size());
   const uint64_t place = old != nullptr ? old->place() : head_.head.NewPlace(members().type());
+  // The page doesn't know the parts in other pages.
+  Cell joined;
+  if (copies.size() > 1 && write.records_lives) members().Find(name)->Unpack(&joined);
   Write(number, name, old, [&](Head& page, Cell* cell) {
     page.AddTo(write, delta, place, cell, fraction);
-    if (expires_at_ms.has_value()) SetExpiryOfCounter(*expires_at_ms, cell);
+    CellPart& part = cell->parts.back();
+    if (!joined.empty()) part.life = joined.LifeToRecord();
+    if (expires_at_ms.has_value()) part.expiry = {part.stamp, *expires_at_ms};
     if (number != 0) head_.head.NotePaged(write, members().type(), cell->parts.back());
   });
 }

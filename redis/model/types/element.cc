@@ -15,6 +15,7 @@ namespace {
 constexpr uint8_t kPartIsTheValue = 0x80;
 constexpr uint8_t kPartHasExpiry = 0x40;
 constexpr uint8_t kPartHasFraction = 0x20;
+constexpr uint8_t kPartHasLife = 0x10;
 
 bool IsTheValue(const Cell& cell, const CellPart& part) {
   return !cell.computed.has_value() && &part == &cell.parts.back();
@@ -23,6 +24,7 @@ bool IsTheValue(const Cell& cell, const CellPart& part) {
 size_t PackedBytesOf(const Cell& cell, const CellPart& part) {
   size_t bytes = VarintSize(part.place) + 1 + 2 * sizeof(uint64_t) + VarintSize(part.writer.era.value());
   if (part.expiry.stamp != 0) bytes += 2 * sizeof(uint64_t);
+  if (part.life != 0) bytes += VarintSize(part.life);
   if (part.kind != PartKind::kValue) bytes += VarintSize(part.since);
   if (part.adds()) bytes += VarintSize(part.total);
   if (part.adds() && part.bytes.empty()) return bytes;
@@ -32,10 +34,11 @@ size_t PackedBytesOf(const Cell& cell, const CellPart& part) {
 char* PackPart(const Cell& cell, const CellPart& part, char* to) {
   to = PutVarint(to, part.place);
   *to++ = static_cast<char>(static_cast<uint8_t>(part.kind) | (IsTheValue(cell, part) ? kPartIsTheValue : 0) |
-                            (part.expiry.stamp != 0 ? kPartHasExpiry : 0) |
+                            (part.expiry.stamp != 0 ? kPartHasExpiry : 0) | (part.life != 0 ? kPartHasLife : 0) |
                             (part.adds() && !part.bytes.empty() ? kPartHasFraction : 0));
   if (part.expiry.stamp != 0)
     to = PutFixed64(PutFixed64(to, part.expiry.stamp), static_cast<uint64_t>(part.expiry.at_ms));
+  if (part.life != 0) to = PutVarint(to, part.life);
   to = PutFixed64(PutVarint(PutFixed64(to, part.stamp), part.writer.era.value()), part.writer.id);
   if (part.kind != PartKind::kValue) to = PutVarint(to, part.since);
   if (part.adds()) to = PutVarint(to, part.total);
@@ -86,9 +89,10 @@ void Element::Unpack(Cell* cell) const {
     CellPart& part = count < cell->parts.size() ? cell->parts[count] : cell->parts.emplace_back();
     part.place = in.Varint();
     const uint8_t kind = in.Byte();
-    part.kind = static_cast<PartKind>(kind & ~(kPartIsTheValue | kPartHasExpiry | kPartHasFraction));
+    part.kind = static_cast<PartKind>(kind & ~(kPartIsTheValue | kPartHasExpiry | kPartHasFraction | kPartHasLife));
     part.expiry = {};
     if ((kind & kPartHasExpiry) != 0) part.expiry = {in.Fixed64(), static_cast<int64_t>(in.Fixed64())};
+    part.life = (kind & kPartHasLife) != 0 ? in.Varint() : 0;
     part.stamp = in.Fixed64();
     part.writer = {Era(static_cast<uint32_t>(in.Varint())), in.Fixed64()};
     part.since = part.kind == PartKind::kValue ? 0 : in.Varint();

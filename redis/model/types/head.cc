@@ -37,6 +37,12 @@ void DropClosedResets(std::vector<SubtotalReset>* resets) {
   std::ranges::sort(*resets);
 }
 
+// Compares two parts with one identity. The later fold is the greater one, but a sum may also have replaced a renewal.
+bool IsLaterForm(const CellPart& part, const CellPart& other) {
+  const bool is_sum = part.kind == PartKind::kSum;
+  return is_sum == (other.kind == PartKind::kSum) ? other < part : is_sum;
+}
+
 template <class List, class Predicate>
 void RemoveFromList(List& list, Predicate goes) {
   list.erase(std::remove_if(list.begin(), list.end(), goes), list.end());
@@ -135,10 +141,18 @@ void Head::SetText(const HeadWrite& write, std::string text) {
 }
 
 void Head::Raise(const HeadWrite& write, PartKind kind, std::string text) {
-  const bool has_bits = kind == PartKind::kBits && !string.empty() && string.parts.back().kind == kind;
-  const uint64_t since = std::max(cleared, has_bits ? string.parts.back().since : 0);
+  const bool goes_on = !string.empty() && string.parts.back().kind == kind;
+  uint64_t since = goes_on ? string.parts.back().since : cleared;
+  if (!write.records_lives) since = kind == PartKind::kBits ? std::max(cleared, since) : cleared;
   Assign(write, kind, std::move(text), /*place=*/0, &string);
   string.parts.back().since = since;
+}
+
+void Head::NoteNewString(uint64_t former) {
+  if (string.empty()) return;
+  CellPart& part = string.parts.back();
+  const bool was_raised = (part.kind == PartKind::kBits || part.kind == PartKind::kRegisters) && part.since <= cleared;
+  if (was_raised) part.since = former;
 }
 
 void Head::Overwrite(const HeadWrite& write, std::string text) {
@@ -161,6 +175,7 @@ void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* ce
   part.place = place;
   const bool has_expiry = std::ranges::any_of(cell->parts, [](const CellPart& old) { return old.expiry.stamp != 0; });
   if (has_expiry) part.expiry = cell->Expiry();
+  if (write.records_lives) part.life = cell->LifeToRecord();
   for (size_t i = cell->FirstCounted(); i < cell->parts.size(); ++i) {
     const CellPart& old = cell->parts[i];
     if (old.writer != part.writer || old.kind == PartKind::kRenewal || old.is_bound()) continue;
@@ -168,6 +183,7 @@ void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* ce
     part.total += old.total;
     part.bytes = old.bytes;
   }
+  if (part.life == part.since) part.life = 0;  // the subtotal says as much by itself
   if (!fraction.empty()) part.bytes = (Decimal::Of(part.bytes) + Decimal::Of(fraction)).Text();
   cell->RemoveParts([&part](const CellPart& old) { return old.adds() && old.writer == part.writer; });
   cell->parts.push_back(std::move(part));
@@ -187,6 +203,7 @@ void Head::Renew(const HeadWrite& write, int64_t expires_at, Cell* cell) {
     CellPart renewal = NewPart(write, PartKind::kRenewal);
     renewal.since = std::ranges::max_element(cell->parts, {}, &CellPart::begun)->begun();
     renewal.place = cell->parts.back().place;
+    if (write.records_lives) renewal.life = cell->LifeToRecord();
     renewal.expiry = {renewal.stamp, expires_at};
     cell->RemoveParts([](const CellPart& old) { return old.kind == PartKind::kRenewal; });
     cell->parts.push_back(std::move(renewal));
@@ -225,7 +242,7 @@ void Head::JoinCell(const Head& other, const Cell& theirs, Cell* mine) const {
   for (const CellPart& part : theirs.parts) {
     auto* const at = std::ranges::lower_bound(mine->parts, part.identity(), {}, &CellPart::identity);
     if (at != mine->parts.end() && at->identity() == part.identity()) {
-      if (*at < part) *at = part;  // the later fold
+      if (IsLaterForm(part, *at)) *at = part;
     } else if (!HasSeen(part)) {
       mine->parts.insert(at, part);
     }

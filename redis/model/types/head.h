@@ -27,6 +27,7 @@ namespace henge {
 struct HeadWrite {
   CellWriter writer;
   int64_t now_ms = 0;
+  bool records_lives = true;  // all who may read the record have kLevelOfLives
 };
 
 // All of a head but its fields, so that a write is cheap to undo.
@@ -82,6 +83,9 @@ struct Head : HeadCore {
   void SetText(const HeadWrite& write, std::string text);
   // `kind` is kBits or kRegisters.
   void Raise(const HeadWrite& write, PartKind kind, std::string text);
+  // Follows the write that has created the string, which had last been created at the stamp `former`. Bits that two
+  // sides set in a new key then join, even if only one of them has deleted the absent key before (T54).
+  void NoteNewString(uint64_t former);
   // As SetText, but it leaves the pieces of the string alone.
   void Overwrite(const HeadWrite& write, std::string text);
   // `fraction` is empty, or a Decimal that is added, too.

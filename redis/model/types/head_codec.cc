@@ -21,6 +21,8 @@ constexpr uint8_t kExpiringPartFlag = 8;
 // Likewise for increments with a fraction, and in place of the kind's own fourth bit.
 constexpr uint8_t kFractionPartFlag = 16;
 constexpr uint8_t kHighKindFlag = 32;
+// Added to the kind of increments that have recorded the life of their field.
+constexpr uint8_t kLifePartFlag = 64;
 constexpr size_t kHeadCoreBytes = 64;
 
 // Stamps are written as their distance from the newest one, and each writer once.
@@ -43,13 +45,15 @@ class HeadEncoder : public ByteWriter {
       const auto kind = static_cast<uint8_t>(part.kind);
       const bool has_fraction = part.adds() && !part.bytes.empty();
       Byte(kind % kExpiringPartFlag + kind / kExpiringPartFlag * kHighKindFlag +
-           (part.expiry.stamp != 0 ? kExpiringPartFlag : 0) + (has_fraction ? kFractionPartFlag : 0));
+           (part.expiry.stamp != 0 ? kExpiringPartFlag : 0) + (has_fraction ? kFractionPartFlag : 0) +
+           (part.life != 0 ? kLifePartFlag : 0));
       Stamp(part.stamp);
       Who(part.writer);
       Varint(part.place);
       if (part.kind != PartKind::kValue) Varint(part.since);
       part.adds() ? Varint(part.total) : String(part.bytes);
       if (has_fraction) String(part.bytes);
+      if (part.life != 0) Varint(part.life);
       if (part.expiry.stamp == 0) continue;
       Stamp(part.expiry.stamp);
       Varint(static_cast<uint64_t>(part.expiry.at_ms));
@@ -89,9 +93,10 @@ class HeadDecoder : public ByteReader {
   Cell Parts() {
     Cell cell;
     for (size_t left = Count(1); left > 0 && ok(); --left) {
-      const uint64_t first = VarintUpTo(kHighKindFlag + kExpiringPartFlag);
+      const uint64_t flagged = VarintUpTo(kLifePartFlag + kHighKindFlag + kExpiringPartFlag);
+      const uint64_t first = flagged % kLifePartFlag;
       const auto kind = static_cast<PartKind>(first % kExpiringPartFlag + first / kHighKindFlag * kExpiringPartFlag);
-      if (kind > PartKind::kFirst) Fail();
+      if (kind > PartKind::kFirst || first > kHighKindFlag + kExpiringPartFlag) Fail();
       CellPart part{.stamp = Stamp(), .writer = Who(), .kind = kind, .place = Varint()};
       if (kind != PartKind::kValue) part.since = Varint();
       if (part.adds()) {
@@ -102,6 +107,10 @@ class HeadDecoder : public ByteReader {
       if ((first & kFractionPartFlag) != 0) {
         part.bytes = String();
         if (!part.adds() || part.bytes.empty()) Fail();
+      }
+      if (flagged >= kLifePartFlag) {
+        part.life = Varint();
+        if (!part.adds() || part.life == 0) Fail();
       }
       if ((first & kExpiringPartFlag) != 0) {
         part.expiry = {Stamp(), static_cast<int64_t>(VarintUpTo(INT64_MAX))};

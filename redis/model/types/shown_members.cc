@@ -37,6 +37,9 @@ size_t MemoryOf(const Element& element) {
 }
 
 void ShownMembers::HideExpired(int64_t by_ms) {
+  // The clock has gone back. These fields are still stored, so the next load would show them in any case.
+  while (hidden_ != nullptr && hidden_->ExpiringAt(hidden_->expiring() - 1).expires_at_ms() > by_ms)
+    ShowAgain(hidden_->ExpiringAt(hidden_->expiring() - 1));
   for (size_t left = index_.CountExpired(by_ms); left > 0; --left) {
     if (hidden_ == nullptr) hidden_ = std::make_unique<MemberIndex>(KeyType::kHash);
     const Element& field = index_.ExpiringAt(0);
