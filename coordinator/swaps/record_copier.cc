@@ -254,7 +254,8 @@ Task<absl::Status> RecordCopier::Send(std::vector<MergedRecord> records, Monoton
       const absl::StatusOr<PeerReply> reply = co_await call;
       if (reply.ok()) have.push_back(holder);
       failure.Update(reply.status());
-      if (plan_.split() != nullptr && absl::IsResourceExhausted(reply.status())) co_return reply.status();
+      // No repair could bring the records to a full disk later, and the source will be erased.
+      if (absl::IsResourceExhausted(reply.status())) co_return reply.status();
     }
     const bool is_safe = IsMajorityOf(ring->Owners(sending.first.partition), have) &&
                          IsMajorityOf(ring->Others(sending.first.partition), have);

@@ -83,6 +83,21 @@ TEST_F(SwapScenario, T48WhatChangesDuringTheCopyIsCopiedAgain) {
   EXPECT_EQ(ParseRespValue(Do(other_, {"SCAN", cursor, "COUNT", "1000"}))->elements.at(1).elements.size(), 49U);
 }
 
+TEST_F(SwapScenario, T48AConversionWaitsForADiskThatRefusesItsCopy) {
+  planned_alarm_ = "DiskClassChanged";
+  Fill(50);
+  scene_.node(other_).LeaveFree(kSimFreeBytesForWrites * 3 / 8);
+  scene_.Run(seconds(15));
+  scene_.node(owners_[1])
+      .node()
+      .OrderConversion({ConversionOrder::Action::kBegin, "redis-0", "spread", "per-slot"}, [](const auto&) {});
+  scene_.Run(seconds(60));
+  EXPECT_FALSE(IsSpread());
+  scene_.node(other_).LeaveFree(kSimDiskBytes);
+  ASSERT_TRUE(scene_.Until([this] { return IsSpread(); }, 4 * kPatience));
+  EXPECT_EQ(Do(other_, {"DBSIZE"}), ":50\r\n");
+}
+
 TEST_F(SwapScenario, AScanOfTheSdkDoesNotSkipKeysAcrossTheSwitch) {
   Fill(300);
   std::string cursor;
