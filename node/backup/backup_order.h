@@ -40,6 +40,7 @@ struct BackupOrder {
   std::vector<BucketRoute> buckets;  // kRestore: the others stay out
   uint32_t share = 0;                // kRestore, kRead: the partitions that are `share` modulo `shares`
   uint32_t shares = 1;
+  uint64_t sequence = 0;  // kTake: as in the manifest
 };
 
 // The last work of a node that took longer than one call.
@@ -54,8 +55,9 @@ struct BackupWork {
   uint64_t bytes = 0;    // of these records
   // kRestore: values that the owners lack, and refuse because deleted records were erased there since.
   uint64_t refused = 0;
-  uint64_t stale = 0;    // kRestore: records that owners refused for that reason, also those that they have
-  uint64_t damaged = 0;  // kRestore, kRead: records that are damaged in all parts that have them
+  uint64_t stale = 0;      // kRestore: records that owners refused for that reason, also those that they have
+  uint64_t undeleted = 0;  // kRestore: keys that came back although they may have been deleted since
+  uint64_t damaged = 0;    // kRestore, kRead: records that are damaged in all parts that have them
   std::vector<PartitionId> damaged_in;  // the first kDamagedPartitionsMax partitions with such records, ascending
   // kRestore, kRead: partitions in which too few parts can be read, so that acknowledged writes may be missing.
   uint64_t unreadable = 0;

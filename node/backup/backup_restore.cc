@@ -26,16 +26,17 @@ namespace {
 constexpr size_t kBatchBytes = size_t{2} << 20;
 constexpr size_t kBatchRecords = 2048;
 
-// The tablets into which a converted bucket had split since the backup are forgotten. Any partition that was new to it
-// may have been one, and may have erased its deletes.
-absl::Status CheckForgottenTablets(const Bucket& from, std::span<const Era> then, std::span<const PartitionEras> now) {
-  if (!from.tablets.is_ranged()) return absl::OkStatus();
+// The tablets into which a converted bucket had split since the backup are forgotten, and so are those that it had
+// `between` two conversions. Any partition that was new to it may have been one, and may have erased its deletes.
+absl::Status CheckForgottenTablets(const Bucket& from, bool between, std::span<const Era> then,
+                                   std::span<const PartitionEras> now) {
+  if (!from.tablets.is_ranged() && !between) return absl::OkStatus();
   for (uint16_t p = 0; p < kPartitionCount; ++p) {
     const bool is_known = from.tablets.Uses(PartitionId(p)) || from.tablets.IsFormer(PartitionId(p));
-    if (is_known || now[p].era <= then[p]) continue;
+    if ((is_known && !between) || now[p].era <= then[p]) continue;
     return absl::FailedPreconditionError(absl::StrCat(
         "bucket ", from.name, " was converted from other tablets since the backup, and tombstones were erased, so a ",
-        "merge could bring deleted keys back. --into ", from.name, "=NAME restores it into a new bucket"));
+        "merge could bring deleted keys back. ", WaysAroundMerge(from.name)));
   }
   return absl::OkStatus();
 }
@@ -68,7 +69,10 @@ struct BackupService::Restoring {
     Bucket from;
     Bucket to;
     RestoreInto into = RestoreInto::kNew;
-    bool converted = false;  // `to` is the same bucket, but has another placement by now
+    bool converted = false;              // `to` is the same bucket, but has been converted since
+    std::vector<BucketId> between = {};  // the ids that it has had between two conversions
+    bool undeletes = false;              // `into` is kSame, and was asked for as kSameUndeleting
+    bool is_doubtful = false;            // any of its keys may have been deleted without a trace
   };
   struct Batch {
     std::vector<BackupReader::Record> pages;  // of the heads in `records`, or in a later batch
@@ -195,7 +199,9 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
   if (order.action == BackupOrder::Action::kRead) {
     for (const Bucket& bucket : then.buckets) restoring->routes[bucket.id] = {};
   }
-  for (const BucketRoute& wanted : order.buckets) {
+  for (BucketRoute wanted : order.buckets) {
+    const bool undeletes = wanted.into == RestoreInto::kSameUndeleting;
+    if (undeletes) wanted.into = RestoreInto::kSame;
     const Bucket* from = then.FindBucket(wanted.from);
     const Bucket* to = ring->state().FindBucket(wanted.to);
     if (from == nullptr) return absl::NotFoundError(absl::StrCat("the backup has no bucket ", wanted.from));
@@ -205,7 +211,9 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
       return CheckIsStored(from->cache.has_value() ? *from : *to, "be restored");
     }
     const bool converted = wanted.into == RestoreInto::kSame && MayBeConverted(*from, *to);
-    if (converted) HENGE_RETURN_IF_ERROR(CheckConverted(then, *from, ring->state(), *to));
+    absl::StatusOr<std::vector<BucketId>> between = std::vector<BucketId>();
+    if (converted) between = TraceConversions(then, *from, ring->state(), *to);
+    if (!between.ok() && !(undeletes && absl::IsFailedPrecondition(between.status()))) return between.status();
     if (from->typed != to->typed) {
       return absl::FailedPreconditionError(absl::StrCat(
           "the bucket ", from->name, " of the backup is ", KindOf(*from), " and ", PlacementOf(*from), ", and ",
@@ -229,7 +237,8 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
     });
     if (twice)
       return absl::InvalidArgumentError(absl::StrCat("bucket ", from->name, " or ", to->name, " is named twice"));
-    restoring->routes[from->id] = {*from, *to, wanted.into, converted};
+    restoring->routes[from->id] = {
+        *from, *to, wanted.into, converted, between.value_or(std::vector<BucketId>()), undeletes, !between.ok()};
   }
   restoring->eras = parts->front().eras;
   for (const BackupManifest& part : *parts) {
@@ -255,8 +264,12 @@ Task<absl::Status> BackupService::BeginRestore(BackupOrder order) {
       Do<absl::Status>([this, order, restoring] { return FindRoutes(order, restoring.get()); });
   absl::Status opened = co_await opening;
   if (!opened.ok()) co_return opened;
-  for (const auto& [id, route] : restoring->routes) {
-    if (route.converted) opened.Update(CheckForgottenTablets(route.from, restoring->eras, parts_.node.eras()));
+  for (auto& [id, route] : restoring->routes) {
+    if (!route.converted) continue;
+    const absl::Status known =
+        CheckForgottenTablets(route.from, !route.between.empty(), restoring->eras, parts_.node.eras());
+    route.is_doubtful = route.is_doubtful || !known.ok();
+    if (!route.undeletes) opened.Update(known);
   }
   if (!opened.ok()) co_return opened;
   BeginWork(order);
@@ -274,7 +287,7 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
     const auto route = restoring.routes.find(ListedBucketOf(record.key.bucket));
     std::optional<PageName> name = ParsePageKey(record.key);
     if (route == restoring.routes.end() || !name.has_value()) continue;
-    const auto& [source, named, into, converted] = route->second;
+    const auto& [source, named, into, converted, between, undeletes, is_doubtful] = route->second;
     const Bucket* const present = ring->state().FindBucket(named.id);
     const Bucket& target = present != nullptr ? *present : named;
     const BucketId to = target.id;
@@ -302,6 +315,7 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
       stale = stale || record.era < parts_.node.eras()[record.key.partition.value()].era;
       record.era = restoring.eras[name->head.partition.value()];
     }
+    for (const BucketId former : between) record.object = WithOtherStores(record.object, cluster, former);
     if (converted) record.object = WithOtherStores(record.object, cluster, to);
     record.key = PageKey(name->head, name->page);
     const Era now = parts_.node.eras()[record.key.partition.value()].era;
@@ -309,7 +323,12 @@ std::vector<BackupService::Sending> BackupService::ToSend(const Restoring& resto
                        .object = record.object.Encode(),
                        .era = RestoreStamp(into, record.era, now),
                        .live = live,
-                       .stale = stale});
+                       .stale = stale || is_doubtful});
+    if (!undeletes || !live || !(sending.back().stale || record.era < now)) continue;
+    // Owners may have forgotten the versions of an erased record, so these come as new ones.
+    Object renewed = WithOtherStores(record.object, cluster, to);
+    if (ring->ConflictOf(to) == ConflictPolicy::kNone) renewed = BeforeAllTerms(std::move(renewed));
+    sending.back().if_absent = {name->head, renewed.Encode(), now};
   }
   return sending;
 }
@@ -327,6 +346,7 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
   work_->total = kPartitionCount;
   absl::Status status;
   using Batch = Restoring::Batch;
+  std::map<RecordKey, bool> absent;
   TermFence fence([this] { return parts_.node.ring(); },
                   std::bind_front(&ReplicaCaller::Call, &parts_.node.replicas()));
   Completion<absl::StatusOr<Batch>> coming = Do<absl::StatusOr<Batch>>([restoring] { return restoring->Next(); });
@@ -343,8 +363,8 @@ Task<void> BackupService::Restore(std::shared_ptr<Restoring> restoring) {
     if (restoring->sends) {
       // Deletes in the restored buckets wait, so that no round makes the rest of a partition look too old.
       parts_.node.HoldReaping(parts_.home.clock.Now() + kReapingPause, [] {});
-      if (!batch->pages.empty()) status = co_await Deliver(restoring.get(), std::move(batch->pages), &fence);
-      if (status.ok()) status = co_await Deliver(restoring.get(), std::move(batch->records), &fence);
+      if (!batch->pages.empty()) status = co_await Deliver(restoring.get(), std::move(batch->pages), &absent, &fence);
+      if (status.ok()) status = co_await Deliver(restoring.get(), std::move(batch->records), &absent, &fence);
     } else {
       work_->records += batch->records.size();
       work_->bytes += bytes;

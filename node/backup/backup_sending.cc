@@ -18,15 +18,72 @@ constexpr Duration kSendPatience = std::chrono::seconds(60);
 }  // namespace
 
 Task<absl::Status> BackupService::Deliver(const Restoring* restoring, std::vector<BackupReader::Record> records,
-                                          TermFence* fence) {
+                                          std::map<RecordKey, bool>* absent, TermFence* fence) {
   for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;;) {
     const uint64_t refused = work_->refused;
-    Task<absl::Status> sending = Send(ToSend(*restoring, records), fence);
-    absl::Status sent = co_await sending;
+    std::vector<Sending> all = ToSend(*restoring, records);
+    absl::Status sent = co_await FindAbsent(&all, absent);
+    std::vector<RecordKey> heads;
+    for (Sending& record : all) {
+      if (!sent.ok() || !record.if_absent.has_value()) continue;
+      Sending::Undeletion instead = *std::move(record.if_absent);
+      if (instead.head == record.key) heads.push_back(record.key);
+      // A key that has a record keeps it, as the operator has asked. So it lacks nothing.
+      record.live = absent->at(instead.head);
+      if (!record.live) continue;
+      record.object = std::move(instead.object);
+      record.era = instead.era;
+      record.stale = false;
+    }
+    if (sent.ok()) sent = co_await Send(std::move(all), fence);
+    for (const RecordKey& head : sent.ok() ? heads : std::vector<RecordKey>()) {
+      work_->undeleted += absent->extract(head).mapped() ? 1 : 0;
+    }
     if (!absl::IsAborted(sent) || parts_.home.clock.Now() >= give_up_at) co_return sent;
     work_->refused = refused;
     co_await SleepUntil(parts_.home.executor, parts_.home.clock.Now() + kRetryPause);
   }
+}
+
+// A key counts as absent if no owner that answers has a record, and these are a majority. ABORTED if too few answer.
+Task<absl::Status> BackupService::FindAbsent(const std::vector<Sending>* records, std::map<RecordKey, bool>* absent) {
+  const RingPtr ring = parts_.node.ring();
+  std::map<RecordKey, std::vector<Completion<absl::StatusOr<PeerReply>>>> reads;
+  for (const Sending& record : *records) {
+    if (!record.if_absent.has_value()) continue;
+    const RecordKey& head = record.if_absent->head;
+    if (absent->contains(head) || reads.contains(head)) continue;
+    const ReadRequest read{.key = head,
+                           .epoch = ring->Epoch(head.partition),
+                           .known_digest = ObjectDigest(record.object),
+                           .for_exchange = true,
+                           .era = record.if_absent->era};
+    for (const MemberId owner : ring->Owners(head.partition)) {
+      parts_.node.replicas().Call(owner, read, parts_.home.clock.Now() + kCallTimeout,
+                                  [answer = reads[head].emplace_back()](absl::StatusOr<PeerReply> reply) mutable {
+                                    answer.Set(std::move(reply));
+                                  });
+    }
+  }
+  for (const auto& [head, answers] : reads) {
+    size_t lacking = 0;
+    bool is_found = false;
+    absl::Status failure;
+    for (const Completion<absl::StatusOr<PeerReply>>& answer : answers) {
+      const absl::StatusOr<PeerReply> reply = co_await answer;
+      const auto* const read = reply.ok() ? std::get_if<ReadReply>(&*reply) : nullptr;
+      failure.Update(reply.status());
+      if (read == nullptr) continue;
+      is_found = is_found || read->found || read->same;
+      ++lacking;
+    }
+    if (!is_found && lacking <= answers.size() / 2) {
+      co_return absl::AbortedError(absl::StrCat("most owners of partition ", head.partition.value(),
+                                                " don't answer: ", failure.message(), ". Fix that, and restore again"));
+    }
+    absent->emplace(head, !is_found);
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> BackupService::EndOutdatedTerms(TermFence* fence) {

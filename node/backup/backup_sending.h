@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,14 @@ struct BackupService::Sending {
   bool live = false;           // has a value: who lacks a record without one lacks nothing
   std::vector<MemberId> have;  // they hold it durably
   bool stale = false;          // an owner has erased deleted records since the backup
-  absl::Status last;           // the last error of a holder
+  // With RestoreInto::kSameUndeleting: what to send instead if the key has no record.
+  struct Undeletion {
+    RecordKey head;
+    std::string object;
+    Era era;
+  };
+  std::optional<Undeletion> if_absent = {};
+  absl::Status last;  // the last error of a holder
 
   // Whether a holder's record has taken in each version of this one: it has them still, or what came after them.
   bool IsKnownTo(const ReadReply& held) const {

@@ -94,6 +94,7 @@ Task<void> BackupService::Show(std::optional<std::string> name, uint64_t call) {
     view.parts = *std::move(parts);
   }
   view.work = work_;
+  view.ring = parts_.node.ring();
   Answer(call, std::move(view));
 }
 
@@ -244,6 +245,7 @@ BackupManifest BackupService::HeadOf(const BackupOrder& order) const {
                       .store = parts_.engine.store_id(),
                       .begun_ms = WallMs(),
                       .state = parts_.node.ring()->state()};
+  if (head.state.level >= kLevelOfBackupSequence) head.sequence = order.sequence;
   for (const PartitionEras& eras : parts_.node.eras()) head.eras.push_back(eras.era);
   head.eras.resize(kPartitionCount);
   head.behind.resize(kPartitionCount);

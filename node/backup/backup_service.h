@@ -57,6 +57,7 @@ class BackupService {
   struct View {
     std::vector<BackupPart> parts;
     std::optional<BackupWork> work;
+    RingPtr ring = nullptr;  // of this node
   };
   using Seen = absl::AnyInvocable<void(absl::StatusOr<View>)>;
   void Look(std::optional<std::string> name, Seen seen);
@@ -112,7 +113,11 @@ class BackupService {
   bool MayHaveReaped(const Restoring& restoring, const Bucket& then, const Bucket& now, std::string_view key) const;
   Task<absl::Status> Send(std::vector<Sending> records, TermFence* fence);
   // Sends them again if a tablet splits meanwhile, since its last changes may have been copied without them (T58).
-  Task<absl::Status> Deliver(const Restoring* restoring, std::vector<BackupReader::Record> records, TermFence* fence);
+  // `absent` says for the keys whose pages were sent whether they had no record then.
+  Task<absl::Status> Deliver(const Restoring* restoring, std::vector<BackupReader::Record> records,
+                             std::map<RecordKey, bool>* absent, TermFence* fence);
+  // Finds out which of the keys that may be undeleted have no record, and adds them all to `absent`.
+  Task<absl::Status> FindAbsent(const std::vector<Sending>* records, std::map<RecordKey, bool>* absent);
   Task<absl::Status> EndOutdatedTerms(TermFence* fence);
   // One round of calls to all holders that may lack a record.
   Task<void> SendOnce(std::shared_ptr<std::vector<Sending>> all, bool stale);

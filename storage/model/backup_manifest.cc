@@ -13,6 +13,8 @@ namespace {
 constexpr uint8_t kManifestVersion = 1;
 constexpr uint8_t kPagedManifestVersion = 2;
 constexpr uint8_t kCutManifestVersion = 3;
+// The sequence number follows, and then a manifest of an earlier version.
+constexpr uint8_t kOrderedManifestVersion = 4;
 constexpr uint64_t kManifestSeed = 0x6261636b75706d00;
 constexpr size_t kManifestChecksumBytes = 8;
 
@@ -78,6 +80,10 @@ uint64_t BackupManifest::BytesHere() const {
 std::string BackupManifest::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
+  if (sequence != 0) {
+    out.Byte(kOrderedManifestVersion);
+    out.Varint(sequence);
+  }
   const uint8_t without_spans = has_pages ? kPagedManifestVersion : kManifestVersion;
   out.Byte(spans.empty() ? without_spans : kCutManifestVersion);
   out.String(name);
@@ -105,13 +111,19 @@ absl::StatusOr<BackupManifest> BackupManifest::Decode(std::string_view bytes) {
     return Damaged("its checksum is wrong");
   }
   ByteReader in(body);
-  const int version = in.Byte();
+  BackupManifest out;
+  int version = in.Byte();
+  if (version == kOrderedManifestVersion) {
+    out.sequence = in.Varint();
+    version = in.Byte();
+    if (out.sequence == 0 || version < kManifestVersion || version > kCutManifestVersion)
+      return Damaged("its fields don't fit together");
+  }
   if (version < kManifestVersion || version > kCutManifestVersion) {
     return absl::FailedPreconditionError(absl::StrCat("the backup has format ", version,
-                                                      ", this program knows formats up to ", kCutManifestVersion,
+                                                      ", this program knows formats up to ", kOrderedManifestVersion,
                                                       ": use the henged version that wrote it"));
   }
-  BackupManifest out;
   out.has_pages = version >= kPagedManifestVersion;
   out.name = std::string(in.String());
   out.number = in.Fixed64();

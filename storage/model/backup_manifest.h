@@ -46,6 +46,8 @@ struct BackupManifest {
   // kPartitionCount, from kLevelOfCuts on and with typed buckets; otherwise empty. Such a manifest counts as one with
   // pages.
   std::vector<BatchSpan> spans = {};
+  // A later backup in the directory has a greater one, whatever the clocks show. 0: it has none.
+  uint64_t sequence = 0;
 
   std::string MemberName() const { return state.NameOf(member); }
   // The bytes of all files, and of those that lie in this part.

@@ -26,6 +26,7 @@ Actor InOtherStore(Actor actor, uint64_t seed) {
 Era RestoreStamp(RestoreInto into, Era read, Era now) {
   switch (into) {
     case RestoreInto::kSame:
+    case RestoreInto::kSameUndeleting:
       return read;
     case RestoreInto::kNew:
       return now;
@@ -46,27 +47,40 @@ bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& no
 
 bool MayBeConverted(const Bucket& from, const Bucket& to) {
   if (from.name != to.name || from.id == to.id || !from.typed || !to.typed || to.cache.has_value()) return false;
-  return !from.tablets.HasTabletsOf(to.tablets);
+  const bool is_converted_in_line = to.first_id == from.lasting_id() && to.conversions != from.conversions;
+  return is_converted_in_line || !from.tablets.HasTabletsOf(to.tablets);
 }
 
 absl::Status DroppedSinceBackup(const std::string& bucket) {
   return absl::NotFoundError(absl::StrCat("bucket ", bucket, " was dropped since the backup"));
 }
 
-absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const ClusterState& now, const Bucket& to) {
+absl::StatusOr<std::vector<BucketId>> TraceConversions(const ClusterState& then, const Bucket& from,
+                                                       const ClusterState& now, const Bucket& to) {
   if (from.lasting_id() != to.lasting_id() || !to.IsConvertedSince(from)) return DroppedSinceBackup(from.name);
+  std::vector<BucketId> between;
+  // A conversion that was under way had its id already.
   const BucketSwap* const swap = then.FindSwap(from.id);
-  bool is_certain = swap == nullptr || !swap->copy.has_value() || swap->copy->id == to.id;
-  for (uint32_t id = then.next_bucket_id.value(); is_certain && id < to.id.value(); ++id) {
-    is_certain = !now.IsDropped(BucketId(id)) || std::ranges::count(now.buckets, BucketId(id), &Bucket::first_id) > 0;
+  if (swap != nullptr && swap->copy.has_value() && swap->copy->id != to.id) between.push_back(swap->copy->id);
+  for (uint32_t number = then.next_bucket_id.value(); number < to.id.value(); ++number) {
+    const BucketId id(number);
+    if (now.IsDropped(id) && std::ranges::count(now.buckets, id, &Bucket::first_id) == 0) between.push_back(id);
   }
-  return is_certain ? absl::OkStatus() : PerhapsFlushedSinceBackup(from.name);
+  // Conversions are counted from kLevelOfTablets on.
+  const uint32_t conversions = std::max<uint32_t>(to.conversions - from.conversions, 1);
+  if (between.size() >= conversions) return PerhapsFlushedSinceBackup(from.name);
+  return between;
 }
 
 absl::Status PerhapsFlushedSinceBackup(const std::string& bucket) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      "bucket ", bucket, " was converted since the backup, and may have been flushed too, so a merge could ",
-      "bring deleted keys back. --into ", bucket, "=NAME restores it into a new bucket"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("bucket ", bucket, " was converted since the backup, and may have been flushed too, so a merge ",
+                   "could bring deleted keys back. ", WaysAroundMerge(bucket)));
+}
+
+std::string WaysAroundMerge(const std::string& bucket) {
+  return absl::StrCat("--merge --undelete restores the keys that hold nothing now, also those that were deleted since ",
+                      "the backup. --into ", bucket, "=NAME restores it into a new bucket");
 }
 
 Object WithOtherStores(const Object& object, ClusterId cluster, BucketId bucket) {

@@ -7,6 +7,8 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
+#include <vector>
 
 #include "core/base/ids.h"
 #include "core/model/ring/cluster_state.h"
@@ -23,6 +25,8 @@ enum class RestoreInto : uint8_t {
   kNew = 2,
   // Another bucket, which is empty. Its partitions must never have had a round of reaping.
   kEmpty = 3,
+  // As kSame. But where the proof fails, a key without any record comes back, at the risk that it was deleted.
+  kSameUndeleting = 4,
 };
 
 // The stamp under which the owners get a record. `read` is the partition's era in the backup, `now` the present one.
@@ -32,13 +36,18 @@ Era RestoreStamp(RestoreInto into, Era read, Era now);
 // another one: none of its members has an old store.
 bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& now);
 
-// Whether `to` looks like the bucket `from` of a backup after its conversion. Clients can't tell more.
+// Whether `to` looks like the bucket `from` of a backup after one or more conversions. Without the line of `to`, only
+// other tablets show that.
 bool MayBeConverted(const Bucket& from, const Bucket& to);
-// OK if `to` has got all records of `from` by a conversion, and no flush came before or after. A flush takes an id that
-// is dropped by now, so that is certain only if no id in between is. NOT_FOUND if `from` was dropped.
-absl::Status CheckConverted(const ClusterState& then, const Bucket& from, const ClusterState& now, const Bucket& to);
+// Returns the ids that the bucket has had between `from` and `to`, if `to` has got all records of `from` by
+// conversions, and no flush came before or after. A flush takes an id that is dropped by now, so that is certain only
+// if the conversions account for all such ids. FAILED_PRECONDITION if they don't, and NOT_FOUND if `from` was dropped.
+absl::StatusOr<std::vector<BucketId>> TraceConversions(const ClusterState& then, const Bucket& from,
+                                                       const ClusterState& now, const Bucket& to);
 absl::Status DroppedSinceBackup(const std::string& bucket);
 absl::Status PerhapsFlushedSinceBackup(const std::string& bucket);
+// The end of a message about a merge that might bring deleted keys back.
+std::string WaysAroundMerge(const std::string& bucket);
 
 // The same versions, minted by other stores: for all buckets but the one that they are from. There no node has minted
 // them. One that met versions of its present run would conclude that it has lost data (P7). All records of a bucket get

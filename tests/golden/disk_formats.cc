@@ -307,6 +307,12 @@ std::string SampleManifest() {
   return manifest.Encode();
 }
 
+std::string SampleOrderedManifest() {
+  BackupManifest manifest = *BackupManifest::Decode(SampleManifest());
+  manifest.sequence = 300;
+  return manifest.Encode();
+}
+
 std::string SampleManifestOfCut() {
   BackupManifest manifest = *BackupManifest::Decode(SampleManifest());
   manifest.spans.resize(kPartitionCount);
@@ -391,6 +397,7 @@ constexpr GoldenFormat kFormats[] = {
     {"promise", SamplePromise, [](const std::string&) { return absl::StatusOr<std::string>(SamplePromise()); }},
     {"places", SamplePlaces, PlacesAgain},
     {"backup-manifest-of-cut", SampleManifestOfCut, DecodeAndEncode<BackupManifest>},
+    {"backup-manifest-with-sequence", SampleOrderedManifest, DecodeAndEncode<BackupManifest>},
 };
 
 }  // namespace disk_formats

@@ -27,9 +27,11 @@ struct BackupStep {
     kRead = 7,  // begins to read records as kRestore does, and sends none
   };
   struct OfBucket {
-    std::string from;   // in the backup
-    std::string to;     // in the cluster
-    uint32_t into = 0;  // 1 the bucket that the backup was taken of, 2 one made for this, 3 another one that is empty
+    std::string from;  // in the backup
+    std::string to;    // in the cluster
+    // 1 the bucket that the backup was taken of, 2 one made for this, 3 another one that is empty. 4 is as 1, but keys
+    // without a record come back even if they may have been deleted.
+    uint32_t into = 0;
   };
   Action action = Action::kVerify;
   std::string name;                  // of the backup
@@ -40,6 +42,7 @@ struct BackupStep {
   std::vector<OfBucket> buckets;     // kRestore
   uint32_t share = 0;                // kRestore, kRead: the partitions that are `share` modulo `shares`
   uint32_t shares = 1;
+  uint64_t sequence = 0;  // kTake: above that of all earlier backups in the directory; 0 if that is unknown
 };
 absl::Status OrderBackup(std::string_view endpoint, const BackupStep& step, const AdminOptions& options);
 
@@ -56,6 +59,7 @@ struct BackupPartView {
   std::vector<std::string> needs;    // these backups
   std::vector<std::string> members;  // of the cluster when it was taken
   std::string manifest;              // without its files; only if the backup was named
+  uint64_t sequence = 0;             // a later backup has a greater one, whatever the clocks show; 0 if it has none
 };
 // The last work of a node.
 struct BackupWorkView {
@@ -73,10 +77,18 @@ struct BackupWorkView {
   // kRestore, kRead: partitions in which too few parts can be read, so that acknowledged writes may be missing.
   uint64_t unreadable = 0;
   std::vector<uint32_t> unreadable_partitions;  // the first ones of these, ascending
+  uint64_t undeleted = 0;  // kRestore: keys that came back although they may have been deleted since the backup
+};
+// A bucket that has taken the place of others by conversions or flushes.
+struct SuccessorView {
+  uint32_t id = 0;
+  uint32_t first_id = 0;  // of the first bucket in its line
+  uint32_t conversions = 0;
 };
 struct BackupsView {
   std::vector<BackupPartView> parts;
   std::optional<BackupWorkView> work;
+  std::vector<SuccessorView> successors = {};
 };
 // Without a name no parts are listed, with an empty one those of all backups. Work that nobody asks about for half a
 // minute stops.

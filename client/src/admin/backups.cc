@@ -23,7 +23,8 @@ BackupPartView PartOf(const v1::BackupsReply::Part& part) {
           .bytes_here = part.bytes_here(),
           .needs = {part.needs().begin(), part.needs().end()},
           .members = {part.members().begin(), part.members().end()},
-          .manifest = part.manifest()};
+          .manifest = part.manifest(),
+          .sequence = part.sequence()};
 }
 
 BackupWorkView WorkOf(const v1::BackupsReply::Work& work) {
@@ -39,7 +40,8 @@ BackupWorkView WorkOf(const v1::BackupsReply::Work& work) {
           .damaged = work.damaged(),
           .damaged_partitions = {work.damaged_partitions().begin(), work.damaged_partitions().end()},
           .unreadable = work.unreadable(),
-          .unreadable_partitions = {work.unreadable_partitions().begin(), work.unreadable_partitions().end()}};
+          .unreadable_partitions = {work.unreadable_partitions().begin(), work.unreadable_partitions().end()},
+          .undeleted = work.undeleted()};
 }
 
 }  // namespace
@@ -60,6 +62,7 @@ absl::Status OrderBackup(std::string_view endpoint, const BackupStep& step, cons
   }
   request.set_share(step.share);
   request.set_shares(step.shares);
+  request.set_sequence(step.sequence);
   HENGE_ASSIGN_OR_RETURN(
       auto reply,
       sdk::AskFirst(endpoint, sdk::AdminMethod<v1::BackupRequest, v1::BackupReply>(&v1::Admin::Stub::OrderBackup),
@@ -79,6 +82,9 @@ absl::StatusOr<BackupsView> GetBackups(std::string_view endpoint, const std::opt
   BackupsView view;
   for (const v1::BackupsReply::Part& part : reply.parts()) view.parts.push_back(PartOf(part));
   if (reply.has_work()) view.work = WorkOf(reply.work());
+  for (const v1::BackupsReply::Successor& one : reply.successors()) {
+    view.successors.push_back({one.id(), one.first_id(), one.conversions()});
+  }
   return view;
 }
 

@@ -166,8 +166,13 @@ void DeclareBackupCommand(CLI::App& app, Action& chosen) {
       ->add_option("--into", flags->buckets, "Only this bucket, under its name or a new one; several times for several")
       ->type_name("BUCKET[=NEW]")
       ->allow_extra_args(false);  // the next word is the backup
-  restore->add_flag("--merge", flags->merge,
-                    "Into buckets with data; what was written, deleted or dropped since the backup stays so");
+  CLI::Option* const merge =
+      restore->add_flag("--merge", flags->merge,
+                        "Into buckets with data; what was written, deleted or dropped since the backup stays so");
+  restore
+      ->add_flag("--undelete", flags->undelete,
+                 "With --merge: also the keys that hold nothing now and may have been deleted since the backup")
+      ->needs(merge);
   restore->add_flag("--incomplete", flags->incomplete, "Although acknowledged writes may be missing");
   add("delete", "Delete a backup that no other one needs", DeleteBackupOf)->add_flag("--yes", flags->yes, "Confirm it");
   CLI::App& prune = AddSubcommand(group, "prune", "Delete the backups that no rule keeps, and that no kept one needs",

@@ -1,4 +1,5 @@
 // backup create: has all members take their parts at the same time.
+#include <algorithm>
 #include <chrono>
 #include <random>
 #include <thread>
@@ -51,15 +52,22 @@ void TakeBack(Context& context, const BackupNodes& nodes, const std::vector<size
   if (!deleted.ok()) context.Say(absl::StrCat("parts of this attempt are left: ", deleted.message()));
 }
 
-// Two backups of one name would pass for one.
-absl::Status CheckNewName(const BackupNodes& nodes, const std::string& name) {
-  HENGE_ASSIGN_OR_RETURN(const std::vector<SeenPart> parts, nodes.Find(name));
-  for (const SeenPart& part : parts) {
-    if (absl::IsUnavailable(part.view.status)) continue;  // never finished
+// Returns the sequence number of a new backup, or an error if its name is taken: two backups of one name would pass for
+// one.
+absl::StatusOr<uint64_t> SequenceOfNew(const BackupNodes& nodes, const std::string& name) {
+  absl::StatusOr<std::vector<SeenPart>> parts = nodes.Find("");
+  // A directory with very many backups may take too long. The backup then has only its time.
+  const bool knows_all = !absl::IsDeadlineExceeded(parts.status());
+  if (!knows_all) parts = nodes.Find(name);
+  if (!parts.ok()) return parts.status();
+  uint64_t last = 0;
+  for (const SeenPart& part : *parts) {
+    last = std::max(last, part.view.sequence);
+    if (part.view.name != name || absl::IsUnavailable(part.view.status)) continue;  // that one was never finished
     return absl::AlreadyExistsError(
         absl::StrCat("there is a backup ", name, " already: choose another name, or delete it first"));
   }
-  return absl::OkStatus();
+  return knows_all ? last + 1 : 0;
 }
 
 // The first node that answers is asked alone. So of two commands at once, one gets all nodes and the other none.
@@ -98,13 +106,14 @@ absl::Status CheckTakenParts(const BackupNodes& nodes, const ClusterState& state
 
 // One attempt. ABORTED: the cluster changes just now, and the next attempt may succeed.
 absl::StatusOr<TakenBackup> TakeOnce(Context& context, const BackupNodes& nodes, const ClusterState& state,
-                                     const BackupFlags& flags) {
+                                     const BackupFlags& flags, uint64_t sequence) {
   std::random_device random;
   BackupStep step{.action = BackupStep::Action::kHold,
                   .name = flags.name,
                   .number = uint64_t{random()} << 32 | random() | 1,
                   .state_version = state.version.value(),
-                  .base = flags.base};
+                  .base = flags.base,
+                  .sequence = sequence};
   TakenBackup taken;
   std::vector<size_t> ready;
   if (absl::Status held = HoldAll(nodes, state, step, &ready, &taken); !held.ok()) {
@@ -155,6 +164,7 @@ ExitCode CreateBackup(Context& context, const BackupFlags& flags) {
   const auto begun = std::chrono::steady_clock::now();
   absl::StatusOr<TakenBackup> taken = absl::AbortedError("");
   size_t members = 0;
+  absl::StatusOr<uint64_t> sequence = 0;
   for (int attempt = 0; absl::IsAborted(taken.status()) && attempt < kAttempts; ++attempt) {
     if (attempt > 0) std::this_thread::sleep_for(kAttemptPause);
     const absl::StatusOr<Ring> ring = FetchRing(context);
@@ -166,9 +176,9 @@ ExitCode CreateBackup(Context& context, const BackupFlags& flags) {
     }
     const BackupNodes nodes(context, ring->state());
     members = nodes.nodes().size();
-    const absl::Status is_new = attempt == 0 ? CheckNewName(nodes, named.name) : absl::OkStatus();
-    if (!is_new.ok()) return context.Fail(is_new);
-    taken = TakeOnce(context, nodes, ring->state(), named);
+    if (attempt == 0) sequence = SequenceOfNew(nodes, named.name);
+    if (!sequence.ok()) return context.Fail(sequence.status());
+    taken = TakeOnce(context, nodes, ring->state(), named, *sequence);
   }
   if (!taken.ok()) return context.Fail(taken.status());
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();

@@ -13,10 +13,26 @@ constexpr uint64_t kMillisOfDay = 86'400'000;
 constexpr uint64_t kDaysOfWeek = 7;
 constexpr uint64_t kEpochDaysAfterMonday = 3;
 
+// The sequence number and the time. A newer backup has the greater one.
+using BackupAge = std::pair<uint64_t, uint64_t>;
+BackupAge AgeOf(const ListedBackup& backup) { return {backup.sequence, backup.begun_ms}; }
+
+void SpareUnordered(const ListedBackups& backups, uint64_t now_ms, KeptBackups* spared) {
+  BackupAge newest;
+  for (const auto& [name, backup] : backups) {
+    if (!spared->contains(name)) newest = std::max(newest, AgeOf(backup));
+  }
+  const uint64_t latest_ms = newest.first == 0 ? now_ms : std::min(now_ms, newest.second);
+  for (const auto& [name, backup] : backups) {
+    if (backup.sequence == 0 && backup.begun_ms > latest_ms) spared->try_emplace(name, "of unknown age");
+  }
+}
+
 }  // namespace
 
 ListedBackups SumUp(const std::vector<SeenPart>& parts) {
   ListedBackups backups;
+  std::map<std::string, std::vector<uint64_t>> times;
   for (const auto& [part, seen_by] : parts) {
     ListedBackup& backup = backups[part.name];
     if (!part.status.ok()) {
@@ -24,11 +40,16 @@ ListedBackups SumUp(const std::vector<SeenPart>& parts) {
       continue;
     }
     ++backup.parts;
-    backup.begun_ms = std::max(backup.begun_ms, part.begun_ms);
+    times[part.name].push_back(part.begun_ms);
+    backup.sequence = std::max(backup.sequence, part.sequence);
     backup.bytes += part.bytes;
     backup.bytes_here += part.bytes_here;
     backup.needs.insert(part.needs.begin(), part.needs.end());
     backup.missing.insert(part.members.begin(), part.members.end());
+  }
+  for (auto& [name, begun_ms] : times) {
+    std::ranges::sort(begun_ms);
+    backups[name].begun_ms = begun_ms[(begun_ms.size() - 1) / 2];
   }
   std::set<std::pair<std::string, std::string>> usable;  // backup and member
   for (const auto& [part, seen_by] : parts) {
@@ -45,19 +66,20 @@ ListedBackups SumUp(const std::vector<SeenPart>& parts) {
   return backups;
 }
 
-KeptBackups FindKept(const ListedBackups& backups, const Retention& retention, KeptBackups spared) {
-  std::vector<std::pair<uint64_t, std::string>> whole;
+KeptBackups FindKept(const ListedBackups& backups, const Retention& retention, KeptBackups spared, uint64_t now_ms) {
+  SpareUnordered(backups, now_ms, &spared);
+  std::vector<std::pair<BackupAge, std::string>> whole;
   for (const auto& [name, backup] : backups) {
-    if (backup.whole() && !spared.contains(name)) whole.emplace_back(backup.begun_ms, name);
+    if (backup.whole() && !spared.contains(name)) whole.emplace_back(AgeOf(backup), name);
   }
   std::ranges::sort(whole, std::greater());
   KeptBackups kept = std::move(spared);
   std::set<uint64_t> days;
   std::set<uint64_t> weeks;
-  uint64_t oldest_ms = 0;  // of those that the policy keeps
+  BackupAge oldest;  // of those that the policy keeps
   int place = 0;
-  for (const auto& [begun_ms, name] : whole) {
-    const uint64_t day = begun_ms / kMillisOfDay;
+  for (const auto& [age, name] : whole) {
+    const uint64_t day = backups.at(name).begun_ms / kMillisOfDay;
     const bool is_last = place++ < retention.last;
     const bool of_day = std::ssize(days) < retention.daily && days.insert(day).second;
     const bool of_week =
@@ -65,12 +87,11 @@ KeptBackups FindKept(const ListedBackups& backups, const Retention& retention, K
     if (of_week) kept[name] = "weekly";
     if (of_day) kept[name] = "daily";
     if (is_last) kept[name] = "recent";
-    if (kept.contains(name)) oldest_ms = begun_ms;
+    if (kept.contains(name)) oldest = age;
   }
   // One that lacks a member may be all that there is of its time. One with a problem may still be being written.
   for (const auto& [name, backup] : backups) {
-    if (!backup.problem.empty() || (!backup.whole() && backup.begun_ms >= oldest_ms))
-      kept.try_emplace(name, "not whole");
+    if (!backup.problem.empty() || (!backup.whole() && AgeOf(backup) >= oldest)) kept.try_emplace(name, "not whole");
   }
   for (size_t known = 0; std::exchange(known, kept.size()) != kept.size();) {
     for (const auto& [name, backup] : backups) {

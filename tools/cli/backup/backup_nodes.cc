@@ -81,6 +81,20 @@ std::vector<absl::Status> BackupNodes::OrderAll(const std::vector<size_t>& wante
   return Order(steps);
 }
 
+ClusterState BackupNodes::WithBucketLines(ClusterState state) const {
+  for (const Node& node : nodes_) {
+    const absl::StatusOr<BackupsView> view = GetBackups(node.address, std::nullopt, context_.ForAdmin());
+    if (!view.ok()) continue;
+    for (const SuccessorView& successor : view->successors) {
+      const auto bucket = std::ranges::find(state.buckets, BucketId(successor.id), &Bucket::id);
+      if (bucket == state.buckets.end()) continue;
+      bucket->first_id = BucketId(successor.first_id);
+      bucket->conversions = successor.conversions;
+    }
+  }
+  return state;
+}
+
 absl::StatusOr<std::vector<SeenPart>> BackupNodes::Find(const std::string& name) const {
   std::vector<std::future<absl::StatusOr<BackupsView>>> pending;
   pending.reserve(nodes_.size());

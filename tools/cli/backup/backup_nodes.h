@@ -40,6 +40,9 @@ class BackupNodes {
   // The parts of all backups, or of one, by name and member. Says which nodes don't answer. An error if none does.
   absl::StatusOr<std::vector<SeenPart>> Find(const std::string& name) const;
 
+  // Returns `state` with the lines of its buckets, which the state of a client lacks. Nodes before 0.6 tell none.
+  ClusterState WithBucketLines(ClusterState state) const;
+
   // Shows the progress of the work of `nodes` for backup `name` until all have ended. The result of each, in the order
   // of `nodes`; a node that is silent for long has failed, as has one with work for another backup.
   std::vector<BackupWorkView> Await(const std::vector<size_t>& nodes, const std::string& name) const;

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "core/base/status_macros.h"
 #include "storage/model/restored.h"
 #include "tools/cli/backup/backup_steps.h"
@@ -13,6 +14,9 @@
 
 namespace henge::cli {
 namespace {
+
+// The clocks of the nodes may be so far ahead of this machine's.
+constexpr absl::Duration kClockErrorUsual = absl::Seconds(5);
 
 // Clusters may share a directory. A restored cluster also finds the backups of the one before it there.
 absl::StatusOr<KeptBackups> FindForeignBackups(const BackupNodes& nodes, const ListedBackups& backups,
@@ -75,7 +79,7 @@ ExitCode PruneBackups(Context& context, const BackupFlags& flags) {
   const ListedBackups backups = SumUp(*parts);
   const absl::StatusOr<KeptBackups> foreign = FindForeignBackups(nodes, backups, ring->state());
   if (!foreign.ok()) return context.Fail(foreign.status());
-  const KeptBackups kept = FindKept(backups, retention, *foreign);
+  const KeptBackups kept = FindKept(backups, retention, *foreign, absl::ToUnixMillis(absl::Now() + kClockErrorUsual));
   const std::vector<std::string> order = OrderOfPruning(backups, kept);
   for (size_t i = 0; i < order.size() && !flags.dry_run; ++i) {
     const absl::Status deleted = PruneOne(nodes, *parts, order[i]);

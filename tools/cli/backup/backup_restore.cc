@@ -65,6 +65,7 @@ absl::StatusOr<std::vector<WantedBucket>> WantedBuckets(const ClusterState& then
 struct BucketNews {
   std::vector<std::string> created;
   std::vector<std::string> left_out;  // dropped since the backup
+  std::vector<std::string> shared;    // left out, because they can't take the backup's records
   bool all_same = true;               // all records go into the buckets that they are from
 };
 
@@ -85,7 +86,7 @@ std::vector<std::string> LeaveOutDropped(const ClusterState& now, std::vector<Wa
 // A shared bucket takes only the records of its own backup (S22). Its drop, or a change of its settings, would hold at
 // all sites.
 absl::Status LeaveOutShared(Context& context, const ClusterState& now, bool same_cluster, bool all_buckets,
-                            std::vector<WantedBucket>* wanted) {
+                            std::vector<WantedBucket>* wanted, BucketNews* news) {
   const SitesView sites = SitesIfAny(context).value_or(SitesView());
   for (auto bucket = wanted->begin(); bucket != wanted->end();) {
     const Bucket* const there = now.FindBucket(bucket->to);
@@ -99,6 +100,7 @@ absl::Status LeaveOutShared(Context& context, const ClusterState& now, bool same
                      "backup was taken of. --into ", bucket->from->name, "=NAME restores into a new bucket");
     if (!all_buckets || wanted->size() == 1) return absl::FailedPreconditionError(why);
     context.Say(absl::StrCat("left out: ", why));
+    news->shared.push_back(bucket->to);
     bucket = wanted->erase(bucket);
   }
   return absl::OkStatus();
@@ -312,6 +314,13 @@ void SayBucketNews(Context& context, const BucketNews& buckets) {
   }
 }
 
+std::string TextOfMerge(const BackupFlags& flags, uint64_t undeleted) {
+  if (!flags.merge) return "";
+  if (!flags.undelete) return "; what was written or deleted since the backup stays so";
+  return absl::StrCat("; what was written since the backup stays so, and ", undeleted,
+                      undeleted == 1 ? " key" : " keys", " came back that may have been deleted since");
+}
+
 // The owners took all that is counted. With --merge they may have kept something newer.
 ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::vector<BackupWorkView>& works,
                        const BucketNews& buckets, double seconds) {
@@ -322,13 +331,17 @@ ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::ve
     sum.records += work.records;
     sum.bytes += work.bytes;
     sum.refused += work.refused;
+    sum.undeleted += work.undeleted;
   }
+  // A plain merge leaves a drop or a flush in force, as it does any delete.
+  const bool lacks_buckets = !buckets.shared.empty() || (flags.undelete && !buckets.left_out.empty());
   if (context.output() == Output::kJson) {
-    const bool all = sum.refused == 0 && !damage.any();
+    const bool all = sum.refused == 0 && !damage.any() && !lacks_buckets;
     Json json = sum.status.ok() ? Json{{"ok", all}} : FailureJson(sum.status);
     json["backup"] = flags.name;
     json["records"] = sum.records;
     json["records_refused"] = sum.refused;
+    json["keys_undeleted"] = sum.undeleted;
     json["records_damaged"] = damage.records;
     json["damaged_partitions"] = damage.records_in;
     json["partitions_unreadable"] = damage.unreadable;
@@ -341,7 +354,7 @@ ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::ve
   } else if (sum.status.ok()) {
     context.out() << (flags.merge ? "merged " : "restored ") << sum.records << " records (" << HumanBytes(sum.bytes)
                   << ") of backup " << flags.name << " in " << HumanDuration(seconds)
-                  << (flags.merge ? "; what was written or deleted since the backup stays so" : "") << '\n';
+                  << TextOfMerge(flags, sum.undeleted) << '\n';
   }
   SayBucketNews(context, buckets);
   if (damage.any()) {
@@ -358,11 +371,14 @@ ExitCode ReportRestore(Context& context, const BackupFlags& flags, const std::ve
         absl::Status(sum.status.code(), absl::StrCat("the restore is incomplete, it ended after ", sum.records,
                                                      " records: ", sum.status.message(), ". ", again)));
   }
-  if (sum.refused == 0) return damage.any() ? ExitCode::kError : ExitCode::kOk;
+  if (sum.refused == 0) return damage.any() || lacks_buckets ? ExitCode::kError : ExitCode::kOk;
   context.Say(absl::StrCat(sum.refused, sum.refused == 1 ? " record stays out" : " records stay out",
                            ": deleted records were erased in the same partition since the backup, so nobody can tell ",
                            "old values from deleted ones. Or a key is empty or too long for the bucket's placement. ",
-                           "To see them, restore into a new bucket with --into BUCKET=NEW"));
+                           flags.undelete ? "To see them, restore into a new bucket with --into BUCKET=NEW"
+                                          : "--merge --undelete restores the keys that hold nothing now, also those "
+                                            "that were deleted since the backup. To see them first, restore into a "
+                                            "new bucket with --into BUCKET=NEW"));
   return ExitCode::kError;
 }
 
@@ -400,8 +416,8 @@ absl::Status VerifyRecords(Context& context, const BackupNodes& nodes, const std
 ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
   const absl::StatusOr<Ring> ring = FetchRing(context);
   if (!ring.ok()) return context.Fail(ring.status());
-  const ClusterState& state = ring->state();
-  const BackupNodes nodes(context, state);
+  const BackupNodes nodes(context, ring->state());
+  const ClusterState state = flags.merge ? nodes.WithBucketLines(ring->state()) : ring->state();
   const auto parts = nodes.Find(flags.name);
   if (!parts.ok()) return context.Fail(parts.status());
   const auto manifests = ManifestsOf(*parts, flags.name);
@@ -414,7 +430,7 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
   const bool same_cluster = IsSameCluster(*manifests, state);
   BucketNews buckets;
   if (flags.merge && same_cluster && flags.buckets.empty()) buckets.left_out = LeaveOutDropped(state, &*wanted);
-  const absl::Status is_local = LeaveOutShared(context, state, same_cluster, flags.buckets.empty(), &*wanted);
+  const absl::Status is_local = LeaveOutShared(context, state, same_cluster, flags.buckets.empty(), &*wanted, &buckets);
   if (!is_local.ok()) return context.Fail(is_local);
   auto routes = ChooseRoutes(context, state, *wanted, same_cluster, flags.merge);
   if (!routes.ok()) return context.Fail(routes.status());
@@ -447,6 +463,10 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
     buckets.all_same = buckets.all_same && into == RestoreInto::kSame;
     // Without --merge an empty bucket is to get all records, whatever was erased in its partitions.
     if (into == RestoreInto::kEmpty && !flags.merge) step.buckets[i].into = static_cast<uint32_t>(RestoreInto::kNew);
+    if (into == RestoreInto::kSame && flags.undelete)
+      step.buckets[i].into = static_cast<uint32_t>(RestoreInto::kSameUndeleting);
+    // A bucket that holds nothing can't tell of any delete.
+    if (into == RestoreInto::kEmpty && flags.undelete) step.buckets[i].into = static_cast<uint32_t>(RestoreInto::kNew);
   }
   const std::vector<BackupWorkView> works =
       RestoreUndropped(nodes, *with_all, std::move(step), flags.buckets.empty(), &buckets);

@@ -16,6 +16,7 @@ struct BackupFlags {
   std::string base;                  // create
   std::vector<std::string> buckets;  // restore: FROM or FROM=TO
   bool merge = false;                // restore: into buckets with data
+  bool undelete = false;             // restore: with `merge`, also keys that may have been deleted
   bool incomplete = false;           // restore: although copies are missing
   bool yes = false;                  // delete
   Retention retention;               // prune

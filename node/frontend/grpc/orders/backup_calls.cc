@@ -29,7 +29,8 @@ absl::StatusOr<BackupOrder> OrderOf(const v1::BackupRequest& in) {
                     .base = in.base(),
                     .members = {in.members().begin(), in.members().end()},
                     .share = in.share(),
-                    .shares = in.shares()};
+                    .shares = in.shares(),
+                    .sequence = in.sequence()};
   if (!v1::BackupAction_IsValid(in.action()) || in.action() == v1::BACKUP_ACTION_UNSPECIFIED) {
     return absl::InvalidArgumentError("this node doesn't know that step of a backup: use a henge of its version");
   }
@@ -37,7 +38,7 @@ absl::StatusOr<BackupOrder> OrderOf(const v1::BackupRequest& in) {
     return absl::InvalidArgumentError("the request names no share of the partitions");
   }
   for (const v1::BackupRequest::OfBucket& bucket : in.buckets()) {
-    if (bucket.into() < 1 || bucket.into() > static_cast<uint32_t>(RestoreInto::kEmpty)) {
+    if (bucket.into() < 1 || bucket.into() > static_cast<uint32_t>(RestoreInto::kSameUndeleting)) {
       return absl::InvalidArgumentError("the request doesn't say what the records go into");
     }
     order.buckets.push_back({bucket.from(), bucket.to(), static_cast<RestoreInto>(bucket.into())});
@@ -52,6 +53,7 @@ void PartToProto(BackupPart part, bool whole, v1::BackupsReply::Part* out) {
   if (!part.status.ok()) return;
   BackupManifest& manifest = part.manifest;
   out->set_number(manifest.number);
+  out->set_sequence(manifest.sequence);
   out->set_begun_ms(manifest.begun_ms);
   out->set_ended_ms(manifest.ended_ms);
   out->set_bytes(manifest.BytesOfAll());
@@ -66,9 +68,10 @@ void PartToProto(BackupPart part, bool whole, v1::BackupsReply::Part* out) {
   }
   if (!whole) return;
   manifest.files.clear();
-  // The command reads no records, so an older one may drive a backup with pages.
+  // The command reads no records, so an older one may drive a backup with pages or a sequence number.
   BackupManifest shown = manifest;
   shown.has_pages = false;
+  shown.sequence = 0;
   out->set_manifest(shown.Encode());
 }
 
@@ -86,6 +89,17 @@ void WorkToProto(const BackupWork& work, v1::BackupsReply::Work* out) {
   for (PartitionId partition : work.damaged_in) out->add_damaged_partitions(partition.value());
   out->set_unreadable(work.unreadable);
   for (PartitionId partition : work.unreadable_in) out->add_unreadable_partitions(partition.value());
+  out->set_undeleted(work.undeleted);
+}
+
+void AddSuccessors(const ClusterState& state, v1::BackupsReply* reply) {
+  for (const Bucket& bucket : state.buckets) {
+    if (bucket.first_id == BucketId()) continue;
+    v1::BackupsReply::Successor* const out = reply->add_successors();
+    out->set_id(bucket.id.value());
+    out->set_first_id(bucket.first_id.value());
+    out->set_conversions(bucket.conversions);
+  }
 }
 
 }  // namespace
@@ -111,6 +125,7 @@ void GetBackupsOf(BackupService& backups, const v1::BackupsRequest& request, v1:
                  if (view.ok()) {
                    for (BackupPart& part : view->parts) PartToProto(std::move(part), whole, reply->add_parts());
                    if (view->work.has_value()) WorkToProto(*view->work, reply->mutable_work());
+                   AddSuccessors(view->ring->state(), reply);
                  } else {
                    SetStatus(view.status(), reply);
                  }

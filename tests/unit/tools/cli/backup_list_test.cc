@@ -37,6 +37,19 @@ TEST(RetentionTest, EachBaseOfAKeptOneStays) {
       ElementsAre(Pair("a", "a base of b"), Pair("b", "a base of d"), Pair("d", "recent"), Key("e"), Key("foreign")));
 }
 
+TEST(RetentionTest, TheSequenceNumberCountsForMoreThanAClockThatWasAhead) {
+  ListedBackups backups{{"ahead", At(9)}, {"newest", At(1)}};
+  backups["ahead"].sequence = 1;
+  backups["newest"].sequence = 2;
+  EXPECT_THAT(FindKept(backups, {.last = 1}, {}), ElementsAre(Pair("newest", "recent")));
+}
+
+TEST(RetentionTest, OneFromTheFutureWithoutASequenceNumberTakesNoPlace) {
+  const ListedBackups backups{{"ahead", At(9)}, {"newest", At(1)}, {"old", At(0)}};
+  EXPECT_THAT(FindKept(backups, {.last = 1}, {}, At(2).begun_ms),
+              ElementsAre(Pair("ahead", "of unknown age"), Pair("newest", "recent")));
+}
+
 TEST(RetentionTest, OneThatIsNotWholeTakesNoPlace) {
   ListedBackups backups{
       {"old", At(0)}, {"whole", At(1)}, {"new", At(2)}, {"unfinished", {.problem = "n1: is being written"}}};

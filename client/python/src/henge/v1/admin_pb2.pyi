@@ -89,7 +89,7 @@ class BackupReply(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ...) -> None: ...
 
 class BackupRequest(_message.Message):
-    __slots__ = ["action", "base", "buckets", "members", "name", "number", "share", "shares", "state_version"]
+    __slots__ = ["action", "base", "buckets", "members", "name", "number", "sequence", "share", "shares", "state_version"]
     class OfBucket(_message.Message):
         __slots__ = ["into", "to"]
         FROM_FIELD_NUMBER: _ClassVar[int]
@@ -104,6 +104,7 @@ class BackupRequest(_message.Message):
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
+    SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     SHARES_FIELD_NUMBER: _ClassVar[int]
     SHARE_FIELD_NUMBER: _ClassVar[int]
     STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
@@ -113,15 +114,16 @@ class BackupRequest(_message.Message):
     members: _containers.RepeatedScalarFieldContainer[str]
     name: str
     number: int
+    sequence: int
     share: int
     shares: int
     state_version: int
-    def __init__(self, action: _Optional[_Union[BackupAction, str]] = ..., name: _Optional[str] = ..., number: _Optional[int] = ..., state_version: _Optional[int] = ..., base: _Optional[str] = ..., members: _Optional[_Iterable[str]] = ..., buckets: _Optional[_Iterable[_Union[BackupRequest.OfBucket, _Mapping]]] = ..., share: _Optional[int] = ..., shares: _Optional[int] = ...) -> None: ...
+    def __init__(self, action: _Optional[_Union[BackupAction, str]] = ..., name: _Optional[str] = ..., number: _Optional[int] = ..., state_version: _Optional[int] = ..., base: _Optional[str] = ..., members: _Optional[_Iterable[str]] = ..., buckets: _Optional[_Iterable[_Union[BackupRequest.OfBucket, _Mapping]]] = ..., share: _Optional[int] = ..., shares: _Optional[int] = ..., sequence: _Optional[int] = ...) -> None: ...
 
 class BackupsReply(_message.Message):
-    __slots__ = ["code", "message", "parts", "work"]
+    __slots__ = ["code", "message", "parts", "successors", "work"]
     class Part(_message.Message):
-        __slots__ = ["begun_ms", "bytes", "bytes_here", "code", "ended_ms", "manifest", "member", "members", "message", "name", "needs", "number"]
+        __slots__ = ["begun_ms", "bytes", "bytes_here", "code", "ended_ms", "manifest", "member", "members", "message", "name", "needs", "number", "sequence"]
         BEGUN_MS_FIELD_NUMBER: _ClassVar[int]
         BYTES_FIELD_NUMBER: _ClassVar[int]
         BYTES_HERE_FIELD_NUMBER: _ClassVar[int]
@@ -134,6 +136,7 @@ class BackupsReply(_message.Message):
         NAME_FIELD_NUMBER: _ClassVar[int]
         NEEDS_FIELD_NUMBER: _ClassVar[int]
         NUMBER_FIELD_NUMBER: _ClassVar[int]
+        SEQUENCE_FIELD_NUMBER: _ClassVar[int]
         begun_ms: int
         bytes: int
         bytes_here: int
@@ -146,9 +149,19 @@ class BackupsReply(_message.Message):
         name: str
         needs: _containers.RepeatedScalarFieldContainer[str]
         number: int
-        def __init__(self, name: _Optional[str] = ..., member: _Optional[str] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., number: _Optional[int] = ..., begun_ms: _Optional[int] = ..., ended_ms: _Optional[int] = ..., bytes: _Optional[int] = ..., bytes_here: _Optional[int] = ..., needs: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[str]] = ..., manifest: _Optional[bytes] = ...) -> None: ...
+        sequence: int
+        def __init__(self, name: _Optional[str] = ..., member: _Optional[str] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., number: _Optional[int] = ..., begun_ms: _Optional[int] = ..., ended_ms: _Optional[int] = ..., bytes: _Optional[int] = ..., bytes_here: _Optional[int] = ..., needs: _Optional[_Iterable[str]] = ..., members: _Optional[_Iterable[str]] = ..., manifest: _Optional[bytes] = ..., sequence: _Optional[int] = ...) -> None: ...
+    class Successor(_message.Message):
+        __slots__ = ["conversions", "first_id", "id"]
+        CONVERSIONS_FIELD_NUMBER: _ClassVar[int]
+        FIRST_ID_FIELD_NUMBER: _ClassVar[int]
+        ID_FIELD_NUMBER: _ClassVar[int]
+        conversions: int
+        first_id: int
+        id: int
+        def __init__(self, id: _Optional[int] = ..., first_id: _Optional[int] = ..., conversions: _Optional[int] = ...) -> None: ...
     class Work(_message.Message):
-        __slots__ = ["action", "bytes", "code", "damaged", "damaged_partitions", "done", "message", "name", "records", "refused", "running", "total", "unreadable", "unreadable_partitions"]
+        __slots__ = ["action", "bytes", "code", "damaged", "damaged_partitions", "done", "message", "name", "records", "refused", "running", "total", "undeleted", "unreadable", "unreadable_partitions"]
         ACTION_FIELD_NUMBER: _ClassVar[int]
         BYTES_FIELD_NUMBER: _ClassVar[int]
         CODE_FIELD_NUMBER: _ClassVar[int]
@@ -161,6 +174,7 @@ class BackupsReply(_message.Message):
         REFUSED_FIELD_NUMBER: _ClassVar[int]
         RUNNING_FIELD_NUMBER: _ClassVar[int]
         TOTAL_FIELD_NUMBER: _ClassVar[int]
+        UNDELETED_FIELD_NUMBER: _ClassVar[int]
         UNREADABLE_FIELD_NUMBER: _ClassVar[int]
         UNREADABLE_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
         action: BackupAction
@@ -175,18 +189,21 @@ class BackupsReply(_message.Message):
         refused: int
         running: bool
         total: int
+        undeleted: int
         unreadable: int
         unreadable_partitions: _containers.RepeatedScalarFieldContainer[int]
-        def __init__(self, action: _Optional[_Union[BackupAction, str]] = ..., name: _Optional[str] = ..., running: bool = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., done: _Optional[int] = ..., total: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ..., refused: _Optional[int] = ..., damaged: _Optional[int] = ..., damaged_partitions: _Optional[_Iterable[int]] = ..., unreadable: _Optional[int] = ..., unreadable_partitions: _Optional[_Iterable[int]] = ...) -> None: ...
+        def __init__(self, action: _Optional[_Union[BackupAction, str]] = ..., name: _Optional[str] = ..., running: bool = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., done: _Optional[int] = ..., total: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ..., refused: _Optional[int] = ..., damaged: _Optional[int] = ..., damaged_partitions: _Optional[_Iterable[int]] = ..., unreadable: _Optional[int] = ..., unreadable_partitions: _Optional[_Iterable[int]] = ..., undeleted: _Optional[int] = ...) -> None: ...
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
+    SUCCESSORS_FIELD_NUMBER: _ClassVar[int]
     WORK_FIELD_NUMBER: _ClassVar[int]
     code: int
     message: str
     parts: _containers.RepeatedCompositeFieldContainer[BackupsReply.Part]
+    successors: _containers.RepeatedCompositeFieldContainer[BackupsReply.Successor]
     work: BackupsReply.Work
-    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., parts: _Optional[_Iterable[_Union[BackupsReply.Part, _Mapping]]] = ..., work: _Optional[_Union[BackupsReply.Work, _Mapping]] = ...) -> None: ...
+    def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., parts: _Optional[_Iterable[_Union[BackupsReply.Part, _Mapping]]] = ..., work: _Optional[_Union[BackupsReply.Work, _Mapping]] = ..., successors: _Optional[_Iterable[_Union[BackupsReply.Successor, _Mapping]]] = ...) -> None: ...
 
 class BackupsRequest(_message.Message):
     __slots__ = ["name"]
