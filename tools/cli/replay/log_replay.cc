@@ -178,14 +178,20 @@ absl::Status LogReplay::RunOnDatabases(const CommandWords& words) {
   auto& databases = keys_->databases();
   if (words[0] == "flushall") {
     databases.clear();
+    unknown_.clear();
   } else if (words[0] == "flushdb") {
     databases.erase(selected_);
+    unknown_.erase(selected_);
   } else if (words[0] == "select") {
     HENGE_ASSIGN_OR_RETURN(selected_, NumberAt(words, 1));
   } else {
     HENGE_ASSIGN_OR_RETURN(const int one, NumberAt(words, 1));
     HENGE_ASSIGN_OR_RETURN(const int other, NumberAt(words, 2));
     databases[one].swap(databases[other]);
+    auto of_one = unknown_.extract(one);
+    auto of_other = unknown_.extract(other);
+    if (of_one) unknown_[other] = std::move(of_one.mapped());
+    if (of_other) unknown_[one] = std::move(of_other.mapped());
   }
   return absl::OkStatus();
 }
@@ -268,8 +274,7 @@ absl::Status LogReplay::RunOnKeys(CommandWords words) {
   HENGE_ASSIGN_OR_RETURN(const int target, Begin(words));
   const CommandRow* const row = FindLoggedRow(words);
   if (row == nullptr) {
-    // The commands of modules and arrays name their key first.
-    keys_->Lose(words[1], absl::StrCat("it was written by ", ShownName(words), ", and Henge has no such command"));
+    RunUnknown(words);
     return absl::OkStatus();
   }
   if (const std::optional<std::string> wrong = CheckWords(&row->spec, words)) return CantReplay(words, *wrong);
@@ -285,10 +290,21 @@ absl::Status LogReplay::RunOnKeys(CommandWords words) {
   return absl::OkStatus();
 }
 
+void LogReplay::RunUnknown(const CommandWords& words) {
+  const std::string name = ShownName(words);
+  keys_->Lose(words[1], absl::StrCat("it was written by ", name, ", and Henge has no such command"));
+  if (words.size() == 2 || WritesOnlyFirstKey(words[0])) return;
+  for (const std::string& word : std::span(words).subspan(2)) {
+    if (!keys_->databases()[selected_].contains(word)) continue;
+    keys_->Lose(word, absl::StrCat("it may have been written by ", name, ", and Henge has no such command"));
+  }
+  unknown_[selected_].try_emplace(name, words[1]);
+}
+
 std::vector<int> LogReplay::Databases() const {
   std::vector<int> numbers;
   for (const auto& [number, keys] : keys_->databases()) {
-    if (!keys.empty()) numbers.push_back(number);
+    if (!keys.empty() || unknown_.contains(number)) numbers.push_back(number);
   }
   return numbers;
 }
@@ -317,6 +333,13 @@ absl::Status LogReplay::WalkKeys(DumpedKeySink sink) {
         return error.empty() ? absl::OkStatus() : absl::InvalidArgumentError(error);
       };
       HENGE_RETURN_IF_ERROR(sink(key, rows));
+    }
+    if (!unknown_.contains(number)) continue;
+    for (const auto& [command, first_key] : unknown_.at(number)) {
+      const absl::Status doubt = absl::InvalidArgumentError(
+          absl::StrCat("Henge has no command ", command, ", which may have made further keys beside this one. ",
+                       "These would be missing: import a dump (BGSAVE) instead"));
+      HENGE_RETURN_IF_ERROR(sink({number, first_key}, [&doubt](RdbRowSink /*to*/) { return doubt; }));
     }
   }
   return absl::OkStatus();

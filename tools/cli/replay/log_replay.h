@@ -47,7 +47,7 @@ class LogReplay {
   void Load(const DumpedKey& key, RowSource rows);
   absl::Status LoadLibrary(const std::string& text);
   // `words` is not empty. A command that Henge can't run spoils only its keys, which then have an error in place of
-  // rows. This fails if it can't tell which keys those are.
+  // rows. If it may have made further keys, one more error stands for those.
   absl::Status Run(CommandWords words);
 
   // Those with keys.
@@ -63,6 +63,8 @@ class LogReplay {
   absl::Status RunOnSlots(const CommandWords& words);
   absl::Status RunOnLibraries(const CommandWords& words);
   absl::Status RunOnKeys(CommandWords words);
+  // Spoils the keys that a command may have written which Henge doesn't have.
+  void RunUnknown(const CommandWords& words);
   absl::Status RunScript(const CommandWords& words);
   // Prepares the keyspace for the command. Returns the database into which it writes.
   absl::StatusOr<int> Begin(CommandWords& words);
@@ -74,6 +76,8 @@ class LogReplay {
   const std::unique_ptr<ScriptEngine> scripts_;
   std::map<std::string, std::string> bodies_;     // of scripts, by SHA-1
   std::map<std::string, std::string> libraries_;  // by name
+  // The commands that may have made keys which the replay lacks: by database and name, with the first one's first key.
+  std::map<int, std::map<std::string, std::string>> unknown_;
   int selected_ = 0;
 };
 

@@ -144,6 +144,14 @@ bool HasNoKeptEffect(std::string_view name) {
   return IsOneOf(name, {"ping", "replconf", "publish", "spublish", "pfdebug", "xcfgset", "xidmprecord"});
 }
 
+bool WritesOnlyFirstKey(std::string_view name) {
+  if (IsOneOf(name, {"json.mset", "ts.madd", "ts.createrule", "ts.deleterule"})) return false;
+  constexpr std::string_view kFamilies[] = {"json.", "bf.", "cf.", "cms.", "topk.", "tdigest.", "ts."};
+  return std::ranges::any_of(kFamilies, [name](std::string_view family) { return name.starts_with(family); }) ||
+         IsOneOf(name, {"vadd", "vrem", "vsetattr", "arset", "armset", "ardel", "ardelrange", "arinsert", "arring",
+                        "arseek", "expiremember", "expirememberat", "pexpirememberat"});
+}
+
 void SimplifyLoggedCommand(CommandWords& words) {
   std::string& name = words[0];
   if (name == "set") {

@@ -11,6 +11,8 @@ namespace henge::cli {
 
 // Whether the command changes nothing that Henge keeps.
 bool HasNoKeptEffect(std::string_view name);
+// Whether a command that Henge lacks is known to change no key but its first argument.
+bool WritesOnlyFirstKey(std::string_view name);
 // Gives the command a form that Henge serves, with the same effect.
 void SimplifyLoggedCommand(CommandWords& words);
 // These take a simplified command. The row is null if there is none.

@@ -18,10 +18,17 @@ constexpr int kTimeoutsOfLoadMax = 12;
 // Of the reply to PEXPIRETIME.
 int64_t ExportedExpiry(const RedisValue& reply) { return std::clamp<int64_t>(reply.integer, 0, kExpiresAtMsMax); }
 
+bool HasTimedOut(const absl::Status& status) { return absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status); }
+
+absl::Status NoMajorityError() {
+  return absl::FailedPreconditionError("its members can't be read while most of its owners don't answer");
+}
+
 }  // namespace
 
 absl::StatusOr<KeyCopy> OmittedMembers::Read(std::span<const ScanItem> items) {
   const std::string& key = items[0].key;
+  if (ahead_.empty() && lost_.Has(key)) return NoMajorityError();
   if (ahead_.empty()) ReadAhead(items);
   std::optional<Glance> glance = std::move(ahead_.front());
   ahead_.pop_front();
@@ -50,6 +57,7 @@ void OmittedMembers::ReadAhead(std::span<const ScanItem> items) {
   for (size_t i = 0; i < items.size() && reads.size() < kKeysAheadMax; ++i) {
     if (!items[i].members_omitted) continue;
     const std::string& key = items[i].key;
+    if (!reads.empty() && lost_.Has(key)) break;
     reads.push_back({key, items[i].type});
     batch.commands.push_back({"WATCH", key});
     batch.commands.push_back({"PEXPIRETIME", key});
@@ -57,6 +65,7 @@ void OmittedMembers::ReadAhead(std::span<const ScanItem> items) {
     batch.commands.push_back({"WATCH", key});
   }
   RedisResult result = redis_.ExecuteBatch(std::move(batch));
+  if (HasTimedOut(result.status)) lost_.Look();
   ahead_.resize(reads.size());
   for (size_t i = 0; result.ok() && i < reads.size(); ++i) {
     const std::span<RedisValue> replies = std::span(result.values).subspan(i * kCommandsOfKeyAhead);
@@ -68,10 +77,12 @@ void OmittedMembers::ReadAhead(std::span<const ScanItem> items) {
 
 absl::StatusOr<OmittedMembers::Glance> OmittedMembers::GlanceAt(const std::string& key) const {
   for (int timeouts = 1;; ++timeouts) {
+    if (lost_.Has(key)) return NoMajorityError();
     const RedisResult seen = redis_.ExecuteBatch({.commands = {{"WATCH", key}, {"TYPE", key}, {"PEXPIRETIME", key}}});
     if (seen.ok()) return Glance{{key, seen.values[1].text}, seen.values[0].integer, ExportedExpiry(seen.values[2])};
-    const bool may_load = absl::IsDeadlineExceeded(seen.status) || absl::IsUnavailable(seen.status);
-    if (!may_load || timeouts == kTimeoutsOfLoadMax) return seen.status;
+    if (!HasTimedOut(seen.status)) return seen.status;
+    if (timeouts == kTimeoutsOfLoadMax) return absl::FailedPreconditionError(seen.status.message());
+    lost_.Look();
   }
 }
 

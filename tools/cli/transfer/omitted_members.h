@@ -13,13 +13,15 @@
 
 #include "absl/status/statusor.h"
 #include "henge/redis.h"
+#include "tools/cli/common/lost_majorities.h"
 #include "tools/cli/transfer/key_copy.h"
 
 namespace henge::cli {
 
 class OmittedMembers {
  public:
-  explicit OmittedMembers(Redis redis) : redis_(std::move(redis)) {}
+  // `lost` outlives it.
+  OmittedMembers(Redis redis, LostMajorities& lost) : redis_(std::move(redis)), lost_(lost) {}
 
   // The first of `items`, which are the rest of the page. FAILED_PRECONDITION if other keys may fare better.
   absl::StatusOr<KeyCopy> Read(std::span<const ScanItem> items);
@@ -42,6 +44,7 @@ class OmittedMembers {
   absl::StatusOr<KeyCopy> ReadChanging(const std::string& key) const;
 
   const Redis redis_;
+  LostMajorities& lost_;
   std::deque<std::optional<Glance>> ahead_;  // absent: the key must ask for itself
 };
 

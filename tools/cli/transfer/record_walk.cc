@@ -179,6 +179,7 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
   result.next = EncodePosition(position);
   // These tablets are no newer than any page. If they are outdated or unknown, the next run only repeats a page.
   const Bucket bucket = WalkedBucket(context).value_or(Bucket());
+  LostMajorities lost(context);
   while (result.status.ok() && !result.done && (flags.limit == 0 || result.records < flags.limit)) {
     auto page = client.Scan(position.cursor, options);
     result.status = page.ok() && flags.to_csv ? CheckFitsCsv(*page) : page.status();
@@ -189,7 +190,7 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
     size_t next = *first;
     // Pages may be shorter than they were, so the key may lie on a later one.
     const bool passed = next < page->items.size();
-    OmittedMembers omitted(Redis(client, {.bucket = options.bucket, .timeout = options.timeout}));
+    OmittedMembers omitted(Redis(client, {.bucket = options.bucket, .timeout = options.timeout}), lost);
     for (; next < page->items.size() && (flags.limit == 0 || result.records < flags.limit); ++next) {
       const ScanItem& item = page->items[next];
       if (item.members_omitted && parts != nullptr) {

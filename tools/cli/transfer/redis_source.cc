@@ -50,6 +50,8 @@ void RedisSource::ReadInfo(const std::string& info, const std::optional<int>& on
   for (const absl::string_view line : absl::StrSplit(info, "\r\n")) {
     if (line == "cluster_enabled:1")
       notes_.emplace_back("this is one node of a Redis Cluster: import each of its primaries");
+    if (line == "# KeyDB")
+      notes_.emplace_back("this is KeyDB, which doesn't tell the times of EXPIREMEMBER: import its dump to keep them");
     std::pair<absl::string_view, absl::string_view> entry = absl::StrSplit(line, absl::MaxSplits(':', 1));
     int number = 0;
     if (!absl::ConsumePrefix(&entry.first, "db") || !absl::SimpleAtoi(entry.first, &number)) continue;

@@ -11,6 +11,7 @@
 #include "core/model/ring/databases.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/common/libraries.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
 #include "tools/cli/output/progress.h"
@@ -107,6 +108,12 @@ ExitCode Verify(Context& context, const VerifyFlags& flags) {
   verdict.Update(read);
   const double seconds = progress.seconds();
   progress.Clear();
+  if (verdict.ok() && !source->libraries().empty()) {
+    const absl::StatusOr<std::vector<std::string>> held = FetchLibraries(context, *client);
+    verdict = held.status();
+    if (held.ok())
+      run.AddLibraries(source->libraries(), *held, [&context](const std::string& what) { context.Say(what); });
+  }
   return Summarise(context, *source, run, verdict, seconds);
 }
 
@@ -114,7 +121,8 @@ ExitCode Verify(Context& context, const VerifyFlags& flags) {
 
 void DeclareVerifyCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<VerifyFlags>();
-  CLI::App* command = app.add_subcommand("verify", "Read the keys of a file, and compare their values with the file's");
+  CLI::App* command =
+      app.add_subcommand("verify", "Read the keys of a file, and compare their values and expiries with the file's");
   AddSourceOptions(*command, flags->source);
   command->add_option("--concurrency", flags->concurrency, "Reads in flight at once")
       ->type_name("N")

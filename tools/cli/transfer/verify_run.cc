@@ -8,10 +8,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "redis/model/types/hyperloglog.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/transfer/collection_reader.h"
+#include "tools/cli/transfer/rules/expiry_match.h"
 #include "tools/cli/transfer/rules/record_fit.h"
 
 namespace henge::cli {
@@ -43,6 +45,41 @@ bool IsSameValue(const std::string& held, const std::string& wanted) {
   if (!ours.Merge(held) || !theirs.Merge(wanted) || ours.Count() != theirs.Count()) return false;
   return ours.Merge(wanted) && ours.Count() == theirs.Count();
 }
+
+// Returns how the expiry of some value differs from that of each equal version in the file, or nothing.
+std::optional<std::string> ExpiryDifferenceOf(const ImportRecord& wanted, const ReadResult& read) {
+  const int64_t now_ms = absl::ToUnixMillis(absl::Now());
+  for (size_t held = 0; held < read.values.size(); ++held) {
+    const Expiry expiry = read.expires_at(held);
+    const int64_t held_ms = expiry.has_value() ? absl::ToUnixMillis(absl::FromChrono(*expiry)) : 0;
+    std::optional<std::string> difference;
+    for (size_t i = 0; i < wanted.values.size(); ++i) {
+      if (!IsSameValue(read.values[held], wanted.values[i])) continue;
+      if (HasExpired(wanted.expires_at_ms[i], now_ms)) {
+        difference.reset();
+      } else {
+        difference = ExpiryDifference(wanted.expires_at_ms[i], held_ms, now_ms);
+      }
+      if (!difference.has_value()) break;
+    }
+    if (difference.has_value()) return difference;
+  }
+  return std::nullopt;
+}
+
+// The commands that read a string or a hash, its expiry, and those of the fields that the record has.
+RedisBatch ReadingOf(const ImportRecord& wanted) {
+  const bool is_hash = wanted.collection.has_value();
+  RedisBatch batch{.commands = {{is_hash ? "HGETALL" : "GET", wanted.key}, {"PEXPIRETIME", wanted.key}}};
+  if (!is_hash || wanted.collection->sections[kHashFields].empty()) return batch;
+  const std::vector<MemberRow>& fields = wanted.collection->sections[kHashFields];
+  batch.commands.push_back({"HPEXPIRETIME", wanted.key, "FIELDS", absl::StrCat(fields.size())});
+  for (const MemberRow& field : fields) batch.commands.back().push_back(field[0]);
+  return batch;
+}
+
+// The first line names the library.
+std::string FirstLineOf(const std::string& text) { return text.substr(0, text.find('\n')); }
 
 bool IsOfOtherType(const absl::Status& status) { return absl::StrContains(status.message(), "WRONGTYPE"); }
 
@@ -91,13 +128,12 @@ void VerifyRun::Read(const std::shared_ptr<Item>& item) {
   // Only commands can name the empty key.
   if (wanted.collection.has_value() || wanted.key.empty()) {
     const Redis redis(client_, {.bucket = options.bucket, .timeout = options.timeout});
-    redis.ExecuteBatchAsync({.commands = {{wanted.collection.has_value() ? "HGETALL" : "GET", wanted.key}}},
-                            [this, item](const RedisResult& read) {
-                              if (item->patience.Extend(read.status)) return Read(item);
-                              std::lock_guard lock(mutex_);
-                              JudgeTyped(*item, read);
-                              End(*item);
-                            });
+    redis.ExecuteBatchAsync(ReadingOf(wanted), [this, item](const RedisResult& read) {
+      if (item->patience.Extend(read.status)) return Read(item);
+      std::lock_guard lock(mutex_);
+      JudgeTyped(*item, read);
+      End(*item);
+    });
     return;
   }
   client_.GetAsync(wanted.key, options, [this, item](absl::StatusOr<ReadResult> read) {
@@ -126,6 +162,23 @@ void VerifyRun::AddBad(uint64_t line, const absl::Status& why) {
   on_complaint_(line, std::string(why.message()));
 }
 
+void VerifyRun::AddLibraries(const std::vector<std::string>& wanted, const std::vector<std::string>& held,
+                             const std::function<void(const std::string&)>& complain) {
+  constexpr size_t kShownBytesMax = 60;
+  std::lock_guard lock(mutex_);
+  for (const std::string& text : wanted) {
+    if (std::ranges::count(held, text) > 0) {
+      ++figures_.equal;
+      figures_.bytes += text.size();
+      continue;
+    }
+    const bool is_there = std::ranges::count(held, FirstLineOf(text), FirstLineOf) > 0;
+    ++(is_there ? figures_.different : figures_.missing);
+    complain(absl::StrCat("the library of functions '", OneLine(FirstLineOf(text), kShownBytesMax), "' ",
+                          is_there ? "has another text than the file says" : "isn't there"));
+  }
+}
+
 void VerifyRun::AddPart(uint64_t line, const ImportRecord& record) {
   if (record.begins_key()) wanted_ = {};
   wanted_.Add(*record.collection);
@@ -145,14 +198,15 @@ void VerifyRun::AddPart(uint64_t line, const ImportRecord& record) {
         return absl::OkStatus();
       });
   const bool missing = found.ok() && !*found && call({"TYPE", record.key}).value_or(RedisValue()).text == "none";
+  const absl::StatusOr<RedisValue> expiry = found.ok() ? call({"PEXPIRETIME", record.key}) : found.status();
   std::lock_guard lock(mutex_);
-  if (!IsComparable(item, found.status())) return;
+  if (!IsComparable(item, expiry.status())) return;
   if (!held.Matches(wanted_, absl::ToUnixMillis(absl::Now()))) {
     ++(missing ? figures_.missing : figures_.different);
     Complain(item, missing ? kKeyIsMissing : kKeyDiffers);
   } else if (missing) {
     ++figures_.expired;  // all its fields
-  } else {
+  } else if (HasWantedExpiry(item, expiry->integer)) {
     ++figures_.equal;
     figures_.bytes += record.key.size() + wanted_.bytes();
   }
@@ -168,6 +222,17 @@ bool VerifyRun::IsComparable(const Item& item, const absl::Status& read) {
   if (!read.ok()) ++(IsOfOtherType(read) ? figures_.different : figures_.failed);
   if (at_fault) Complain(item, read.message());
   return read.ok();
+}
+
+bool VerifyRun::HasWantedExpiry(const Item& item, int64_t held_ms) {
+  if (item.wanted.expires_at_ms.empty()) return true;
+  const std::optional<std::string> difference =
+      ExpiryDifference(item.wanted.expires_at_ms.front(), std::clamp<int64_t>(held_ms, 0, kExpiresAtMsMax),
+                       absl::ToUnixMillis(absl::Now()));
+  if (!difference.has_value()) return true;
+  ++figures_.different;
+  Complain(item, *difference);
+  return false;
 }
 
 void VerifyRun::Complain(const Item& item, absl::string_view what) {
@@ -192,6 +257,12 @@ void VerifyRun::JudgeTyped(const Item& item, const RedisResult& read) {
     ++figures_.different;
     return Complain(item, kKeyDiffers);
   }
+  const auto expires = [](const RedisValue& time) { return time.integer > 0; };
+  if (read.values.size() > 2 && std::ranges::any_of(read.values[2].elements, expires)) {
+    ++figures_.different;
+    return Complain(item, "a field of the key expires, and the file says that none does");
+  }
+  if (!HasWantedExpiry(item, read.values[1].integer)) return;
   ++figures_.equal;
   figures_.bytes += wanted.key.size() + ValueBytes(wanted);
 }
@@ -199,6 +270,7 @@ void VerifyRun::JudgeTyped(const Item& item, const RedisResult& read) {
 void VerifyRun::Judge(const Item& item, absl::StatusOr<ReadResult>& read) {
   // The clock is read here first, so a record without a live version is never compared.
   std::vector<std::string> wanted;
+  const std::optional<std::string> expiry = read.ok() ? ExpiryDifferenceOf(item.wanted, *read) : std::nullopt;
   if (read.ok()) wanted = LeaveOutExpired(item.wanted, &read->values);
   if (!IsComparable(item, read.status())) return;
   figures_.answered_min = any_read_ ? std::min(figures_.answered_min, read->facts.answered) : read->facts.answered;
@@ -215,6 +287,10 @@ void VerifyRun::Judge(const Item& item, absl::StatusOr<ReadResult>& read) {
     if (read->values.size() == wanted.size()) return Complain(item, kKeyDiffers);
     return Complain(
         item, absl::StrCat("the key holds ", read->values.size(), " versions, and the file says ", wanted.size()));
+  }
+  if (expiry.has_value()) {
+    ++figures_.different;
+    return Complain(item, *expiry);
   }
   ++figures_.equal;
   figures_.bytes += item.bytes;

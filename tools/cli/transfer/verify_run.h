@@ -9,6 +9,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -45,13 +46,17 @@ class VerifyRun {
   VerifyRun(const VerifyRun&) = delete;
   VerifyRun& operator=(const VerifyRun&) = delete;
 
-  // Blocks while too many reads are in flight. The key must hold exactly the record's values, in any order. False, and
+  // Blocks while too many reads are in flight. The key must hold exactly the record's values, in any order,
+  // and they must expire as it says. False, and
   // nothing done, once there is no use in going on (RunHealth).
   bool Add(uint64_t line, ImportRecord record);
   // Later records are those of this bucket. Waits for the reads before.
   absl::Status UseBucket(const std::string& bucket);
   // Reports a line without a valid record.
   void AddBad(uint64_t line, const absl::Status& why);
+  // Compares the libraries of functions that the file has with those of the cluster. Each counts as a record.
+  void AddLibraries(const std::vector<std::string>& wanted, const std::vector<std::string>& held,
+                    const std::function<void(const std::string&)>& complain);
   // Waits for every read. Returns why there was no use in going on, or OK.
   absl::Status Wait();
 
@@ -77,6 +82,8 @@ class VerifyRun {
   void Judge(const Item& item, absl::StatusOr<ReadResult>& read);
   // Whether there is a value to compare. If not, the record is counted here.
   bool IsComparable(const Item& item, const absl::Status& read);
+  // Whether the key expires as its first version in the file does. If not, the record is counted here.
+  bool HasWantedExpiry(const Item& item, int64_t held_ms);
   void Complain(const Item& item, absl::string_view what);
   void End(const Item& item);
 

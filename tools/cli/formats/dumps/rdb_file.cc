@@ -18,6 +18,10 @@ constexpr size_t kRdbHeaderBytes = 9;
 constexpr int kFirstRdbVersionWithChecksum = 5;
 // A diskless sync ends with so many random hex digits. redis-cli can't cut them off a pipe.
 constexpr size_t kEndMarkBytes = 40;
+// KeyDB writes this version, as Redis 5 and 6 do.
+constexpr int kRdbVersionOfKeyDb = 9;
+constexpr size_t kWaitingFieldBytesMax = size_t{32} << 20;
+constexpr size_t kFieldOverheadBytes = 96;
 
 // Of "REDIS0011" or "VALKEY080".
 std::optional<int> VersionOfRdbHeader(std::string_view header) {
@@ -56,7 +60,7 @@ absl::Status RdbFile::Read(DumpedKeySink sink) {
         "offset 0: this is no RDB file, since it begins with neither REDIS nor VALKEY");
   }
   version_ = *version;
-  for (uint8_t first = in_.Byte(); in_.ok() && first != static_cast<uint8_t>(RdbOpcode::kEnd); first = in_.Byte()) {
+  for (uint8_t first = NextOpcode(); in_.ok() && first != static_cast<uint8_t>(RdbOpcode::kEnd); first = NextOpcode()) {
     if (!ReadOpcode(static_cast<RdbOpcode>(first))) HENGE_RETURN_IF_ERROR(ReadKey(first, sink));
   }
   const uint64_t computed = in_.checksum();
@@ -140,13 +144,62 @@ absl::Status RdbFile::ReadKey(uint8_t type, DumpedKeySink sink) {
   const DumpedKey key{database_, in_.String(), std::exchange(expires_at_ms_, 0)};
   if (!in_.ok()) return absl::OkStatus();
   last_key_ = key.name;
-  const absl::Status taken = sink(key, [&](RdbRowSink to) {
-    const std::optional<std::string> lack = SkipForeignRdbValue(in_, type, version_);
-    if (!lack.has_value()) ReadRdbValue(in_, type, version_, to);
-    if (!in_.ok()) return absl::DataLossError(in_.error());
-    return lack.has_value() ? absl::InvalidArgumentError(*lack) : absl::OkStatus();
-  });
-  return in_.ok() ? taken : Damage(absl::StrCat("key ", Cited(key.name), ", "));
+  const absl::Status taken = sink(key, [&](RdbRowSink to) { return ReadValue(type, to); });
+  return is_value_damaged_ ? Damage(absl::StrCat("key ", Cited(key.name), ", ")) : taken;
+}
+
+// The fields of a hash wait for their times, unless there are too many of them.
+absl::Status RdbFile::ReadValue(uint8_t type, RdbRowSink to) {
+  std::vector<RdbRow> fields;
+  size_t field_bytes = 0;
+  const auto pass_fields = [&] {
+    for (RdbRow& field : std::exchange(fields, {})) to(RdbSection::kField, std::move(field));
+  };
+  const auto take = [&](RdbSection section, RdbRow row) {
+    const bool waits = section == RdbSection::kField && version_ <= kRdbVersionOfKeyDb;
+    if (!waits || field_bytes > kWaitingFieldBytesMax) return to(section, std::move(row));
+    field_bytes += kFieldOverheadBytes + row[0].size() + row[1].size();
+    fields.push_back(std::move(row));
+    if (field_bytes > kWaitingFieldBytesMax) pass_fields();
+  };
+  const std::optional<std::string> lack = SkipForeignRdbValue(in_, type, version_);
+  if (!lack.has_value()) ReadRdbValue(in_, type, version_, take);
+  is_value_damaged_ = !in_.ok();
+  if (is_value_damaged_) return absl::DataLossError(in_.error());
+  const std::map<std::string, int64_t> expiries = ReadMemberExpiries();
+  if (lack.has_value()) return absl::InvalidArgumentError(*lack);
+  if (!expiries.empty() && fields.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "KeyDB lets ", expiries.size(), " of its members expire, and Henge keeps such times only for a hash of up to ",
+        kWaitingFieldBytesMax >> 20, " MiB: remove them there with PERSIST key member, or remove those members"));
+  }
+  for (RdbRow& field : fields) {
+    if (const auto found = expiries.find(field[0]); found != expiries.end())
+      field.push_back(absl::StrCat(found->second));
+  }
+  pass_fields();
+  return absl::OkStatus();
+}
+
+std::map<std::string, int64_t> RdbFile::ReadMemberExpiries() {
+  std::map<std::string, int64_t> expiries;
+  std::string member;
+  while (version_ <= kRdbVersionOfKeyDb && in_.ok()) {
+    if (const uint8_t opcode = in_.Byte(); opcode != static_cast<uint8_t>(RdbOpcode::kAuxiliary)) {
+      next_opcode_ = opcode;
+      break;
+    }
+    const std::string name = in_.String();
+    std::string value = in_.String();
+    if (name == "keydb-subexpire-key") {
+      member = std::move(value);
+    } else if (name == "keydb-subexpire-when") {
+      int64_t at_ms = 0;
+      if (!absl::SimpleAtoi(value, &at_ms)) in_.Fail("the time at which a member expires is no number");
+      expiries[member] = std::clamp<int64_t>(at_ms, 1, kExpiresAtMsMax);
+    }
+  }
+  return expiries;
 }
 
 }  // namespace henge::cli

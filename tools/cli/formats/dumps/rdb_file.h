@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -38,6 +40,11 @@ class RdbFile {
   // False if it is the type of a key instead.
   bool ReadOpcode(RdbOpcode opcode);
   absl::Status ReadKey(uint8_t type, DumpedKeySink sink);
+  // Reads a value, and what follows it up to the next key or opcode.
+  absl::Status ReadValue(uint8_t type, RdbRowSink to);
+  // Returns the times of the members that KeyDB lets expire, which it writes behind their key.
+  std::map<std::string, int64_t> ReadMemberExpiries();
+  uint8_t NextOpcode() { return next_opcode_.has_value() ? *std::exchange(next_opcode_, std::nullopt) : in_.Byte(); }
 
   TextInput& input_;
   RdbInput in_{[this] { return NextBytes(); }, kRedisStringBytesMax};
@@ -46,6 +53,8 @@ class RdbFile {
   int database_ = 0;
   int64_t expires_at_ms_ = 0;  // of the next key
   uint64_t key_offset_ = 0;
+  std::optional<uint8_t> next_opcode_;  // has been read already
+  bool is_value_damaged_ = false;
   std::optional<std::string> last_key_;
   std::vector<std::string> libraries_;
 };

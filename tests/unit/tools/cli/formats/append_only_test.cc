@@ -25,7 +25,7 @@ std::string Log(const std::vector<std::string>& commands) {
 }
 
 // A line for each key and each error.
-std::vector<std::string> Replayed(std::string_view log) {
+std::vector<std::string> Replayed(std::string_view log, FileFormat format = FileFormat::kAof) {
   std::vector<std::string> lines;
   int database = 0;
   const RecordSink sink = [&](uint64_t, const absl::StatusOr<ImportRecord>& record) {
@@ -46,7 +46,8 @@ std::vector<std::string> Replayed(std::string_view log) {
   };
   TextInput input(log);
   ReadNotes notes;
-  const absl::Status status = ReadAofRecords({FileFormat::kAof, input, ReadOptions(), sink, notes});
+  const auto read = format == FileFormat::kAof ? ReadAofRecords : ReadRdbRecords;
+  const absl::Status status = read({format, input, ReadOptions(), sink, notes});
   if (!status.ok()) lines.emplace_back(status.message());
   return lines;
 }
@@ -97,6 +98,27 @@ TEST(AppendOnlyTest, KeysMoveBetweenAnyDatabases) {
 TEST(AppendOnlyTest, AnUnknownValueIsFollowedUntilItIsReplaced) {
   EXPECT_THAT(Replayed(Log({"JSON.SET a $ 1", "RENAME a b", "COPY b c", "SET c 1", "ARSET d 0 x", "DEL d"})),
               ElementsAre(HasSubstr("key 'b': it was written by JSON.SET"), "0 c@0 1"));
+}
+
+TEST(AppendOnlyTest, AnUnknownCommandSpoilsEachKeyThatItNames) {
+  EXPECT_THAT(Replayed(Log({"MSET a 1 b 1 c 1", "SWAPVALUES a b"})),
+              ElementsAre(HasSubstr("key 'a': it was written by"), HasSubstr("key 'b': it may have been written by"),
+                          "0 c@0 1", HasSubstr("may have made further keys")));
+  EXPECT_THAT(Replayed(Log({"MOVEVALUE a b", "DEL a"})), ElementsAre(HasSubstr("may have made further keys")));
+}
+
+// A dump of KeyDB with the key "k", whose member "m" expires in the year 2100. It has no checksum.
+std::string KeyDbDump(char type, const std::string& members) {
+  const auto text = [](const std::string& bytes) { return static_cast<char>(bytes.size()) + bytes; };
+  return absl::StrCat("REDIS0009", std::string(1, type), text("k"), members, "\xfa", text("keydb-subexpire-key"),
+                      text("m"), "\xfa", text("keydb-subexpire-when"), text("4102444800000"), "\xff",
+                      std::string(8, '\0'));
+}
+
+TEST(AppendOnlyTest, TheExpiriesOfKeyDbStayWithFieldsAndAreRefusedForOtherMembers) {
+  EXPECT_THAT(Replayed(KeyDbDump(4, "\2\1m\1v\1n\1w"), FileFormat::kRdb), ElementsAre("0 k@0 m,v,4102444800000 n,w"));
+  EXPECT_THAT(Replayed(KeyDbDump(2, "\1\1m"), FileFormat::kRdb),
+              ElementsAre(HasSubstr("KeyDB lets 1 of its members expire")));
 }
 
 TEST(AppendOnlyTest, CommandsOfRedis8HaveTheirEffects) {

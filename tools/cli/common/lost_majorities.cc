@@ -1,0 +1,31 @@
+#include "tools/cli/common/lost_majorities.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "henge/admin.h"
+#include "tools/cli/common/cluster_view.h"
+
+namespace henge::cli {
+
+void LostMajorities::Look() {
+  if (ring_.has_value()) return;
+  absl::StatusOr<Ring> ring = FetchRing(context_);
+  if (!ring.ok()) return;
+  for (const Member& member : ring->state().members) {
+    if (FetchClusterState(member.client_address, context_.ForAdmin()).ok()) answering_.insert(member.id);
+  }
+  // Behind a load balancer no member answers under its own address, which shows nothing.
+  if (!answering_.empty()) ring_.emplace(*std::move(ring));
+}
+
+bool LostMajorities::Has(const std::string& key) const {
+  const Bucket* const bucket = ring_.has_value() ? ring_->state().FindBucket(context_.flags().bucket) : nullptr;
+  if (bucket == nullptr) return false;
+  const std::span<const MemberId> owners = ring_->Owners(bucket->tablets.PartitionOfKey(key));
+  const auto answers = [this](MemberId owner) { return answering_.contains(owner); };
+  return 2 * std::ranges::count_if(owners, answers) <= std::ssize(owners);
+}
+
+}  // namespace henge::cli
