@@ -10,4 +10,4 @@ henge_test(scenario_test SOURCES ${SCENARIO_SOURCES} DEPS henge_sim_search henge
          LwwScenarioTest.H45* EntropyScenarioTest.ALeafThatMisses* UpdateScenarioTest.I10SharedLeases*
          ReplaceSeedsTest.*
          PlantedBugTest.I7ReapingWithout* HintsTest.H17Unsynced* HintMarksTest.P18MarksOutlive* SeedsTest.TwoRuns*
-    Many/SiteSeedsTest.* Rules/SitePlantedTest.* SitesTest.*TenMinutes* ReplicaChangeScenario.AllKinds*)
+    Many/SiteSeedsTest.* Many/StorySeedsTest.* Rules/SitePlantedTest.* SitesTest.*TenMinutes* ReplicaChangeScenario.AllKinds*)

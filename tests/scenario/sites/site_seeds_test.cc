@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_replace.h"
+#include "tests/sim/sites/forced_world.h"
+#include "tests/sim/sites/serial_world.h"
 #include "tests/sim/sites/site_bugs.h"
 #include "tests/sim/sites/site_world.h"
 
@@ -30,6 +32,25 @@ INSTANTIATE_TEST_SUITE_P(Relay, SiteSeedsTest, ::testing::Values<uint64_t>(1031)
 INSTANTIATE_TEST_SUITE_P(Upgrade, SiteSeedsTest, ::testing::Values<uint64_t>(1727));
 // A move brings a deleted key with siblings to the node that leads its reaping (S26).
 INSTANTIATE_TEST_SUITE_P(Move, SiteSeedsTest, ::testing::Values<uint64_t>(1134));
+
+class StorySeedsTest : public ::testing::TestWithParam<uint64_t> {
+ protected:
+  static void ExpectClean(const SitePlan& plan) {
+    const SiteRun run = RunSites(plan);
+    for (const Violation& found : run.violations)
+      ADD_FAILURE() << found.invariant << ": " << found.what << "\n" << Describe(plan);
+    EXPECT_GT(run.checks, 50U);
+  }
+};
+
+TEST_P(StorySeedsTest, I54CommandsThatDoNotOverlapHaveTheRepliesOfOneRedis) {
+  ExpectClean(SerialPlanOfSeed(GetParam()));
+}
+
+TEST_P(StorySeedsTest, I55AForcedHomeLosesNoCountJobOrEntry) { ExpectClean(ForcedPlanOfSeed(GetParam())); }
+
+INSTANTIATE_TEST_SUITE_P(Few, StorySeedsTest, ::testing::Range<uint64_t>(1, 5));
+INSTANTIATE_TEST_SUITE_P(Many, StorySeedsTest, ::testing::Range<uint64_t>(5, 25));
 
 TEST(SiteReplayTest, TwoRunsOfOneSeedAreEqual) {
   EXPECT_EQ(RunSites(PlanOfSeed(2)).fingerprint, RunSites(PlanOfSeed(2)).fingerprint);

@@ -2,6 +2,9 @@
 
 #include <array>
 
+#include "tests/sim/sites/forced_world.h"
+#include "tests/sim/sites/serial_world.h"
+
 namespace henge::sim {
 namespace {
 
@@ -39,6 +42,11 @@ constexpr auto kSiteBugRows = std::to_array<SiteBugRow>({
     {SiteBug::kUnstagedCuts, "unstaged-cuts", "I51"},
     {SiteBug::kUnorderedCuts, "unordered-cuts", "I51"},
     {SiteBug::kNewestWins, "newest-wins", "I52"},
+    {SiteBug::kGuessedLives, "guessed-lives", "I54"},
+    {SiteBug::kPassedEntries, "passed-entries", "I55"},
+    {SiteBug::kEqualIds, "equal-ids", "I55"},
+    {SiteBug::kEagerFields, "eager-fields", "I55"},
+    {SiteBug::kTornRelay, "torn-relay", "I51"},
 });
 
 void ShapeForJournalBug(SitePlan* plan) {
@@ -118,6 +126,11 @@ std::span<const SiteBugRow> SiteBugs() { return kSiteBugRows; }
 
 SitePlan HabitatOf(SiteBug bug, uint64_t seed) {
   SitePlan plan;
+  if (bug >= SiteBug::kGuessedLives) {
+    plan = bug == SiteBug::kGuessedLives ? SerialPlanOfSeed(seed) : ForcedPlanOfSeed(seed);
+    plan.bug = bug;
+    return plan;
+  }
   plan.seed = seed;
   plan.bug = bug;
   plan.pause = std::chrono::milliseconds(40);

@@ -45,6 +45,11 @@ enum class SiteBug : uint8_t {
   kUnstagedCuts,      // each part of a cut takes effect as it comes
   kUnorderedCuts,     // a cut doesn't wait for the one that it follows
   kNewestWins,        // fractions, bounds of scores and renewals are plain values
+  kGuessedLives,      // a field's new life is guessed from its stamps
+  kPassedEntries,     // a shared stream owes nothing, so a cursor passes the late entries of a former home
+  kEqualIds,          // two homes give their entries the same ids
+  kEagerFields,       // a former home removes a field that looks expired
+  kTornRelay,         // a standby passes on a part of a former home's transactions
 };
 
 struct SiteBugRow {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/model/ring/stored_key.h"
+#include "tests/sim/sites/site_run.h"
 
 namespace henge::sim {
 namespace {
@@ -150,14 +150,7 @@ void SiteNemesis::Restart(int site, int number) {
 
 void SiteNemesis::EndTenures() {
   for (int site = 0; site < sites_.size(); ++site) {
-    const RingPtr ring = sites_.RingOf(site);
-    const Bucket* const bucket = ring == nullptr ? nullptr : ring->state().FindBucket(kWebBucket);
-    if (bucket == nullptr) continue;
-    for (const char* const key : {"hits", "stock", "board", "set"}) {
-      const PartitionId partition = StoredKey(*bucket, key).partition;
-      SimNode& node = sites_.at(site).node(static_cast<int>(ring->Owners(partition).front().value()));
-      if (node.running()) node.OnEachShard([partition](Shard& shard) { shard.sequencer().EndTenure(partition); });
-    }
+    for (const char* const key : {"hits", "stock", "board", "set"}) EndTenureOf(sites_, site, kWebBucket, key);
   }
   After(random_.Exponential(std::chrono::milliseconds(400)), [this] { EndTenures(); });
 }

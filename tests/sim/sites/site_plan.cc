@@ -81,6 +81,7 @@ std::string Describe(const SitePlan& plan) {
                       plan.journal_bytes, ", parts ", plan.cut_part_bytes, ", link ", plan.wan.bytes_per_second,
                       plan.begins_old ? ", begins old" : "", plan.upgrades ? ", upgrades" : "",
                       plan.has_operators ? ", operators" : "", plan.copies_max == 1 ? ", single copies" : "",
+                      plan.has_one_writer ? ", one writer" : "", plan.former_home_serves ? ", two homes" : "",
                       plan.is_spread ? ", spread" : "", plan.clock_ahead_max > Duration{0} ? ", wrong clocks" : "",
                       plan.ends_tenures ? ", short tenures" : "", plan.shares_late ? ", shares late" : "",
                       plan.joins_late ? ", joins late" : "", ", fate of site ", plan.fated, ": ",

@@ -38,14 +38,21 @@ enum class SiteFate : uint8_t {
 };
 inline constexpr int kSiteFates = 6;
 
+enum class SiteStory : uint8_t {
+  kMixed,       // many clients, faults and operators
+  kSerial,      // serial_world.h
+  kForcedHome,  // forced_world.h
+};
+
 enum class SiteBug : uint8_t;  // site_bugs.h
 
 struct SitePlan {
   uint64_t seed = 1;
+  SiteStory story = SiteStory::kMixed;
   std::vector<int> nodes = {3, 3};  // of each site
   int copies_max = 3;               // with one, a lost disk loses writes
   int shards = 1;
-  WanOptions wan;
+  WanOptions wan = {};
   uint64_t journal_bytes = uint64_t{1} << 20;
   size_t cut_part_bytes = size_t{1} << 20;
   uint64_t lan_bytes_per_second = 0;
@@ -53,22 +60,24 @@ struct SitePlan {
   bool upgrades = false;        // it gets this one under load
   size_t merges = 0;            // so many cases of the table of merges follow the run
   bool is_spread = false;       // the typed bucket
+  bool has_one_writer = false;  // the bucket of the serial story
   Duration clock_ahead_max{0};  // each site draws its own offset
 
   Duration duration = std::chrono::seconds(16);
   Duration pause = std::chrono::milliseconds(60);  // between two requests at a site
-  std::vector<SiteWork> works;
+  std::vector<SiteWork> works = {};
   bool has_bank = false;       // site_wholeness.h
   bool has_operators = false;  // they take backups and convert a bucket
   bool ends_tenures = false;   // all the time, so that heads have many writers
   int login_site = 0;          // it renews the login; the home is site 0
 
-  std::vector<SiteFault> faults;  // they come in this order
-  bool shares_late = false;       // the buckets have data by then
-  bool joins_late = false;        // the last site
+  std::vector<SiteFault> faults = {};  // they come in this order
+  bool shares_late = false;            // the buckets have data by then
+  bool joins_late = false;             // the last site
   SiteFate fate = SiteFate::kNone;
   int fated = 0;
-  bool is_replaced = false;  // a new cluster takes the name of the removed site
+  bool former_home_serves = false;  // in the story of the forced home; otherwise it dies
+  bool is_replaced = false;         // a new cluster takes the name of the removed site
   SiteBug bug = {};
 };
 

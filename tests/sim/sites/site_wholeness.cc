@@ -78,12 +78,11 @@ void WholenessClients::Check(int site, const char* bucket, CommandWords script, 
   });
 }
 
-// After a forced home, the late writes of the old one merge key by key. Only one that is lost without a third site has
-// none.
+// A lost site's last writes may have reached only one of two others. Only a forced home makes them pass these on whole.
 bool WholenessClients::HasWholeBank(int site) const {
   if (!IsPromised(site)) return false;
-  if (!ledger_.is_home_forced() && !ledger_.IsLost(plan_.fated)) return true;
-  return plan_.nodes.size() == 2 && (plan_.fate == SiteFate::kLost || plan_.fate == SiteFate::kOutcast);
+  if (!ledger_.IsLost(plan_.fated) || plan_.fate == SiteFate::kLost) return true;
+  return plan_.nodes.size() == 2 && plan_.fate == SiteFate::kOutcast;
 }
 
 std::string WholenessClients::Audit(int site, const std::string& bucket) {

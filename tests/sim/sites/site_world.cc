@@ -1,12 +1,13 @@
 #include "tests/sim/sites/site_world.h"
 
 #include <algorithm>
-#include <array>
 #include <deque>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "tests/sim/sites/forced_world.h"
+#include "tests/sim/sites/serial_world.h"
 #include "tests/sim/sites/site_bugs.h"
 #include "tests/sim/sites/site_merges.h"
 #include "tests/sim/sites/site_operators.h"
@@ -19,7 +20,6 @@ namespace {
 
 using Action = SiteOrder::Action;
 
-constexpr std::array<const char*, 3> kSiteNames = {"east", "west", "north"};
 // For all that operators have yet to do when the faults end.
 constexpr Duration kChoresTime = std::chrono::seconds(120);
 constexpr int kBackupsOfRun = 4;
@@ -124,13 +124,7 @@ void SiteWorld::FinishChores() {
 }
 
 int SiteWorld::Found(const std::string& name, int nodes) {
-  SceneOptions options = SmallSite();
-  options.nodes = nodes;
-  options.replicas = static_cast<uint32_t>(std::min(nodes, plan_.copies_max));
-  options.shards = plan_.shards;
-  options.sites.journal_bytes_max = plan_.journal_bytes;
-  options.sites.cut_part_bytes = plan_.cut_part_bytes;
-  options.link.bytes_per_second = plan_.lan_bytes_per_second;
+  SceneOptions options = OptionsOfSite(plan_, nodes);
   if (plan_.begins_old && sites_.size() == 0) {
     options.upgrade = {.levels = {kLevelFirst, kLevelOfSites}, .delay = Duration{0}, .pause = std::chrono::seconds(1)};
   }
@@ -403,20 +397,6 @@ void SiteWorld::TryMerges() {
   CheckMerges(sites_, kWebBucket, home, members_[members_[0] == home ? 1 : 0], cases, &ledger_);
 }
 
-std::vector<std::string> LogOf(SiteScenes& sites) {
-  std::vector<std::pair<double, std::string>> lines;
-  for (int site = 0; site < sites.size(); ++site) {
-    for (const std::string& line : sites.at(site).lines()) {
-      lines.emplace_back(std::strtod(line.c_str(), nullptr), absl::StrCat("site ", site, " ", line));
-    }
-  }
-  std::ranges::stable_sort(lines, {}, &std::pair<double, std::string>::first);
-  std::vector<std::string> log;
-  log.reserve(lines.size());
-  for (auto& [time, line] : lines) log.push_back(std::move(line));
-  return log;
-}
-
 SiteRun SiteWorld::Run(bool keeps_log) {
   PlanBeginning();
   FinishChores();
@@ -455,17 +435,18 @@ SiteRun SiteWorld::Run(bool keeps_log) {
       ledger_.Report("node", absl::StrCat("site ", site, ": ", absl::CHexEscape(trouble)));
     }
   }
-  return {.violations = ledger_.violations(),
-          .fingerprint = sites_.scheduler().Unseed(),
-          .acks = clients_.acks(),
-          .checks = watch_.checks() + wholeness_.checks(),
-          .time = sites_.scheduler().now().time_since_epoch(),
-          .links = sites_.links().figures(),
-          .log = keeps_log ? LogOf(sites_) : std::vector<std::string>()};
+  SiteRun run = ResultOf(sites_, ledger_, keeps_log);
+  run.acks = clients_.acks();
+  run.checks = watch_.checks() + wholeness_.checks();
+  return run;
 }
 
 }  // namespace
 
-SiteRun RunSites(const SitePlan& plan, bool keeps_log) { return SiteWorld(plan).Run(keeps_log); }
+SiteRun RunSites(const SitePlan& plan, bool keeps_log) {
+  if (plan.story == SiteStory::kSerial) return RunSerialStory(plan, keeps_log);
+  if (plan.story == SiteStory::kForcedHome) return RunForcedStory(plan, keeps_log);
+  return SiteWorld(plan).Run(keeps_log);
+}
 
 }  // namespace henge::sim

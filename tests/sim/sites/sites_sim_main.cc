@@ -1,6 +1,6 @@
 // henge-sites-sim: runs worlds with two and three sites (docs/TESTING.md).
 //
-//   henge-sites-sim A..B [--bug NAME] [--log]
+//   henge-sites-sim A..B [--serial | --forced-home] [--bug NAME] [--log]
 //
 // Each seed has a process of its own, so that a crash ends only that one.
 #include <sys/wait.h>
@@ -15,6 +15,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "tests/sim/sites/forced_world.h"
+#include "tests/sim/sites/serial_world.h"
 #include "tests/sim/sites/site_bugs.h"
 #include "tests/sim/sites/site_world.h"
 
@@ -26,6 +28,7 @@ constexpr int kViolationsShown = 3;  // of each invariant
 struct Sweep {
   uint64_t first = 0;
   uint64_t last = 0;
+  SitePlan (*plan_of_seed)(uint64_t) = PlanOfSeed;
   SiteBug bug = SiteBug::kNone;
   bool shows_log = false;
 };
@@ -40,6 +43,10 @@ std::optional<Sweep> ParseSweep(const std::vector<std::string>& words) {
       sweep.shows_log = true;
       continue;
     }
+    if (words[i] == "--serial" || words[i] == "--forced-home") {
+      sweep.plan_of_seed = words[i] == "--serial" ? SerialPlanOfSeed : ForcedPlanOfSeed;
+      continue;
+    }
     if (words[i] != "--bug" || ++i == words.size()) return std::nullopt;
     const auto found = std::ranges::find(SiteBugs(), words[i], &SiteBugRow::name);
     if (found == SiteBugs().end()) return std::nullopt;
@@ -49,7 +56,7 @@ std::optional<Sweep> ParseSweep(const std::vector<std::string>& words) {
 }
 
 bool RunSeed(const Sweep& sweep, uint64_t seed) {
-  const SitePlan plan = sweep.bug == SiteBug::kNone ? PlanOfSeed(seed) : HabitatOf(sweep.bug, seed);
+  const SitePlan plan = sweep.bug == SiteBug::kNone ? sweep.plan_of_seed(seed) : HabitatOf(sweep.bug, seed);
   const SiteRun run = RunSites(plan, sweep.shows_log);
   for (const std::string& line : run.log) std::cout << line << "\n";
   std::cout << "seed " << seed << (run.violations.empty() ? " is clean: " : " FAILS: ") << run.acks << " acks, "
@@ -66,7 +73,7 @@ bool RunSeed(const Sweep& sweep, uint64_t seed) {
 int Main(const std::vector<std::string>& words) {
   const std::optional<Sweep> sweep = ParseSweep(words);
   if (!sweep.has_value()) {
-    std::cerr << "usage: henge-sites-sim A..B [--bug NAME] [--log]\nbugs:";
+    std::cerr << "usage: henge-sites-sim A..B [--serial | --forced-home] [--bug NAME] [--log]\nbugs:";
     for (const SiteBugRow& row : SiteBugs()) std::cerr << " " << row.name;
     std::cerr << "\n";
     return 2;

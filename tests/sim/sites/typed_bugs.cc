@@ -1,8 +1,9 @@
-// The planted bugs of typed buckets, homes and new sites (S4, S21, S23 to S29).
+// The planted bugs of typed buckets, homes and new sites (S4, S21, S23 to S29, S38, S39, T54).
 #include <algorithm>
 #include <set>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "core/model/ring/stored_key.h"
 #include "redis/model/types/typed_value.h"
 #include "replica/reaping/reap_member.h"
@@ -128,9 +129,46 @@ class TypedBug final : public PlantedSiteBug {
   std::map<std::pair<int, std::string>, uint32_t> pages_;  // of the last head that went to a site
 };
 
+constexpr char kEndExpiredField[] = R"(
+  local value = redis.call('HGET', KEYS[1], ARGV[1])
+  if not value then redis.call('HSET', KEYS[1], ARGV[1], 0) redis.call('HDEL', KEYS[1], ARGV[1]) end
+  return value)";
+
+// Those of the serial story and of the forced home.
+class StoryBug final : public PlantedSiteBug {
+ public:
+  StoryBug(SiteBug bug, SiteScenes* sites) : bug_(bug), sites_(sites) {}
+
+  // Nodes that write the formats of release 0.5 can't record a life, or what a stream owes.
+  void OnFounding(SceneOptions* options) override {
+    if (bug_ == SiteBug::kGuessedLives || bug_ == SiteBug::kPassedEntries)
+      options->upgrade.levels.newest = kLevelOfSiteCuts;
+  }
+
+  void OnCommand(CommandWords* words) override {
+    if (bug_ == SiteBug::kEqualIds && words->front() == "XADD") (*words)[2] = absl::StrCat(sites_->WallMs(), "-0");
+    if (bug_ == SiteBug::kEagerFields && words->front() == "HGET")
+      *words = {"EVAL", kEndExpiredField, "1", (*words)[1], (*words)[2]};
+  }
+
+  // The third site passes on only some of the records that it has got from the former home.
+  std::optional<std::string> OnSend(LinkTrip* trip) override {
+    auto* const cuts = std::get_if<CutShipment>(&trip->message.call);
+    if (bug_ != SiteBug::kTornRelay || cuts == nullptr || trip->from.site != 2) return std::nullopt;
+    for (CutPart& part : cuts->parts)
+      std::erase_if(part.parcel.records, [](const SharedRecord& record) { return record.key.ends_with('1'); });
+    return std::nullopt;
+  }
+
+ private:
+  const SiteBug bug_;
+  SiteScenes* const sites_;
+};
+
 }  // namespace
 
 std::unique_ptr<PlantedSiteBug> PlantTypedBug(SiteBug bug, SiteScenes* sites) {
+  if (bug >= SiteBug::kGuessedLives) return std::make_unique<StoryBug>(bug, sites);
   return std::make_unique<TypedBug>(bug, sites);
 }
 
