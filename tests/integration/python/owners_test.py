@@ -21,6 +21,8 @@ class OwnersTest(SdkTest):
     def kill(self, *nodes):
         for node in nodes:
             self.nodes.kill(node)
+        # Until the others know that they are back, a sloppy write goes to fallbacks, and a read may miss it.
+        self.addCleanup(self.nodes.run, ["--timeout=120s", "wait-converged"], 120)
         self.addCleanup(self.nodes.bring_back, *nodes)
 
     def test_updates_at_each_node_count_once(self):

@@ -72,7 +72,7 @@ TEST(SloppyLeaseTest, P55ADeadOwnerGetsAHint) {
 }
 
 TEST(SloppyLeaseTest, P55AMajorityWithANewDiskClaimsNoLease) {
-  Scene s;
+  Scene s({.nodes = 3});
   Begin(s);
   s.node(3).Kill();
   ASSERT_TRUE(s.Put(1, "k", "on nodes 1 and 2").status.ok());
