@@ -24,6 +24,8 @@ struct ReapBooks {
   uint64_t deletes = 0;
   // The lowest recovery point of the other sites: all their renewals until then have come (S28).
   int64_t sites_heard_until_ms = 0;
+  // All other sites have this one's writes up to this time, and this one has all that they wrote before they got them.
+  int64_t sites_exchanged_until_ms = 0;
   // Records that are being erased, by their hashes. Copies that come in meanwhile are not worth storing (P23).
   absl::flat_hash_map<RecordKey, uint64_t> condemned;
 
