@@ -43,8 +43,7 @@ class MergeTest(ToolCase):
         self.client.lines("MSET changed 1 deleted 1", "SADD set " + " ".join(f"member{i}" for i in range(3000)))
         self.henge("backup create one")
         self.client.lines("SET changed 2", "DEL deleted set")
-
-        self.nodes.await_that("the erasure", lambda: self.nodes.figure(0, "henge_reaped_records_total") >= 2, WAIT_S, 0.5)
+        self.nodes.await_that("the erasure", lambda: self.nodes.figure(0, "henge_reaped_records_total") >= 2, WAIT_S)
         self.assertIn("--merge --undelete", self.henge("backup restore one --merge", status=1).stderr)
         self.assertEqual(self.client("EXISTS", "deleted", "set"), 0)
         self.assertIn("2 keys came back", self.henge("backup restore one --merge --undelete").stdout)

@@ -336,7 +336,7 @@ absl::Status LogReplay::WalkKeys(DumpedKeySink sink) {
     }
     if (!unknown_.contains(number)) continue;
     for (const auto& [command, first_key] : unknown_.at(number)) {
-      const absl::Status doubt = absl::InvalidArgumentError(
+      absl::Status doubt = absl::InvalidArgumentError(
           absl::StrCat("Henge has no command ", command, ", which may have made further keys beside this one. ",
                        "These would be missing: import a dump (BGSAVE) instead"));
       HENGE_RETURN_IF_ERROR(sink({number, first_key}, [&doubt](RdbRowSink /*to*/) { return doubt; }));
