@@ -73,7 +73,7 @@ struct LinkView {
   bool same_map = false;
   Duration round_trip{0};
   int64_t recovery_point_ms = 0;
-  // That site has this one's writes up to this time, and this one has all that the other wrote before it got them.
+  // The other site has received this site's writes up to this time. All its writes from before that receipt are here.
   int64_t exchanged_until_ms = 0;
 };
 

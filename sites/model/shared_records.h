@@ -26,8 +26,8 @@ inline bool SharesTypedKeysIn(const Bucket& bucket, PartitionId partition) {
 }
 // Any such bucket, or null.
 const Bucket* FindTypedShareIn(const ClusterState& state, PartitionId partition);
-// Returns the buckets that would show half of a complete cut while it is applied. That includes those which only this
-// site writes, because the cut may have the last writes of a former home (S32).
+// Returns the buckets that would show half of a complete cut while it is applied. Buckets that only this site writes
+// count too, because the cut may have the last writes of a former home (S32).
 std::vector<BucketId> BucketsAwaiting(const StagedCut& cut, const ClusterState& state, PartitionId partition);
 // Whether the records with this id are heads or pages of a shared bucket.
 inline bool IsTypedShare(const ClusterState& state, BucketId id) {

@@ -136,7 +136,7 @@ void CutSender::Send() {
   if (!cuts.empty()) tasks_.Spawn(Start(std::move(cuts)));
 }
 
-// The journal doesn't say what another site lacks of a third one's writes. That holds for the home, too, since it may
+// The journal doesn't say which writes of a third site the receiver lacks. Even the home may lack some, since it may
 // have been forced. So a standby passes on all of them, or none (S39).
 bool CutSender::RelaysAsStandby(PartitionId id, const Backlog& backlog) const {
   const SiteMap& map = core_.sites().map;

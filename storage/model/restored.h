@@ -39,9 +39,9 @@ bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& no
 // Whether `to` looks like the bucket `from` of a backup after one or more conversions. Without the line of `to`, only
 // other tablets show that.
 bool MayBeConverted(const Bucket& from, const Bucket& to);
-// Returns the ids that the bucket has had between `from` and `to`, if `to` has got all records of `from` by
-// conversions, and no flush came before or after. A flush takes an id that is dropped by now, so that is certain only
-// if the conversions account for all such ids. FAILED_PRECONDITION if they don't, and NOT_FOUND if `from` was dropped.
+// Returns the ids that the bucket has had between `from` and `to`. It succeeds only if conversions alone lead from one
+// to the other. A flush also leaves a dropped id behind, so the conversions must account for all dropped ids.
+// FAILED_PRECONDITION if they don't, and NOT_FOUND if `from` was dropped.
 absl::StatusOr<std::vector<BucketId>> TraceConversions(const ClusterState& then, const Bucket& from,
                                                        const ClusterState& now, const Bucket& to);
 absl::Status DroppedSinceBackup(const std::string& bucket);

@@ -282,7 +282,7 @@ std::string StreamMarks() {
   return head.Encode();
 }
 
-// What a new group of a shared stream notes (S38).
+// Returns a shared stream with the marks of a new group (S38).
 std::string MarksOfNewGroup() {
   using enum StreamMember;
   Head head = EmptyHead(KeyType::kStream);

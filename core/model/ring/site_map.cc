@@ -112,8 +112,8 @@ void SiteState::NoteColdStart(uint64_t now_ms) {
   if (is_site()) map.Find(self)->cold_start_ms = std::max(own().cold_start_ms + 1, now_ms);
 }
 
-// Only this site raises its own cold start. If another one knows a later one, this site has old disks and a clock that
-// has gone back, and its last note would be lost in the join.
+// Only this site raises its own cold start. So a later one in another map means that this site has old disks. The join
+// would hide this site's last start, which is therefore noted again.
 void SiteState::JoinMap(const SiteMap& other) {
   const uint64_t noted_ms = own().cold_start_ms;
   map.Join(other);

@@ -182,7 +182,7 @@ void SerialWorld::JumpClocks() {
   for (SimNode* const node : wrong) node->JumpClock(-kClockJump);
   ahead_ms_ = 0;
   Note("the clocks are right again");
-  // What a wrong clock has ended needs time to reach the other sites.
+  // Early expiries need time to reach the other sites.
   sites_.Run(seconds(2));
   for (const std::string& key : commands_.Keys()) AdoptEarlyExpiries(key, sites_.WallMs() + kClockJump.count());
 }

@@ -16,8 +16,9 @@ constexpr int64_t kSerialLongLifeMs = 600'000;
 constexpr char kAnyKind = '*';
 
 // The letter is the kind of the key: counter, text, bitmap, HyperLogLog, hash of counters, hash, set, sorted set, list
-// or stream. $K is a key of that kind, and $O perhaps another one. $F is a member, $V a value, $N a small number, $R a
-// fraction, $T an expiry, $I a new id of an entry and $P a recent one. Each stands for one word throughout its line.
+// or stream. A placeholder stands for one word throughout its line:
+//   $K  a key of that kind    $O  perhaps another one    $F  a member    $V  a value    $N  a small number
+//   $R  a fraction            $T  an expiry              $I  a new id    $P  a recent id
 constexpr auto kSerialLines = std::to_array<const char*>({
     "c INCRBY $K $N",
     "c INCR $K; PEXPIREAT $K $T",
