@@ -101,7 +101,7 @@ std::string NewestValueOf(std::span<const CellPart> parts) {
   if (newest.is_bound()) return WinningScoreOf(parts).bytes;
   std::string text = newest.bytes;
   for (const CellPart& part : parts.first(parts.size() - 1)) {
-    if (part.kind != newest.kind || part.since != newest.since) continue;
+    if (!part.CountsBeside(newest)) continue;
     if (part.kind == PartKind::kRegisters) text = JoinHyperLogLogs(text, part.bytes);
     if (part.kind == PartKind::kGreatest && part.bytes > text) text = part.bytes;
     if (part.kind != PartKind::kBits) continue;

@@ -30,7 +30,7 @@ struct CellWriter {
 // The numbers are those on disk.
 enum class PartKind : uint8_t {
   kValue = 0,
-  kBits = 1,       // a value in which bits were only set; `since` is the clear or the overwrite that it builds on
+  kBits = 1,       // a value in which bits were only set; `since` is the end of what came before it
   kSubtotal = 2,   // the increments of one writer; `since` is the stamp of the first (T11)
   kSum = 3,        // the subtotals before the era `since`, under the identity of the newest (T14)
   kRegisters = 4,  // as kBits, for a HyperLogLog whose registers were only raised
@@ -62,13 +62,19 @@ struct CellPart {
   uint64_t place = 0;       // of a field, in the order of creation
   std::string bytes = {};   // of increments: empty, or a Decimal that comes on top of `total` (S33)
   FieldExpiry expiry = {};  // as its writer has left it
-  // Not 0: the writer has found the field alive and with an expiry, and its life had begun at this stamp (T54).
+  // Not 0: the stamp at which the life began that the writer has found (T54). Increments record it for a field with an
+  // expiry. Bits and registers record it for a string in which they were only ever raised.
   uint64_t life = 0;
 
   auto operator<=>(const CellPart&) const = default;
   std::pair<uint64_t, CellWriter> identity() const { return {stamp, writer}; }
   bool adds() const { return kind == PartKind::kSubtotal || kind == PartKind::kSum || kind == PartKind::kRenewal; }
   bool is_bound() const { return kind == PartKind::kHighest || kind == PartKind::kLowest || kind == PartKind::kFirst; }
+  bool raises() const { return kind == PartKind::kBits || kind == PartKind::kRegisters; }
+  // Whether its bits or registers count beside those of `newer`. They don't if the writer of that has ended their life.
+  bool CountsBeside(const CellPart& newer) const {
+    return kind == newer.kind && (since == newer.since || life > newer.since);
+  }
   // The stamp of its first write; 0 if that is forgotten.
   uint64_t begun() const;
   // The stamp from which on its writer knows the field to have lived.

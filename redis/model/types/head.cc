@@ -144,15 +144,22 @@ void Head::Raise(const HeadWrite& write, PartKind kind, std::string text) {
   const bool goes_on = !string.empty() && string.parts.back().kind == kind;
   uint64_t since = goes_on ? string.parts.back().since : cleared;
   if (!write.records_lives) since = kind == PartKind::kBits ? std::max(cleared, since) : cleared;
+  // The text includes the parts that count, so its life is as old as the oldest of theirs.
+  uint64_t life = goes_on && write.records_lives ? string.parts.back().life : 0;
+  for (const CellPart& part : string.parts) {
+    if (part.CountsBeside(string.parts.back())) life = std::min(life, part.life);
+  }
   Assign(write, kind, std::move(text), /*place=*/0, &string);
   string.parts.back().since = since;
+  string.parts.back().life = life;
 }
 
 void Head::NoteNewString(uint64_t former) {
   if (string.empty()) return;
   CellPart& part = string.parts.back();
-  const bool was_raised = (part.kind == PartKind::kBits || part.kind == PartKind::kRegisters) && part.since <= cleared;
-  if (was_raised) part.since = former;
+  if (!part.raises() || part.since > cleared) return;
+  part.since = former;
+  part.life = created.first;
 }
 
 void Head::Overwrite(const HeadWrite& write, std::string text) {

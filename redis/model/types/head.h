@@ -84,7 +84,7 @@ struct Head : HeadCore {
   // `kind` is kBits or kRegisters.
   void Raise(const HeadWrite& write, PartKind kind, std::string text);
   // Follows the write that has created the string, which had last been created at the stamp `former`. Bits that two
-  // sides set in a new key then join, even if only one of them has deleted the absent key before (T54).
+  // sides set in a new key then join, whatever only one of them has done with the key before (T54).
   void NoteNewString(uint64_t former);
   // As SetText, but it leaves the pieces of the string alone.
   void Overwrite(const HeadWrite& write, std::string text);

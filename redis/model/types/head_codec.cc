@@ -21,7 +21,7 @@ constexpr uint8_t kExpiringPartFlag = 8;
 // Likewise for increments with a fraction, and in place of the kind's own fourth bit.
 constexpr uint8_t kFractionPartFlag = 16;
 constexpr uint8_t kHighKindFlag = 32;
-// Added to the kind of increments that have recorded the life of their field.
+// Added to the kind of a part that has recorded the life of its field or its string.
 constexpr uint8_t kLifePartFlag = 64;
 constexpr size_t kHeadCoreBytes = 64;
 
@@ -110,7 +110,7 @@ class HeadDecoder : public ByteReader {
       }
       if (flagged >= kLifePartFlag) {
         part.life = Varint();
-        if (!part.adds() || part.life == 0) Fail();
+        if ((!part.adds() && !part.raises()) || part.life == 0) Fail();
       }
       if ((first & kExpiringPartFlag) != 0) {
         part.expiry = {Stamp(), static_cast<int64_t>(VarintUpTo(INT64_MAX))};

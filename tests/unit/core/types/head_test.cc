@@ -88,6 +88,49 @@ TEST(HeadTest, TheNewestStringWinsButBitsJoin) {
   EXPECT_EQ(TextOfJoin(a, b), "text");
 }
 
+void SetBits(Head& head, const HeadWrite& write, const std::string& bits) {
+  const uint64_t former = head.created.first;
+  const bool creates = head.type() == KeyType::kNone;
+  if (creates) head.Create(write, KeyType::kString, 0);
+  head.Raise(write, PartKind::kBits, bits);
+  if (creates) head.NoteNewString(former);
+}
+
+TEST(HeadTest, T54BitsOfTwoNewKeysJoinAfterAShortLivedOne) {
+  Head a;
+  Head b;
+  SetBits(a, A(1), "\x08");
+  a.Delete(A(2));
+  SetBits(a, A(3), "\x01");
+  SetBits(b, B(4), "\x02");
+  EXPECT_EQ(TextOfJoin(a, b), "\x03");
+  SetBits(a, A(5), "\x05");
+  EXPECT_EQ(TextOfJoin(a, b), "\x07") << "whichever side has written last";
+  EXPECT_TRUE(*Head::Decode(Joined(a, b).Encode()) == Joined(a, b));
+}
+
+TEST(HeadTest, T54BitsOfADeletedKeyDontJoinItsSuccessor) {
+  Head a;
+  SetBits(a, A(1), "\x08");
+  Head b = a;
+  a.Delete(A(2));
+  SetBits(b, B(3), "\x0a");
+  SetBits(a, A(4), "\x01");
+  EXPECT_EQ(TextOfJoin(a, b), "\x01");
+}
+
+TEST(HeadTest, T14ASumOutlivesTheRenewalThatWasFoldedIntoIt) {
+  Head a;
+  a.Create(A(1), KeyType::kHash, 0);
+  AddToField(a, A(1), "n", 10);
+  const std::string field = FieldName(KeyType::kHash, "n");
+  a.Renew(A(2), 9000, &a.fields[field]);
+  Head b = a;
+  a.Fold(Era(1));
+  b.Renew(B(3, 1), 9500, &b.fields[field]);
+  EXPECT_THAT(Joined(a, b).FieldsInOrder(), ElementsAre(Pair("n", "10")));
+}
+
 TEST(HeadTest, AWriteFollowsAllThatItHasSeenWhateverItsClockSays) {
   Head a;
   a.SetText(A(9000), "old");
