@@ -66,7 +66,7 @@ Task<absl::Status> BackupService::FindAbsent(const std::vector<Sending>* records
     }
   }
   for (const auto& [head, answers] : reads) {
-    size_t lacking = 0;
+    size_t answered = 0;
     bool is_found = false;
     absl::Status failure;
     for (const Completion<absl::StatusOr<PeerReply>>& answer : answers) {
@@ -75,9 +75,9 @@ Task<absl::Status> BackupService::FindAbsent(const std::vector<Sending>* records
       failure.Update(reply.status());
       if (read == nullptr) continue;
       is_found = is_found || read->found || read->same;
-      ++lacking;
+      ++answered;
     }
-    if (!is_found && lacking <= answers.size() / 2) {
+    if (!is_found && answered <= answers.size() / 2) {
       co_return absl::AbortedError(absl::StrCat("most owners of partition ", head.partition.value(),
                                                 " don't answer: ", failure.message(), ". Fix that, and restore again"));
     }

@@ -112,16 +112,6 @@ std::optional<uint32_t> WriterOfIds(const Keyspace::Origin& origin) {
   return origin.alone.has_value() ? std::optional(member) : std::nullopt;
 }
 
-// The client insists on a millisecond in which a former home has greater ids. Each writer has further numbers for that,
-// in equal steps. Returns the first one that is not below that of `last`.
-uint32_t LaterWriterOfIds(uint32_t writer, StreamId last) {
-  constexpr uint64_t kWriterStep = uint64_t{1} << 20;
-  const uint64_t of_last = last.sequence >> 32;
-  const uint64_t later =
-      writer + (of_last - std::min<uint64_t>(of_last, writer) + kWriterStep - 1) / kWriterStep * kWriterStep;
-  return static_cast<uint32_t>(later <= UINT32_MAX ? later : of_last);
-}
-
 // `word` is "*", "ms-*" or an id, and `given` is that with a zero for the star.
 std::optional<StreamId> IdOfNewEntry(CommandCall& call, std::string_view word, StreamId given, StreamId last) {
   std::optional<StreamId> id = given;

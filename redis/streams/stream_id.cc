@@ -48,6 +48,15 @@ std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<ui
   return id->ms == UINT64_MAX ? std::nullopt : std::optional(StreamId{id->ms + 1, own});
 }
 
+// Each writer has further numbers, in equal steps.
+uint32_t LaterWriterOfIds(uint32_t writer, StreamId last) {
+  constexpr uint64_t kWriterStep = uint64_t{1} << 20;
+  const uint64_t of_last = last.sequence >> kSequenceHalfBits;
+  const uint64_t distance = of_last - std::min<uint64_t>(of_last, writer);
+  const uint64_t later = writer + (distance + kWriterStep - 1) / kWriterStep * kWriterStep;
+  return static_cast<uint32_t>(later <= UINT32_MAX ? later : of_last);
+}
+
 std::optional<StreamId> ParseStreamId(std::string_view text, uint64_t sequence) {
   if (text.size() > kStreamIdTextBytesMax) return std::nullopt;
   StreamId id{0, sequence};

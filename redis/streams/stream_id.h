@@ -40,6 +40,9 @@ struct StreamIdRange {
 // The least id above `last` from the millisecond `ms` on, if there is one. With a `writer` it takes only
 // sequences with that number in their upper half, so two sequencers of one stream make different ids.
 std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<uint32_t> writer);
+// Returns the first number of `writer` that is not below that of `last`. It serves a client that insists on a
+// millisecond in which a former home has greater ids.
+uint32_t LaterWriterOfIds(uint32_t writer, StreamId last);
 
 // "ms-sequence", or "ms" with the given sequence.
 std::optional<StreamId> ParseStreamId(std::string_view text, uint64_t sequence = 0);
