@@ -37,6 +37,11 @@ class ForcedHomeTest(SitesCase):
         self.sites.settle()
         self.assertEqual(self.west("XLEN", "orders"), 60)
         self.assertEqual(len(set(got + delivered(self.west, "g"))), 60)
+        # Each home can go on in that millisecond, though one of them has the lower ids.
+        for name, client in ("west", self.west), ("east", self.east):
+            self.sites.west.order(f"bucket home jobs {name}")
+            self.sites.settle()
+            self.assertRegex(client("XADD", "orders", "5-*", "again", 1), r"^5-\d+$")
 
     def test_a_new_group_gets_late_entries_far_behind_its_cursor(self):
         self.cut_after("XADD orders 1-1 first 1")
@@ -63,6 +68,15 @@ class ForcedHomeTest(SitesCase):
         east, west = self.clients(self.sites, WEB)
         self.sites.set_cut(True)
         east.lines("DEL visitors seen", "PFADD visitors a b", "SETBIT seen 1 1")
+        west.lines("PFADD visitors c d", "SETBIT seen 2 1")
+        self.sites.settle()
+        for client in east, west:
+            self.assertEqual(client.lines("PFCOUNT visitors", "BITCOUNT seen"), [4, 2])
+
+    def test_a_short_lived_key_keeps_what_both_sites_add_later(self):
+        east, west = self.clients(self.sites, WEB)
+        self.sites.set_cut(True)
+        east.lines("PFADD visitors x", "SET seen x", "DEL visitors seen", "PFADD visitors a b", "SETBIT seen 1 1")
         west.lines("PFADD visitors c d", "SETBIT seen 2 1")
         self.sites.settle()
         for client in east, west:

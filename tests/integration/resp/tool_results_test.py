@@ -49,6 +49,14 @@ class MergeTest(ToolCase):
         self.assertIn("2 keys came back", self.henge("backup restore one --merge --undelete").stdout)
         self.assertEqual(self.client.lines("MGET changed deleted", "SCARD set"), [["2", "1"], 3000])
 
+    def test_an_undelete_that_leaves_a_flushed_database_out_fails(self):
+        self.start()
+        self.client("EVAL", "for i = 1, 5000 do redis.call('SET', i, 1) end", 0)
+        self.henge("backup create one")
+        self.client("FLUSHDB")
+        self.assertIn("--into", self.henge("backup restore one --merge --undelete", status=1).stderr)
+        self.assertEqual(self.client("DBSIZE"), 0)
+
 
 class LostMajorityTest(ToolCase):
     def test_an_incomplete_export_saves_what_it_can_beside_a_set(self):

@@ -308,6 +308,23 @@ TEST_F(StandbyTest, S6NoOlderSiteJoinsOnceAllAreUpgraded) {
   EXPECT_THAT(sites_.Add(sites_.Found("north", old), kEast).message(), HasSubstr("upgrade the new cluster"));
 }
 
+TEST_F(StandbyTest, S40AStartBeforeTheUpgradeIsNotedAfterIt) {
+  SceneOptions old = SmallSite();
+  old.upgrade.levels.newest = kLevelOfSiteCuts;
+  old.upgrade.delay = Duration{0};
+  Begin(old);
+  const auto begun_ms = static_cast<uint64_t>(sites_.WallMs());
+  for (const int site : {kEast, kWest}) {
+    for (int number = 1; number <= sites_.at(site).size(); ++number) {
+      sites_.at(site).node(number).Install(kKnownLevels);
+      sites_.at(site).node(number).Kill();
+      sites_.at(site).Start(number);
+    }
+  }
+  EXPECT_TRUE(
+      sites_.Until([&] { return sites_.RingOf(kWest)->state().sites.own().cold_start_ms >= begun_ms; }, minutes(2)));
+}
+
 TEST_F(StandbyTest, I52EachCaseOfTheTableMergesAsItSays) {
   SceneOptions options = SmallSite();
   options.nodes = 1;

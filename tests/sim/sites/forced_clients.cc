@@ -46,7 +46,7 @@ void ForcedClients::Start() {
   for (int site = 0; site < sites_.size(); ++site) {
     Write(site);
     Consume(site);
-    if (random_.OneIn(2)) Audit(site);
+    if (random_.OneIn(2)) Audit(site, random_.OneIn(3) ? kListingAuditScript : kBankAuditScript);
   }
   sites_.scheduler().After(random_.Exponential(plan_.pause), [this] { Start(); });
 }
@@ -82,8 +82,21 @@ void ForcedClients::Consume(int site) {
   }
 }
 
-void ForcedClients::Audit(int site) {
-  const char* const script = random_.OneIn(3) ? kListingAuditScript : kBankAuditScript;
+// Only a cut that takes effect between a script's listing and its run can tear it, so both have to be frequent.
+void ForcedClients::RaceListings(int home) {
+  constexpr int kRaceSteps = 600;
+  constexpr int kStepsOfMset = 10;
+  for (int step = 0; step < kRaceSteps; ++step) {
+    const std::string name = absl::StrCat("race", ++names_);
+    if (step % kStepsOfMset == 0) Send(home, {"MSET", "left:" + name, "1", "right:" + name, "1", "last", name});
+    for (int site = 0; site < sites_.size(); ++site) {
+      if (site != home) Audit(site, kListingAuditScript);
+    }
+    sites_.Run(random_.Exponential(std::chrono::milliseconds(2)));
+  }
+}
+
+void ForcedClients::Audit(int site, const char* script) {
   Send(site, {"EVAL_RO", script, "0", absl::StrCat(kForcedAccounts)}, [this, site](const RespValue& reply) {
     ++checks_;
     const auto time = std::chrono::floor<std::chrono::milliseconds>(sites_.scheduler().now().time_since_epoch());
@@ -129,7 +142,8 @@ void ForcedClients::Drain(int home) {
 }
 
 void ForcedClients::Judge(int site) {
-  Audit(site);
+  Audit(site, kBankAuditScript);
+  Audit(site, kListingAuditScript);
   const std::set<std::string> items = ItemsAt(site);
   for (const auto& [item, origin] : promised_) {
     ++checks_;

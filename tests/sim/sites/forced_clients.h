@@ -26,6 +26,8 @@ class ForcedClients {
   // Works until Stop is called.
   void Start();
   void Stop() { has_stopped_ = true; }
+  // Creates keys at `home` in quick succession while scripts at the other sites list them. It lets virtual time pass.
+  void RaceListings(int home);
   // Lets the site's consumers read a group that they have to create first.
   void AddGroup(int site, const std::string& group) { groups_of_site_[site].push_back(group); }
   // The site is lost for good. Of its writes, only those are promised that `survivors` hold now.
@@ -45,7 +47,7 @@ class ForcedClients {
   void Consume(int site);
   // Returns the number of entries.
   size_t NoteDelivered(const std::string& group, const RespValue& reply);
-  void Audit(int site);
+  void Audit(int site, const char* script);
   // Returns the names of all jobs and entries that the site has.
   std::set<std::string> ItemsAt(int site);
 

@@ -82,7 +82,8 @@ void ForcedWorld::CutOffHome() {
     sites_.links().CutBoth(kFormerHome, others.back());
     Pass(milliseconds(700));
   }
-  // Both keys are absent, so this must not end what the forced home will add to them (T54).
+  // The forced home will create both keys anew, so nothing of this may end what it adds to them (T54).
+  if (random_.OneIn(2)) Insist(kFormerHome, {"MSET", "visitors", "brief", "seen", "brief"});
   Insist(kFormerHome, {"DEL", "visitors", "seen"});
   Insist(kFormerHome, {"PFADD", "visitors", "a", "b"});
   Insist(kFormerHome, {"SETBIT", "seen", "1", "1"});
@@ -168,6 +169,7 @@ SiteRun ForcedWorld::Run(bool keeps_log) {
     clients_.AddGroup(site, "first");
   }
   clients_.Start();
+  if (plan_.races_listings) clients_.RaceListings(kFormerHome);
   for (uint64_t left = random_.Between(1, 3); left > 0; --left) {
     Pass(milliseconds(500));
     if (plan_.ends_tenures) EndTenureOf(sites_, kFormerHome, kForcedBucket, "quota");
@@ -205,6 +207,7 @@ SitePlan ForcedPlanOfSeed(uint64_t seed) {
   plan.former_home_serves = random.OneIn(2);
   plan.fate = !plan.former_home_serves && random.OneIn(2) ? SiteFate::kLost : SiteFate::kForcedHome;
   plan.ends_tenures = random.OneIn(2);
+  plan.races_listings = random.OneIn(8);
   plan.pause = milliseconds(120);
   return plan;
 }

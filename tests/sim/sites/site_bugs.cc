@@ -47,6 +47,7 @@ constexpr auto kSiteBugRows = std::to_array<SiteBugRow>({
     {SiteBug::kEqualIds, "equal-ids", "I55"},
     {SiteBug::kEagerFields, "eager-fields", "I55"},
     {SiteBug::kTornRelay, "torn-relay", "I51"},
+    {SiteBug::kBlindListing, "blind-listing", "I51"},
 });
 
 void ShapeForJournalBug(SitePlan* plan) {
@@ -129,6 +130,10 @@ SitePlan HabitatOf(SiteBug bug, uint64_t seed) {
   if (bug >= SiteBug::kGuessedLives) {
     plan = bug == SiteBug::kGuessedLives ? SerialPlanOfSeed(seed) : ForcedPlanOfSeed(seed);
     plan.bug = bug;
+    if (bug == SiteBug::kBlindListing) {
+      plan.nodes = {1, 3};
+      plan.races_listings = true;
+    }
     return plan;
   }
   plan.seed = seed;

@@ -50,6 +50,7 @@ enum class SiteBug : uint8_t {
   kEqualIds,          // two homes give their entries the same ids
   kEagerFields,       // a former home removes a field that looks expired
   kTornRelay,         // a standby passes on a part of a former home's transactions
+  kBlindListing,      // a script's listing lacks the keys that have arrived since it was made
 };
 
 struct SiteBugRow {

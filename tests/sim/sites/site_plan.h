@@ -69,6 +69,7 @@ struct SitePlan {
   bool has_bank = false;       // site_wholeness.h
   bool has_operators = false;  // they take backups and convert a bucket
   bool ends_tenures = false;   // all the time, so that heads have many writers
+  bool races_listings = false;  // scripts at the standbys list keys while the home creates them
   int login_site = 0;          // it renews the login; the home is site 0
 
   std::vector<SiteFault> faults = {};  // they come in this order

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/stored_key.h"
 #include "redis/model/types/typed_value.h"
@@ -143,6 +144,17 @@ class StoryBug final : public PlantedSiteBug {
   void OnFounding(SceneOptions* options) override {
     if (bug_ == SiteBug::kGuessedLives || bug_ == SiteBug::kPassedEntries)
       options->upgrade.levels.newest = kLevelOfSiteCuts;
+  }
+
+  // Nobody writes these keys twice, so a sequencer that isn't told of them holds no stale value.
+  void OnStart(int /*site*/, SimNode& node) override {
+    if (bug_ != SiteBug::kBlindListing) return;
+    node.OnEachShard([](Shard& shard) {
+      shard.replica().OnArrival([&shard](const RecordKey& key, const Object& record) {
+        const bool is_listed = absl::StrContains(key.key, "left:") || absl::StrContains(key.key, "right:");
+        if (!is_listed) shard.sequencer().OnArrival(key, record);
+      });
+    });
   }
 
   void OnCommand(CommandWords* words) override {
