@@ -195,7 +195,7 @@ ReplicaStore::DurableCallback Replica::Impl::AfterMerge(const MergeRequest& requ
     if (shared->typed) traits.reap_at_ms = std::min(traits.reap_at_ms.value_or(soon_ms), soon_ms);
   }
   return [this, place = ReapPlaces::PlaceOf(key, traits), reply, done = std::move(done)](absl::Status status) mutable {
-    if (reaping_ != nullptr) reaping_->places.Note(place);
+    NoteForReaping(place);
     done(status.ok() ? absl::StatusOr<MergeReply>(reply) : absl::StatusOr<MergeReply>(std::move(status)));
   };
 }

@@ -122,9 +122,6 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
     const Overwrite* const overwrite = OverwriteAt(merges, i);
     const size_t base = overwrite == nullptr ? merged++ : 0;
     if (ring_->state().IsDropped(key.bucket, key.partition)) continue;
-    const KeyKind kind = overwrite == nullptr ? KeyKind::Of(incoming[base]) : overwrite->after.kind;
-    // Reaping may go as fast as clients give it work.
-    if ((merges.own || merges.arrived) && reaping_ != nullptr && !kind.lasting()) ++reaping_->deletes;
     if (overwrite == nullptr) {
       all->Expect();
       const std::optional<RecordSummary> stored =
@@ -137,7 +134,7 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
     ++figures_.merges_unread;
     if (const auto place = ReapPlaces::PlaceOf(key, overwrite->after); place.has_value()) places.push_back(*place);
     const ReplicaStore::Overwritten stored =
-        store_.WriteOver(overwrite->before, std::move(key), kind, std::move(bytes), now_ms, nullptr);
+        store_.WriteOver(overwrite->before, std::move(key), overwrite->after.kind, std::move(bytes), now_ms, nullptr);
     overwritten = stored.key;
     if (merges.written) merges.written(*stored.key, stored.summary);
   }
@@ -145,7 +142,7 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
   store_.SetArriving(writes_arrival_ = false);
   if (overwritten == nullptr) return all->Take(absl::OkStatus());
   store_.AwaitDurable(*overwritten, [this, all, places = std::move(places)](const absl::Status& status) {
-    for (size_t i = 0; reaping_ != nullptr && i < places.size(); ++i) reaping_->places.Note(places[i]);
+    for (const ReapPlaces::Place& place : places) NoteForReaping(place);
     all->Take(status);
   });
 }

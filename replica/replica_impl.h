@@ -142,6 +142,8 @@ class Replica::Impl final : public BatchReplica {
   // Whether a read would count this replica's record at once (P15, P24).
   bool CountsForReads(PartitionId partition) const;
   ReplicaStore::DurableCallback AfterMerge(const MergeRequest& request, const Object& merged, MergeFn done);
+  // Tells reaping of a record that has become durable.
+  void NoteForReaping(const std::optional<ReapPlaces::Place>& place);
   void CheckOwnHistory(PartitionId partition, const Object& base, const Object& incoming);
   bool IsCondemned(const MergeRequest& request) const;
   // Whether records of the partition may lack versions that this process has minted: they were reaped, or given up.

@@ -197,13 +197,12 @@ void Replica::Impl::MintOn(MintCommand command, BaseRecord base, MintedFn minted
   made.result.era = EraOf(command.key.partition);
   made.result.incomplete = !CountsForReads(command.key.partition);
   const std::optional<ReapPlaces::Place> place = ReapPlaces::PlaceOf(command.key, made.version.object);
-  if (reaping_ != nullptr && place.has_value()) ++reaping_->deletes;
   const std::optional<uint64_t> root = store_.NewestRoot(command.key.partition);
   const RecordChange change = store_.Write(std::move(command.key), std::move(made.version.object),
                                            std::move(made.encoded), made.version.mark, now_ms,
                                            [this, place, lifetime = made.version.dot.actor.lifetime,
                                             durable = std::move(durable)](absl::Status status) mutable {
-                                             if (reaping_ != nullptr) reaping_->places.Note(place);
+                                             NoteForReaping(place);
                                              // Others may have seen the dot, but the mint mark that records it is not
                                              // on disk.
                                              if (!status.ok())

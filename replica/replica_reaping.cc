@@ -30,6 +30,14 @@ absl::Status Replica::Impl::CheckAge(PartitionId partition, Era era) {
                                             partition.value(), ", and deleted records were erased there since"));
 }
 
+// The leader counts the records whoever has minted them: a sequencer need not be the first owner.
+void Replica::Impl::NoteForReaping(const std::optional<ReapPlaces::Place>& place) {
+  if (reaping_ == nullptr || !place.has_value()) return;
+  reaping_->places.Note(place);
+  const std::span<const MemberId> owners = ring_->Owners(place->partition);
+  if (!owners.empty() && owners.front() == self_) ++reaping_->deletes;
+}
+
 // Whether the owners are erasing exactly this record.
 bool Replica::Impl::IsCondemned(const MergeRequest& request) const {
   if (reaping_ == nullptr || reaping_->condemned.empty()) return false;

@@ -118,6 +118,7 @@ class Shard : public PeerHandler {
   // Starts to compare replicas, and to give up records that this node no longer holds.
   void StartAntiEntropy();
   void StartReaping() { reaper_->Start(); }
+  ReapBooks& reap_books() { return books_; }
   // This node may have lost data of `partitions`: until they were compared with the other owners, what it reads there
   // counts for nothing (P15). Those of other shards are left out.
   void MarkRecovering(const std::vector<PartitionId>& partitions, RecoveryCause cause = RecoveryCause::kMissingData);

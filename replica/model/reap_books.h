@@ -10,6 +10,7 @@
 #include "core/model/ring/record_key.h"
 #include "replica/model/copy_doubts.h"
 #include "replica/model/era_table.h"
+#include "replica/model/reap_backlog.h"
 #include "replica/model/reap_places.h"
 #include "replica/model/request_ages.h"
 
@@ -20,8 +21,10 @@ struct ReapBooks {
   CopyDoubts doubts;
   RequestAges requests;
   ReapPlaces places;
-  // How many times clients have deleted a record through this shard, or written one that expires.
+  // How many deleted or expiring records this shard has stored in the partitions whose rounds it leads.
   uint64_t deletes = 0;
+  // The partitions that this shard leads, and whose rounds have lately been full.
+  absl::flat_hash_map<PartitionId, ReapBacklog> backlogs;
   // The lowest recovery point of the other sites: all their renewals until then have come (S28).
   int64_t sites_heard_until_ms = 0;
   // All other sites have this one's writes up to this time, and this one has all that they wrote before they got them.

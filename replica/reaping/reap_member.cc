@@ -1,6 +1,7 @@
 #include "replica/reaping/reap_member.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 
 #include "core/base/hash.h"
@@ -14,13 +15,10 @@
 namespace henge {
 namespace {
 
-// Clients' requests wait while records are read and erased. So this shard takes only so many in each slot.
-constexpr size_t kRecordsOfSlot = 8;
-// Of one round. If each slot waited for the one before, a partition would erase only 8 records with each write.
-constexpr size_t kRecordsUnderWay = 32 * kRecordsOfSlot;
-constexpr double kStepsWithRecords = 2;                      // of a round: the proof and the erasure
-constexpr double kSecondsForAll = 0.4;                       // that wait
-constexpr Duration kLateMax = std::chrono::milliseconds(2);  // of a timer, which the next slots make up for
+// A round has two groups of records under way. A group ends with the slot that gives it so many, because clients' reads
+// may queue behind them.
+constexpr size_t kGroupRecordsUsual = 128;
+constexpr double kStepsWithRecords = 2;  // of a round: the proof and the erasure
 constexpr size_t kDiscardPageBytes = size_t{256} << 10;
 constexpr Duration kForgetAfter = std::chrono::seconds(25);       // longer than most owners need for an erasure
 constexpr Duration kRaiseAfter = std::chrono::milliseconds(500);  // longer than members of a round take, one by one
@@ -144,7 +142,7 @@ Task<void> ReapMember::Step(ReapRequest request) {
   if (phase == ReapPhase::kProve) {
     parts_.books.Forget(partition);
     // Before the note: an old copy of this disk that has the note then has the records, too (P24).
-    if (owner) answer.proved = co_await Prove(request);
+    if (owner) answer.proved = co_await Prove(&request);
   }
   const PartitionEras before = parts_.books.eras.Of(partition);
   const ReapStep step = StepOf(before, request.call, FactsOf(request));
@@ -213,60 +211,51 @@ bool ReapMember::HoldsSame(const ReapRequest& request, const ReapRecord& record,
   return request.partition == PartitionOf(record.key) && (record.fold || IsReapable(*object, now_ms));
 }
 
-// The slots are no shorter than the rounds need, so that the work is spread evenly. This shard takes part in about
-// `replicas` times as many rounds as it leads. Other leaders may be faster, and then many records wait.
-Duration ReapMember::SlotTime() const {
-  const double led_per_second = parts_.rounds.rate() / kReapRecordBytes;
-  const double usual = kStepsWithRecords * ring_->state().replicas * led_per_second;
-  const double records_per_second = std::max(usual, static_cast<double>(waiting_) / kSecondsForAll);
-  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(kRecordsOfSlot / records_per_second));
+// The work is spread as evenly as the rounds allow. This shard takes part in about `replicas` times as many rounds as
+// it leads.
+Task<void> ReapMember::ForEachInSlots(size_t count, RecordStep begin) {
+  struct Group {
+    size_t open = 1;  // the records under way, and one while further ones may join
+    Completion<bool> ended;
+    void EndOne() {
+      if (--open == 0) ended.Set(true);
+    }
+  };
+  slots_.Expect(count, env_.clock.Now());
+  // The next group begins while the disk works on the last one.
+  std::shared_ptr<Group> last;
+  for (size_t next = 0; next < count;) {
+    const auto group = std::make_shared<Group>();
+    while (next < count && group->open <= kGroupRecordsUsual) {
+      const double usual_rate = kStepsWithRecords * ring_->state().replicas * parts_.rounds.rate() / kReapRecordBytes;
+      const size_t granted = slots_.Take(count - next, usual_rate, env_.clock.Now());
+      if (granted == 0) co_await SleepUntil(env_.executor, slots_.next_slot());
+      group->open += granted;
+      for (const size_t end = next + granted; next < end; ++next) begin(next, [group] { group->EndOne(); });
+    }
+    group->EndOne();
+    if (last != nullptr) co_await last->ended;
+    last = group;
+  }
+  if (last != nullptr) co_await last->ended;
 }
 
-Task<void> ReapMember::AwaitSlot(size_t records) {
-  while (slot_records_ >= kRecordsOfSlot && env_.clock.Now() < slot_end_) {
-    co_await SleepUntil(env_.executor, slot_end_);
-  }
-  const MonotonicTime now = env_.clock.Now();
-  if (now >= slot_end_) {
-    slot_end_ = std::max(slot_end_, now - kLateMax) + SlotTime();
-    slot_records_ = 0;
-  }
-  slot_records_ += records;
-  waiting_ -= records;
-}
-
-Task<std::vector<uint32_t>> ReapMember::Prove(ReapRequest request) {
+Task<std::vector<uint32_t>> ReapMember::Prove(const ReapRequest* request) {
   std::vector<uint32_t> proved;
-  waiting_ += request.records.size();
-  for (size_t begin = 0; begin < request.records.size(); begin += kRecordsUnderWay) {
-    const size_t end = std::min(request.records.size(), begin + kRecordsUnderWay);
-    std::vector<Completion<absl::StatusOr<ReadReply>>> reads(end - begin);
-    for (size_t i = begin; i < end; ++i) {
-      if (i % kRecordsOfSlot == 0) co_await AwaitSlot(std::min(kRecordsOfSlot, end - i));
-      const ReapRecord& record = request.records[i];
-      parts_.replica.ReadStored(
-          {request.partition, record.bucket, record.key},
-          [read = reads[i - begin]](absl::StatusOr<ReadReply> reply) mutable { read.Set(std::move(reply)); });
-    }
-    for (size_t i = begin; i < end; ++i) {
-      const absl::StatusOr<ReadReply> read = co_await reads[i - begin];
-      if (HoldsSame(request, request.records[i], read)) proved.push_back(static_cast<uint32_t>(i));
-    }
-  }
+  RecordStep read = [this, request, &proved](size_t place, Closure done) {
+    const ReapRecord& record = request->records[place];
+    parts_.replica.ReadStored(
+        {request->partition, record.bucket, record.key},
+        [this, request, &proved, place, done = std::move(done)](const absl::StatusOr<ReadReply>& reply) mutable {
+          if (HoldsSame(*request, request->records[place], reply)) proved.push_back(static_cast<uint32_t>(place));
+          done();
+        });
+  };
+  Task<void> reading = ForEachInSlots(request->records.size(), std::move(read));
+  co_await std::move(reading);
+  // Reads from the disk overtake each other.
+  std::ranges::sort(proved);
   co_return proved;
-}
-
-Completion<absl::StatusOr<bool>> ReapMember::EraseOne(PartitionId partition, const ReapRecord& record) {
-  Completion<absl::StatusOr<bool>> end;
-  RecordKey key{partition, record.bucket, record.key};
-  auto done = [end](absl::StatusOr<bool> erased) mutable { end.Set(std::move(erased)); };
-  if (record.fold) {
-    parts_.replica.FoldVector(std::move(key), record.hash, std::move(done));
-  } else {
-    // A crash may undo the erasure. The record is then still deleted here, and the next round erases it.
-    parts_.replica.Erase(std::move(key), record.hash, Sync::kLater, std::move(done));
-  }
-  return end;
 }
 
 // Records that have changed since the proof stay.
@@ -276,22 +265,23 @@ Task<bool> ReapMember::Erase(ReapRequest request) {
   }
   bool all = true;
   uint64_t erased = 0;
-  waiting_ += request.records.size();
-  for (size_t begin = 0; begin < request.records.size(); begin += kRecordsUnderWay) {
-    const size_t end = std::min(request.records.size(), begin + kRecordsUnderWay);
-    std::vector<Completion<absl::StatusOr<bool>>> ends;
-    for (size_t i = begin; i < end; ++i) {
-      if (i % kRecordsOfSlot == 0) co_await AwaitSlot(std::min(kRecordsOfSlot, end - i));
-      ends.push_back(EraseOne(request.partition, request.records[i]));
-    }
-    for (size_t i = begin; i < end; ++i) {
-      const absl::StatusOr<bool> done = co_await ends[i - begin];
-      all = all && done.ok();
-      if (!done.ok() || !*done) continue;
-      ++(request.records[i].fold ? parts_.figures.folded : parts_.figures.erased);
-      erased += request.records[i].fold ? 0 : 1;
-    }
-  }
+  RecordStep erase = [this, &request, &all, &erased](size_t place, Closure done) {
+    ReapRecord& record = request.records[place];
+    auto end = [this, &all, &erased, fold = record.fold, done = std::move(done)](absl::StatusOr<bool> gone) mutable {
+      all = all && gone.ok();
+      if (gone.value_or(false)) {
+        ++(fold ? parts_.figures.folded : parts_.figures.erased);
+        erased += fold ? 0 : 1;
+      }
+      done();
+    };
+    RecordKey key{request.partition, record.bucket, std::move(record.key)};
+    if (record.fold) return parts_.replica.FoldVector(std::move(key), record.hash, std::move(end));
+    // A crash may undo the erasure. The record is then still deleted here, and the next round erases it.
+    parts_.replica.Erase(std::move(key), record.hash, Sync::kLater, std::move(end));
+  };
+  Task<void> erasing = ForEachInSlots(request.records.size(), std::move(erase));
+  co_await std::move(erasing);
   if (erased > 0) {
     env_.tracer.Event(Severity::kDebug, "RecordsReaped",
                       {{"partition", uint64_t{request.partition.value()}}, {"records", erased}});

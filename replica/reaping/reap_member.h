@@ -23,6 +23,7 @@
 #include "replica/background_budget.h"
 #include "replica/hints/hint_keeper.h"
 #include "replica/model/reap_books.h"
+#include "replica/model/reap_slots.h"
 #include "replica/reaping/reap_message.h"
 #include "replica/reaping/reaping_options.h"
 #include "replica/replica.h"
@@ -91,12 +92,11 @@ class ReapMember {
   // The reason for an `answer` that is not kDone.
   ReapWait WaitOf(const ReapRequest& request, ReapAnswer answer) const;
   Task<void> Step(ReapRequest request);
-  Task<std::vector<uint32_t>> Prove(ReapRequest request);
-  Duration SlotTime() const;
-  // Waits until the shard may read or erase some more records. The rounds of all partitions share these slots.
-  Task<void> AwaitSlot(size_t records);
+  Task<std::vector<uint32_t>> Prove(const ReapRequest* request);
+  // Calls `begin` with the place of each of `count` records, as the slots allow. Ends when each has called `done`.
+  using RecordStep = std::function<void(size_t place, Closure done)>;
+  Task<void> ForEachInSlots(size_t count, RecordStep begin);
   bool HoldsSame(const ReapRequest& request, const ReapRecord& record, const absl::StatusOr<ReadReply>& read) const;
-  Completion<absl::StatusOr<bool>> EraseOne(PartitionId partition, const ReapRecord& record);
   Task<bool> Erase(ReapRequest request);
   // Drops the list of records to erase after a while, in case the leader never tells it to. If another owner has kept a
   // copy, the record then comes back, and the next round erases it.
@@ -116,9 +116,7 @@ class ReapMember {
   std::function<bool(PartitionId, Era)> drain_entries_ = [](PartitionId, Era) { return true; };
   std::function<bool(PartitionId, Era)> flush_ = [](PartitionId, Era) { return false; };
   MonotonicTime held_until_;
-  MonotonicTime slot_end_;
-  size_t slot_records_ = 0;
-  size_t waiting_ = 0;  // records of all rounds that wait for a slot
+  ReapSlots slots_;  // shared by the rounds of all partitions
   std::set<PartitionId> busy_;
   std::map<PartitionId, Work> works_;
   std::map<PartitionId, CatchUp> learned_;  // the newest of each busy partition

@@ -17,7 +17,7 @@ namespace {
 
 constexpr uint64_t kRoundBytes = 8 << 10;  // without its records (kReapRecordBytes)
 // Rounds may always go so many times as fast as clients delete now, or the store would grow for ever.
-constexpr double kPaceOfDeletes = 2;
+constexpr double kPaceOfDeletes = 3;
 constexpr Duration kCountTime = std::chrono::seconds(10);  // between two counts of these deletes
 // Rounds that begin within this time share their messages and syncs. A group takes no more rounds once it has so many
 // records: clients' requests wait while they are read or erased.
@@ -29,11 +29,15 @@ constexpr Duration kRestMax = std::chrono::seconds(30);
 constexpr int kSetbackIntervalsMax = 6;
 // Of one job for held heads. The sequencer loads their pages, and clients' jobs share its batches.
 constexpr size_t kTouchKeysMax = 32;
+constexpr size_t kTouchExpiredKeysMax = 1024;
 // Among the held heads of one Find(). Each failure may take a timeout, during which no round begins in the partition.
 constexpr int kTouchFailuresMax = 2;
 
-// Of the keys of one joint round.
-constexpr size_t kJointKeyBytesMax = size_t{2} << 20;
+// While a partition has a backlog, its pages grow until they have this many records. With fewer, clients could write
+// more records in a turn of the loop than the reaper reads. The pages of all partitions that are being read share the
+// bytes.
+constexpr size_t kPageRecordsUsual = 2048;
+constexpr size_t kAllPagesBytesMax = size_t{16} << 20;
 
 // A string may have replaced the collection, or a concurrent delete may hide it.
 bool HasLeftItsPages(const Object& head, int64_t now_ms) {
@@ -148,12 +152,14 @@ Task<void> Reaper::Run() {
 }
 
 Task<void> Reaper::Work(Completion<bool> end) {
+  ++workers_;
   while (!queue_.empty() && !stopped_) {
     const PartitionId partition = queue_.front();
     queue_.pop_front();
     figures_.due = queue_.size() + 1;
     co_await Reap(partition);
   }
+  --workers_;
   end.Set(true);
 }
 
@@ -162,6 +168,7 @@ Task<void> Reaper::Reap(PartitionId partition) {
   const auto known = waits_.find(partition);
   if (hindrance.has_value() && known != waits_.end()) {
     known->second = *hindrance;
+    books_.backlogs.erase(partition);
     co_return;
   }
   const auto setback = setbacks_.find(partition);
@@ -171,26 +178,34 @@ Task<void> Reaper::Reap(PartitionId partition) {
   bool differs = false;
   while (segments.any() && !stopped_) {
     Found found = co_await Find(partition, segments, cursor);
-    if (found.records.empty() && found.shared.empty() && found.held.empty()) break;
+    if (found.size() == 0) break;
     hindrance = Hindrance(partition);  // it may have changed meanwhile
     // Operators learn of the records that wait, and only of those.
     if (hindrance.has_value()) waits_[partition] = *hindrance;
     RoundEnd end = hindrance.has_value() ? RoundEnd::kFailed : RoundEnd::kDone;
+    const ReapBacklog::FullRound round{.records = found.size(), .key_bytes = found.key_bytes};
+    // The time that a round waits for its budget says nothing about its speed.
+    if (!hindrance.has_value()) co_await AwaitTurn(found.size());
+    const Counts before = found.is_full ? CountRecords() : Counts();
     if (!hindrance.has_value()) {
       if (!found.records.empty()) end = co_await RoundAlone(partition, std::move(found.records));
       if (!found.shared.empty()) co_await ReapShared(partition, std::move(found.shared));
-      co_await TouchHeld(std::move(found.held));
+      co_await TouchHeld(std::move(found.held), kTouchKeysMax);
+      co_await TouchHeld(std::move(found.expired), kTouchExpiredKeysMax);
     }
     if (end == RoundEnd::kFailed) {
       books_.places.Add(partition, segments);
+      if (hindrance.has_value()) books_.backlogs.erase(partition);  // slower writers would not help
       if (!hindrance.has_value()) NoteSetback(partition);
       co_return;
     }
+    if (found.is_full) NoteFullRound(partition, round, before);
     // A few busy records must not delay the rest of the partition.
     differs = differs || end == RoundEnd::kPartly;
     segments = found.left;
     cursor = std::move(found.cursor);
   }
+  NoteEnd(partition);
   if (differs) co_return NoteSetback(partition);
   if (!deferred_.contains(partition)) waits_.erase(partition);
   setbacks_.erase(partition);
@@ -218,7 +233,7 @@ void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* f
     books_.places.Note(ReapPlaces::PlaceOf(key, *object));  // T48: a conversion has to copy the deletes, too
   } else if (member_.IsHeld(key.bucket, *object)) {
     if (reapable || HasLeftItsPages(*object, now_ms)) {
-      found->held.push_back(key);
+      (HoldsPages(*object) ? found->held : found->expired).push_back(key);
       books_.places.Note(ReapPlaces::Place{key.partition, SegmentOf(key.bucket, key.key)});
     } else {
       Fold(&*object);  // only its expiry is a reason to look again
@@ -227,10 +242,37 @@ void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* f
   } else if (reapable || FoldableEntries(*object) >= kFoldEntriesMin) {
     if (shared != nullptr) return ConsiderShared(key, stored, *object, found);
     const uint64_t hash = RecordHash(engine_.tree_key(), key.bucket, key.key, stored.object);
+    found->key_bytes += key.key.size();
     found->records.push_back({.bucket = key.bucket, .key = key.key, .hash = hash, .fold = !reapable});
   } else {
     books_.places.Note(ReapPlaces::PlaceOf(key, *object));  // it may expire later
   }
+}
+
+Reaper::Counts Reaper::CountRecords() const {
+  Counts counts{.deletes = books_.deletes, .ever_stored = figures_.erased};
+  for (const BucketKeys& keys : engine_.CountKeys(env_.clock.WallNow().time_since_epoch().count()))
+    counts.ever_stored += keys.records;
+  return counts;
+}
+
+// A renewal of a key counts as a delete, but adds no record. The shard's writes are spread over the partitions in which
+// it is at work.
+void Reaper::NoteFullRound(PartitionId partition, ReapBacklog::FullRound round, const Counts& before) {
+  const Counts after = CountRecords();
+  const uint64_t added = after.ever_stored - std::min(after.ever_stored, before.ever_stored);
+  round.inflow = std::min(after.deletes - before.deletes, added) / workers_;
+  ReapBacklog& backlog = books_.backlogs[partition];
+  backlog.NoteFullRound(round, env_.clock.Now());
+  if (backlog.WriteDelay(env_.clock.Now()) > Duration{0}) ++figures_.slowing_rounds;
+  has_backlog_ = true;
+}
+
+void Reaper::NoteEnd(PartitionId partition) {
+  const auto backlog = books_.backlogs.find(partition);
+  if (backlog == books_.backlogs.end()) return;
+  backlog->second.NoteEnd();
+  if (backlog->second.is_over()) books_.backlogs.erase(backlog);
 }
 
 // Reads the partition from the first wanted segment to the last, and skips the longer gaps.
@@ -243,12 +285,15 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
   for (int segment = 0; segment < kTreeLeaves; ++segment) {
     if (tree.leaf(static_cast<uint8_t>(segment)) == 0) found.left.reset(static_cast<size_t>(segment));
   }
+  const auto known = books_.backlogs.find(partition);
+  const ReapBacklog backlog = known == books_.backlogs.end() ? ReapBacklog() : known->second;
+  size_t page_bytes = options_.page_bytes;
   while (found.left.any() && !stopped_) {
     int next = 0;
     while (!found.left[static_cast<size_t>(next)]) ++next;
     cursor = std::max(cursor, SegmentBegin({partition, static_cast<uint8_t>(next)}));
     Completion<absl::StatusOr<StoreEngine::Page>> read;
-    engine_.Scan(partition, cursor, options_.page_bytes, env_.executor,
+    engine_.Scan(partition, cursor, page_bytes, env_.executor,
                  [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
     absl::StatusOr<StoreEngine::Page> page = co_await read;
     if (!page.ok()) {
@@ -259,10 +304,14 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
     uint64_t bytes = 0;
     for (const auto& [key, stored] : page->items) {
       const uint8_t segment = SegmentOf(key.bucket, key.key);
-      bytes += stored.object.size();
+      const size_t found_before = found.size();
       if (found.left[segment]) Consider(key, stored, &found);
-      if (found.records.size() + found.held.size() == options_.records_max ||
-          found.shared.size() == options_.joint_records_max || found.shared_key_bytes >= kJointKeyBytesMax) {
+      // The rounds pay for their own records. The budget of the reads doesn't keep up with the clients.
+      if (found.size() == found_before) bytes += stored.object.size();
+      found.is_full = found.size() - found.shared.size() >= backlog.RecordsMax(options_.records_max) ||
+                      found.shared.size() >= backlog.RecordsMax(options_.joint_records_max) ||
+                      found.key_bytes >= ReapBacklog::kKeyBytesMax;
+      if (found.is_full) {
         passed(segment);
         found.cursor = StorageKey(key);
         co_return found;
@@ -274,6 +323,8 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
       found.left.reset();
       break;
     }
+    if (!backlog.is_over() && page->items.size() < kPageRecordsUsual)
+      page_bytes = std::max(options_.page_bytes, std::min(2 * page_bytes, kAllPagesBytesMax / workers_));
     cursor = std::move(page->cursor);
     passed(LeafOfKey(cursor).segment);
   }
@@ -281,7 +332,7 @@ Task<Reaper::Found> Reaper::Find(PartitionId partition, ReapPlaces::Segments seg
 }
 
 // A batch that fails is repeated at the next look.
-Task<void> Reaper::TouchHeld(std::vector<RecordKey> held) {
+Task<void> Reaper::TouchHeld(std::vector<RecordKey> held, size_t job_keys) {
   std::ranges::sort(held);
   held.erase(std::unique(held.begin(), held.end()), held.end());
   int failures = 0;
@@ -290,10 +341,9 @@ Task<void> Reaper::TouchHeld(std::vector<RecordKey> held) {
     const Bucket* const bucket = ring->state().FindBucket(held[next].bucket);
     if (bucket == nullptr) break;
     std::vector<std::string> keys;
-    for (; next < held.size() && held[next].bucket == bucket->id && keys.size() < kTouchKeysMax; ++next) {
+    for (; next < held.size() && held[next].bucket == bucket->id && keys.size() < job_keys; ++next) {
       keys.emplace_back(ClientKey(*bucket, held[next].key));
     }
-    co_await AwaitTurn(keys.size());
     if (stopped_) break;
     Task<absl::Status> touching = touch_(bucket->name, std::move(keys));
     const absl::Status touched = co_await std::move(touching);
@@ -303,7 +353,6 @@ Task<void> Reaper::TouchHeld(std::vector<RecordKey> held) {
 
 // ---- Rounds ----
 
-// Keys are spread evenly, so this shard leads rounds for as many records as clients delete through it.
 void Reaper::KeepUp() {
   const MonotonicTime now = env_.clock.Now();
   if (now - counted_at_ < kCountTime) return;
@@ -355,7 +404,6 @@ bool Reaper::KeepProved(PartitionId partition, const std::vector<uint32_t>& vote
 }
 
 Task<Reaper::RoundEnd> Reaper::RoundAlone(PartitionId partition, Records records) {
-  co_await AwaitTurn(records.size());
   const MonotonicTime until = env_.clock.Now() + options_.patience;
   while (!stopped_ && env_.clock.Now() < until) {
     if (phases_.Enter(partition)) {

@@ -82,10 +82,19 @@ class Reaper {
   struct Found {
     Records records;
     Records shared = {};
-    size_t shared_key_bytes = 0;
-    std::vector<RecordKey> held;  // heads whose pages are to be given up, or whose siblings are to be joined
-    ReapPlaces::Segments left;    // not looked at yet, or only up to `cursor`
+    size_t key_bytes = 0;                 // of both
+    std::vector<RecordKey> held;          // heads whose pages are to be given up, or whose siblings are to be joined
+    std::vector<RecordKey> expired = {};  // keys without pages, whose event is still to be published
+    bool is_full = false;
+    ReapPlaces::Segments left;  // not looked at yet, or only up to `cursor`
     std::string cursor;
+
+    size_t size() const { return records.size() + shared.size() + held.size() + expired.size(); }
+  };
+
+  struct Counts {
+    uint64_t deletes = 0;      // as ReapBooks::deletes
+    uint64_t ever_stored = 0;  // the records of the node, and those that this shard has erased
   };
 
   enum class RoundEnd : uint8_t {
@@ -103,8 +112,13 @@ class Reaper {
   void NoteSetback(PartitionId partition);
   Task<Found> Find(PartitionId partition, ReapPlaces::Segments segments, std::string cursor);
   void Consider(const RecordKey& key, const StoredRecord& stored, Found* found);
-  Task<void> TouchHeld(std::vector<RecordKey> held);
-  // Tells the budget how fast clients delete.
+  Counts CountRecords() const;
+  // `before` was taken as the round began.
+  void NoteFullRound(PartitionId partition, ReapBacklog::FullRound round, const Counts& before);
+  void NoteEnd(PartitionId partition);
+  // Has the sequencer use the keys, in jobs of up to `job_keys`.
+  Task<void> TouchHeld(std::vector<RecordKey> held, size_t job_keys);
+  // Finds out how fast clients delete, and tells the budget.
   void KeepUp();
   // Waits until the budget allows a group of rounds, and this round with so many records is one of them.
   Task<void> AwaitTurn(size_t records);
@@ -147,10 +161,11 @@ class Reaper {
   MonotonicTime next_look_;
   MonotonicTime counted_at_;
   uint64_t counted_ = 0;        // the deletes until then
+  size_t workers_ = 0;          // the calls of Work() that are running
   MonotonicTime next_group_;    // no group of rounds begins sooner
   MonotonicTime joined_until_;  // rounds join the last group until then
   size_t group_records_ = 0;
-  bool has_backlog_ = false;  // a joint round was full in this turn of Run()
+  bool has_backlog_ = false;  // a round was full in this turn of Run()
   bool stopped_ = false;
   TaskScope scope_;
 };

@@ -36,7 +36,7 @@ void Reaper::ConsiderShared(const RecordKey& key, const StoredRecord& stored, co
     return books_.places.Note(ReapPlaces::Place{key.partition, segment, now_ms + WholeMs(options_.remind_after)});
   }
   if (!joint_->MayBegin() || deferred_.contains(key.partition)) return Defer(key.partition, segment);
-  found->shared_key_bytes += key.key.size();
+  found->key_bytes += key.key.size();
   found->shared.push_back({.bucket = key.bucket,
                            .key = key.key,
                            .fold = !IsReapable(object, now_ms),
@@ -56,7 +56,6 @@ void Reaper::ResumeDeferred() {
 
 // A failure is no setback of the partition, whose local records don't wait for other sites.
 Task<void> Reaper::ReapShared(PartitionId partition, Records records) {
-  co_await AwaitTurn(records.size());
   JointEnd end;
   if (!stopped_) end = co_await joint_->Lead(partition, records);
   HENGE_CHECK(!end.done || end.proved.size() == records.size());  // S16: each record has its own proof
@@ -70,7 +69,6 @@ Task<void> Reaper::ReapShared(PartitionId partition, Records records) {
       joint_->ShipAgain({partition, records[i].bucket, records[i].key}, records[i].bytes);
     }
   }
-  if (end.done && records.size() == options_.joint_records_max) has_backlog_ = true;
   if (!end.done) waits_[partition] = end.wait;
 }
 

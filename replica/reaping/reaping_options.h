@@ -19,7 +19,7 @@ struct ReapingOptions {
   Duration poll = std::chrono::milliseconds(100);  // until a member that is not ready is asked again
   Duration patience = std::chrono::seconds(5);     // how long the leader asks such members before it stops the round
   Duration call_time_max = std::chrono::seconds(2);
-  size_t records_max = 1024;   // of one round
+  size_t records_max = 1024;   // of one round, unless clients delete so fast that it needs more
   size_t rounds_at_once = 64;  // of a shard: they share syncs and frames
   // Of one read. All rounds may read at once, and hints wait behind these reads in the budget for background work.
   size_t page_bytes = size_t{64} << 10;
@@ -31,7 +31,7 @@ struct ReapingOptions {
 };
 
 // The cost of one record in a round, for all members together. A copy of so many bytes loads them as much.
-inline constexpr uint64_t kReapRecordBytes = 1 << 10;
+inline constexpr uint64_t kReapRecordBytes = 512;
 
 // Leaders send the calls of their rounds at common ticks, and members write their notes at such ticks. So all rounds of
 // a node share messages and syncs.
@@ -47,6 +47,8 @@ struct ReapingFigures : FigureSet {
   Counter erased{this, "henge_reaped_records_total", "Deleted and expired records that were erased here."};
   Counter folded{this, "henge_reaped_vectors_total", "Records whose version vector lost entries here (P40)."};
   Counter discarded{this, "henge_reaping_copies_discarded_total", "Partitions whose old copy was discarded (P24)."};
+  Counter slowing_rounds{this, "henge_reaping_slowdowns_total",
+                         "Rounds after which writes were slowed down, because they outran the reaping."};
   Gauge due{this, "henge_reaping_partitions_due", "Partitions in which this node has something to reap."};
 };
 

@@ -1,4 +1,5 @@
-// The part of the TypedSequencer that holds jobs back for swaps and splits (docs/design/0076-swaps.md).
+// The part of the TypedSequencer that holds jobs back for swaps and splits (docs/design/0076-swaps.md), and for
+// reaping.
 #include <algorithm>
 #include <utility>
 
@@ -11,6 +12,9 @@ namespace {
 
 // A collection or a long string changes about one record for so many bytes.
 constexpr size_t kBytesOfChangedRecord = 4096;
+// Of one job. Only a command with many keys gets more than the usual delay, and that stays below clients' timeouts.
+constexpr Duration kReapingDelayUsual = std::chrono::milliseconds(32);
+constexpr Duration kReapingDelayMax = std::chrono::seconds(1);
 
 Task<void> TellEnd(Endings endings, absl::AnyInvocable<void(absl::Status)> done) {
   absl::Status status;
@@ -32,10 +36,25 @@ bool TypedSequencer::NeedsSuccessor(const Job& job) const {
          });
 }
 
-Duration TypedSequencer::DelayForCopy(const Job& job, const JobKeyspace& keys) const {
-  if (copies_ == nullptr || copies_->empty() || job.commands().wait.has_value()) return Duration{0};
+Duration TypedSequencer::ReapingDelay(const Job& job) const {
+  const auto backlog = core_.reaping.backlogs.find(job.call->key.partition);
+  if (backlog == core_.reaping.backlogs.end() || !job.mutates()) return Duration{0};
+  return backlog->second.WriteDelay(core_.env.clock.Now());
+}
+
+// The delay of one job is bounded, so a deep pipeline has to go in many small ones.
+size_t TypedSequencer::CommandsMax(const Job& job) const {
+  const Duration delay = ReapingDelay(job);
+  if (delay == Duration{0}) return job.commands_max;
+  return std::clamp<size_t>(static_cast<size_t>(kReapingDelayUsual / delay), 1, job.commands_max);
+}
+
+Duration TypedSequencer::DelayOfWriter(const Job& job, const JobKeyspace& keys) const {
+  if (job.commands().wait.has_value()) return Duration{0};
   const auto records = static_cast<int64_t>(keys.used().size() + job.call->bytes / kBytesOfChangedRecord);
-  return records * copies_->DelayOf(core_.ring->state(), job.call->key, core_.env.clock.Now());
+  const Duration for_reaping = std::min(static_cast<int64_t>(keys.used().size()) * ReapingDelay(job), kReapingDelayMax);
+  if (copies_ == nullptr || copies_->empty()) return for_reaping;
+  return std::max(for_reaping, records * copies_->DelayOf(core_.ring->state(), job.call->key, core_.env.clock.Now()));
 }
 
 void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {

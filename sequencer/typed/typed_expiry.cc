@@ -13,6 +13,7 @@ constexpr int64_t kFieldExpiryStepMs = 100;
 // The sweep finds keys that expire later.
 constexpr int64_t kTimedExpiryMsMax = 86'400'000;
 constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
+constexpr size_t kExpiryJobKeysMax = 512;
 // At first. It grows while another site is away.
 constexpr int64_t kExpiredLookPauseMs = 500;
 
@@ -38,30 +39,39 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   if (std::exchange(key.timed_expiry_ms, expires_at_ms) == expires_at_ms) return;
   if (key.expiry_timer.has_value()) core_.env.executor.Cancel(*std::exchange(key.expiry_timer, std::nullopt));
   if (expires_at_ms == 0 || expires_at_ms > now_ms + kTimedExpiryMsMax) return;
-  const JobDatabase database{use.database->number, use.database->bucket, Role::kRead};
   const std::chrono::milliseconds left(std::max(expires_at_ms, now_ms) - now_ms + 1);
   // The timer ends with the key's place in memory.
-  key.expiry_timer = core_.env.executor.RunAt(core_.env.clock.Now() + left, [this, &key, database] {
+  key.expiry_timer = core_.env.executor.RunAt(core_.env.clock.Now() + left, [this, &key] {
     key.expiry_timer.reset();
     key.timed_expiry_ms = 0;
-    if (!core_.draining && tenures_.Of(key.key.partition) != nullptr) tasks_.Spawn(Expire(key.key, database));
+    const auto [due, is_first] = expiring_.try_emplace({key.key.partition, key.key.bucket});
+    due->second.push_back(key.key.key);
+    if (is_first) tasks_.Spawn(Expire(due->first));
   });
 }
 
-// Any use of a key ends it once it has expired. If this one fails, the sweep makes another.
-Task<void> TypedSequencer::Expire(RecordKey key, JobDatabase database) {
-  const Bucket* const bucket = core_.ring->state().FindBucket(key.bucket);
-  if (bucket == nullptr) co_return;
-  database.number = bucket->redis_db.value_or(-1);
-  database.key_events = bucket->key_events;
-  const auto call = std::make_shared<SequencedCall>();
-  call->request.op = ClientOp::kQuery;
-  call->job.databases.push_back(std::move(database));
-  call->job.commands.emplace_back(1, "watch").emplace_back(ClientKey(*bucket, key.key));
-  call->key = std::move(key);
-  call->typed = true;
-  call->deadline = core_.env.clock.Now() + kExpiryTimeout;
-  co_await Run(call);
+// Any use of a key ends it once it has expired. The keys that expire during one job share the next. If a job fails, the
+// sweep makes another.
+Task<void> TypedSequencer::Expire(ExpiringPlace place) {
+  std::deque<std::string>& keys = expiring_.at(place);
+  while (!keys.empty() && !core_.draining && tenures_.Of(place.first) != nullptr) {
+    const Bucket* const bucket = core_.ring->state().FindBucket(place.second);
+    if (bucket == nullptr) break;
+    const auto call = std::make_shared<SequencedCall>();
+    call->request.op = ClientOp::kQuery;
+    call->job.databases.push_back({bucket->redis_db.value_or(-1), bucket->id, Role::kRead, bucket->key_events});
+    const size_t count = std::min(keys.size(), kExpiryJobKeysMax);
+    for (size_t i = 0; i < count; ++i)
+      call->job.commands.emplace_back(1, "watch").emplace_back(ClientKey(*bucket, keys[i]));
+    call->key = {place.first, place.second, keys.front()};
+    call->typed = true;
+    call->deadline = core_.env.clock.Now() + kExpiryTimeout;
+    co_await Run(call);
+    // A job runs only as many commands as fit into its slice of time.
+    const size_t answered = call->reply.result.replies.size();
+    keys.erase(keys.begin(), keys.begin() + static_cast<ptrdiff_t>(answered == 0 ? count : answered));
+  }
+  expiring_.erase(place);
 }
 
 }  // namespace henge

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/ballots.h"
+#include "core/model/messages/expired_events.h"
 #include "core/model/ring/stored_key.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
@@ -325,7 +326,7 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
   const bool wrote = job->mutates() && (keys.wrote() || !job->messages.empty());
   if (wrote) {
     job->effect = Job::Effect::kWrote;
-    job->client_delay = DelayForCopy(*job, keys);
+    job->client_delay = DelayOfWriter(*job, keys);
   }
   // The scan for a listing finds only the writes that are committed.
   const bool needs_batch = KeepRun(job, keys) || wrote || result.listing_mark != 0;
@@ -380,7 +381,7 @@ bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
       if (keys.HasWritten(*use.key)) tenure.AddKey(use.key, keys.stores());
       if (keys.HasWritten(*use.key) || is_paged) job->loader->upkeep().Consider(use.key);
       const bool fields_expire = use.key->FirstFieldExpiry() != 0 || use.key->hides_fields();
-      if (use.database->key_events != 0 || is_paged || fields_expire) TimeExpiry(use, job->now_ms);
+      if (HasExpiredEvent(use.database->key_events) || is_paged || fields_expire) TimeExpiry(use, job->now_ms);
     }
     waits = waits || !tenure.IsCommitted(*use.key);
   }
@@ -389,7 +390,7 @@ bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
 
 void TypedSequencer::RunCommands(const Job& job, CommandRunner& runner, JobKeyspace& keys, JobResult* result) {
   const CommandJob& commands = job.commands();
-  const size_t count = commands.transaction ? 1 : std::min(commands.commands.size(), job.commands_max);
+  const size_t count = commands.transaction ? 1 : std::min(commands.commands.size(), CommandsMax(job));
   const MonotonicTime until = count > 1 ? core_.env.clock.Now() + kJobSlice : MonotonicTime();
   result->replies.reserve(count);
   if (count > 1) keys.Prefetch(commands.commands);

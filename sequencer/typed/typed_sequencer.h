@@ -5,10 +5,13 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "redis/command_spec.h"
@@ -97,13 +100,18 @@ class TypedSequencer {
   // ---- Swaps and splits, in typed_copies.cc.
   // Whether its keys are paused, or lie elsewhere by now. Then it ends without an effect (T47, T60).
   bool NeedsSuccessor(const Job& job) const;
-  // How long the client of a write has to wait, so that the copy of its keys catches up (T61).
-  Duration DelayForCopy(const Job& job, const JobKeyspace& keys) const;
+  // How long the client of a write has to wait, so that the copy of its keys (T61), or their reaping, catches up.
+  Duration DelayOfWriter(const Job& job, const JobKeyspace& keys) const;
+  // The delay for each record of a write while the reaping of its partition is behind.
+  Duration ReapingDelay(const Job& job) const;
+  // Returns how many of its commands a run may begin.
+  size_t CommandsMax(const Job& job) const;
   Task<void> Settle(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
 
   // ---- The timers of expiries, in typed_expiry.cc.
   void TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms);
-  Task<void> Expire(RecordKey key, JobDatabase database);
+  using ExpiringPlace = std::pair<PartitionId, BucketId>;
+  Task<void> Expire(ExpiringPlace place);
 
   // ---- Cuts of other sites, in typed_cuts.cc.
   Task<void> TakeCut(Job* job);
@@ -145,6 +153,8 @@ class TypedSequencer {
   WaitingLines lines_{core_.env.executor, core_.env.clock,
                       [this](PartitionId partition, const CommandJob& job) { return MightEnd(partition, job); }};
   std::set<PartitionId> awaited_;  // ConfirmWhileAwaited runs for these
+  // The keys whose timers have fired. Expire runs for each of these places.
+  std::map<ExpiringPlace, std::deque<std::string>> expiring_;
   BatchEvents events_{core_};
   CrossSlotLog cross_slot_log_;
   CopyTracker* copies_ = nullptr;

@@ -7,10 +7,14 @@
 
 namespace henge {
 
+// Whether a bucket with these Bucket::key_events asks for this event.
+inline bool HasExpiredEvent(uint32_t key_events) {
+  return (key_events & KeyEventBit('x')) != 0 && (key_events & (KeyEventBit('K') | KeyEventBit('E'))) != 0;
+}
+
 // Whether each key of the bucket that expires has this event.
 inline bool PublishesExpired(const Bucket& bucket) {
-  return bucket.typed && !bucket.cache.has_value() && (bucket.key_events & KeyEventBit('x')) != 0 &&
-         (bucket.key_events & (KeyEventBit('K') | KeyEventBit('E'))) != 0;
+  return bucket.typed && !bucket.cache.has_value() && HasExpiredEvent(bucket.key_events);
 }
 
 inline bool IsExpiredEvent(const ChannelMessage& message) {

@@ -66,6 +66,15 @@ TEST_F(KeyEventsScenario, APushComesBeforeThePopsOfItsWaiters) {
   EXPECT_EQ(*events_, wanted);
 }
 
+TEST_F(KeyEventsScenario, KeysThatExpireTogetherHaveTheirEventsAtOnce) {
+  constexpr size_t kKeys = 1500;
+  Do(owners_[0], {"EVAL", "for i = 1, ARGV[1] do redis.call('SET', i, 1, 'PX', 300) end", "0", absl::StrCat(kKeys)});
+  scene_.Run(milliseconds(100));
+  events_->clear();
+  scene_.Run(milliseconds(350));
+  EXPECT_THAT(*events_, ::testing::AllOf(::testing::SizeIs(kKeys), ::testing::Each(::testing::EndsWith("expired"))));
+}
+
 TEST_F(KeyEventsScenario, AnExpiryWhoseBatchCountsThoughItWasGivenUpHasOneEvent) {
   Do(owners_[0], {"SET", "k", "v", "PX", "100"});
   scene_.Run(milliseconds(50));

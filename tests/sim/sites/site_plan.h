@@ -66,11 +66,11 @@ struct SitePlan {
   Duration duration = std::chrono::seconds(16);
   Duration pause = std::chrono::milliseconds(60);  // between two requests at a site
   std::vector<SiteWork> works = {};
-  bool has_bank = false;       // site_wholeness.h
-  bool has_operators = false;  // they take backups and convert a bucket
-  bool ends_tenures = false;   // all the time, so that heads have many writers
+  bool has_bank = false;        // site_wholeness.h
+  bool has_operators = false;   // they take backups and convert a bucket
+  bool ends_tenures = false;    // all the time, so that heads have many writers
   bool races_listings = false;  // scripts at the standbys list keys while the home creates them
-  int login_site = 0;          // it renews the login; the home is site 0
+  int login_site = 0;           // it renews the login; the home is site 0
 
   std::vector<SiteFault> faults = {};  // they come in this order
   bool shares_late = false;            // the buckets have data by then

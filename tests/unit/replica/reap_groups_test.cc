@@ -134,13 +134,13 @@ TEST_F(ReapGroupsTest, AMemberReadsTheRecordsOfARoundInSlots) {
     }
     return time_ms;
   };
-  // 6,144 records in a second: 1,024 of rounds that this member leads, as many of two others, each of them twice.
-  EXPECT_NEAR(time_for(96, 1 << 20, 1), 15, 3);
-  EXPECT_NEAR(time_for(96, 1 << 19, 2), 30, 3);
-  EXPECT_LT(time_for(1000, 1 << 10, 3), 3000) << "other leaders may be faster than this one";
+  // 12,288 records in a second: 2,048 of rounds that this member leads, as many of two others, each of them twice.
+  EXPECT_NEAR(time_for(600, 1 << 20, 1), 48, 5);
+  EXPECT_NEAR(time_for(600, 1 << 19, 2), 96, 5);
+  EXPECT_LT(time_for(1000, 1 << 10, 3), 250) << "other leaders may be faster than this one";
 }
 
-// The budget has room for one record in a second, and clients delete more than 1,000.
+// The budget has room for two records in a second, and clients delete more than 1,000.
 TEST_F(ReapGroupsTest, RoundsKeepUpWithWhatClientsDelete) {
   rounds_.emplace(BackgroundBudgetOptions{.bytes_per_second_max = 1 << 10});
   Store(0, 1, deleted_);
@@ -149,7 +149,7 @@ TEST_F(ReapGroupsTest, RoundsKeepUpWithWhatClientsDelete) {
   rig_.loop.Pass(seconds(16));
   ASSERT_EQ(Begins().size(), 1u);
   rounds_->Take(0, rig_.clock.now + seconds(1));
-  EXPECT_GT(rounds_->rate(), 2 * 1000 * 1024);
+  EXPECT_GT(rounds_->rate(), 3 * 1000 * kReapRecordBytes);
 }
 
 }  // namespace reap_groups_test
