@@ -29,7 +29,7 @@ add_subdirectory(client)
 add_subdirectory(tools)
 add_subdirectory(tests)
 
-# What users run, and what scripts/build builds by default.
+# What users run, and what scripts/build builds by default. HengeInstall.cmake adds all else that is installed.
 add_custom_target(programs DEPENDS henged henge)
 
 include(cmake/HengeInstall.cmake OPTIONAL)

@@ -57,6 +57,8 @@ add_custom_target(henge_manuals ALL DEPENDS ${manuals}/henge.1.gz ${manuals}/hen
 install(FILES ${manuals}/henge.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT henge_cli)
 install(FILES ${manuals}/henged.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT henge_server)
 
+add_dependencies(programs henge_completions henge_manuals ${HENGE_SDK_TARGETS})
+
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE ${CMAKE_SOURCE_DIR}/NOTICE DESTINATION ${CMAKE_INSTALL_DOCDIR}
         COMPONENT henge_license)
 include(${CMAKE_CURRENT_LIST_DIR}/HengePackages.cmake)

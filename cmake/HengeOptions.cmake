@@ -12,6 +12,9 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+# The type Quick is for a first run. GCC takes less time with -Og than with -O0, which gives it more code to write.
+set(CMAKE_CXX_FLAGS_QUICK "-Og -g0")
+string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Quick HENGE_QUICK_BUILD)
 
 # Several sources form one translation unit: the compiler spends most of its time on headers and on templates that each
 # unit instantiates anew. Large units halve the CPU time of a clean build; smaller ones shorten the edit-compile cycle.

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/manual_page.h"
+#include "core/base/quick_build.h"
 #include "node/config/config_schema.h"
 #include "node/config/config_sources.h"
 #include "node/config/config_value.h"
@@ -174,5 +175,7 @@ std::vector<ReportedSetting> ReportSettings(const NodeConfig& config) {
   }
   return settings;
 }
+
+std::string VersionText() { return absl::StrCat("henged ", kHengeVersion, QuickBuildLine(), "\n"); }
 
 }  // namespace henge

@@ -24,5 +24,7 @@ struct ReportedSetting {
 };
 // All settings, as `config` has them.
 std::vector<ReportedSetting> ReportSettings(const NodeConfig& config);
+// What --version prints.
+std::string VersionText();
 
 }  // namespace henge

@@ -38,6 +38,13 @@ def planned_steps(build: Path, targets: list[str]) -> list[str]:
     return [line.removeprefix(STEP_PREFIX) for line in dry.stdout.splitlines() if line.startswith(STEP_PREFIX)]
 
 
+def spent_s(log: Path, offset: int) -> float:
+    """Of the steps that ninja has logged behind `offset`. A step with several outputs has several lines."""
+    lines = log.read_bytes()[offset:].splitlines() if log.exists() else []
+    spans = {(int(span[1]), int(span[2])) for line in lines if (span := re.match(rb"(\d+)\t(\d+)\t", line))}
+    return sum(end_ms - begin_ms for begin_ms, end_ms in spans) / 1000
+
+
 def run_ninja(build: Path, arguments: list[str], progress: Progress) -> int:
     with progress, subprocess.Popen(["ninja", *arguments], cwd=build, stdout=subprocess.PIPE, text=True,
                                     errors="replace") as ninja:
@@ -51,10 +58,13 @@ def run_ninja(build: Path, arguments: list[str], progress: Progress) -> int:
 
 def main(build: Path, jobs: str, targets: list[str]) -> int:
     os.environ["NINJA_STATUS"] = STEP_PREFIX
-    if status := run_ninja(build, ["build.ninja"], Progress("steps", [])):
+    if status := run_ninja(build, ["build.ninja"], Progress("steps", [], 1, lambda: 0)):
         return status
     costs = [(step, cost_of(build, step)) for step in planned_steps(build, targets)]
-    return run_ninja(build, ["-j", jobs, *targets], Progress("steps", costs))
+    log = build / ".ninja_log"
+    offset = log.stat().st_size if log.exists() else 0
+    progress = Progress("steps of the build", costs, int(jobs), lambda: spent_s(log, offset))
+    return run_ninja(build, ["-j", jobs, *targets], progress)
 
 
 if __name__ == "__main__":

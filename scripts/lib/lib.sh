@@ -16,9 +16,15 @@ die() {
 # build_folder PRESET: prints the folder of a preset's build.
 build_folder() {
   case $1 in
-    release) echo build ;;
+    release | quick) echo build ;;
     *) echo "build-$1" ;;
   esac
+}
+
+# present_preset: prints the preset for work that doesn't depend on speed. That is quick, unless the folder build is
+# optimised already: it would take long to replace that, and a benchmark would then find slower programs.
+present_preset() {
+  if grep -qsx 'CMAKE_BUILD_TYPE:.*=Release' build/CMakeCache.txt; then echo release; else echo quick; fi
 }
 
 # configure_and_build PRESET [TARGET...]: builds the targets, or all if none is named. CMAKE_FLAGS are passed to cmake.
@@ -27,7 +33,7 @@ configure_and_build() {
   local preset=$1 folder
   shift
   folder=$(build_folder "$preset")
-  [[ -f $folder/build.ninja && -z ${CMAKE_FLAGS-} ]] ||
+  [[ -f $folder/build.ninja && -z ${CMAKE_FLAGS-} && ($folder != build || $preset == "$(present_preset)") ]] ||
     cmake --preset "$preset" ${CMAKE_FLAGS-} >"$folder.configure.log" 2>&1 || {
     cat "$folder.configure.log" >&2
     die "cmake could not configure; scripts/setup installs what the build needs"

@@ -3,6 +3,7 @@
 import sys
 import threading
 import time
+from collections.abc import Callable
 
 PAUSE_S = 30
 # Before this part of the work is done, an estimate would be a guess.
@@ -10,14 +11,19 @@ ESTIMATE_FROM = 0.04
 
 
 def duration(seconds: float) -> str:
-    return f"{seconds:.0f} s" if seconds < 90 else f"{seconds / 60:.0f} min"
+    return f"{seconds:.0f} s" if seconds < 180 else f"{seconds / 60:.0f} min"
 
 
 class Progress:
-    """Prints a line twice a minute within its `with`. `steps` have a name, which may repeat, and a relative time."""
+    """Prints a line twice a minute within its `with`. `steps` have a name, which may repeat, and a relative time.
 
-    def __init__(self, noun: str, steps: list[tuple[str, float]]) -> None:
+    `at_once` steps run side by side. `spent_s` returns the seconds that the finished steps have taken together.
+    """
+
+    def __init__(self, noun: str, steps: list[tuple[str, float]], at_once: int, spent_s: Callable[[], float]) -> None:
         self._noun = noun
+        self._at_once = at_once
+        self._spent_s = spent_s
         self._steps = steps
         self._costs = dict(steps)
         self._done: list[float] = []
@@ -42,7 +48,10 @@ class Progress:
         part = min(1.0, sum(self._done) / (sum(cost for _, cost in self._steps) or 1))
         if part < ESTIMATE_FROM:
             return text
-        return f"{text}, about {duration(elapsed_s * (1 - part) / part)} left"
+        # The steps that are under way have done a part of their work. At most half of all that is left counts so.
+        spent_s = self._spent_s() / self._at_once
+        open_s = spent_s * (1 - part) / part
+        return f"{text}, about {duration(max(open_s - max(elapsed_s - spent_s, 0), open_s / 2))} left"
 
     def _report(self) -> None:
         while not self._ended.wait(PAUSE_S):

@@ -87,21 +87,24 @@ def skips_in(log: str) -> list[str]:
     return [f"{name}: {why}" for why, name in of_gtest] + [f"{name}: {why}" for name, why in of_unittest + of_scripts]
 
 
-def follow(line: str, progress: Progress) -> None:
+def follow(line: str, progress: Progress, times_s: list[float]) -> None:
     if result := _RESULT.match(line):
+        times_s.extend(map(float, re.findall(r"([\d.]+) sec$", line)))
         progress.finish(result[1])
         if result[2] not in ("Passed", "***Skipped"):
             print(f"  failed: {result[1]}", flush=True)
 
 
 def run(build: Path, arguments: list[str]) -> int:
-    with (Progress("tests", costs_of(build, listed_tests(build, arguments))) as progress,
+    at_once = int(arguments[arguments.index("-j") + 1]) if "-j" in arguments else 1
+    times_s: list[float] = []
+    with (Progress("tests", costs_of(build, listed_tests(build, arguments)), at_once, lambda: sum(times_s)) as progress,
           open(build / "test.log", "w", encoding="utf-8", buffering=1) as log,
           subprocess.Popen(["ctest", *arguments], cwd=build, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                            text=True, errors="replace") as ctest):
         for line in ctest.stdout or ():
             log.write(line)
-            follow(line, progress)
+            follow(line, progress, times_s)
     for skip in skips_in((build / "Testing/Temporary/LastTest.log").read_text("utf-8", errors="replace")):
         print(f"  skipped: {skip}")
     return ctest.returncode

@@ -39,6 +39,14 @@ def need_binary(name, build):
     return path
 
 
+def optimised_build(build: str) -> str:
+    """The type of a benchmark's argument --build. It refuses the quick build, whose figures would mislead."""
+    henged = os.path.join(build, "bin", "henged")
+    if os.access(henged, os.X_OK) and "quick build" in subprocess.check_output([henged, "--version"], text=True):
+        raise Usage(f"{build} holds the quick build: run scripts/build all first")
+    return build
+
+
 def environment():
     """The script's own environment, without Henge's settings, which would change the measurement."""
     return {name: value for name, value in os.environ.items() if not name.startswith("HENGE_")}

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "core/base/nearest_name.h"
+#include "core/base/quick_build.h"
 #include "core/base/status_macros.h"
 #include "platform/os/path_advice.h"
 #include "tools/cli/accepted_options.h"
@@ -325,7 +326,7 @@ ExitCode RunCli(const std::vector<std::string>& arguments, Terminal& terminal) {
   CommonText text;
   Action chosen;
   app.option_defaults()->always_capture_default();
-  app.set_version_flag("--version", "henge " HENGE_VERSION, "Print the version");
+  app.set_version_flag("--version", "henge " HENGE_VERSION + QuickBuildLine(), "Print the version");
   app.add_flag(kPrintMan)->description("Print the manual page");
   AddCommonOptions(app, text);
   app.fallthrough();

@@ -18,7 +18,6 @@
 #include "node/guide/event_guide.h"
 #include "node/server/process/run_node.h"
 #include "node/server/startup/start_check.h"
-#include "node/shards/version.h"
 #include "platform/net/name_lookup.h"
 #include "platform/os/read_text_file.h"
 #include "platform/os/standard_streams.h"
@@ -116,7 +115,7 @@ int Main(int argc, char** argv) {
   if (command->action == CommandAction::kRun) return RunWith(command->settings, input);
   for (int number : {SIGTERM, SIGINT}) signal(number, SIG_DFL);
   if (command->action == CommandAction::kHelp) return Print(HelpText());
-  if (command->action == CommandAction::kVersion) return Print(absl::StrCat("henged ", kHengeVersion, "\n"));
+  if (command->action == CommandAction::kVersion) return Print(VersionText());
   if (command->action == CommandAction::kPrintConfig) return Print(SampleConfig());
   if (command->action == CommandAction::kPrintReference) return Print(ReferencePage());
   if (command->action == CommandAction::kPrintEvents) return Print(EventPage());

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/base/figures.h"
+#include "core/base/quick_build.h"
 #include "platform/net/listen_address.h"
 #include "platform/os/file_limit.h"
 #include "platform/os/process_usage.h"
@@ -25,6 +26,7 @@ struct ProcessFigures : FigureSet {
     client_connections = CountConnectionsTo(client_listen);
     insecure = is_insecure ? 1 : 0;
     cores = static_cast<uint64_t>(UsableCores() * 1000);
+    quick_build = kIsQuickBuild ? 1 : 0;
   }
 
   Gauge open{this, "process_open_fds", "Files and connections that the process has open."};
@@ -34,6 +36,7 @@ struct ProcessFigures : FigureSet {
   Gauge client_connections{this, "henge_client_connections", "Connections that clients have open."};
   Gauge insecure{this, "henge_insecure", "1: whoever reaches this node can read and write all data."};
   Gauge cores{this, "henge_cpu_millicores", "CPU time that the process may use, in thousandths of a core."};
+  Gauge quick_build{this, "henge_quick_build", "1: this program is slower than the optimised one of scripts/build."};
 };
 
 struct LoopFigures : FigureSet {

@@ -11,6 +11,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/quick_build.h"
 #include "node/config/path_settings.h"
 #include "node/frontend/console/caller.h"
 #include "node/frontend/http/admin_http.h"
@@ -243,6 +244,7 @@ int RunNode(const NodeConfig& config, ReadyFile& ready, const SettingsReader& re
                {"memcached_address", now.memcached_listen},
                {"site_address", now.site_listen},
                {"release", std::string(kHengeVersion)}});
+    if (kIsQuickBuild) log.Event(Severity::kInfo, "QuickBuild", {{"this_is", std::string(kQuickBuildAdvice)}});
     supervision.Started();
     const std::optional<int> status = RunToTheEnd(*std::move(process), config, stop, **http, live, log);
     if (status.has_value()) return *status;

@@ -41,14 +41,16 @@ class SetupTest(unittest.TestCase):
 
 class ProgressTest(unittest.TestCase):
     def test_the_time_left_follows_the_costs_and_failures_show_at_once(self):
-        progress = Progress("tests", [("a.one", 1), ("a.two", 1), ("a.three", 1), ("long", 9)])
+        times = []
+        progress = Progress("tests", [("a.one", 1), ("a.two", 1), ("a.three", 1), ("long", 9)], 2, lambda: sum(times))
         self.assertEqual(progress.line(30), "  0 of 4 tests after 30 s")
         with contextlib.redirect_stdout(io.StringIO()) as said:
-            for line in ("1/4 Test #1: a.one ....   Passed  0.1 sec", "2/4 Test #2: a.two ...***Timeout 9 sec",
-                         "3/4 Test #3: a.three ..***Skipped 0.1 sec", "    Start 4: long"):
-                suite.follow(line, progress)
+            for line in ("1/4 Test #1: a.one ....   Passed  30.5 sec", "2/4 Test #2: a.two ...***Timeout 89 sec",
+                         "3/4 Test #3: a.three ..***Skipped 0.5 sec", "    Start 4: long"):
+                suite.follow(line, progress, times)
         self.assertEqual(said.getvalue(), "  failed: a.two\n")
         self.assertEqual(progress.line(60), "  3 of 4 tests after 60 s, about 3 min left")
+        self.assertIn("about 120 s left", progress.line(120), "the last test has been running for a minute")
 
     def test_a_failed_build_shows_its_error(self):
         build = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -57,6 +59,31 @@ class ProgressTest(unittest.TestCase):
         with contextlib.redirect_stdout(io.StringIO()) as said:
             self.assertEqual(build_progress.main(build, "1", ["broken"]), 1)
         self.assertIn("no2", said.getvalue())
+
+
+class QuickBuildTest(unittest.TestCase):
+    def setUp(self):
+        self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.top / "build/bin").mkdir(parents=True)
+
+    def preset(self):
+        script = f'. {SCRIPTS}/lib/lib.sh && cd "{self.top}" && present_preset'
+        return subprocess.check_output(["bash", "-c", script], text=True).strip()
+
+    def test_the_demo_and_the_tests_keep_an_optimised_build(self):
+        self.assertEqual(self.preset(), "quick")
+        for kind in "Quick", "Release":
+            (self.top / "build/CMakeCache.txt").write_text(f"CMAKE_BUILD_TYPE:STRING={kind}\n")
+            self.assertEqual(self.preset(), kind.lower())
+
+    def test_a_benchmark_refuses_the_quick_build(self):
+        henged = self.top / "build/bin/henged"
+        henged.write_text("#!/bin/sh\necho This is a quick build\n")
+        henged.chmod(0o755)
+        done = subprocess.run([os.path.join(SCRIPTS, "measure/reaping"), "--build", self.top / "build"],
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("run scripts/build all", done.stderr)
 
 
 class SuiteTest(unittest.TestCase):

@@ -9,8 +9,11 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/quick_build.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "henge/admin.h"
@@ -64,6 +67,16 @@ void AwaitSpread(const CommonFlags& flags, const Client& client, uint64_t versio
   }
 }
 
+// Somebody who measures must not take the figures of a quick build for those of the product.
+void SayQuickBuilds(Context& context, const ClusterState& state) {
+  std::vector<std::string> programs;
+  for (const MemberAnswer& answer : AskMembers(state, context.flags().ForAdmin())) {
+    if (answer.status.ok() && answer.status->figure("henge_quick_build") != 0) programs.push_back(answer.member->name);
+  }
+  if (kIsQuickBuild) programs.emplace_back("this command");
+  if (!programs.empty()) context.Say(absl::StrCat(absl::StrJoin(programs, ", "), ": ", kQuickBuildAdvice));
+}
+
 absl::Status RunOn(Context& context, const bench::BenchFlags& flags, const std::string& bucket, Client client,
                    std::ostream& out) {
   bench::BenchCommand command;
@@ -72,6 +85,7 @@ absl::Status RunOn(Context& context, const bench::BenchFlags& flags, const std::
   if (const absl::StatusOr<Ring> ring = FetchRing(context); ring.ok()) {
     const Bucket* const model = ring->state().FindBucket(context.flags().bucket);
     command.linearizable = model != nullptr && model->linearizable();
+    SayQuickBuilds(context, ring->state());
   }
   command.quorum = context.CallOptionsFor(client).quorum;
   command.flags = flags;
