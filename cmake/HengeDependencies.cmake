@@ -14,7 +14,11 @@ set(Protobuf_USE_STATIC_LIBS ${HENGE_STATIC_DEPENDENCIES})
 
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
-find_package(Protobuf REQUIRED)
+# Newer versions of Protobuf need Abseil, which only their own package file says. Debian's has no such file.
+find_package(Protobuf CONFIG QUIET)
+if(NOT Protobuf_FOUND)
+  find_package(Protobuf MODULE REQUIRED)
+endif()
 find_package(gRPC CONFIG REQUIRED)
 # pkg_check_modules() below caches a bare name here, which RocksDB 9 would take for a path at the next configuration.
 unset(ZSTD_LIBRARIES CACHE)
@@ -37,6 +41,12 @@ find_library(HENGE_HIREDIS hiredis REQUIRED)
 find_library(HENGE_CSV csv REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(prometheus-cpp CONFIG REQUIRED)
+
+# From this version on gRPC has no log of its own, and neither has a Protobuf that fits it.
+if(gRPC_VERSION VERSION_GREATER_EQUAL 1.65)
+  set(HENGE_GRPC_LOGS_BY_ABSEIL ON)
+  target_link_libraries(gRPC::grpc++ INTERFACE absl::log_globals absl::log_initialize absl::log_sink_registry)
+endif()
 
 if(HENGE_STATIC_DEPENDENCIES)
   set(HENGE_ROCKSDB RocksDB::rocksdb)

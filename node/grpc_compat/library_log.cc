@@ -1,10 +1,18 @@
 #include "node/grpc_compat/library_log.h"
 
+#include "absl/strings/str_cat.h"
+#include "build_choices.h"
+#include "core/base/check.h"
+
+#if HENGE_GRPC_LOGS_BY_ABSEIL
+#include "absl/log/globals.h"
+#include "absl/log/initialize.h"
+#include "absl/log/log_sink.h"
+#include "absl/log/log_sink_registry.h"
+#else
 #include <google/protobuf/stubs/logging.h>
 #include <grpc/support/log.h>
-
-#include "absl/strings/str_cat.h"
-#include "core/base/check.h"
+#endif
 
 namespace henge {
 namespace {
@@ -34,11 +42,43 @@ void PassOn(const char* library, const char* file, int line, const std::string& 
   if (place.log != nullptr) place.log->Write(library, absl::StrCat(name, ":", line), text);
 }
 
+#if HENGE_GRPC_LOGS_BY_ABSEIL
+
+class LibrarySink final : public absl::LogSink {
+ public:
+  void Send(const absl::LogEntry& entry) override {
+    const std::string file(entry.source_filename());
+    const std::string text(entry.text_message());
+    // gRPC reports a failed handshake only for information.
+    if (entry.log_severity() < absl::LogSeverity::kWarning && text.find(kUntrusted) == std::string::npos) return;
+    PassOn(file.find("protobuf/") == std::string::npos ? "grpc" : "protobuf", file.c_str(), entry.source_line(), text);
+  }
+};
+
+// Abseil takes each of these steps only once in a process. The sink stays, as the place of the log does.
+void HookLibraries() {
+  static std::once_flag once;
+  std::call_once(once, [] {
+    absl::InitializeLog();
+    absl::SetStderrThreshold(absl::LogSeverity::kFatal);
+    absl::AddLogSink(new LibrarySink);
+  });
+}
+
+#else
+
 void OnGrpcMessage(gpr_log_func_args* message) { PassOn("grpc", message->file, message->line, message->message); }
 
 void OnProtobufMessage(google::protobuf::LogLevel, const char* file, int line, const std::string& text) {
   PassOn("protobuf", file, line, text);
 }
+
+void HookLibraries() {
+  gpr_set_log_function(OnGrpcMessage);
+  google::protobuf::SetLogHandler(OnProtobufMessage);
+}
+
+#endif
 
 }  // namespace
 
@@ -49,8 +89,7 @@ LibraryLog::LibraryLog(const Clock& clock, Tracer& tracer) : clock_(clock), trac
     HENGE_CHECK(place.log == nullptr);
     place.log = this;
   }
-  gpr_set_log_function(OnGrpcMessage);
-  google::protobuf::SetLogHandler(OnProtobufMessage);
+  HookLibraries();
 }
 
 LibraryLog::~LibraryLog() {

@@ -26,18 +26,27 @@ class FrameParser {
   template <class Frame>
   Frame* Parse(const grpc::ByteBuffer& bytes) {
     arena_.Reset();
-    auto* frame = google::protobuf::Arena::CreateMessage<Frame>(&arena_);
+    auto* frame = NewFrame<Frame>();
     return ParseInto(bytes, frame) ? frame : nullptr;
   }
   template <class Frame>
   Frame* Parse(std::string_view bytes) {
     arena_.Reset();
-    auto* frame = google::protobuf::Arena::CreateMessage<Frame>(&arena_);
+    auto* frame = NewFrame<Frame>();
     return frame->ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) ? frame : nullptr;
   }
   void Clear() { arena_.Reset(); }
 
  private:
+  // Before Protobuf 26, Create() would leave the parts of a message on the heap.
+  template <class Frame>
+  Frame* NewFrame() {
+#if GOOGLE_PROTOBUF_VERSION >= 5026000
+    return google::protobuf::Arena::Create<Frame>(&arena_);
+#else
+    return google::protobuf::Arena::CreateMessage<Frame>(&arena_);
+#endif
+  }
   static bool ParseInto(const grpc::ByteBuffer& bytes, google::protobuf::MessageLite* frame);
 
   google::protobuf::Arena arena_;

@@ -23,6 +23,7 @@
 #include "storage/records/generations.h"
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
+#include "storage/rocksdb/database/opened_db.h"
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_options.h"
 #include "storage/rocksdb/database/rocks_status.h"
@@ -124,7 +125,7 @@ absl::StatusOr<std::unique_ptr<rocksdb::DB>> BackupReader::Part::Open(const Data
   // If the list of files was cut short, it may name logs that are gone. RocksDB 7.8 ends the process on that unless it
   // checks the logs.
   options.track_and_verify_wals_in_manifest = true;
-  rocksdb::DB* opened = nullptr;
+  OpenedDb opened = nullptr;
   rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, database.path, &opened);
   if (absl::IsDataLoss(FromRocksRead(status, kReadingRecords))) {
     // The index of a table may be damaged. Then only the reads of this table fail.
@@ -132,7 +133,7 @@ absl::StatusOr<std::unique_ptr<rocksdb::DB>> BackupReader::Part::Open(const Data
     options.paranoid_checks = false;
     status = rocksdb::DB::OpenForReadOnly(options, database.path, &opened);
   }
-  std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db = TakeOpened(&opened);
   if (status.ok()) return db;
   const absl::Status failure = FromRocksRead(status, absl::StrCat("can't open the part of ", manifest.MemberName()));
   if (!absl::IsDataLoss(failure)) return failure;

@@ -22,6 +22,7 @@
 #include "core/base/status_macros.h"
 #include "storage/hints/hint_format.h"
 #include "storage/rocksdb/database/data_dir.h"
+#include "storage/rocksdb/database/opened_db.h"
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_options.h"
 #include "storage/rocksdb/database/rocks_status.h"
@@ -92,9 +93,9 @@ std::string DamageOf(const absl::Status& why) {
 }
 
 rocksdb::Status OpenToRead(const rocksdb::Options& how, const std::string& path, std::unique_ptr<rocksdb::DB>* db) {
-  rocksdb::DB* opened = nullptr;
+  OpenedDb opened = nullptr;
   rocksdb::Status status = rocksdb::DB::OpenForReadOnly(how, path, &opened);
-  db->reset(opened);
+  *db = TakeOpened(&opened);
   return status;
 }
 

@@ -13,6 +13,7 @@
 #include "storage/rocksdb/database/background_work.h"
 #include "storage/rocksdb/database/dropped_filter.h"
 #include "storage/rocksdb/database/log_order.h"
+#include "storage/rocksdb/database/opened_db.h"
 #include "storage/rocksdb/database/page_cache_reads.h"
 #include "storage/rocksdb/database/rocks_options.h"
 #include "storage/rocksdb/database/rocks_status.h"
@@ -65,10 +66,10 @@ absl::Status InspectLog(const StoreOptions& options, rocksdb::Env* env, const Da
   if (!dir.HasDatabase()) return synced == 0 ? absl::OkStatus() : LostTail(dir, 0, synced);
   if (!HasLog(*env->GetFileSystem(), dir.DatabasePath())) return absl::OkStatus();
   std::string findings;
-  rocksdb::DB* opened = nullptr;
+  OpenedDb opened = nullptr;
   rocksdb::Status status =
       rocksdb::DB::OpenForReadOnly(MakeInspectOptions(options, env, &findings), dir.DatabasePath(), &opened);
-  std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db = TakeOpened(&opened);
   if (!status.ok()) return Damaged(FromRocksRead(status, CantOpen(dir)), findings);
   uint64_t found = db->GetLatestSequenceNumber();
   return found < synced ? LostTail(dir, found, synced) : absl::OkStatus();
@@ -97,7 +98,7 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
     env->IncBackgroundThreadsIfNeeded(kStoresOfNode, rocksdb::Env::HIGH);
     env->IncBackgroundThreadsIfNeeded(kStoresOfNode, rocksdb::Env::LOW);
   }
-  rocksdb::DB* opened = nullptr;
+  OpenedDb opened = nullptr;
   base.work = std::make_shared<BackgroundWork>(*env);
   rocksdb::Options rocks = MakeRocksOptions(options, env, base.cache, base.sticky);
   base.space = std::make_shared<SpaceReclaimer>(*env, options.free_bytes_for_control, tracer);
@@ -118,7 +119,7 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::Status status = rocksdb::DB::Open(rocks, dir.DatabasePath(), descriptors, &handles, &opened);
-  base.db.reset(opened);
+  base.db = TakeOpened(&opened);
   for (rocksdb::ColumnFamilyHandle* handle : handles) {
     std::unique_ptr<rocksdb::ColumnFamilyHandle> family(handle);  // the database has its own for the default family
     if (family->GetName() == kLeavesFamily) base.leaves = std::move(family);

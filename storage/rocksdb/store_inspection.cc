@@ -17,6 +17,7 @@
 #include "storage/records/key_format.h"
 #include "storage/records/stored_record.h"
 #include "storage/rocksdb/database/data_dir.h"
+#include "storage/rocksdb/database/opened_db.h"
 #include "storage/rocksdb/database/rocks_options.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/synced_mark.h"
@@ -101,9 +102,9 @@ absl::StatusOr<std::shared_ptr<InspectedStore>> InspectOnce(const StoreOptions& 
   if (has_database) {
     rocksdb::Options rocks = MakeInspectOptions(options, store->env.get(), &store->findings);
     if (skims) rocks.wal_filter = &store->skimmer;
-    rocksdb::DB* opened = nullptr;
+    OpenedDb opened = nullptr;
     const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(rocks, database, &opened);
-    store->db.reset(opened);
+    store->db = TakeOpened(&opened);
     if (!status.ok()) {
       const absl::Status why = FromRocksRead(status, absl::StrCat("can't open the store in ", path));
       return absl::IsDataLoss(why) ? absl::DataLossError(absl::StrCat(why.message(), ": ", kRebuildAdvice)) : why;

@@ -446,7 +446,7 @@ Resolver ResolveByFailing();       // ABORTED: the caller wants to see conflicts
 
 // gRPC, which carries the requests, has a log of its own on standard error. It says little that the errors of a client
 // don't say. This drops its lines in the whole process, unless the variable GRPC_VERBOSITY is set. Call it before the
-// first client. The SDK itself never does.
+// first client. The SDK itself never does. From 1.65 on gRPC uses Abseil's log, so this drops all lines of that.
 void SilenceGrpcLog();
 
 }  // namespace v0

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "storage/rocksdb/database/opened_db.h"
 #include "storage/rocksdb/database/rocks_options.h"
 #include "tests/unit/storage/hint_test_support.h"
 #include "tests/unit/storage/test_support.h"
@@ -33,9 +34,9 @@ void DamageStartOfSecondTable(SimStore& store) {
   families.reserve(names.size());
   for (const std::string& name : names) families.emplace_back(name, options);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* opened = nullptr;
+  OpenedDb opened = nullptr;
   ASSERT_EQ(rocksdb::DB::Open(options, path, families, &handles, &opened).ToString(), "OK");
-  std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db = TakeOpened(&opened);
   for (rocksdb::ColumnFamilyHandle* handle : handles) ASSERT_TRUE(db->DestroyColumnFamilyHandle(handle).ok());
   rocksdb::ColumnFamilyMetaData before;
   db->GetColumnFamilyMetaData(&before);

@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/model/ring/slot.h"
 #include "storage/hints/hint_format.h"
+#include "storage/rocksdb/database/opened_db.h"
 #include "tests/unit/storage/hint_test_support.h"
 
 namespace henge::storage_test {
@@ -45,10 +46,10 @@ class HintStoreTest : public ::testing::Test {
     options.env = &hints.base.env;
     options.enable_blob_files = true;
     options.info_log = std::make_shared<SilentLogger>();
-    rocksdb::DB* opened = nullptr;
+    OpenedDb opened = nullptr;
     rocksdb::Status status = rocksdb::DB::Open(options, hints.base.options.data_dir + "/data", &opened);
     ASSERT_TRUE(status.ok()) << status.ToString();
-    std::unique_ptr<rocksdb::DB> db(opened);
+    std::unique_ptr<rocksdb::DB> db = TakeOpened(&opened);
     rocksdb::WriteOptions sync;
     sync.sync = true;
     ASSERT_TRUE(db->Put(sync, key, value).ok());

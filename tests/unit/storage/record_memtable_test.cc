@@ -12,6 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/runtime/xoshiro.h"
+#include "storage/rocksdb/database/opened_db.h"
 
 namespace henge::storage_test {
 namespace record_memtable_test {
@@ -25,10 +26,10 @@ class Database {
     options.create_if_missing = true;
     options.allow_concurrent_memtable_write = false;
     if (memtables != nullptr) options.memtable_factory = std::move(memtables);
-    rocksdb::DB* opened = nullptr;
+    OpenedDb opened = nullptr;
     const rocksdb::Status status = rocksdb::DB::Open(options, "/db", &opened);
     EXPECT_TRUE(status.ok()) << status.ToString();
-    db_.reset(opened);
+    db_ = TakeOpened(&opened);
   }
 
   rocksdb::DB* operator->() const { return db_.get(); }

@@ -16,6 +16,7 @@
 #include <string>
 #include <thread>
 
+#include "storage/rocksdb/database/opened_db.h"
 #include "storage/rocksdb/database/rocks_options.h"
 #include "tests/unit/storage/test_support.h"
 
@@ -153,9 +154,9 @@ TEST_F(WritePaceTest, TablesAreWrittenAtThisPaceExceptInSimulatedStores) {
 
   std::string folder = (std::filesystem::temp_directory_path() / "henge_pace_XXXXXX").string();
   ASSERT_NE(mkdtemp(folder.data()), nullptr);
-  rocksdb::DB* opened = nullptr;
+  OpenedDb opened = nullptr;
   ASSERT_TRUE(rocksdb::DB::Open(options, folder + "/data", &opened).ok());
-  std::unique_ptr<rocksdb::DB> real(opened);
+  std::unique_ptr<rocksdb::DB> real = TakeOpened(&opened);
   const std::string value(2000, 'v');
   ASSERT_TRUE(real->Put(rocksdb::WriteOptions(), "key", value).ok());
   EXPECT_EQ(options.rate_limiter->GetTotalBytesThrough(), 0) << "the log never waits";
