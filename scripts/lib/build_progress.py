@@ -3,6 +3,7 @@
 Usage: build_progress.py BUILD_DIRECTORY JOBS [TARGET...]
 """
 
+import functools
 import os
 import re
 import subprocess
@@ -15,18 +16,54 @@ from progress import Progress
 STEP_PREFIX = "step: "
 # Rough seconds of a slow core. Only their ratios matter.
 LINK_COST = 0.3
-UNIT_COST = 6.0
-SOURCE_BYTES_PER_SECOND = 5000
+PRECOMPILED_COST = 13.0
+SINGLE_SOURCE_COST = 4.0
+SOURCE_BYTES_PER_SECOND = 12_000
+# Coroutines and tests become much more code than their text.
+COROUTINE_BYTES_PER_SECOND = 7_500
+TEST_BYTES_PER_SECOND = 4_500
+HEADER_BYTES_PER_SECOND = 48_000
+# Each unit that includes one of these libraries compiles many of its templates.
+LARGE_LIBRARIES = ("CLI/", "grpcpp/", "httplib", "nlohmann/")
+LARGE_LIBRARY_COST = 6.5
+TOP = Path(__file__).resolve().parents[2]
+
+
+@functools.cache
+def text_of(file: Path) -> str:
+    return file.read_text(encoding="utf-8", errors="replace")
+
+
+def included_by(file: Path) -> set[Path]:
+    """Only the files of this tree. The others are precompiled."""
+    return {TOP / name for name in re.findall(r'#include "(.*)"', text_of(file)) if (TOP / name).is_file()}
+
+
+def cost_of_unit(unit: Path) -> float:
+    sources = included_by(unit)
+    headers: set[Path] = set()
+    unread = list(sources)
+    while unread:
+        further = included_by(unread.pop()) - headers
+        headers |= further
+        unread += further
+    code, declarations = "".join(map(text_of, sources)), "".join(map(text_of, headers))
+    libraries = sum(f"#include <{name}" in code + declarations for name in LARGE_LIBRARIES)
+    bytes_per_second = SOURCE_BYTES_PER_SECOND
+    if any(source.is_relative_to(TOP / "tests") for source in sources):
+        bytes_per_second = TEST_BYTES_PER_SECOND
+    elif "co_await" in code:
+        bytes_per_second = COROUTINE_BYTES_PER_SECOND
+    return len(code) / bytes_per_second + len(declarations) / HEADER_BYTES_PER_SECOND + libraries * LARGE_LIBRARY_COST
 
 
 def cost_of(build: Path, step: str) -> float:
     if not step.startswith("Building "):
         return LINK_COST
     unit = build / step.split()[-1].removesuffix(".o")
-    if not unit.name.startswith("unity_"):
-        return UNIT_COST
-    sources = [Path(name) for name in re.findall(r'#include "(.*)"', unit.read_text(encoding="utf-8"))]
-    return UNIT_COST + sum(source.stat().st_size for source in sources if source.exists()) / SOURCE_BYTES_PER_SECOND
+    if unit.name.startswith("unity_"):
+        return cost_of_unit(unit)
+    return PRECOMPILED_COST if unit.suffix == ".gch" else SINGLE_SOURCE_COST
 
 
 def planned_steps(build: Path, targets: list[str]) -> list[str]:
