@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "coordinator/dispatch/own_commands.h"
+#include "coordinator/own_commands/own_commands.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/stored_key.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "coordinator/dispatch/expiry_sweep.h"
+#include "coordinator/own_commands/expiry_sweep.h"
 #include "coordinator/watch/key_tracker.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"

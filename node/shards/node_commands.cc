@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "coordinator/dispatch/expiry_sweep.h"
-#include "coordinator/dispatch/own_commands.h"
+#include "coordinator/own_commands/expiry_sweep.h"
+#include "coordinator/own_commands/own_commands.h"
 #include "coordinator/watch/key_tracker.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/dispatch/command_dispatcher.h"
-#include "coordinator/dispatch/own_commands.h"
+#include "coordinator/own_commands/own_commands.h"
 #include "core/model/messages/range_message.h"
 #include "sequencer/cache/cache_holder.h"
 #include "sites/shard/site_shard.h"

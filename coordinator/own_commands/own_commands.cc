@@ -1,4 +1,4 @@
-#include "coordinator/dispatch/own_commands.h"
+#include "coordinator/own_commands/own_commands.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,10 +1,10 @@
-#include "coordinator/dispatch/expiry_sweep.h"
+#include "coordinator/own_commands/expiry_sweep.h"
 
 #include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "coordinator/dispatch/own_commands.h"
+#include "coordinator/own_commands/own_commands.h"
 #include "core/model/messages/expired_events.h"
 #include "core/runtime/timer_await.h"
 
