@@ -35,7 +35,10 @@ void Replica::Impl::NoteForReaping(const std::optional<ReapPlaces::Place>& place
   if (reaping_ == nullptr || !place.has_value()) return;
   reaping_->places.Note(place);
   const std::span<const MemberId> owners = ring_->Owners(place->partition);
-  if (!owners.empty() && owners.front() == self_) ++reaping_->deletes;
+  if (owners.empty() || owners.front() != self_) return;
+  ++reaping_->deletes;
+  const auto backlog = reaping_->backlogs.find(place->partition);
+  if (backlog != reaping_->backlogs.end()) backlog->second.NoteArrival();
 }
 
 // Whether the owners are erasing exactly this record.

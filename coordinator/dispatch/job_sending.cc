@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kClientDelayMax(2000);
 
-// A write that has succeeded may ask its client to slow down (T61). The wait is here, since other nodes would take a
-// sequencer that waits for a silent one.
+// A write that has succeeded may ask its client to slow down, for a copy (T61) or for the reaping. The wait is here,
+// since other nodes would take a sequencer that waits for a silent one.
 JobDone AfterClientDelay(DispatchCore* core, SequencedCallPtr call, MonotonicTime deadline, JobDone done) {
   return [core, call = std::move(call), deadline, done = std::move(done)](SequencedCall& ended) mutable {
     if (!ended.reply.status.ok() || ended.reply.retry_after_ms == 0) return done(ended);
@@ -53,9 +53,7 @@ void SendCall(DispatchCore& core, SequencedCallPtr call, MonotonicTime deadline,
     return done(*call);
   }
   call->request.budget = deadline - now + waited;  // the coordinator takes the wait off again
-  const ClusterState& state = core.ring->state();
-  if (IsMutation(call->request.op) && (!state.swaps.empty() || state.FindSplit() != nullptr))
-    done = AfterClientDelay(&core, call, deadline, std::move(done));
+  if (IsMutation(call->request.op)) done = AfterClientDelay(&core, call, deadline, std::move(done));
   core.cluster.SendJob(std::move(call), now - waited, std::move(done));
 }
 

@@ -15,10 +15,12 @@ constexpr Duration kWriteDelayMax = std::chrono::milliseconds(128);
 // A delay ends by itself if no round confirms it, as when the partition has got another leader.
 constexpr Duration kWriteDelayLife = std::chrono::minutes(1);
 
+Duration HalfOfDelay(Duration delay) { return delay > kWriteDelayMin ? delay / 2 : Duration{0}; }
+
 }  // namespace
 
 void ReapBacklog::NoteFullRound(const FullRound& round, MonotonicTime now) {
-  was_full_ = true;
+  pass_records_ += round.records;
   delay_ = WriteDelay(now);
   delays_until_ = now + kWriteDelayLife;
   // The search for the records takes time too, and so do the pauses. So a round must be well ahead of the writers.
@@ -26,12 +28,14 @@ void ReapBacklog::NoteFullRound(const FullRound& round, MonotonicTime now) {
   const bool is_largest = round.records >= kRecordsMax || round.key_bytes >= kKeyBytesMax;
   const bool is_outrun = is_largest ? 2 * round.inflow > round.records
                                     : round.records >= kLargeRoundRecords && round.inflow > 2 * round.records;
-  if (is_outrun) delay_ = std::clamp(4 * delay_, kWriteDelayMin, kWriteDelayMax);
+  // Long keys fill a round early. While a pass over the partition finds few of them, the reaper is not behind.
+  if (is_outrun && pass_records_ >= kRecordsMax) delay_ = std::clamp(4 * delay_, kWriteDelayMin, kWriteDelayMax);
+  if (8 * round.inflow < round.records) delay_ = HalfOfDelay(delay_);
 }
 
 void ReapBacklog::NoteEnd() {
-  delay_ = delay_ > kWriteDelayMin ? delay_ / 2 : Duration{0};
-  if (!std::exchange(was_full_, false)) scale_ = std::max<size_t>(scale_ / 2, 1);
+  delay_ = HalfOfDelay(delay_);
+  if (std::exchange(pass_records_, 0) == 0) scale_ = std::max<size_t>(scale_ / 2, 1);
 }
 
 size_t ReapBacklog::RecordsMax(size_t usual) const { return std::max(usual, std::min(usual * scale_, kRecordsMax)); }

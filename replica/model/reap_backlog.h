@@ -1,4 +1,4 @@
-// Keeps the rounds of one partition ahead of its writers (docs/design/0015-reaping.md, "Speed").
+// Keeps the rounds of one partition ahead of its writers (docs/design/0015-reaping.md, "Keeping up").
 //
 // Pure; the leader of the partition keeps one while its rounds are full. Rounds follow each other, and each takes some
 // round trips however few records it has. So they first grow. Only if the largest rounds don't keep up either, the
@@ -18,6 +18,10 @@ class ReapBacklog {
   static constexpr size_t kRecordsMax = 131'072;  // of a round
   static constexpr size_t kKeyBytesMax = size_t{4} << 20;
 
+  // Counts a deleted or expiring record that has been stored in the partition.
+  void NoteArrival() { ++arrivals_; }
+  uint64_t arrivals() const { return arrivals_; }
+
   // A round that has left records for the next one.
   struct FullRound {
     size_t records = 0;
@@ -36,8 +40,9 @@ class ReapBacklog {
   bool is_over() const { return scale_ == 1 && delay_ == Duration{0}; }
 
  private:
-  size_t scale_ = 1;       // a round takes so many times the usual records
-  bool was_full_ = false;  // a round since the last NoteEnd()
+  size_t scale_ = 1;         // a round takes so many times the usual records
+  size_t pass_records_ = 0;  // of the full rounds since the last NoteEnd()
+  uint64_t arrivals_ = 0;
   Duration delay_{0};
   MonotonicTime delays_until_;
 };

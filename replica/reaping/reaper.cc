@@ -186,7 +186,7 @@ Task<void> Reaper::Reap(PartitionId partition) {
     const ReapBacklog::FullRound round{.records = found.size(), .key_bytes = found.key_bytes};
     // The time that a round waits for its budget says nothing about its speed.
     if (!hindrance.has_value()) co_await AwaitTurn(found.size());
-    const Counts before = found.is_full ? CountRecords() : Counts();
+    const Counts before = found.is_full ? CountRecords(partition) : Counts();
     if (!hindrance.has_value()) {
       if (!found.records.empty()) end = co_await RoundAlone(partition, std::move(found.records));
       if (!found.shared.empty()) co_await ReapShared(partition, std::move(found.shared));
@@ -234,6 +234,7 @@ void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* f
   } else if (member_.IsHeld(key.bucket, *object)) {
     if (reapable || HasLeftItsPages(*object, now_ms)) {
       (HoldsPages(*object) ? found->held : found->expired).push_back(key);
+      found->key_bytes += key.key.size();
       books_.places.Note(ReapPlaces::Place{key.partition, SegmentOf(key.bucket, key.key)});
     } else {
       Fold(&*object);  // only its expiry is a reason to look again
@@ -249,19 +250,18 @@ void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* f
   }
 }
 
-Reaper::Counts Reaper::CountRecords() const {
-  Counts counts{.deletes = books_.deletes, .ever_stored = figures_.erased};
+Reaper::Counts Reaper::CountRecords(PartitionId partition) {
+  Counts counts{.arrivals = books_.backlogs[partition].arrivals(), .ever_stored = figures_.erased};
   for (const BucketKeys& keys : engine_.CountKeys(env_.clock.WallNow().time_since_epoch().count()))
     counts.ever_stored += keys.records;
   return counts;
 }
 
-// A renewal of a key counts as a delete, but adds no record. The shard's writes are spread over the partitions in which
-// it is at work.
+// The renewal of a key counts as an arrival, but adds no record.
 void Reaper::NoteFullRound(PartitionId partition, ReapBacklog::FullRound round, const Counts& before) {
-  const Counts after = CountRecords();
+  const Counts after = CountRecords(partition);
   const uint64_t added = after.ever_stored - std::min(after.ever_stored, before.ever_stored);
-  round.inflow = std::min(after.deletes - before.deletes, added) / workers_;
+  round.inflow = std::min(after.arrivals - std::min(after.arrivals, before.arrivals), added);
   ReapBacklog& backlog = books_.backlogs[partition];
   backlog.NoteFullRound(round, env_.clock.Now());
   if (backlog.WriteDelay(env_.clock.Now()) > Duration{0}) ++figures_.slowing_rounds;

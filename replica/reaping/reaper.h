@@ -82,7 +82,7 @@ class Reaper {
   struct Found {
     Records records;
     Records shared = {};
-    size_t key_bytes = 0;                 // of both
+    size_t key_bytes = 0;                 // of all
     std::vector<RecordKey> held;          // heads whose pages are to be given up, or whose siblings are to be joined
     std::vector<RecordKey> expired = {};  // keys without pages, whose event is still to be published
     bool is_full = false;
@@ -93,7 +93,7 @@ class Reaper {
   };
 
   struct Counts {
-    uint64_t deletes = 0;      // as ReapBooks::deletes
+    uint64_t arrivals = 0;     // as in the partition's ReapBacklog
     uint64_t ever_stored = 0;  // the records of the node, and those that this shard has erased
   };
 
@@ -112,7 +112,8 @@ class Reaper {
   void NoteSetback(PartitionId partition);
   Task<Found> Find(PartitionId partition, ReapPlaces::Segments segments, std::string cursor);
   void Consider(const RecordKey& key, const StoredRecord& stored, Found* found);
-  Counts CountRecords() const;
+  // From the first call on, the partition has a backlog that counts its arrivals.
+  Counts CountRecords(PartitionId partition);
   // `before` was taken as the round began.
   void NoteFullRound(PartitionId partition, ReapBacklog::FullRound round, const Counts& before);
   void NoteEnd(PartitionId partition);

@@ -12,6 +12,13 @@ namespace {
 // for both, however long they take: a slow disk would otherwise end each round.
 bool ComesToAnEnd(ReapAnswer answer) { return answer == ReapAnswer::kWorking || answer == ReapAnswer::kDraining; }
 
+// A large round has calls of megabytes, and comes about when the members are busiest. If it got only the usual time, it
+// could be given up again and again, and nothing would be erased.
+int TimeScaleOf(const ReapRequest& request) {
+  constexpr size_t kRecordsOfUsualTime = 32'768;
+  return 1 + static_cast<int>(request.records.size() / kRecordsOfUsualTime);
+}
+
 }  // namespace
 
 Era RoundPhases::NewestRound(PartitionId partition) const {
@@ -50,7 +57,8 @@ Task<PhaseEnd> RoundPhases::Prove(ReapRequest request) {
 Task<PhaseEnd> RoundPhases::AskAll(ReapRequest request, std::vector<MemberId> missing) {
   PhaseEnd end{.votes = std::vector<uint32_t>(request.records.size())};
   // Once some owners have erased, the others should, too.
-  const int patience = request.call.phase == ReapPhase::kErase || request.call.phase == ReapPhase::kForget ? 4 : 1;
+  const bool has_erased = request.call.phase == ReapPhase::kErase || request.call.phase == ReapPhase::kForget;
+  const int patience = (has_erased ? 4 : 1) * TimeScaleOf(request);
   MonotonicTime until = env_.clock.Now() + patience * options_.patience;
   co_await SleepUntil(env_.executor, NextTick(env_.clock.Now()));
   while (!missing.empty()) {
@@ -88,8 +96,9 @@ Completion<absl::StatusOr<ReapReply>> RoundPhases::Ask(MemberId member, ReapRequ
     member_.Serve(std::move(request), [answer](ReapReply reply) mutable { answer.Set(std::move(reply)); });
     return answer;
   }
-  env_.transport.Call(member, ControlRequest{ControlKind::kReap, EncodeReapRequest(request)},
-                      env_.clock.Now() + options_.call_time_max, [answer](absl::StatusOr<PeerReply> reply) mutable {
+  const MonotonicTime deadline = env_.clock.Now() + TimeScaleOf(request) * options_.call_time_max;
+  env_.transport.Call(member, ControlRequest{ControlKind::kReap, EncodeReapRequest(request)}, deadline,
+                      [answer](absl::StatusOr<PeerReply> reply) mutable {
                         const auto* control = reply.ok() ? std::get_if<ControlReply>(&*reply) : nullptr;
                         if (control != nullptr) {
                           answer.Set(DecodeReapReply(control->body));

@@ -68,10 +68,12 @@ TEST_F(KeyEventsScenario, APushComesBeforeThePopsOfItsWaiters) {
 
 TEST_F(KeyEventsScenario, KeysThatExpireTogetherHaveTheirEventsAtOnce) {
   constexpr size_t kKeys = 1500;
-  Do(owners_[0], {"EVAL", "for i = 1, ARGV[1] do redis.call('SET', i, 1, 'PX', 300) end", "0", absl::StrCat(kKeys)});
-  scene_.Run(milliseconds(100));
+  const int64_t expires_at_ms = scene_.WallMs() + 3000;
+  Do(owners_[0], {"EVAL", "for i = 1, ARGV[1] do redis.call('SET', i, 1, 'PXAT', ARGV[2]) end", "0",
+                  absl::StrCat(kKeys), absl::StrCat(expires_at_ms)});
+  scene_.Run(milliseconds(expires_at_ms - 100 - scene_.WallMs()));
   events_->clear();
-  scene_.Run(milliseconds(350));
+  scene_.Run(milliseconds(300));
   EXPECT_THAT(*events_, ::testing::AllOf(::testing::SizeIs(kKeys), ::testing::Each(::testing::EndsWith("expired"))));
 }
 

@@ -107,9 +107,9 @@ TEST_F(ReapGroupsTest, RequestsThatAreSlowDuringARoundDelayTheNextOnes) {
   const double rate_max = rounds_->rate();
   Store(0, 1000, deleted_);
   Start();
-  for (int i = 0; i < 200 && Begins().empty(); ++i) rig_.loop.Pass(milliseconds(100));
+  for (int i = 0; i < 2000 && Begins().empty(); ++i) rig_.loop.Pass(milliseconds(10));
   ASSERT_EQ(Begins().size(), 1u);
-  rig_.loop.Pass(milliseconds(150));
+  rig_.loop.Pass(milliseconds(115));
   for (int i = 0; i < 10; ++i) rounds_->ObserveForeground(milliseconds(60), rig_.clock.now);
   rounds_->Take(0, rig_.clock.now + seconds(2));
   EXPECT_LT(rounds_->rate(), rate_max * 0.5) << "requests that are not slow leave half of it";

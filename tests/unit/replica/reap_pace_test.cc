@@ -52,10 +52,27 @@ TEST(ReapBacklogTest, AnOldBacklogSlowsNobodyDown) {
   EXPECT_TRUE(backlog.is_over());
 }
 
+TEST(ReapBacklogTest, LongKeysSlowWritersDownOnlyIfAPassFindsMany) {
+  const ReapBacklog::FullRound round{.records = kUsual, .key_bytes = ReapBacklog::kKeyBytesMax, .inflow = kUsual};
+  ReapBacklog backlog;
+  for (size_t records = kUsual; records < kLargest; records += kUsual) backlog.NoteFullRound(round, kStart);
+  EXPECT_EQ(backlog.WriteDelay(kStart), Duration{0});
+  backlog.NoteFullRound(round, kStart);
+  EXPECT_EQ(backlog.WriteDelay(kStart), milliseconds(1));
+}
+
+TEST(ReapBacklogTest, TheDelayEndsWithinAPassIfTheWritersDo) {
+  ReapBacklog backlog;
+  for (int round = 0; round < 2; ++round) backlog.NoteFullRound({.records = kLargest, .inflow = kLargest}, kStart);
+  ASSERT_EQ(backlog.WriteDelay(kStart), milliseconds(4));
+  for (int round = 0; round < 3; ++round) backlog.NoteFullRound({.records = kLargest}, kStart);
+  EXPECT_EQ(backlog.WriteDelay(kStart), Duration{0});
+}
+
 TEST(ReapBacklogTest, ItIsOverAfterSomeLooksWithoutAFullRound) {
   ReapBacklog backlog;
-  backlog.NoteFullRound({.records = kUsual, .key_bytes = ReapBacklog::kKeyBytesMax, .inflow = kUsual}, kStart);
-  EXPECT_EQ(backlog.WriteDelay(kStart), milliseconds(1)) << "long keys fill a round, too";
+  backlog.NoteFullRound({.records = kLargest, .inflow = kLargest}, kStart);
+  EXPECT_EQ(backlog.WriteDelay(kStart), milliseconds(1));
   backlog.NoteEnd();
   EXPECT_EQ(backlog.WriteDelay(kStart), Duration{0});
   EXPECT_EQ(backlog.RecordsMax(kUsual), 4 * kUsual);
