@@ -1,11 +1,13 @@
 #include "coordinator/dispatch/command_dispatcher.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
 #include "coordinator/dispatch/command_run.h"
 #include "coordinator/dispatch/job_sending.h"
+#include "coordinator/dispatch/read_batcher.h"
 #include "coordinator/dispatch/typed_operation.h"
 #include "coordinator/replies.h"
 #include "core/model/ring/slot.h"
@@ -47,9 +49,12 @@ PartitionId FirstPartitionOf(const CommandRequest& request, const ClusterState& 
 
 CommandDispatcher::CommandDispatcher(CoordinatorOptions options, ShardEnvironment environment, CommandCluster& cluster,
                                      RingPtr ring)
-    : core_{.options = options, .env = environment, .cluster = cluster} {
+    : core_{.options = options, .env = environment, .cluster = cluster},
+      reads_(std::make_unique<ReadBatcher>(core_, requests_, std::bind_front(&CommandDispatcher::Serve, this))) {
   UpdateRing(std::move(ring));
 }
+
+CommandDispatcher::~CommandDispatcher() = default;
 
 void CommandDispatcher::UpdateRing(RingPtr ring) {
   const RingPtr before = std::exchange(core_.ring, std::move(ring));
@@ -80,14 +85,14 @@ void CommandDispatcher::Handle(CommandRequest request, std::unique_ptr<const Com
     call.reply().replies.assign(replies, call.Fail(DrainingError()));
     return reply(std::move(call.reply()));
   }
-  requests_.Spawn(Serve(std::move(request), std::move(rights), waited, std::move(reply)));
+  ArrivedRequest arrived{std::move(request), std::move(rights), waited, std::move(reply)};
+  if (!reads_->TryToAdd(&arrived)) requests_.Spawn(Serve(std::move(arrived)));
 }
 
-Task<void> CommandDispatcher::Serve(CommandRequest request, std::unique_ptr<const CommandRights> rights,
-                                    Duration waited, ReplyFn reply) {
-  CommandRun run(core_, *rights, std::move(request), waited);
+Task<void> CommandDispatcher::Serve(ArrivedRequest arrived) {
+  CommandRun run(core_, *arrived.rights, std::move(arrived.request), arrived.waited);
   CommandReply result = co_await run.Run();
-  reply(std::move(result));
+  arrived.reply(std::move(result));
 }
 
 bool CommandDispatcher::Takes(const ClientRequest& request) const {

@@ -15,6 +15,9 @@
 
 namespace henge {
 
+class ReadBatcher;
+struct ArrivedRequest;
+
 // The partition that the first command of `request` probably uses.
 PartitionId FirstPartitionOf(const CommandRequest& request, const ClusterState& state);
 
@@ -22,6 +25,7 @@ class CommandDispatcher {
  public:
   // `cluster` outlives it.
   CommandDispatcher(CoordinatorOptions options, ShardEnvironment environment, CommandCluster& cluster, RingPtr ring);
+  ~CommandDispatcher();
 
   // `reply` runs once, perhaps within the call. `waited`: as for Coordinator::Handle.
   using ReplyFn = absl::AnyInvocable<void(CommandReply)>;
@@ -40,7 +44,7 @@ class CommandDispatcher {
   void Drain(Closure idle);
 
  private:
-  Task<void> Serve(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited, ReplyFn reply);
+  Task<void> Serve(ArrivedRequest arrived);
   Task<void> ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
   // None if it has to be tried again, since its bucket was paused.
   Task<std::optional<ClientReply>> TryOperation(const ClientRequest* asked, MonotonicTime deadline, Duration waited);
@@ -55,6 +59,7 @@ class CommandDispatcher {
   bool any_typed_ = false;
   std::map<BucketId, MonotonicTime> converted_at_;  // at the latest; by the lasting ids
   std::map<PartitionId, MonotonicTime> split_at_;   // likewise, of the last tablet that has left each partition
+  const std::unique_ptr<ReadBatcher> reads_;
   TaskScope requests_;
 };
 

@@ -157,7 +157,7 @@ TEST_F(CommandDispatcherTest, AnAnswerThatFitsNoJobIsAnError) {
   for (const JobResult& result :
        {JobResult{}, JobResult{.replies = {kOne, kOne}}, JobResult{.need = JobResult::Need::kDatabase},
         JobResult{.need = JobResult::Need::kListing, .database = 5}}) {
-    Begin({.commands = {{"GET", "a"}}});
+    Begin({.commands = {{"STRLEN", "a"}}});
     Answer(result);
     EXPECT_THAT(reply_.replies, ElementsAre(StartsWith("-ERR")));
   }
