@@ -20,6 +20,14 @@ std::atomic_ref<char*> Link(const char* entry, int level) {
 
 char* Follow(const char* entry, int level) { return Link(entry, level).load(std::memory_order_acquire); }
 
+// The links and the key of an entry often lie in two lines of the cache, which then load at the same time.
+void PrefetchEntry(const char* entry) {
+  constexpr ptrdiff_t kUsualKeyBytes = 32;
+  if (entry == nullptr) return;
+  __builtin_prefetch(entry - sizeof(char*));
+  __builtin_prefetch(entry + kUsualKeyBytes);
+}
+
 }  // namespace
 
 // With calloc() the pages of unused buckets stay untouched, so an idle store doesn't pay for them.
@@ -94,7 +102,8 @@ char* BucketedSkipList::Descend(char* at, int top, char* beyond, const char* bou
     char* next = Follow(at, level);
     while (next != nullptr && next != beyond) {
       // Each entry misses the processor's caches. The one to compare next, if this one is too great, loads meanwhile.
-      if (level > 0) __builtin_prefetch(Follow(at, level - 1));
+      if (level > 0) PrefetchEntry(Follow(at, level - 1));
+      PrefetchEntry(next);
       if (bound != nullptr && order_.Compare(next, bound) >= 0) break;
       at = next;
       next = Follow(at, level);

@@ -12,6 +12,7 @@
 #include "build_choices.h"
 #include "core/base/byte_codec.h"
 #include "core/base/limits.h"
+#include "storage/records/key_format.h"
 #include "storage/rocksdb/memtable/bucketed_skip_list.h"
 
 namespace henge {
@@ -27,15 +28,33 @@ constexpr size_t kShareOfBuckets = 16;
 constexpr size_t kKeyTrailerBytes = 8;
 
 // An entry of RocksDB is the length of its key, the key, and the value.
+rocksdb::Slice KeyOfEntry(const MemTableRep::KeyComparator& compare, const char* entry) {
+  constexpr uint8_t kOneByteLengths = 128;
+  const auto length = static_cast<uint8_t>(*entry);
+  return length < kOneByteLengths ? rocksdb::Slice(entry + 1, length) : compare.decode_key(entry);
+}
+
 class EntryOrder final : public BucketedSkipList::Order {
  public:
   explicit EntryOrder(const MemTableRep::KeyComparator& compare) : compare_(compare) {}
 
-  int Compare(const char* a, const char* b) const override { return compare_(a, b); }
+  // RocksDB's comparison takes three virtual calls, so it decides only between the versions of one key. Most keys
+  // differ in their first bytes, and the rest of them needn't be in the processor's cache then.
+  int Compare(const char* a, const char* b) const override {
+    rocksdb::Slice first = KeyOfEntry(compare_, a);
+    rocksdb::Slice second = KeyOfEntry(compare_, b);
+    first.remove_suffix(kKeyTrailerBytes);
+    second.remove_suffix(kKeyTrailerBytes);
+    for (size_t i = 0; i < std::min({kLeafKeyBytes, first.size(), second.size()}); ++i) {
+      if (first[i] != second[i]) return static_cast<uint8_t>(first[i]) - static_cast<uint8_t>(second[i]);
+    }
+    const int order = first.compare(second);
+    return order != 0 ? order : compare_(a, b);
+  }
 
   // The first four bytes of the key, without the bits that no partition uses. All metadata has the last rank.
   uint32_t Rank(const char* entry) const override {
-    const rocksdb::Slice key = compare_.decode_key(entry);
+    const rocksdb::Slice key = KeyOfEntry(compare_, entry);
     uint64_t first = 0;
     for (size_t i = 0; i < sizeof(uint32_t); ++i) {
       first = first << 8 | (i + kKeyTrailerBytes < key.size() ? static_cast<uint8_t>(key[i]) : 0);
