@@ -87,8 +87,8 @@ class Replica::Impl final : public BatchReplica {
   void CheckAmnesia(RecordKey key, Dot seen, AmnesiaFn done);
   LeaseReply Lease(const LeaseRequest& request);
   // Serves a peer's scan, with all checks.
-  void ServeScan(ScanRequest request, PeerReplyFn reply);
-  void Scan(ScanRequest request, PeerReplyFn reply);
+  void ServeScan(MemberId from, ScanRequest request, PeerReplyFn reply);
+  void Scan(MemberId from, ScanRequest request, PeerReplyFn reply);
   bool IsKnown(const std::vector<uint64_t>& known, const RecordKey& key, const StoredRecord& record) const;
   // Refuses a request unless this node holds the partition and the sender names its present layout epoch (P33).
   absl::Status Fence(PartitionId partition, LayoutEpoch epoch);

@@ -39,7 +39,7 @@ absl::Status Replica::Impl::Fence(PartitionId partition, LayoutEpoch epoch) {
 
 absl::Status Replica::Impl::CheckKey(const RecordKey& key) const { return CheckRecordKey(*ring_, key); }
 
-void Replica::Impl::ServeScan(ScanRequest request, PeerReplyFn reply) {
+void Replica::Impl::ServeScan(MemberId from, ScanRequest request, PeerReplyFn reply) {
   const PartitionId partition = request.partition;
   absl::Status status = Fence(partition, request.epoch);
   if (status.ok() && request.range.has_value()) {
@@ -48,16 +48,17 @@ void Replica::Impl::ServeScan(ScanRequest request, PeerReplyFn reply) {
   if (status.ok() && !request.for_exchange) status = CheckWhole(partition);
   if (status.ok()) status = CheckNotBehind(partition, request.era);
   if (!status.ok()) return reply(std::move(status));
-  if (request.for_exchange || !IsInDoubt(partition)) return Scan(std::move(request), std::move(reply));
+  if (request.for_exchange || !IsInDoubt(partition)) return Scan(from, std::move(request), std::move(reply));
   size_t bytes = request.cursor.size() + request.known.size() * sizeof(uint64_t);
   if (request.range.has_value()) bytes += request.range->start.size() + request.range->end.size();
   if (absl::Status room = reaping_->doubts.CheckRoom(bytes); !room.ok()) return reply(std::move(room));
-  reaping_->doubts.Await(partition, bytes, [this, request = std::move(request), reply = std::move(reply)]() mutable {
-    ServeScan(std::move(request), std::move(reply));
-  });
+  reaping_->doubts.Await(partition, bytes,
+                         [this, from, request = std::move(request), reply = std::move(reply)]() mutable {
+                           ServeScan(from, std::move(request), std::move(reply));
+                         });
 }
 
-void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
+void Replica::Impl::Scan(MemberId from, ScanRequest request, PeerReplyFn reply) {
   const uint32_t bytes_max = request.bytes_max == 0 ? kScanBytesDefault : request.bytes_max;
   // The era of the call, because the records are at least as new.
   const Era era = EraOf(request.partition);
@@ -84,8 +85,11 @@ void Replica::Impl::Scan(ScanRequest request, PeerReplyFn reply) {
     reply(PeerReply(std::move(scanned)));
   };
   const size_t bytes = std::min<size_t>(bytes_max, kPeerFrameBytesMax / 2);
+  const bool is_new_member = ring_->Holds(request.partition, from) && !ring_->IsOwner(request.partition, from);
   if (request.range.has_value()) {
     engine_.ReadRange(request.partition, *request.range, bytes, env_.executor, std::move(done));
+  } else if (request.for_exchange && is_new_member) {
+    engine_.ScanForMove(request.partition, std::move(request.cursor), bytes, env_.executor, std::move(done));
   } else if (request.for_exchange) {
     engine_.Scan(request.partition, std::move(request.cursor), bytes, env_.executor, std::move(done));
   } else {
@@ -121,7 +125,8 @@ void Replica::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadl
     reply(absl::DeadlineExceededError("the request's deadline had passed when it came"));
     return;
   }
-  if (auto* scan = std::get_if<ScanRequest>(&request)) return impl_->ServeScan(std::move(*scan), std::move(reply));
+  if (auto* scan = std::get_if<ScanRequest>(&request))
+    return impl_->ServeScan(from, std::move(*scan), std::move(reply));
   const RecordKey* key = nullptr;
   LayoutEpoch epoch;
   Era era;

@@ -39,6 +39,8 @@ class WorkerFactory {
  public:
   virtual ~WorkerFactory() = default;
   virtual std::unique_ptr<BatchWorker> MakeWorker(const char* name, BatchWorker::Handler handler) = 0;
+  // Returns a factory for work that no client waits for. Its workers get less of a busy processor than the others.
+  virtual WorkerFactory& background() { return *this; }
 };
 
 }  // namespace henge

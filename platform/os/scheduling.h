@@ -11,4 +11,8 @@ namespace henge {
 // privilege.
 absl::Status LetRunningThreadsFinish();
 
+// Raises the nice value of the calling thread, for good. It then gets about a tenth of the time of each other thread
+// that wants its core, and all of an idle one. Needs no privilege.
+absl::Status LowerPriorityOfThisThread();
+
 }  // namespace henge

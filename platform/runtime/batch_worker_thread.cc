@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "platform/os/scheduling.h"
 #include "platform/os/thread_name.h"
 
 namespace henge {
@@ -15,8 +16,8 @@ constexpr std::chrono::steady_clock::duration kGrowMax = std::chrono::millisecon
 
 }  // namespace
 
-BatchWorkerThread::BatchWorkerThread(std::string name, Handler handler)
-    : name_(std::move(name)), handler_(std::move(handler)), thread_([this] { Run(); }) {}
+BatchWorkerThread::BatchWorkerThread(std::string name, Handler handler, ThreadPriority priority)
+    : name_(std::move(name)), handler_(std::move(handler)), thread_([this, priority] { Run(priority); }) {}
 
 BatchWorkerThread::~BatchWorkerThread() { Stop(); }
 
@@ -43,8 +44,10 @@ void BatchWorkerThread::Stop() {
   thread_.join();
 }
 
-void BatchWorkerThread::Run() {
+void BatchWorkerThread::Run(ThreadPriority priority) {
   NameThisThread(name_);
+  // discarded: the work gets done at any priority
+  if (priority == ThreadPriority::kLow) LowerPriorityOfThisThread().IgnoreError();
   for (;;) {
     Batch batch;
     {
@@ -73,6 +76,11 @@ void BatchWorkerThread::LetGrow(std::unique_lock<std::mutex>& lock) {
 
 std::unique_ptr<BatchWorker> ThreadWorkerFactory::MakeWorker(const char* name, BatchWorker::Handler handler) {
   return std::make_unique<BatchWorkerThread>(name, std::move(handler));
+}
+
+std::unique_ptr<BatchWorker> ThreadWorkerFactory::Background::MakeWorker(const char* name,
+                                                                         BatchWorker::Handler handler) {
+  return std::make_unique<BatchWorkerThread>(name, std::move(handler), ThreadPriority::kLow);
 }
 
 }  // namespace henge

@@ -18,10 +18,12 @@
 
 namespace henge {
 
+enum class ThreadPriority : uint8_t { kNormal, kLow };
+
 // Thread-safe, with the exceptions in batch_worker.h. Owned by the caller of the factory.
 class BatchWorkerThread final : public BatchWorker {
  public:
-  BatchWorkerThread(std::string name, Handler handler);
+  BatchWorkerThread(std::string name, Handler handler, ThreadPriority priority = ThreadPriority::kNormal);
   ~BatchWorkerThread() override;
   BatchWorkerThread(const BatchWorkerThread&) = delete;
   BatchWorkerThread& operator=(const BatchWorkerThread&) = delete;
@@ -33,7 +35,7 @@ class BatchWorkerThread final : public BatchWorker {
   using SteadyTime = std::chrono::steady_clock::time_point;
   using Batch = std::vector<std::unique_ptr<WorkItem>>;
 
-  void Run();
+  void Run(ThreadPriority priority);
   // Waits while the batch may still grow.
   void LetGrow(std::unique_lock<std::mutex>& lock);
 
@@ -59,6 +61,14 @@ class ThreadWorkerFactory final : public WorkerFactory {
  public:
   // `name` is also the name of the thread.
   std::unique_ptr<BatchWorker> MakeWorker(const char* name, BatchWorker::Handler handler) override;
+  WorkerFactory& background() override { return background_; }
+
+ private:
+  struct Background final : WorkerFactory {
+    std::unique_ptr<BatchWorker> MakeWorker(const char* name, BatchWorker::Handler handler) override;
+  };
+
+  Background background_;
 };
 
 }  // namespace henge

@@ -44,8 +44,8 @@ Task<void> FormerRecords::DeleteEqual(PartitionId partition, std::shared_ptr<Seg
   std::string cursor;
   for (bool goes_on = !segments->left.empty(); goes_on;) {
     Completion<absl::StatusOr<StoreEngine::Page>> read;
-    engine_.Scan(partition, std::move(cursor), kPassPageBytes, env_.executor,
-                 [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
+    engine_.ScanForMove(partition, std::move(cursor), kPassPageBytes, env_.executor,
+                        [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
     absl::StatusOr<StoreEngine::Page> page = co_await read;
     if (!page.ok() || stopped_) break;
     for (auto& [key, stored] : page->items) {
@@ -74,8 +74,8 @@ Task<std::optional<bool>> FormerRecords::DropWhole(PartitionId partition, std::s
   bool is_shared = true;
   for (bool goes_on = true; goes_on && is_shared;) {
     Completion<absl::StatusOr<StoreEngine::Page>> read;
-    engine_.Scan(partition, std::move(cursor), kPassPageBytes, env_.executor,
-                 [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
+    engine_.ScanForMove(partition, std::move(cursor), kPassPageBytes, env_.executor,
+                        [read](absl::StatusOr<StoreEngine::Page> page) mutable { read.Set(std::move(page)); });
     absl::StatusOr<StoreEngine::Page> page = co_await read;
     if (stopped_ || ring_->Epoch(partition) != segments->epoch) co_return false;
     if (!page.ok() || pass.listed_bytes > kDropListBytesMax) co_return std::nullopt;

@@ -186,7 +186,11 @@ class StoreEngine : public MetaStore {
   };
   using ScanDone = absl::AnyInvocable<void(absl::StatusOr<Page>)>;
   virtual void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) = 0;
-  // The same, but seeks past the pages of collections, and past all buckets but `only` unless that is 0.
+  // The same for a move, on workers that leave the processor to clients' requests first.
+  virtual void ScanForMove(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) {
+    Scan(partition, std::move(cursor), bytes_max, loop, std::move(done));
+  }
+  // As Scan, but seeks past the pages of collections, and past all buckets but `only` unless that is 0.
   virtual void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
                         ScanDone done) = 0;
 

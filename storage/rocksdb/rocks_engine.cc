@@ -41,10 +41,15 @@ absl::Status RocksEngine::Start(rocksdb::Env& env, WorkerFactory& workers) {
   parts_.commit_worker = workers.MakeWorker("commit", [this](auto work) { RunCommits(std::move(work)); });
   parts_.read_worker =
       std::make_unique<WorkerPool>(workers, "read", read_workers(), [this](auto work) { RunReads(std::move(work)); });
-  // Clients wait for single records, and a node that gives data away scans hundreds of pages at once.
+  // Clients wait for single records, and a node that helps to rebuild another scans hundreds of pages at once.
   parts_.scan_worker = std::make_unique<WorkerPool>(workers, "scan", std::min(read_workers(), kScanWorkers),
                                                     [this](auto work) { RunReads(std::move(work)); });
-  StartTableWorker(workers);
+  // These threads are always busy during a move. At the usual priority each step of a request would wait for them.
+  if (parts_.flush_bytes == 0) {
+    parts_.move_worker = std::make_unique<WorkerPool>(workers.background(), "move", kScanWorkers,
+                                                      [this](auto work) { RunReads(std::move(work)); });
+  }
+  StartTableWorker(workers.background());
   parts_.space->Start(parts_, workers);
   return absl::OkStatus();
 }

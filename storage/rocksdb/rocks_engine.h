@@ -41,6 +41,7 @@ class RocksEngine final : public StoreEngine {
   void ReadBlocking(std::vector<RecordKey> keys, Executor& loop, ReadDone done) override;
   void Commit(std::vector<CommitItem> items, Executor& loop, CommitDone done) override;
   void Scan(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override;
+  void ScanForMove(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop, ScanDone done) override;
   void ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
                 ScanDone done) override;
   void ReadRange(PartitionId partition, const RecordRange& range, size_t bytes_max, Executor& loop,

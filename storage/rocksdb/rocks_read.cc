@@ -280,6 +280,13 @@ void RocksEngine::Scan(PartitionId partition, std::string cursor, size_t bytes_m
   parts_.scan_worker->Submit(std::make_unique<ScanJob>(partition, std::move(cursor), bytes_max, loop, std::move(done)));
 }
 
+void RocksEngine::ScanForMove(PartitionId partition, std::string cursor, size_t bytes_max, Executor& loop,
+                              ScanDone done) {
+  uses_.fetch_add(1, std::memory_order_relaxed);
+  BatchWorker& worker = parts_.move_worker != nullptr ? *parts_.move_worker : *parts_.scan_worker;
+  worker.Submit(std::make_unique<ScanJob>(partition, std::move(cursor), bytes_max, loop, std::move(done)));
+}
+
 void RocksEngine::ScanKeys(PartitionId partition, BucketId only, std::string cursor, size_t bytes_max, Executor& loop,
                            ScanDone done) {
   uses_.fetch_add(1, std::memory_order_relaxed);

@@ -75,6 +75,7 @@ absl::Status CloseRocksBase(RocksBase& base) {
   if (base.commit_worker != nullptr) base.commit_worker->Stop();
   if (base.read_worker != nullptr) base.read_worker->Stop();
   if (base.scan_worker != nullptr) base.scan_worker->Stop();
+  if (base.move_worker != nullptr) base.move_worker->Stop();
   base.snapshots->ReleaseAll(*base.db);
   base.sticky->Disarm();
   rocksdb::Status status;

@@ -62,6 +62,7 @@ struct RocksBase {
   std::unique_ptr<BatchWorker> read_worker;
   std::unique_ptr<BatchWorker> scan_worker;   // null in a store of hints
   std::unique_ptr<BatchWorker> table_worker;  // the same, and in a deterministic one
+  std::unique_ptr<BatchWorker> move_worker;   // null wherever table_worker is
 
   size_t flush_bytes = 0;            // a deterministic store flushes after this many bytes; 0: RocksDB decides
   uint64_t flush_every_commits = 0;  // and after this many commits; 0: by bytes alone

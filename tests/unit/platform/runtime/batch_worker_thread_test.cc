@@ -1,6 +1,9 @@
 // The worker on a thread, tested with several threads. tests/contract/batch_worker_contract_test.cc has the rest.
 #include "platform/runtime/batch_worker_thread.h"
 
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <array>
 #include <future>
 #include <thread>
@@ -120,6 +123,23 @@ TEST(BatchWorkerThreadTest, StopDoesNotWaitForABatchToGrow) {
     worker.Stop();
     EXPECT_EQ(handled, 50);
   }
+}
+
+int NiceValueOfWorker(WorkerFactory& factory) {
+  int value = 0;
+  const auto worker = factory.MakeWorker("test", [&value](const Batch&) { value = getpriority(PRIO_PROCESS, 0); });
+  worker->Submit(std::make_unique<WorkItem>());
+  worker->Stop();
+  return value;
+}
+
+TEST(BatchWorkerThreadTest, OnlyBackgroundWorkersHaveALowerPriority) {
+  constexpr int kNiceMax = 19;
+  const int usual = getpriority(PRIO_PROCESS, 0);
+  ThreadWorkerFactory factory;
+  EXPECT_EQ(NiceValueOfWorker(factory.background()), std::min(usual + 10, kNiceMax));
+  EXPECT_EQ(NiceValueOfWorker(factory), usual);
+  EXPECT_EQ(getpriority(PRIO_PROCESS, 0), usual);
 }
 
 }  // namespace batch_worker_thread_test
