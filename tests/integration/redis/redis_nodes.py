@@ -56,7 +56,11 @@ class RedisNodes(clusters.HengeCluster):
     def await_state(self):
         """Until all have the same cluster state, and it is past the first."""
         def agree():
-            versions = {one["status"]["state_version"] for one in self.run(["status"], TIMEOUT_S)["members"]}
+            try:
+                members = self.run(["status"], TIMEOUT_S)["members"]
+            except processes.Failure:  # a node whose links have just come back can't serve yet
+                return False
+            versions = {one["status"]["state_version"] for one in members}
             return len(versions) == 1 and versions != {1}
         self.await_that("one cluster state", agree, TIMEOUT_S)
 
