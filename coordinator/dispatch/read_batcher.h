@@ -51,7 +51,7 @@ class ReadBatcher {
   bool TryToAdd(ArrivedRequest* arrived);
 
  private:
-  // What the reads of one job have in common: the bucket's id, the route, and the form of the replies.
+  // The reads of one job have the same bucket id, route and protocol.
   using Destination = std::tuple<uint64_t, std::string_view, RespVersion>;
   struct Read {
     ArrivedRequest arrived;

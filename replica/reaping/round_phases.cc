@@ -12,8 +12,7 @@ namespace {
 // for both, however long they take: a slow disk would otherwise end each round.
 bool ComesToAnEnd(ReapAnswer answer) { return answer == ReapAnswer::kWorking || answer == ReapAnswer::kDraining; }
 
-// A large round has calls of megabytes, and comes about when the members are busiest. If it got only the usual time, it
-// could be given up again and again, and nothing would be erased.
+// The calls of a large round have megabytes, so their timeouts grow with its records.
 int TimeScaleOf(const ReapRequest& request) {
   constexpr size_t kRecordsOfUsualTime = 32'768;
   return 1 + static_cast<int>(request.records.size() / kRecordsOfUsualTime);
