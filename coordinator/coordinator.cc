@@ -76,9 +76,31 @@ bool LacksTimeLimit(const CoordinatorCore& core, const ClientRequest& request, c
          UndoesLaterWrites(request.op, ReplacesAll(request), core.ring->ConflictOf(key.bucket));
 }
 
+// Counts a write that leaves something to reap. Returns its refusal if such writes outrun the reaping. A reply that was
+// held back would make the client take this node for a silent one.
+std::optional<ClientReply> Throttle(CoordinatorCore& core, const ClientRequest& request, const RecordKey& key,
+                                    MonotonicTime now) {
+  WriteThrottle* const throttle = core.reaping == nullptr ? nullptr : core.reaping->ThrottleOf(key.bucket);
+  if (throttle == nullptr || !IsMutation(request.op) || IsLockOp(request.op)) return std::nullopt;
+  if (!core.ring->IsOwner(key.partition, core.options.self)) return std::nullopt;
+  const Bucket* const bucket = core.ring->state().FindBucket(key.bucket);
+  const bool expires = request.expires_at_ms != 0 || request.ttl_ms.value_or(bucket->ttl_ms) != 0;
+  if (request.op != ClientOp::kDelete && !expires) return std::nullopt;
+  const std::optional<Duration> retry_after = throttle->RetryAfter(now);
+  if (!retry_after.has_value()) {
+    throttle->Take(1, now);
+    return std::nullopt;
+  }
+  ClientReply refusal = MakeReply(core, ThrottledError(), MutationOutcome::kNotApplied);
+  refusal.retry_after_ms = std::chrono::ceil<std::chrono::milliseconds>(*retry_after).count();
+  return refusal;
+}
+
 Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicTime now, ReplyOutlet* outlet) {
   absl::StatusOr<CheckedRequest> checked = CheckRequest(request, *core->ring, core->options, now);
   if (!checked.ok()) return AtOnce(MakeReply(*core, checked.status(), MutationOutcome::kNotApplied));
+  if (std::optional<ClientReply> refusal = Throttle(*core, request, checked->key, now))
+    return AtOnce(*std::move(refusal));
   if (IsMutation(request.op) && request.op_id.IsNone()) {
     request.op_id = {core->env.random.Next64(), core->env.random.Next64()};
   }

@@ -1,15 +1,11 @@
-// Keeps the rounds of one partition ahead of its writers (docs/design/0015-reaping.md, "Keeping up").
+// Sizes the rounds of one partition, so that they stay ahead of its writers (docs/design/0015-reaping.md).
 //
 // Pure; the leader of the partition keeps one while its rounds are full. Rounds follow each other, and each takes some
-// round trips however few records it has. So they first grow. Only if the largest rounds don't keep up either, the
-// sequencer holds back the replies to writes.
+// round trips however few records it has. So they grow with the writers' rate.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
-
-#include "core/base/time.h"
 
 namespace henge {
 
@@ -20,31 +16,23 @@ class ReapBacklog {
 
   // Counts a deleted or expiring record that has been stored in the partition.
   void NoteArrival() { ++arrivals_; }
-  uint64_t arrivals() const { return arrivals_; }
-
-  // A round that has left records for the next one.
-  struct FullRound {
-    size_t records = 0;
-    size_t key_bytes = 0;
-    uint64_t inflow = 0;  // the deleted or expiring records that clients have added while it ran
-  };
-  void NoteFullRound(const FullRound& round, MonotonicTime now);
-  // The reaper has come to the end of the partition.
+  void NoteRoundBegin() { arrivals_ = 0; }
+  // Notes a round of so many records that has left others for the next one.
+  void NoteFullRound(size_t records);
+  // Notes a round that has failed. Its calls may have been too large for a slow link.
+  void NoteFailure();
+  // Notes that the reaper has come to the end of the partition.
   void NoteEnd();
 
   // Returns the records of the next round, given those of a round without a backlog.
   size_t RecordsMax(size_t usual) const;
-  // Returns for how long a write's reply is held back, for each of its records.
-  Duration WriteDelay(MonotonicTime now) const { return now < delays_until_ ? delay_ : Duration{0}; }
-  // Whether it has nothing to remember.
-  bool is_over() const { return scale_ == 1 && delay_ == Duration{0}; }
+  // Returns whether rounds have their usual size.
+  bool is_over() const { return scale_ == 1; }
 
  private:
-  size_t scale_ = 1;         // a round takes so many times the usual records
-  size_t pass_records_ = 0;  // of the full rounds since the last NoteEnd()
-  uint64_t arrivals_ = 0;
-  Duration delay_{0};
-  MonotonicTime delays_until_;
+  size_t scale_ = 1;             // a round takes so many times the usual records
+  uint64_t arrivals_ = 0;        // since the last round began
+  bool had_full_round_ = false;  // since the last NoteEnd()
 };
 
 }  // namespace henge

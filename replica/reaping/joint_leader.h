@@ -21,7 +21,9 @@ class JointLeader {
  public:
   virtual ~JointLeader() = default;
 
-  // Whether all sites are in reach, so that a round is worth trying.
+  // Whether the links to all other sites are open.
+  virtual bool ReachesAllSites() const = 0;
+  // Whether this is the first site and all others are in reach, so that a round is worth trying.
   virtual bool MayBegin() const = 0;
   // Only at the first site.
   virtual Task<JointEnd> Lead(PartitionId partition, std::vector<ReapRecord> records) = 0;

@@ -60,7 +60,8 @@ Reaper::Reaper(ReapingOptions options, AntiEntropyPlace place, ShardEnvironment 
       budgets_(budgets),
       ring_(std::move(ring)),
       liveness_(std::make_shared<const LivenessSnapshot>()),
-      phases_(options_, place.self, environment, member, books, ring_, std::move(behind)) {}
+      phases_(options_, place.self, environment, member, books, ring_, std::move(behind)),
+      watch_(environment, engine, books, figures, [this](BucketId bucket) { return CanReap(bucket); }) {}
 
 void Reaper::Start() {
   counted_at_ = env_.clock.Now();
@@ -86,6 +87,17 @@ std::optional<ReapWait> Reaper::Hindrance(PartitionId partition) const {
     }
   }
   return std::nullopt;
+}
+
+// A member that is only suspected counts as up: that happens under the very load that needs a throttle.
+bool Reaper::CanReap(BucketId bucket) const {
+  const ClusterState& state = ring_->state();
+  if (stopped_ || !state.moves.empty()) return false;
+  if (state.FindBucket(bucket) == nullptr || state.FindSwap(bucket) != nullptr) return false;
+  if (state.FindShared(bucket) != nullptr && (joint_ == nullptr || !joint_->ReachesAllSites())) return false;
+  return std::ranges::none_of(state.members, [this](const Member& member) {
+    return TakesPart(member) && liveness_->Of(member.id) == Liveness::kDead;
+  });
 }
 
 void Reaper::UpdateRing(RingPtr ring) {
@@ -140,6 +152,7 @@ Task<void> Reaper::Run() {
     const Duration pause = options_.interval / 2 + Duration(static_cast<int64_t>(env_.random.Next64() % span));
     next_look_ = env_.clock.Now() + std::max(pause, rest);
     co_await SleepUntil(env_.executor, next_look_);
+    watch_.Check();
     FillQueue();
     std::vector<Completion<bool>> ends(std::min(queue_.size(), options_.rounds_at_once));
     for (const Completion<bool>& end : ends) scope_.Spawn(Work(end));
@@ -183,10 +196,10 @@ Task<void> Reaper::Reap(PartitionId partition) {
     // Operators learn of the records that wait, and only of those.
     if (hindrance.has_value()) waits_[partition] = *hindrance;
     RoundEnd end = hindrance.has_value() ? RoundEnd::kFailed : RoundEnd::kDone;
-    const ReapBacklog::FullRound round{.records = found.size(), .key_bytes = found.key_bytes};
+    const size_t records = found.size();
     // The time that a round waits for its budget says nothing about its speed.
-    if (!hindrance.has_value()) co_await AwaitTurn(found.size());
-    const Counts before = found.is_full ? CountRecords(partition) : Counts();
+    if (!hindrance.has_value()) co_await AwaitTurn(records);
+    if (found.is_full) books_.backlogs[partition].NoteRoundBegin();
     if (!hindrance.has_value()) {
       if (!found.records.empty()) end = co_await RoundAlone(partition, std::move(found.records));
       if (!found.shared.empty()) co_await ReapShared(partition, std::move(found.shared));
@@ -195,11 +208,15 @@ Task<void> Reaper::Reap(PartitionId partition) {
     }
     if (end == RoundEnd::kFailed) {
       books_.places.Add(partition, segments);
-      if (hindrance.has_value()) books_.backlogs.erase(partition);  // slower writers would not help
+      if (found.is_full) books_.backlogs[partition].NoteFailure();
       if (!hindrance.has_value()) NoteSetback(partition);
       co_return;
     }
-    if (found.is_full) NoteFullRound(partition, round, before);
+    if (found.is_full) {
+      books_.backlogs[partition].NoteFullRound(records);
+      has_backlog_ = true;
+      watch_.Check();  // this pass may take minutes
+    }
     // A few busy records must not delay the rest of the partition.
     differs = differs || end == RoundEnd::kPartly;
     segments = found.left;
@@ -248,24 +265,6 @@ void Reaper::Consider(const RecordKey& key, const StoredRecord& stored, Found* f
   } else {
     books_.places.Note(ReapPlaces::PlaceOf(key, *object));  // it may expire later
   }
-}
-
-Reaper::Counts Reaper::CountRecords(PartitionId partition) {
-  Counts counts{.arrivals = books_.backlogs[partition].arrivals(), .ever_stored = figures_.erased};
-  for (const BucketKeys& keys : engine_.CountKeys(env_.clock.WallNow().time_since_epoch().count()))
-    counts.ever_stored += keys.records;
-  return counts;
-}
-
-// The renewal of a key counts as an arrival, but adds no record.
-void Reaper::NoteFullRound(PartitionId partition, ReapBacklog::FullRound round, const Counts& before) {
-  const Counts after = CountRecords(partition);
-  const uint64_t added = after.ever_stored - std::min(after.ever_stored, before.ever_stored);
-  round.inflow = std::min(after.arrivals - std::min(after.arrivals, before.arrivals), added);
-  ReapBacklog& backlog = books_.backlogs[partition];
-  backlog.NoteFullRound(round, env_.clock.Now());
-  if (backlog.WriteDelay(env_.clock.Now()) > Duration{0}) ++figures_.slowing_rounds;
-  has_backlog_ = true;
 }
 
 void Reaper::NoteEnd(PartitionId partition) {

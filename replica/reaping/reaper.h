@@ -26,6 +26,7 @@
 #include "replica/background_budget.h"
 #include "replica/model/reap_books.h"
 #include "replica/model/reap_wait.h"
+#include "replica/reaping/backlog_watch.h"
 #include "replica/reaping/joint_leader.h"
 #include "replica/reaping/reap_member.h"
 #include "replica/reaping/reap_message.h"
@@ -92,11 +93,6 @@ class Reaper {
     size_t size() const { return records.size() + shared.size() + held.size() + expired.size(); }
   };
 
-  struct Counts {
-    uint64_t arrivals = 0;     // as in the partition's ReapBacklog
-    uint64_t ever_stored = 0;  // the records of the node, and those that this shard has erased
-  };
-
   enum class RoundEnd : uint8_t {
     kDone,    // each record is erased, or was written again
     kPartly,  // the owners differ in some records
@@ -112,10 +108,6 @@ class Reaper {
   void NoteSetback(PartitionId partition);
   Task<Found> Find(PartitionId partition, ReapPlaces::Segments segments, std::string cursor);
   void Consider(const RecordKey& key, const StoredRecord& stored, Found* found);
-  // From the first call on, the partition has a backlog that counts its arrivals.
-  Counts CountRecords(PartitionId partition);
-  // `before` was taken as the round began.
-  void NoteFullRound(PartitionId partition, ReapBacklog::FullRound round, const Counts& before);
   void NoteEnd(PartitionId partition);
   // Has the sequencer use the keys, in jobs of up to `job_keys`.
   Task<void> TouchHeld(std::vector<RecordKey> held, size_t job_keys);
@@ -141,6 +133,8 @@ class Reaper {
   bool Leads(PartitionId partition) const;
   // The reason why no round in the partition can end at present.
   std::optional<ReapWait> Hindrance(PartitionId partition) const;
+  // Returns whether only the load can keep the bucket's records from being erased.
+  bool CanReap(BucketId bucket) const;
 
   const ReapingOptions options_;
   const AntiEntropyPlace place_;
@@ -153,6 +147,7 @@ class Reaper {
   RingPtr ring_;
   LivenessPtr liveness_;
   RoundPhases phases_;
+  BacklogWatch watch_;
   JointLeader* joint_ = nullptr;
   Touch touch_;
   std::map<PartitionId, ReapPlaces::Segments> deferred_;  // have shared records that wait for another site

@@ -47,8 +47,8 @@ struct ReapingFigures : FigureSet {
   Counter erased{this, "henge_reaped_records_total", "Deleted and expired records that were erased here."};
   Counter folded{this, "henge_reaped_vectors_total", "Records whose version vector lost entries here (P40)."};
   Counter discarded{this, "henge_reaping_copies_discarded_total", "Partitions whose old copy was discarded (P24)."};
-  Counter slowing_rounds{this, "henge_reaping_slowdowns_total",
-                         "Rounds after which writes were slowed down, because they outran the reaping."};
+  Counter slowdowns{this, "henge_reaping_slowdowns_total",
+                    "Periods of 15 s in which a shard has slowed a bucket's writes down, which outran the reaping."};
   Gauge due{this, "henge_reaping_partitions_due", "Partitions in which this node has something to reap."};
 };
 

@@ -12,9 +12,8 @@ namespace {
 
 // A collection or a long string changes about one record for so many bytes.
 constexpr size_t kBytesOfChangedRecord = 4096;
-// Of one job. Only a command with many keys gets more than the usual delay, and that stays below clients' timeouts.
-constexpr Duration kReapingDelayUsual = std::chrono::milliseconds(32);
-constexpr Duration kReapingDelayMax = std::chrono::seconds(1);
+// While a throttle limits the writes, a job takes so many commands of a pipeline.
+constexpr size_t kThrottledCommandsMax = 32;
 
 Task<void> TellEnd(Endings endings, absl::AnyInvocable<void(absl::Status)> done) {
   absl::Status status;
@@ -36,25 +35,35 @@ bool TypedSequencer::NeedsSuccessor(const Job& job) const {
          });
 }
 
-Duration TypedSequencer::ReapingDelay(const Job& job) const {
-  const auto backlog = core_.reaping.backlogs.find(job.call->key.partition);
-  if (backlog == core_.reaping.backlogs.end() || !job.mutates()) return Duration{0};
-  return backlog->second.WriteDelay(core_.env.clock.Now());
+WriteThrottle* TypedSequencer::ThrottleOf(const Job& job) const {
+  const bool is_plain_write = job.mutates() && !job.commands().wait.has_value();
+  return is_plain_write ? core_.reaping.ThrottleOf(job.call->key.bucket) : nullptr;
+}
+
+absl::Status TypedSequencer::CheckThrottle(Job* job) const {
+  const WriteThrottle* const throttle = ThrottleOf(*job);
+  if (throttle == nullptr) return absl::OkStatus();
+  const std::optional<Duration> retry_after = throttle->RetryAfter(core_.env.clock.Now());
+  if (!retry_after.has_value()) return absl::OkStatus();
+  job->client_delay = *retry_after;
+  return ThrottledError();
 }
 
 // The delay of one job is bounded, so a deep pipeline has to go in many small ones.
 size_t TypedSequencer::CommandsMax(const Job& job) const {
-  const Duration delay = ReapingDelay(job);
-  if (delay == Duration{0}) return job.commands_max;
-  return std::clamp<size_t>(static_cast<size_t>(kReapingDelayUsual / delay), 1, job.commands_max);
+  const WriteThrottle* const throttle = ThrottleOf(job);
+  const bool is_limited = throttle != nullptr && throttle->rate().has_value();
+  return is_limited ? std::min(job.commands_max, kThrottledCommandsMax) : job.commands_max;
 }
 
-Duration TypedSequencer::DelayOfWriter(const Job& job, const JobKeyspace& keys) const {
+Duration TypedSequencer::DelayOfWriter(const Job& job, const JobKeyspace& keys) {
   if (job.commands().wait.has_value()) return Duration{0};
-  const auto records = static_cast<int64_t>(keys.used().size() + job.call->bytes / kBytesOfChangedRecord);
-  const Duration for_reaping = std::min(static_cast<int64_t>(keys.used().size()) * ReapingDelay(job), kReapingDelayMax);
+  const size_t records = keys.used().size() + job.call->bytes / kBytesOfChangedRecord;
+  WriteThrottle* const throttle = ThrottleOf(job);
+  const Duration for_reaping = throttle == nullptr ? Duration{0} : throttle->Take(records, core_.env.clock.Now());
   if (copies_ == nullptr || copies_->empty()) return for_reaping;
-  return std::max(for_reaping, records * copies_->DelayOf(core_.ring->state(), job.call->key, core_.env.clock.Now()));
+  const Duration for_record = copies_->DelayOf(core_.ring->state(), job.call->key, core_.env.clock.Now());
+  return std::max(for_reaping, static_cast<int64_t>(records) * for_record);
 }
 
 void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {

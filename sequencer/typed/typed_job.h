@@ -57,7 +57,7 @@ struct TypedJob {
 
   LargeWork::Token large = {};  // once that has used many keys
   bool has_long_turn = false;
-  Duration client_delay{0};  // for so long the client's node holds the reply back (T61)
+  Duration client_delay{0};  // for so long the client's node holds the reply (T61) or a retry back
   // For the waiting lines:
   std::shared_ptr<void> claim = {};                      // until a claim has run
   MonotonicTime gives_way_until = MonotonicTime::max();  // set when it first does

@@ -247,6 +247,7 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   }
   HENGE_RETURN_IF_ERROR(CheckMayRun(*job));
   if (EndsWithoutTurn(job) || FlushesCache(job)) return absl::OkStatus();
+  HENGE_RETURN_IF_ERROR(CheckThrottle(job));
   HENGE_CHECK(!tenure.alone() || job->call->request.consistency.mode == QuorumMode::kSloppy);  // T7
   HENGE_CHECK(!job->Is(WaitStep::kListen));  // T39: a command does nothing while it waits
 
@@ -419,7 +420,12 @@ void TypedSequencer::NoteIfCrossed(const CommandJob& job, size_t command, const 
 
 void TypedSequencer::Reply(Job* job, const absl::Status& status) {
   SequencedCall& call = *job->call;
-  if (absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status)) return Refuse(call, status);
+  if (absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status)) {
+    Refuse(call, status);
+    if (job->effect != Job::Effect::kWrote)
+      call.reply.retry_after_ms = job->client_delay / std::chrono::milliseconds(1);
+    return;
+  }
   if (!status.ok() && !absl::IsUnknown(status)) return Refuse(call, absl::UnavailableError(status.message()));
   SequencedReply& reply = call.reply;
   reply.status = status;

@@ -101,9 +101,11 @@ class TypedSequencer {
   // Whether its keys are paused, or lie elsewhere by now. Then it ends without an effect (T47, T60).
   bool NeedsSuccessor(const Job& job) const;
   // How long the client of a write has to wait, so that the copy of its keys (T61), or their reaping, catches up.
-  Duration DelayOfWriter(const Job& job, const JobKeyspace& keys) const;
-  // The delay for each record of a write while the reaping of its partition is behind.
-  Duration ReapingDelay(const Job& job) const;
+  Duration DelayOfWriter(const Job& job, const JobKeyspace& keys);
+  // Returns null unless the job writes into a bucket with many dead records.
+  WriteThrottle* ThrottleOf(const Job& job) const;
+  // Refuses a write that would have to wait too long for the reaping, and notes when its client may try again.
+  absl::Status CheckThrottle(Job* job) const;
   // Returns how many of its commands a run may begin.
   size_t CommandsMax(const Job& job) const;
   Task<void> Settle(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);

@@ -22,12 +22,14 @@ constexpr Duration kFailureShownFor = std::chrono::minutes(1);
 
 }  // namespace
 
-bool JointRounds::MayBegin() const {
+bool JointRounds::ReachesAllSites() const {
   const SiteState& sites = core_.sites();
-  if (!sites.is_first() || sites.own().behind || core_.feeds.size() != sites.Others().size()) return false;
+  if (sites.own().behind || core_.feeds.size() != sites.Others().size()) return false;
   return std::ranges::all_of(
       core_.feeds, [this](const auto& one) { return core_.IsOpen(*one.second) && one.second->link.same_map; });
 }
+
+bool JointRounds::MayBegin() const { return core_.sites().is_first() && ReachesAllSites(); }
 
 std::string JointRounds::WaitsFor() const { return core_.now() < failed_at_ + kFailureShownFor ? failure_ : ""; }
 

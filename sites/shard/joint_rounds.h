@@ -18,6 +18,7 @@ class JointRounds final : public JointLeader {
   // All outlive it.
   JointRounds(ShardCore& core, JournalKeeper& keeper, JointPart& own) : core_(core), keeper_(keeper), own_(own) {}
 
+  bool ReachesAllSites() const override;
   bool MayBegin() const override;
   Task<JointEnd> Lead(PartitionId partition, std::vector<ReapRecord> records) override;
   void ShipAgain(const RecordKey& key, size_t bytes) override { keeper_.OfferAgain(key, bytes); }

@@ -41,20 +41,23 @@ void KeyCounts::Apply(BucketId bucket, const KeyChange& change, int64_t now_ms) 
   OfBucket& counts = buckets_[bucket];
   Remove(change.before, 1, &counts);
   Add(change.after, now_ms, &counts);
+  if (!change.after.exists()) ++counts.erased;
 }
 
 std::vector<BucketKeys> KeyCounts::At(int64_t now_ms) const {
   std::vector<BucketKeys> all;
   all.reserve(buckets_.size());
   for (const auto& [bucket, counts] : buckets_) {
-    BucketKeys keys{.bucket = bucket, .records = counts.records, .live = counts.lasting};
+    BucketKeys keys{.bucket = bucket, .records = counts.records, .live = counts.lasting, .erased = counts.erased};
     for (const auto& [kind, count] : counts.expiring) {
       const int64_t left = kind.slot_end_ms() - now_ms;
       if (left <= 0) continue;
       const bool passing = left < kind.slot_width_ms();
       keys.estimated = keys.estimated || passing;
       const double share = passing ? static_cast<double>(left) / static_cast<double>(kind.slot_width_ms()) : 1.0;
-      keys.live += static_cast<uint64_t>(std::llround(static_cast<double>(count) * share));
+      const auto live = static_cast<uint64_t>(std::llround(static_cast<double>(count) * share));
+      keys.live += live;
+      keys.undecided += count - std::min(count, live);
     }
     all.push_back(keys);
   }

@@ -105,33 +105,6 @@ class PageRecordsScenario : protected WithBackupFolder, public DispatcherScene {
   const std::string longest_ = std::string(kKeyBytesMax - kPartitionTagBytes, 'k');
 };
 
-TEST_F(PageRecordsScenario, WritersThatOutrunTheReapingAreSlowedDownAndReadersAreNot) {
-  static constexpr size_t kCommands = 1000;
-  const auto time_of = [this](const CommandWords& words, const std::string& last_reply) {
-    const SimTime begun = scene_.scheduler().now();
-    const CommandReply reply = Call(other_, {.commands = std::vector(kCommands, words)});
-    EXPECT_EQ(reply.replies.size(), kCommands);
-    EXPECT_EQ(reply.replies.back(), last_reply);
-    return scene_.scheduler().now() - begun;
-  };
-  EXPECT_LT(time_of({"INCR", "k"}, ":1000\r\n"), seconds(1));
-  const PartitionId partition = HeadOf("k").partition;
-  const MonotonicTime now = scene_.node(owners_[0]).clock().Now();
-  scene_.node(owners_[0]).OnEachShard([&](Shard& shard) {
-    for (int round = 0; round < 2; ++round) {
-      shard.reap_books().backlogs[partition].NoteFullRound(
-          {.records = ReapBacklog::kRecordsMax, .inflow = ReapBacklog::kRecordsMax}, now);
-    }
-  });
-  EXPECT_LT(time_of({"GET", "k"}, "$4\r\n1000\r\n"), seconds(1));
-  EXPECT_GT(time_of({"INCR", "k"}, ":2000\r\n"), milliseconds(500));
-  CommandWords many = {"MSET"};
-  for (int i = 0; i < 100; ++i) many.insert(many.end(), {absl::StrCat("key", i), "v"});
-  const SimTime begun = scene_.scheduler().now();
-  EXPECT_EQ(Do(other_, many), "+OK\r\n");
-  EXPECT_GE(scene_.scheduler().now() - begun, milliseconds(400));
-}
-
 TEST_F(PageRecordsScenario, ThePagesOfTheLongestKeyAreRepairedAndDropped) {
   scene_.node(owners_[2]).Kill();
   Fill(longest_);

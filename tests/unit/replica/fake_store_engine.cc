@@ -92,6 +92,7 @@ void FakeStoreEngine::ScanKeys(PartitionId partition, BucketId only, std::string
 }
 
 std::vector<BucketKeys> FakeStoreEngine::CountKeys(int64_t /*now_ms*/) const {
+  if (!counted.empty()) return counted;
   std::map<BucketId, uint64_t> counts;
   for (const auto& [key, record] : records) ++counts[key.bucket];
   std::vector<BucketKeys> keys;

@@ -67,6 +67,7 @@ class FakeStoreEngine final : public StoreEngine {
   bool on_disk = false;  // reads wait for ReleaseReads
   int scans = 0;         // of pages of partitions
   int leaf_scans = 0;
+  std::vector<BucketKeys> counted;  // what CountKeys() answers, unless it is empty
   DiskClass disk = DiskClass::kPlenty;
   absl::Status broken;                        // the sticky status
   absl::Status commit_error;                  // of the next commits

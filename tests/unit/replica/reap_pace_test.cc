@@ -31,50 +31,31 @@ TEST(ReapSlotsTest, ManyWaitingRecordsRaiseTheRateButNoSlotIsEndless) {
   EXPECT_EQ(slots.Take(kLargest, /*usual_rate=*/1, kStart), ReapSlots::kSlotRecordsMax);
 }
 
-TEST(ReapBacklogTest, RoundsGrowBeforeWritersAreSlowedDown) {
-  ReapBacklog backlog;
-  for (int round = 0; round < 4; ++round) {
-    const size_t records = backlog.RecordsMax(kUsual);
-    backlog.NoteFullRound({.records = records, .inflow = records}, kStart);
-    EXPECT_EQ(backlog.WriteDelay(kStart), Duration{0});
-  }
-  ASSERT_EQ(backlog.RecordsMax(kUsual), kLargest);
-  backlog.NoteFullRound({.records = kLargest, .inflow = kLargest}, kStart);
-  EXPECT_EQ(backlog.WriteDelay(kStart), milliseconds(1));
-  backlog.NoteFullRound({.records = kLargest, .inflow = kLargest}, kStart);
-  EXPECT_EQ(backlog.WriteDelay(kStart), milliseconds(4));
-  EXPECT_EQ(backlog.WriteDelay(kStart + seconds(61)), Duration{0}) << "no round has confirmed it";
+void RunFullRound(ReapBacklog* backlog, size_t arrivals) {
+  const size_t records = backlog->RecordsMax(kUsual);
+  backlog->NoteRoundBegin();
+  for (size_t i = 0; i < arrivals; ++i) backlog->NoteArrival();
+  backlog->NoteFullRound(records);
 }
 
-TEST(ReapBacklogTest, AnOldBacklogSlowsNobodyDown) {
+TEST(ReapBacklogTest, RoundsGrowWithTheWritersAndShrinkAfterAFailure) {
   ReapBacklog backlog;
-  for (int round = 0; round < 100; ++round) backlog.NoteFullRound({.records = kLargest, .inflow = kUsual}, kStart);
+  for (int round = 0; round < 5; ++round) RunFullRound(&backlog, backlog.RecordsMax(kUsual));
+  EXPECT_EQ(backlog.RecordsMax(kUsual), kLargest);
+  backlog.NoteFailure();
+  EXPECT_EQ(backlog.RecordsMax(kUsual), kLargest / 2);
+}
+
+TEST(ReapBacklogTest, AnOldBacklogGoesInUsualRounds) {
+  ReapBacklog backlog;
+  for (int round = 0; round < 100; ++round) RunFullRound(&backlog, kUsual / 8);
   EXPECT_TRUE(backlog.is_over());
-}
-
-TEST(ReapBacklogTest, LongKeysSlowWritersDownOnlyIfAPassFindsMany) {
-  const ReapBacklog::FullRound round{.records = kUsual, .key_bytes = ReapBacklog::kKeyBytesMax, .inflow = kUsual};
-  ReapBacklog backlog;
-  for (size_t records = kUsual; records < kLargest; records += kUsual) backlog.NoteFullRound(round, kStart);
-  EXPECT_EQ(backlog.WriteDelay(kStart), Duration{0});
-  backlog.NoteFullRound(round, kStart);
-  EXPECT_EQ(backlog.WriteDelay(kStart), milliseconds(1));
-}
-
-TEST(ReapBacklogTest, TheDelayEndsWithinAPassIfTheWritersDo) {
-  ReapBacklog backlog;
-  for (int round = 0; round < 2; ++round) backlog.NoteFullRound({.records = kLargest, .inflow = kLargest}, kStart);
-  ASSERT_EQ(backlog.WriteDelay(kStart), milliseconds(4));
-  for (int round = 0; round < 3; ++round) backlog.NoteFullRound({.records = kLargest}, kStart);
-  EXPECT_EQ(backlog.WriteDelay(kStart), Duration{0});
 }
 
 TEST(ReapBacklogTest, ItIsOverAfterSomeLooksWithoutAFullRound) {
   ReapBacklog backlog;
-  backlog.NoteFullRound({.records = kLargest, .inflow = kLargest}, kStart);
-  EXPECT_EQ(backlog.WriteDelay(kStart), milliseconds(1));
+  RunFullRound(&backlog, kUsual);
   backlog.NoteEnd();
-  EXPECT_EQ(backlog.WriteDelay(kStart), Duration{0});
   EXPECT_EQ(backlog.RecordsMax(kUsual), 4 * kUsual);
   backlog.NoteEnd();
   backlog.NoteEnd();

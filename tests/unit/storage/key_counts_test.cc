@@ -44,6 +44,17 @@ TEST(KeyCountsTest, TellsLiveKeysFromRecordsThatAreKept) {
   EXPECT_FALSE(keys.estimated);
   counts.Apply(kBucket, {KeyKind::Dead(), KeyKind()}, kNow);
   EXPECT_EQ(Only(counts.At(kNow)).records, 1u);
+  EXPECT_EQ(Only(counts.At(kNow)).erased, 1u);
+}
+
+TEST(KeyCountsTest, TellsTheKeysThatItOnlyEstimatesToBeExpired) {
+  const KeyKind kind = ExpiringAt(kNow + 86'400'000);
+  KeyCounts counts;
+  for (int i = 0; i < 100; ++i) counts.Apply(kBucket, {KeyKind(), kind}, kNow);
+  const BucketKeys passing = Only(counts.At(kind.slot_end_ms() - kind.slot_width_ms() / 4));
+  EXPECT_EQ(passing.live, 25u);
+  EXPECT_EQ(passing.undecided, 75u);
+  EXPECT_EQ(Only(counts.At(kind.slot_end_ms())).undecided, 0u);
 }
 
 // A steady stream of keys with one time to live: the true number of live ones is known at each instant.

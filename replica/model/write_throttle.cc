@@ -1,0 +1,77 @@
+#include "replica/model/write_throttle.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+
+namespace henge {
+namespace {
+
+// If the records still grow after so many periods at the lowest rate, something else than the load holds the rounds up,
+// such as a member's full disk. Slower writers don't help then.
+constexpr int kFutilePeriodsMax = 4;
+// One command may delete a million keys. The others don't pay for all of them.
+constexpr Duration kDebtMax = std::chrono::seconds(4);
+constexpr Duration kRetryAfterMin = std::chrono::milliseconds(20);
+constexpr double kRateGrowth = 1.25;
+
+uint64_t Growth(uint64_t before, uint64_t after) { return after - std::min(before, after); }
+
+}  // namespace
+
+// The records that were dead long ago, less all that were erased since.
+uint64_t WriteThrottle::OverdueRecords() const {
+  if (history_.size() <= kOverduePeriods) return 0;
+  const uint64_t erased = Growth(history_.front().erased, history_.back().erased);
+  return std::min(history_.back().surely_dead, Growth(erased, history_.front().surely_dead));
+}
+
+void WriteThrottle::NoteCounts(const Counts& counts) {
+  const Counts before = history_.empty() ? counts : history_.back();
+  history_.push_back(counts);
+  if (history_.size() > kOverduePeriods + 1) history_.pop_front();
+  const double written_rate =
+      static_cast<double>(std::exchange(taken_, 0)) / std::chrono::duration<double>(kPeriod).count();
+  const bool is_behind = OverdueRecords() >= kOverdueRecordsMin;
+  if (!is_behind) futile_periods_ = 0;
+  // Neither an old backlog that shrinks nor a growth of live keys is a reason to slow anybody down.
+  if (is_behind && counts.dead > before.dead && counts.records > before.records) return Tighten(written_rate);
+  if (!rate_.has_value()) return;
+  const bool catches_up_fast = 2 * Growth(counts.dead, before.dead) > Growth(before.erased, counts.erased);
+  if (!is_behind && 2 * written_rate < *rate_) {
+    rate_.reset();
+  } else if (!is_behind || catches_up_fast) {
+    *rate_ *= kRateGrowth;
+  }
+}
+
+void WriteThrottle::Tighten(double written_rate) {
+  if (rate_ == kRateMin) ++futile_periods_;
+  if (futile_periods_ >= kFutilePeriodsMax) {
+    rate_.reset();
+    return;
+  }
+  rate_ = std::max(kRateMin, std::min(rate_.value_or(written_rate), written_rate) / 2);
+}
+
+Duration WriteThrottle::Take(uint64_t records, MonotonicTime now) {
+  taken_ += records;
+  if (!rate_.has_value()) return Duration{0};
+  HENGE_CHECK(*rate_ >= kRateMin);
+  const std::chrono::duration<double> cost(static_cast<double>(records) / *rate_);
+  paid_until_ = std::min(std::max(paid_until_, now) + std::chrono::duration_cast<Duration>(cost), now + kDebtMax);
+  return std::min<Duration>(paid_until_ - now, kDelayMax);
+}
+
+std::optional<Duration> WriteThrottle::RetryAfter(MonotonicTime now) const {
+  if (!rate_.has_value() || paid_until_ <= now + kDelayMax) return std::nullopt;
+  return std::max<Duration>(paid_until_ - now - kDelayMax, kRetryAfterMin);
+}
+
+absl::Status ThrottledError() {
+  return absl::ResourceExhaustedError(
+      "this bucket's keys are deleted or expire faster than the cluster erases them: retry after the delay");
+}
+
+}  // namespace henge
