@@ -3,6 +3,7 @@
 import contextlib
 import io
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -106,7 +107,8 @@ class SuiteTest(unittest.TestCase):
         tests = Path(TOP, "tests")
         names = {name for path in tests.rglob("*.cc") for name in suite.names_in_source(path.read_text("utf-8"))}
         listed = [line.split()[1] for line in (tests / "slow/tests.txt").read_text().splitlines() if line[0] != "#"]
-        self.assertEqual([name for name in listed if name[0].isupper() and name not in names], [])
+        stems = [re.sub(r"(\.\w+/)\w+$", r"\1", name) for name in listed if name[0].isupper()]
+        self.assertEqual([name for name in stems if name not in names], [])
 
 
 if __name__ == "__main__":
