@@ -85,8 +85,9 @@ std::optional<ClientReply> Throttle(CoordinatorCore& core, const ClientRequest& 
   if (!core.ring->IsOwner(key.partition, core.options.self)) return std::nullopt;
   const Bucket* const bucket = core.ring->state().FindBucket(key.bucket);
   const bool expires = request.expires_at_ms != 0 || request.ttl_ms.value_or(bucket->ttl_ms) != 0;
-  if (request.op != ClientOp::kDelete && !expires) return std::nullopt;
-  const std::optional<Duration> retry_after = throttle->RetryAfter(now);
+  const bool deletes = request.op == ClientOp::kDelete || request.op == ClientOp::kDeleteIf;
+  if (!deletes && !expires) return std::nullopt;
+  const std::optional<Duration> retry_after = throttle->RetryAfter(1, now);
   if (!retry_after.has_value()) {
     throttle->Take(1, now);
     return std::nullopt;

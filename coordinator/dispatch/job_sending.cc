@@ -11,6 +11,7 @@ namespace henge {
 namespace {
 
 constexpr std::chrono::milliseconds kClientDelayMax(2000);
+constexpr std::chrono::milliseconds kRepeatMarginMax(500);
 
 // A write that has succeeded may ask its client to slow down, for a copy (T61) or for the reaping. The wait is here,
 // since other nodes would take a sequencer that waits for a silent one.
@@ -67,7 +68,9 @@ Task<SequencedReply> RepeatWhileRefused(DispatchCore* core, const ClientRequest*
     const Duration asked = std::chrono::milliseconds(std::clamp<int64_t>(reply.retry_after_ms, 0, INT32_MAX));
     const MonotonicTime again =
         clock.Now() + std::max(asked, PauseBeforeRepeat(/*refused=*/true, repeats, Duration{0}));
-    co_await SleepUntil(core->env.executor, std::min(again, deadline));
+    // A copy that has no time for its answer would turn a clean refusal into an unknown outcome.
+    const Duration margin = std::min<Duration>(kRepeatMarginMax, (deadline - sent) / 8);
+    co_await SleepUntil(core->env.executor, again + margin < deadline ? again : deadline);
     if (clock.Now() >= deadline) break;
     const Completion<SequencedReply> answered =
         SendCopy(*core, *envelope, *job, clock.Now() - sent, deadline, Duration{0});

@@ -344,6 +344,10 @@ constexpr EventRow kEventRows[] = {
      "All members have the new release. It becomes the cluster version in `in_s` seconds, and then no member can be "
      "downgraded.",
      "Nothing, or `henge cluster upgrade hold` to keep a rollback possible ([upgrade.md](upgrade.md))."},
+    {"WritesThrottled", Severity::kWarning,
+     "A bucket's keys are deleted or expire faster than they are erased. A shard limits its writes to "
+     "`keys_per_second`.",
+     "Add cores or nodes, or write fewer short-lived keys. The limit ends by itself ([0015](design/0015-reaping.md))."},
     {"ZoneSettingIgnored", Severity::kWarning,
      "The setting `zone` differs from the zone that the cluster has for this member. It counts only when a node joins.",
      "Change the zone with `henge cluster zone NAME ZONE`, then plan and commit. Or correct the setting."},

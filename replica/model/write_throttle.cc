@@ -11,20 +11,22 @@ namespace {
 // If the records still grow after so many periods at the lowest rate, something else than the load holds the rounds up,
 // such as a member's full disk. Slower writers don't help then.
 constexpr int kFutilePeriodsMax = 4;
-// One command may delete a million keys. The others don't pay for all of them.
-constexpr Duration kDebtMax = std::chrono::seconds(4);
-constexpr Duration kRetryAfterMin = std::chrono::milliseconds(20);
+// One command may delete a million keys. The next one must still get its turn before its client gives up.
+constexpr Duration kDebtMax = std::chrono::seconds(30);
+constexpr Duration kSmallRetryAfterMin = std::chrono::milliseconds(20);
+// A script shows its size only by running, so each refusal of a large one has cost that time.
+constexpr Duration kLargeRetryAfterMin = std::chrono::milliseconds(500);
 constexpr double kRateGrowth = 1.25;
 
 uint64_t Growth(uint64_t before, uint64_t after) { return after - std::min(before, after); }
 
 }  // namespace
 
-// The records that were dead long ago, less all that were erased since.
+// The records that were dead long ago, less all that were erased or written again since.
 uint64_t WriteThrottle::OverdueRecords() const {
   if (history_.size() <= kOverduePeriods) return 0;
-  const uint64_t erased = Growth(history_.front().erased, history_.back().erased);
-  return std::min(history_.back().surely_dead, Growth(erased, history_.front().surely_dead));
+  const uint64_t cleared = Growth(history_.front().cleared, history_.back().cleared);
+  return std::min(history_.back().surely_dead, Growth(cleared, history_.front().surely_dead));
 }
 
 void WriteThrottle::NoteCounts(const Counts& counts) {
@@ -38,7 +40,7 @@ void WriteThrottle::NoteCounts(const Counts& counts) {
   // Neither an old backlog that shrinks nor a growth of live keys is a reason to slow anybody down.
   if (is_behind && counts.dead > before.dead && counts.records > before.records) return Tighten(written_rate);
   if (!rate_.has_value()) return;
-  const bool catches_up_fast = 2 * Growth(counts.dead, before.dead) > Growth(before.erased, counts.erased);
+  const bool catches_up_fast = 2 * Growth(counts.dead, before.dead) > Growth(before.cleared, counts.cleared);
   if (!is_behind && 2 * written_rate < *rate_) {
     rate_.reset();
   } else if (!is_behind || catches_up_fast) {
@@ -60,13 +62,16 @@ Duration WriteThrottle::Take(uint64_t records, MonotonicTime now) {
   if (!rate_.has_value()) return Duration{0};
   HENGE_CHECK(*rate_ >= kRateMin);
   const std::chrono::duration<double> cost(static_cast<double>(records) / *rate_);
-  paid_until_ = std::min(std::max(paid_until_, now) + std::chrono::duration_cast<Duration>(cost), now + kDebtMax);
-  return std::min<Duration>(paid_until_ - now, kDelayMax);
+  MonotonicTime& paid_until = records <= kSmallRecordsMax ? small_paid_until_ : large_paid_until_;
+  paid_until = std::min(std::max(paid_until, now) + std::chrono::duration_cast<Duration>(cost), now + kDebtMax);
+  return std::min<Duration>(paid_until - now, kDelayMax);
 }
 
-std::optional<Duration> WriteThrottle::RetryAfter(MonotonicTime now) const {
-  if (!rate_.has_value() || paid_until_ <= now + kDelayMax) return std::nullopt;
-  return std::max<Duration>(paid_until_ - now - kDelayMax, kRetryAfterMin);
+std::optional<Duration> WriteThrottle::RetryAfter(uint64_t records, MonotonicTime now) const {
+  const bool is_small = records <= kSmallRecordsMax;
+  const MonotonicTime paid_until = is_small ? small_paid_until_ : large_paid_until_;
+  if (!rate_.has_value() || paid_until <= now + kDelayMax) return std::nullopt;
+  return std::max<Duration>(paid_until - now - kDelayMax, is_small ? kSmallRetryAfterMin : kLargeRetryAfterMin);
 }
 
 absl::Status ThrottledError() {

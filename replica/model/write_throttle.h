@@ -28,12 +28,15 @@ class WriteThrottle {
   // The longest time that a reply is held back. While writers would have to wait longer, their writes are refused.
   static constexpr Duration kDelayMax = std::chrono::seconds(2);
 
+  // Writes of more records wait apart from the others, which they would otherwise crowd out. Each kind has the rate.
+  static constexpr uint64_t kSmallRecordsMax = 64;
+
   // The records of the bucket in this node's store.
   struct Counts {
     uint64_t records = 0;
     uint64_t dead = 0;         // an estimate of those that are deleted or expired
     uint64_t surely_dead = 0;  // at most `dead`; with long times to live it grows in leaps
-    uint64_t erased = 0;       // since the node's start
+    uint64_t cleared = 0;      // the dead records that were erased or written again since the node's start
   };
   // Adjusts the limit. The caller does so once in each period.
   void NoteCounts(const Counts& counts);
@@ -42,8 +45,9 @@ class WriteThrottle {
 
   // Counts the records of a write, and returns for how long its reply is to be held back.
   Duration Take(uint64_t records, MonotonicTime now);
-  // Returns nothing if a write may run now. Otherwise it is refused, and may be tried again after the returned time.
-  std::optional<Duration> RetryAfter(MonotonicTime now) const;
+  // Returns nothing if a write of so many records may go on. Otherwise it is refused, and may be tried again after the
+  // returned time.
+  std::optional<Duration> RetryAfter(uint64_t records, MonotonicTime now) const;
 
  private:
   uint64_t OverdueRecords() const;
@@ -51,9 +55,10 @@ class WriteThrottle {
 
   std::deque<Counts> history_;  // of the last kOverduePeriods periods and of now, the oldest first
   std::optional<double> rate_;
-  uint64_t taken_ = 0;        // the records that were written in this period
-  MonotonicTime paid_until_;  // the writes so far use up the rate until then
-  int futile_periods_ = 0;    // in which the records have grown at the lowest rate, since the reaping fell behind
+  uint64_t taken_ = 0;              // the records that were written in this period
+  MonotonicTime small_paid_until_;  // the small writes so far use up the rate until then
+  MonotonicTime large_paid_until_;
+  int futile_periods_ = 0;  // in which the records have grown at the lowest rate, since the reaping fell behind
 };
 
 // The error of a write that a throttle refuses.

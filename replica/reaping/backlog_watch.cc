@@ -1,9 +1,8 @@
 #include "replica/reaping/backlog_watch.h"
 
 #include <algorithm>
-#include <utility>
+#include <optional>
 
-#include "core/model/ring/bucket.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -17,15 +16,25 @@ void BacklogWatch::Check() {
 Task<void> BacklogWatch::Watch() {
   for (CountsOfBuckets watched = CountWatchedBuckets(); !watched.empty(); watched = CountWatchedBuckets()) {
     absl::erase_if(books_.throttles, [&watched](const auto& one) { return !watched.contains(one.first); });
-    for (const auto& [bucket, counts] : watched) {
-      WriteThrottle& throttle = books_.throttles[bucket];
-      throttle.NoteCounts(counts);
-      if (throttle.rate().has_value()) ++figures_.slowdowns;
-    }
+    for (const auto& [bucket, counts] : watched) Adjust(bucket, counts);
     co_await SleepUntil(env_.executor, env_.clock.Now() + WriteThrottle::kPeriod);
   }
   books_.throttles.clear();
   is_watching_ = false;
+}
+
+void BacklogWatch::Adjust(BucketId bucket, const WriteThrottle::Counts& counts) {
+  WriteThrottle& throttle = books_.throttles[bucket];
+  const std::optional<double> former = throttle.rate();
+  throttle.NoteCounts(counts);
+  const std::optional<double> rate = throttle.rate();
+  if (!rate.has_value()) return;
+  ++figures_.slowdowns;
+  if (former.has_value() && *former <= *rate) return;
+  env_.tracer.Event(Severity::kWarning, "WritesThrottled",
+                    {{"bucket", find_reapable_(bucket)->name},
+                     {"keys_per_second", static_cast<uint64_t>(*rate)},
+                     {"dead_records", counts.dead}});
 }
 
 BacklogWatch::CountsOfBuckets BacklogWatch::CountWatchedBuckets() const {
@@ -35,11 +44,11 @@ BacklogWatch::CountsOfBuckets BacklogWatch::CountWatchedBuckets() const {
     counts.records += keys.records;
     counts.dead += keys.records - std::min(keys.live, keys.records);
     counts.surely_dead += keys.records - std::min(keys.live + keys.undecided, keys.records);
-    counts.erased += keys.erased;
+    counts.cleared += keys.cleared;
   }
   // While the rounds wait for a member or a site, slower writers would not help.
   std::erase_if(all, [this](const auto& one) {
-    return one.second.surely_dead < WriteThrottle::kOverdueRecordsMin || !can_reap_(one.first);
+    return one.second.surely_dead < WriteThrottle::kOverdueRecordsMin || find_reapable_(one.first) == nullptr;
   });
   return all;
 }

@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "core/model/ring/bucket.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
@@ -18,10 +19,13 @@ namespace henge {
 
 class BacklogWatch {
  public:
-  // All references outlive it. `can_reap` tells whether all members and sites that a bucket's rounds need are there.
+  // Returns the bucket if all members and sites that its rounds need are there, and otherwise null.
+  using FindReapable = std::function<const Bucket*(BucketId)>;
+
+  // All references outlive it.
   BacklogWatch(ShardEnvironment environment, const StoreEngine& engine, ReapBooks& books, ReapingFigures& figures,
-               std::function<bool(BucketId)> can_reap)
-      : env_(environment), engine_(engine), books_(books), figures_(figures), can_reap_(std::move(can_reap)) {}
+               FindReapable find)
+      : env_(environment), engine_(engine), books_(books), figures_(figures), find_reapable_(std::move(find)) {}
 
   // Begins to watch if some bucket has many dead records. The watch ends by itself.
   void Check();
@@ -30,6 +34,7 @@ class BacklogWatch {
   using CountsOfBuckets = std::map<BucketId, WriteThrottle::Counts>;
 
   Task<void> Watch();
+  void Adjust(BucketId bucket, const WriteThrottle::Counts& counts);
   // Returns the counts of the buckets that need a throttle, each together with its pages.
   CountsOfBuckets CountWatchedBuckets() const;
 
@@ -37,7 +42,7 @@ class BacklogWatch {
   const StoreEngine& engine_;
   ReapBooks& books_;
   ReapingFigures& figures_;
-  const std::function<bool(BucketId)> can_reap_;
+  const FindReapable find_reapable_;
   bool is_watching_ = false;
   TaskScope scope_;
 };

@@ -61,7 +61,7 @@ Reaper::Reaper(ReapingOptions options, AntiEntropyPlace place, ShardEnvironment 
       ring_(std::move(ring)),
       liveness_(std::make_shared<const LivenessSnapshot>()),
       phases_(options_, place.self, environment, member, books, ring_, std::move(behind)),
-      watch_(environment, engine, books, figures, [this](BucketId bucket) { return CanReap(bucket); }) {}
+      watch_(environment, engine, books, figures, [this](BucketId bucket) { return FindReapable(bucket); }) {}
 
 void Reaper::Start() {
   counted_at_ = env_.clock.Now();
@@ -90,14 +90,14 @@ std::optional<ReapWait> Reaper::Hindrance(PartitionId partition) const {
 }
 
 // A member that is only suspected counts as up: that happens under the very load that needs a throttle.
-bool Reaper::CanReap(BucketId bucket) const {
+const Bucket* Reaper::FindReapable(BucketId bucket) const {
   const ClusterState& state = ring_->state();
-  if (stopped_ || !state.moves.empty()) return false;
-  if (state.FindBucket(bucket) == nullptr || state.FindSwap(bucket) != nullptr) return false;
-  if (state.FindShared(bucket) != nullptr && (joint_ == nullptr || !joint_->ReachesAllSites())) return false;
-  return std::ranges::none_of(state.members, [this](const Member& member) {
-    return TakesPart(member) && liveness_->Of(member.id) == Liveness::kDead;
-  });
+  if (stopped_ || !state.moves.empty() || state.FindSwap(bucket) != nullptr) return nullptr;
+  if (state.FindShared(bucket) != nullptr && (joint_ == nullptr || !joint_->ReachesAllSites())) return nullptr;
+  for (const Member& member : state.members) {
+    if (TakesPart(member) && liveness_->Of(member.id) == Liveness::kDead) return nullptr;
+  }
+  return state.FindBucket(bucket);
 }
 
 void Reaper::UpdateRing(RingPtr ring) {

@@ -133,8 +133,8 @@ class Reaper {
   bool Leads(PartitionId partition) const;
   // The reason why no round in the partition can end at present.
   std::optional<ReapWait> Hindrance(PartitionId partition) const;
-  // Returns whether only the load can keep the bucket's records from being erased.
-  bool CanReap(BucketId bucket) const;
+  // Returns the bucket if only the load can keep its records from being erased, and otherwise null.
+  const Bucket* FindReapable(BucketId bucket) const;
 
   const ReapingOptions options_;
   const AntiEntropyPlace place_;

@@ -13,7 +13,7 @@ namespace {
 // A collection or a long string changes about one record for so many bytes.
 constexpr size_t kBytesOfChangedRecord = 4096;
 // While a throttle limits the writes, a job takes so many commands of a pipeline.
-constexpr size_t kThrottledCommandsMax = 32;
+constexpr size_t kThrottledCommandsMax = WriteThrottle::kSmallRecordsMax / 2;
 
 Task<void> TellEnd(Endings endings, absl::AnyInvocable<void(absl::Status)> done) {
   absl::Status status;
@@ -35,15 +35,19 @@ bool TypedSequencer::NeedsSuccessor(const Job& job) const {
          });
 }
 
+size_t TypedSequencer::RecordsOf(const Job& job, const JobKeyspace& keys) {
+  return keys.used().size() + job.call->bytes / kBytesOfChangedRecord;
+}
+
 WriteThrottle* TypedSequencer::ThrottleOf(const Job& job) const {
   const bool is_plain_write = job.mutates() && !job.commands().wait.has_value();
   return is_plain_write ? core_.reaping.ThrottleOf(job.call->key.bucket) : nullptr;
 }
 
-absl::Status TypedSequencer::CheckThrottle(Job* job) const {
+absl::Status TypedSequencer::CheckThrottle(Job* job, const JobKeyspace& keys) const {
   const WriteThrottle* const throttle = ThrottleOf(*job);
   if (throttle == nullptr) return absl::OkStatus();
-  const std::optional<Duration> retry_after = throttle->RetryAfter(core_.env.clock.Now());
+  const std::optional<Duration> retry_after = throttle->RetryAfter(RecordsOf(*job, keys), core_.env.clock.Now());
   if (!retry_after.has_value()) return absl::OkStatus();
   job->client_delay = *retry_after;
   return ThrottledError();
@@ -58,7 +62,7 @@ size_t TypedSequencer::CommandsMax(const Job& job) const {
 
 Duration TypedSequencer::DelayOfWriter(const Job& job, const JobKeyspace& keys) {
   if (job.commands().wait.has_value()) return Duration{0};
-  const size_t records = keys.used().size() + job.call->bytes / kBytesOfChangedRecord;
+  const size_t records = RecordsOf(job, keys);
   WriteThrottle* const throttle = ThrottleOf(job);
   const Duration for_reaping = throttle == nullptr ? Duration{0} : throttle->Take(records, core_.env.clock.Now());
   if (copies_ == nullptr || copies_->empty()) return for_reaping;

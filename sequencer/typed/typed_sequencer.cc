@@ -247,7 +247,6 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   }
   HENGE_RETURN_IF_ERROR(CheckMayRun(*job));
   if (EndsWithoutTurn(job) || FlushesCache(job)) return absl::OkStatus();
-  HENGE_RETURN_IF_ERROR(CheckThrottle(job));
   HENGE_CHECK(!tenure.alone() || job->call->request.consistency.mode == QuorumMode::kSloppy);  // T7
   HENGE_CHECK(!job->Is(WaitStep::kListen));  // T39: a command does nothing while it waits
 
@@ -297,6 +296,7 @@ void TypedSequencer::RunJob(Job* job, CommandRunner& runner, JobKeyspace& keys) 
 absl::Status TypedSequencer::KeepOrUndo(Job* job, JobKeyspace& keys) {
   const bool needs_disk = keys.wrote() && !keys.lacks_keys() && !keys.is_cache();
   absl::Status room = needs_disk ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
+  if (needs_disk && room.ok()) room = CheckThrottle(job, keys);
   if (!keys.lacks_keys() && room.ok() && !GivesWay(job, keys)) {
     EndRun(job, keys);
     return absl::OkStatus();

@@ -102,10 +102,12 @@ class TypedSequencer {
   bool NeedsSuccessor(const Job& job) const;
   // How long the client of a write has to wait, so that the copy of its keys (T61), or their reaping, catches up.
   Duration DelayOfWriter(const Job& job, const JobKeyspace& keys);
+  // Returns about how many records the run has changed.
+  static size_t RecordsOf(const Job& job, const JobKeyspace& keys);
   // Returns null unless the job writes into a bucket with many dead records.
   WriteThrottle* ThrottleOf(const Job& job) const;
-  // Refuses a write that would have to wait too long for the reaping, and notes when its client may try again.
-  absl::Status CheckThrottle(Job* job) const;
+  // Refuses a run whose writes would have to wait too long for the reaping, and notes when its client may try again.
+  absl::Status CheckThrottle(Job* job, const JobKeyspace& keys) const;
   // Returns how many of its commands a run may begin.
   size_t CommandsMax(const Job& job) const;
   Task<void> Settle(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);

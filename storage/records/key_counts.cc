@@ -37,18 +37,21 @@ void KeyCounts::Remove(KeyKind kind, uint64_t records, OfBucket* counts) {
 }
 
 void KeyCounts::Apply(BucketId bucket, const KeyChange& change, int64_t now_ms) {
-  if (change.before == change.after) return;
+  const KeyKind before = change.before;
+  const bool was_dead = before.exists() && !before.lasting() && (!before.expiring() || before.slot_end_ms() <= now_ms);
+  if (before == change.after && !was_dead) return;
   OfBucket& counts = buckets_[bucket];
+  if (was_dead || !change.after.exists()) ++counts.cleared;
+  if (before == change.after) return;
   Remove(change.before, 1, &counts);
   Add(change.after, now_ms, &counts);
-  if (!change.after.exists()) ++counts.erased;
 }
 
 std::vector<BucketKeys> KeyCounts::At(int64_t now_ms) const {
   std::vector<BucketKeys> all;
   all.reserve(buckets_.size());
   for (const auto& [bucket, counts] : buckets_) {
-    BucketKeys keys{.bucket = bucket, .records = counts.records, .live = counts.lasting, .erased = counts.erased};
+    BucketKeys keys{.bucket = bucket, .records = counts.records, .live = counts.lasting, .cleared = counts.cleared};
     for (const auto& [kind, count] : counts.expiring) {
       const int64_t left = kind.slot_end_ms() - now_ms;
       if (left <= 0) continue;

@@ -34,7 +34,7 @@ struct BucketKeys {
   uint64_t live = 0;       // with a value
   bool estimated = false;  // some values are about to expire
   uint64_t bytes = 0;      // of the records with their keys, before compression. Only a tablet has this count
-  uint64_t erased = 0;     // the records that were erased one by one since the counts were loaded
+  uint64_t cleared = 0;    // the dead records that were erased or written again since the counts were loaded
   uint64_t undecided = 0;  // those that `live` leaves out by its estimate, though they may not have expired yet
 };
 
@@ -66,7 +66,7 @@ class KeyCounts {
   struct OfBucket {
     uint64_t records = 0;
     uint64_t lasting = 0;
-    uint64_t erased = 0;                   // as in BucketKeys; it is not stored
+    uint64_t cleared = 0;                  // as in BucketKeys; it is not stored
     std::map<KeyKind, uint64_t> expiring;  // keys by slot; past slots are removed when there are many
   };
 

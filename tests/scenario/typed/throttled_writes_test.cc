@@ -18,7 +18,7 @@ class ThrottledWritesScenario : public DispatcherScene {
     ASSERT_EQ(Do(1, {"SET", "k", "0"}), "+OK\r\n");
   }
 
-  // Gives the bucket the lowest limit on all nodes, and lets each shard write `written` records at once.
+  // Gives the bucket the lowest limit on all nodes, and lets each shard write `written` records at once, one by one.
   void Throttle(const std::string& bucket, uint64_t written = 0) {
     WriteThrottle throttle;
     for (uint64_t dead = 1'000'000; !throttle.rate().has_value(); ++dead) throttle.NoteCounts({dead, dead, dead});
@@ -26,7 +26,7 @@ class ThrottledWritesScenario : public DispatcherScene {
     const BucketId id = State(1).FindBucket(bucket)->id;
     for (int node = 1; node <= scene_.size(); ++node) {
       WriteThrottle own = throttle;
-      own.Take(written, scene_.node(node).clock().Now());
+      for (uint64_t i = 0; i < written; ++i) own.Take(1, scene_.node(node).clock().Now());
       scene_.node(node).OnEachShard([&](Shard& shard) { shard.reap_books().throttles[id] = own; });
     }
   }
@@ -47,6 +47,7 @@ TEST_F(ThrottledWritesScenario, AWriterWaitsForEachOfItsKeysAndAReaderDoesNot) {
   EXPECT_GE(TimeOf({many}, "+OK\r\n"), milliseconds(400));
   Throttle("redis-0", /*written=*/10'000);
   EXPECT_LT(TimeOf({{"GET", "k"}}, "$1\r\n0\r\n"), milliseconds(200));
+  EXPECT_LT(TimeOf({{"EVAL", "return redis.call('GET', KEYS[1])", "1", "k"}}, "$1\r\n0\r\n"), milliseconds(200));
 }
 
 TEST_F(ThrottledWritesScenario, ARefusedCommandIsRepeatedAndRunsOnce) {

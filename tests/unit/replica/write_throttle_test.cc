@@ -46,7 +46,7 @@ class ThrottledBucket {
       counts_.records += deleted + kPeriodSeconds * load.lasting - erased;
       counts_.dead += deleted - erased;
       counts_.surely_dead = counts_.dead;
-      counts_.erased += erased;
+      counts_.cleared += erased;
       throttle_.NoteCounts(counts_);
       outcome.dead_max = std::max(outcome.dead_max, counts_.dead);
       outcome.deleted += deleted;
@@ -104,10 +104,12 @@ TEST(WriteThrottleTest, RepliesWaitForTheirShareAndWritesBeyondTheLongestWaitAre
   ASSERT_EQ(throttle.rate(), WriteThrottle::kRateMin);
   EXPECT_EQ(throttle.Take(500, kStart), milliseconds(500));
   EXPECT_EQ(throttle.Take(1000, kStart + milliseconds(250)), milliseconds(1250));
-  EXPECT_EQ(throttle.RetryAfter(kStart), std::nullopt);
+  EXPECT_EQ(throttle.RetryAfter(500, kStart), std::nullopt);
   EXPECT_EQ(throttle.Take(1'000'000, kStart), WriteThrottle::kDelayMax);
-  EXPECT_EQ(throttle.RetryAfter(kStart), seconds(2));
-  EXPECT_EQ(throttle.RetryAfter(kStart + seconds(2)), std::nullopt);
+  EXPECT_EQ(throttle.RetryAfter(500, kStart), seconds(28));
+  EXPECT_EQ(throttle.RetryAfter(500, kStart + seconds(28)), std::nullopt);
+  EXPECT_EQ(throttle.RetryAfter(1, kStart), std::nullopt) << "small writes don't wait for large ones";
+  EXPECT_LE(throttle.Take(1, kStart), milliseconds(1));
 }
 
 class BacklogWatchTest : public ::testing::Test {
@@ -134,11 +136,12 @@ class BacklogWatchTest : public ::testing::Test {
   ReapingFigures figures_;
   uint64_t dead_ = 0;
   bool can_reap_ = true;
+  const Bucket bucket_{};
   BacklogWatch watch_{{rig_.clock, rig_.loop, rig_.random, rig_.transport, rig_.tracer},
                       rig_.engine,
                       books_,
                       figures_,
-                      [this](BucketId) { return can_reap_; }};
+                      [this](BucketId) { return can_reap_ ? &bucket_ : nullptr; }};
 };
 
 TEST_F(BacklogWatchTest, ABucketIsLimitedUntilItsBacklogHasGone) {

@@ -44,7 +44,21 @@ TEST(KeyCountsTest, TellsLiveKeysFromRecordsThatAreKept) {
   EXPECT_FALSE(keys.estimated);
   counts.Apply(kBucket, {KeyKind::Dead(), KeyKind()}, kNow);
   EXPECT_EQ(Only(counts.At(kNow)).records, 1u);
-  EXPECT_EQ(Only(counts.At(kNow)).erased, 1u);
+  EXPECT_EQ(Only(counts.At(kNow)).cleared, 1u);
+}
+
+// A rate limiter uses its keys again before they may be erased. They are no backlog of the reaping.
+TEST(KeyCountsTest, ADeadRecordThatIsWrittenAgainIsClearedAndALiveOneIsNot) {
+  const KeyKind first = ExpiringAt(kNow + 2000);
+  const KeyKind second = ExpiringAt(kNow + 4000, kNow + 1000);
+  KeyCounts counts;
+  counts.Apply(kBucket, {KeyKind(), first}, kNow);
+  counts.Apply(kBucket, {first, second}, kNow + 1000);
+  EXPECT_EQ(Only(counts.At(kNow)).cleared, 0u);
+  counts.Apply(kBucket, {second, KeyKind::Dead()}, kNow + 30'000);
+  counts.Apply(kBucket, {KeyKind::Dead(), KeyKind::Dead()}, kNow + 31'000);
+  EXPECT_EQ(Only(counts.At(kNow)).cleared, 2u);
+  EXPECT_EQ(Only(counts.At(kNow)).records, 1u);
 }
 
 TEST(KeyCountsTest, TellsTheKeysThatItOnlyEstimatesToBeExpired) {
