@@ -14,6 +14,17 @@ set(Protobuf_USE_STATIC_LIBS ${HENGE_STATIC_DEPENDENCIES})
 
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
+# Henge keeps the assertions in the headers of its libraries. A newer Abseil that was built without them lacks a part of
+# its mutex, and its users must then do without them, too. HENGE_CHECK doesn't depend on that.
+include(CheckCXXSourceCompiles)
+block()
+  set(CMAKE_REQUIRED_LIBRARIES absl::synchronization)
+  check_cxx_source_compiles("#include <absl/synchronization/mutex.h>\nint main() { absl::Mutex mutex; }"
+    HENGE_ABSEIL_HAS_ASSERTIONS)
+endblock()
+if(NOT HENGE_ABSEIL_HAS_ASSERTIONS)
+  add_compile_definitions(NDEBUG)
+endif()
 # Newer versions of Protobuf need Abseil, which only their own package file says. Debian's has no such file.
 find_package(Protobuf CONFIG QUIET)
 if(NOT Protobuf_FOUND)
