@@ -1,5 +1,6 @@
 #include "client/src/transport/io_loop.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace henge::sdk {
@@ -12,12 +13,10 @@ constexpr int kEventsPerTurn = 16;
 
 gpr_timespec ToGprTime(SteadyTime at) {
   if (at == SteadyTime::max()) return gpr_inf_future(GPR_CLOCK_MONOTONIC);
-  auto nanos = std::chrono::duration_cast<std::chrono::nanoseconds>(at.time_since_epoch()).count();
-  gpr_timespec time;
-  time.tv_sec = nanos / 1'000'000'000;
-  time.tv_nsec = static_cast<int32_t>(nanos % 1'000'000'000);
-  time.clock_type = GPR_CLOCK_MONOTONIC;
-  return time;
+  // Newer versions of gRPC count their monotonic time from another origin than the system does.
+  const SteadyTime now = SteadyClock::now();
+  const auto left = std::chrono::duration_cast<std::chrono::nanoseconds>(std::max(at, now) - now);
+  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(left.count(), GPR_TIMESPAN));
 }
 
 IoLoop::~IoLoop() {

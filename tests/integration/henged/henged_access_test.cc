@@ -15,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "henge/admin.h"
 #include "henge/client.h"
 #include "henge/watch.h"
@@ -97,7 +98,7 @@ int CallMethod(const std::string& address, const MethodDescriptor& method, const
   grpc::CompletionQueue queue;
   RawClient client(address);
   grpc::TemplatedGenericStub<grpc::ByteBuffer, grpc::ByteBuffer> stub(client.channel());
-  const std::string path = "/" + method.service()->full_name() + "/" + method.name();
+  const std::string path = absl::StrCat("/", method.service()->full_name(), "/", method.name());
   auto call = stub.PrepareUnaryCall(&context, path, in, &queue);
   grpc::Status status;
   call->StartCall();
@@ -135,7 +136,7 @@ std::map<std::string, int> CallStream(const std::string& address, const std::str
   v1::ServerFrame answer;
   while (codes.size() < static_cast<size_t>(frame.requests_size()) && stream->Read(&answer)) {
     for (const v1::Reply& reply : answer.replies()) {
-      codes[ops->value(static_cast<int>(reply.id()))->name()] = static_cast<int>(reply.code());
+      codes[std::string(ops->value(static_cast<int>(reply.id()))->name())] = static_cast<int>(reply.code());
     }
   }
   context.TryCancel();
@@ -228,7 +229,7 @@ TEST_F(HengedAccess, EachKindOfRequestNeedsItsRole) {
     for (const ServiceDescriptor* service : services) {
       for (int i = 0; i < service->method_count(); ++i) {
         if (service->method(i)->client_streaming() || service->method(i)->server_streaming()) continue;
-        codes[service->method(i)->name()][name] = CallMethod(address, *service->method(i), token);
+        codes[std::string(service->method(i)->name())][name] = CallMethod(address, *service->method(i), token);
       }
     }
     for (const auto& [op, code] : CallStream(address, token)) codes[op][name] = code;

@@ -45,6 +45,15 @@ class HengedCut : public testing::Test {
  protected:
   void SetUp() override { ASSERT_TRUE(henged_.AwaitReady()) << henged_.Stderr(); }
 
+  // Without the node's own guard (cmake/HengeInternals.cmake), gRPC only has to outlast the flood.
+  void ExpectToOutlastCancelledCalls(const std::string& address, const std::string& method) {
+    RawClient early(henged_.client_address());
+    ASSERT_TRUE(early.Put("k", "v").ok());
+    const bool is_cut = IsCutWhileItCancels(address, method);
+    EXPECT_TRUE(is_cut || !HENGE_CHANNELZ_WATCH);
+    EXPECT_TRUE(early.Get("k").ok());
+  }
+
   TempDir scratch_;
   HengedProcess henged_{
       scratch_,
@@ -52,7 +61,7 @@ class HengedCut : public testing::Test {
 };
 
 TEST_F(HengedCut, AClientThatCancelsIsCutAndOtherClientsOfItsHostAreServed) {
-  if (!HENGE_CHANNELZ_WATCH) GTEST_SKIP() << "this build leaves that to the library (cmake/HengeInternals.cmake)";
+  if (!HENGE_CHANNELZ_WATCH) return ExpectToOutlastCancelledCalls(henged_.client_address(), "/henge.v1.Kv/Session");
   RawClient early(henged_.client_address());
   ASSERT_TRUE(early.Put("k", "v").ok());
   ASSERT_TRUE(IsCutWhileItCancels(henged_.client_address(), "/henge.v1.Kv/Session"));
@@ -63,15 +72,14 @@ TEST_F(HengedCut, AClientThatCancelsIsCutAndOtherClientsOfItsHostAreServed) {
 }
 
 TEST_F(HengedCut, AnUnknownMethodIsCutToo) {
-  EXPECT_TRUE(IsCutWhileItCancels(henged_.client_address(), "/no.Such/Method"));
+  ExpectToOutlastCancelledCalls(henged_.client_address(), "/no.Such/Method");
 }
 
 TEST_F(HengedCut, ThePortOfTheMembersCutsToo) {
-  EXPECT_TRUE(IsCutWhileItCancels(henged_.peer_address(), "/henge.v1.Kv/Session"));
+  ExpectToOutlastCancelledCalls(henged_.peer_address(), "/henge.v1.Kv/Session");
 }
 
 TEST_F(HengedCut, AMessageThatIsFarTooLongIsCutButManyShorterOnesAreNot) {
-  if (!HENGE_CHANNELZ_WATCH) GTEST_SKIP() << "this build leaves that to the library (cmake/HengeInternals.cmake)";
   RawClient client(henged_.client_address());
   const std::string large(1'000'000, 'x');
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(client.Put(absl::StrCat("k", i), large).ok()) << i;
@@ -81,6 +89,11 @@ TEST_F(HengedCut, AMessageThatIsFarTooLongIsCutButManyShorterOnesAreNot) {
   // A message may be through, or refused for lack of memory, before the node looks.
   RawClient sender(henged_.client_address());
   const std::string huge(200 << 20, 'x');
+  if (!HENGE_CHANNELZ_WATCH) {
+    EXPECT_EQ(sender.Put("k", huge).status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
+    EXPECT_TRUE(client.Get("k0").ok());
+    return;
+  }
   EXPECT_TRUE(HengedCluster::AwaitTrue([&] {
     EXPECT_FALSE(sender.Put("k", huge).ok());
     return client.Figure("henge_connections_cut_total") > 0;

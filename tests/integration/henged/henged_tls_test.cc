@@ -197,7 +197,7 @@ TEST_F(HengedTls, TheCommandWritesNoLinesOfALibrary) {
     return Read("said");
   };
   EXPECT_THAT(said(""), AllOf(StartsWith("henge: UNAVAILABLE"), Not(HasSubstr("ssl_transport_security"))));
-  EXPECT_THAT(said("GRPC_VERBOSITY=ERROR"), HasSubstr("ssl_transport_security"));
+  EXPECT_THAT(said("GRPC_VERBOSITY=INFO"), HasSubstr("ssl_transport_security"));
 }
 
 // Says what the start says.

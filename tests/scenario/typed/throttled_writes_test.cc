@@ -27,8 +27,9 @@ class ThrottledWritesScenario : public DispatcherScene {
     for (int node = 1; node <= scene_.size(); ++node) {
       WriteThrottle own = throttle;
       for (uint64_t i = 0; i < written; ++i) own.Take(1, scene_.node(node).clock().Now());
-      scene_.node(node).OnEachShard([&](Shard& shard) { shard.reap_books().throttles[id] = own; });
+      scene_.node(node).OnEachShard([id, own](Shard& shard) { shard.reap_books().throttles[id] = own; });
     }
+    scene_.Run(milliseconds(1));
   }
   Duration TimeOf(const std::vector<CommandWords>& commands, const std::string& last_reply) {
     const SimTime begun = scene_.scheduler().now();

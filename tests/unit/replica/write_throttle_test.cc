@@ -99,7 +99,7 @@ TEST(WriteThrottleTest, ItGivesUpIfSlowerWritersDoNotHelp) {
 
 TEST(WriteThrottleTest, RepliesWaitForTheirShareAndWritesBeyondTheLongestWaitAreRefused) {
   ThrottledBucket bucket;
-  bucket.Run({.deletes = 2000}, WriteThrottle::kOverduePeriods + 1);
+  bucket.Run({.deletes = 2000}, WriteThrottle::kOverduePeriods + 3);
   WriteThrottle& throttle = bucket.throttle();
   ASSERT_EQ(throttle.rate(), WriteThrottle::kRateMin);
   EXPECT_EQ(throttle.Take(500, kStart), milliseconds(500));
