@@ -74,6 +74,12 @@ TEST(SeedsTest, SeedsOfFormerViolationsAreClean) {
   }
 }
 
+// A put is acknowledged although a delete has replaced it before its batch was committed.
+TEST(SeedsTest, I12AVersionThatNoStoreHasShownIsDurableByItsDot) {
+  const RunResult result = RunWorld(WorldOptions::FromSeed(636));
+  EXPECT_TRUE(result.violations.empty()) << Show(result);
+}
+
 // A put was forwarded over a new connection, without a time limit, and replaced a put that came after its ack (I53).
 TEST(SeedsTest, P8APutWithoutATimeLimitIsNotForwardedLate) {
   const RunResult result = RunWorld(WorldOptions::FromSeed(57, Profile::kPlainWrites));

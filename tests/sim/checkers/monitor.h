@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -112,6 +113,7 @@ class Monitor {
   void NoteVersions(const std::string& key, const Object& object);
   std::set<int> HoldersOf(const std::vector<Dot>& dots, const std::string& key,
                           const std::map<NodeKey, VersionVector>& durable) const;
+  std::optional<Dot> FindUnstoredDot(const std::string& key) const;
   bool HeldEver(MemberId member, const RecordKey& key, const VersionVector& vv) const;
   void CheckExpired(const NodeKey& place);
   // Whether any node knows that its bucket is dropped.
