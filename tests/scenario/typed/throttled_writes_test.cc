@@ -1,4 +1,4 @@
-// What the clients of each kind of bucket see while its writes are limited for the reaping.
+// Clients of Redis and versioned buckets meet the limit on writes that lets the reaping catch up.
 #include <string>
 #include <vector>
 
