@@ -257,10 +257,12 @@ std::set<int> Monitor::HoldersOf(const std::vector<Dot>& dots, const std::string
 }
 
 // A replacing write takes the place of a version that waits for the same batch (P50). No store then shows that version,
-// but its dot is missing just below the dot of the next one.
-std::optional<Dot> Monitor::FindUnstoredDot(const std::string& key) const {
+// but its dot is missing just below the dot of the next one. That write can't have ended before this one began.
+std::optional<Dot> Monitor::FindUnstoredDot(const MutationRecord& m) const {
   for (const auto& [dot, minting] : dots_) {
-    if (minting.key != key || dot.counter <= 1) continue;
+    if (minting.key != m.key || dot.counter <= 1) continue;
+    const auto acked = acked_at_.find(static_cast<MutationId>(minting.sibling.op_id.low));
+    if (acked != acked_at_.end() && acked->second < m.invoked_at) continue;
     const Dot before{dot.actor, dot.counter - 1};
     const auto owns_it = [&before](const auto& of) { return std::ranges::count(of.second, before) > 0; };
     if (!dots_.contains(before) && std::ranges::none_of(dots_of_, owns_it)) return before;
@@ -269,8 +271,9 @@ std::optional<Dot> Monitor::FindUnstoredDot(const std::string& key) const {
 }
 
 void Monitor::OnAck(const MutationRecord& m) {
+  acked_at_[m.id] = m.done_at;
   if (!m.last_writer_wins && !dots_of_.contains(m.id)) {
-    if (const std::optional<Dot> unstored = FindUnstoredDot(m.key)) dots_of_[m.id].push_back(*unstored);
+    if (const std::optional<Dot> unstored = FindUnstoredDot(m)) dots_of_[m.id].push_back(*unstored);
   }
   const std::vector<Dot> dots = DotsOf(m.id);
   // A later write may have replaced this one before its batch was committed. The durable record then covers it.

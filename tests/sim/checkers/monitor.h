@@ -113,7 +113,7 @@ class Monitor {
   void NoteVersions(const std::string& key, const Object& object);
   std::set<int> HoldersOf(const std::vector<Dot>& dots, const std::string& key,
                           const std::map<NodeKey, VersionVector>& durable) const;
-  std::optional<Dot> FindUnstoredDot(const std::string& key) const;
+  std::optional<Dot> FindUnstoredDot(const MutationRecord& mutation) const;
   bool HeldEver(MemberId member, const RecordKey& key, const VersionVector& vv) const;
   void CheckExpired(const NodeKey& place);
   // Whether any node knows that its bucket is dropped.
@@ -126,6 +126,7 @@ class Monitor {
   std::set<std::pair<BucketId, PartitionId>> split_targets_;
   std::map<Dot, Minting> dots_;
   std::map<MutationId, std::vector<Dot>> dots_of_;
+  std::map<MutationId, MonotonicTime> acked_at_;
   std::map<int64_t, std::map<Dot, uint64_t>> touches_;  // by expiry
   std::set<MutationId> touched_;
   std::map<std::string, std::map<Dot, MutationId>> tombstones_;

@@ -71,6 +71,28 @@ TEST_F(MonitorAck, I12AHintThatIsNotDurableDoesNotCount) {
   EXPECT_EQ(ViolationsOf(m), 1u);
 }
 
+// Node 1 holds a write whose dot leaves a gap below it. Then a write is acknowledged that no store has shown.
+size_t ViolationsOfUnstoredWrite(Duration invoked_after_the_other_ack) {
+  Object object;
+  ObjectBuilder::Add(object, {.dot = {{StoreId(1), Lifetime(1), 1}, 2}, .value = "v", .op_id = {0, kWrite}});
+  Monitor monitor;
+  monitor.OnCommit(1, "k", object);
+  monitor.OnDurable(1, "k", object.vv());
+  MutationRecord stored = Acked(1, 0, 1);
+  stored.done_at += std::chrono::seconds(10);
+  monitor.OnAck(stored);
+  MutationRecord unstored = Acked(1, 0, 1);
+  unstored.id = kWrite + 1;
+  unstored.invoked_at = stored.done_at + invoked_after_the_other_ack;
+  monitor.OnAck(unstored);
+  return monitor.violations().size();
+}
+
+TEST(MonitorUnstoredDot, I12OnlyAWriteThatOverlapsMayHaveReplacedAVersionInItsBatch) {
+  EXPECT_EQ(ViolationsOfUnstoredWrite(-std::chrono::seconds(1)), 0u);
+  EXPECT_EQ(ViolationsOfUnstoredWrite(std::chrono::seconds(1)), 1u);
+}
+
 TEST_F(MonitorAck, I12H14AStrictWriteCountsOwnersAlone) {
   MutationRecord m = Acked(1, 1, 2);
   m.strict = true;
