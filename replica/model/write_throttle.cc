@@ -20,6 +20,10 @@ constexpr double kRateGrowth = 1.25;
 
 uint64_t Growth(uint64_t before, uint64_t after) { return after - std::min(before, after); }
 
+double PerSecond(uint64_t count_of_period) {
+  return static_cast<double>(count_of_period) / std::chrono::duration<double>(WriteThrottle::kPeriod).count();
+}
+
 }  // namespace
 
 // The records that were dead long ago, less all that were erased or written again since.
@@ -33,10 +37,11 @@ void WriteThrottle::NoteCounts(const Counts& counts) {
   const Counts before = history_.empty() ? counts : history_.back();
   history_.push_back(counts);
   if (history_.size() > kOverduePeriods + 1) history_.pop_front();
-  const double written_rate =
-      static_cast<double>(std::exchange(taken_, 0)) / std::chrono::duration<double>(kPeriod).count();
+  const double written_rate = PerSecond(std::exchange(taken_, 0));
   const bool is_behind = OverdueRecords() >= kOverdueRecordsMin;
-  if (!is_behind) futile_periods_ = 0;
+  const double cleared_rate = PerSecond(Growth(before.cleared, counts.cleared));
+  // Once the rounds work again, slower writers help again.
+  if (!is_behind || cleared_rate >= kRateMin) futile_periods_ = 0;
   // Neither an old backlog that shrinks nor a growth of live keys is a reason to slow anybody down.
   if (is_behind && counts.dead > before.dead && counts.records > before.records) return Tighten(written_rate);
   if (!rate_.has_value()) return;
@@ -49,6 +54,8 @@ void WriteThrottle::NoteCounts(const Counts& counts) {
 }
 
 void WriteThrottle::Tighten(double written_rate) {
+  // The writes go through another owner or shard, or this one is refusing them all.
+  if (written_rate == 0) return;
   if (rate_ == kRateMin) ++futile_periods_;
   if (futile_periods_ >= kFutilePeriodsMax) {
     rate_.reset();

@@ -1,6 +1,7 @@
 #include "replica/reaping/dropped_records.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,14 @@
 #include "core/runtime/timer_await.h"
 
 namespace henge {
+namespace {
+
+// While it has to keep up, it erases so many times as fast as records arrive.
+constexpr double kPaceOfFlushes = 3;
+// A step of erasures may take a turn of a busy loop and a commit, so it then has the records of so many seconds.
+constexpr double kErasureStepSeconds = 0.02;
+
+}  // namespace
 
 DroppedRecords::DroppedRecords(DroppedRecordsOptions options, AntiEntropyPlace place, ShardEnvironment environment,
                                StoreEngine& engine, Replica& replica, BackgroundBudget& budget, RingPtr ring)
@@ -116,7 +125,7 @@ Task<bool> DroppedRecords::EraseIn(PartitionId partition) {
       dropped.push_back({key.bucket, key.key, RecordHash(engine_.tree_key(), key.bucket, key.key, stored.object)});
     }
     co_await Pay(bytes);
-    const bool gone = co_await Erase(partition, std::move(dropped));
+    const bool gone = co_await Erase(partition, std::move(dropped), bytes / std::max<size_t>(page->items.size(), 1));
     all_gone = all_gone && gone;
     cursor = std::move(page->cursor);
     done = page->done;
@@ -124,10 +133,12 @@ Task<bool> DroppedRecords::EraseIn(PartitionId partition) {
   co_return all_gone;
 }
 
-Task<bool> DroppedRecords::Erase(PartitionId partition, std::vector<LeafRecord> records) {
+Task<bool> DroppedRecords::Erase(PartitionId partition, std::vector<LeafRecord> records, uint64_t record_bytes) {
   bool all_gone = true;
-  for (size_t begin = 0; begin < records.size(); begin += options_.records_at_once) {
-    std::vector<Completion<bool>> erasures(std::min(options_.records_at_once, records.size() - begin));
+  for (size_t begin = 0, step = 0; begin < records.size(); begin += step) {
+    KeepUp(record_bytes);
+    step = std::max(options_.records_at_once, static_cast<size_t>(erasures_per_second_min_ * kErasureStepSeconds));
+    std::vector<Completion<bool>> erasures(std::min(step, records.size() - begin));
     co_await Pay(erasures.size() * kDeletionPriceBytes);
     if (stopped_) co_return false;
     for (size_t i = 0; i < erasures.size(); ++i) {
@@ -142,6 +153,20 @@ Task<bool> DroppedRecords::Erase(PartitionId partition, std::vector<LeafRecord> 
     }
   }
   co_return all_gone;
+}
+
+// One dropped bucket may wait for a quiet time. But a database that is flushed again and again would fill the disk.
+void DroppedRecords::KeepUp(uint64_t record_bytes) {
+  if (!inflow_.WantsCounts(env_.clock.Now())) return;
+  std::map<BucketId, uint64_t> records;
+  std::set<BucketId> dropped;
+  for (const BucketKeys& keys : engine_.CountKeys(env_.clock.WallNow().time_since_epoch().count())) {
+    records[keys.bucket] = keys.records;
+    if (keys.records > 0 && ring_->state().IsDropped(keys.bucket)) dropped.insert(ListedBucketOf(keys.bucket));
+  }
+  inflow_.NoteCounts(std::move(records), env_.clock.Now());
+  erasures_per_second_min_ = dropped.size() > 1 ? kPaceOfFlushes * inflow_.per_second() : 0;
+  budget_.KeepUpWith(erasures_per_second_min_ * static_cast<double>(kDeletionPriceBytes + record_bytes));
 }
 
 Task<void> DroppedRecords::Pay(uint64_t bytes) {

@@ -19,6 +19,7 @@
 #include "core/runtime/task_scope.h"
 #include "replica/antientropy/anti_entropy_options.h"
 #include "replica/background_budget.h"
+#include "replica/model/record_inflow.h"
 #include "replica/replica.h"
 #include "storage/records/store_engine.h"
 
@@ -29,7 +30,7 @@ struct DroppedRecordsOptions {
   Duration delay = std::chrono::seconds(5);
   Duration retry_time = std::chrono::minutes(5);  // for partitions that could not be read or written
   size_t page_bytes = size_t{64} << 10;
-  size_t records_at_once = 16;  // clients' requests wait while they are erased
+  size_t records_at_once = 16;  // clients' requests wait while they are erased; more if it has to keep up
 };
 
 struct DroppedRecordsFigures : FigureSet {
@@ -61,8 +62,10 @@ class DroppedRecords {
   Task<std::vector<PartitionId>> Pass(std::vector<PartitionId> partitions);
   // Both return whether all records are gone.
   Task<bool> EraseIn(PartitionId partition);
-  Task<bool> Erase(PartitionId partition, std::vector<LeafRecord> records);
+  Task<bool> Erase(PartitionId partition, std::vector<LeafRecord> records, uint64_t record_bytes);
   Task<void> Pay(uint64_t bytes);
+  // Sets the least pace of the erasures, for records of about this size.
+  void KeepUp(uint64_t record_bytes);
 
   const DroppedRecordsOptions options_;
   const AntiEntropyPlace place_;
@@ -73,6 +76,8 @@ class DroppedRecords {
   RingPtr ring_;
   DroppedRecordsFigures figures_;
   std::set<BucketId> noticed_;  // a pass over all partitions was begun for these, or is wanted
+  RecordInflow inflow_;
+  double erasures_per_second_min_ = 0;
   bool wanted_ = false;
   bool stopped_ = false;
   TaskScope tasks_;

@@ -4,6 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
+#include <future>
+
 #include "absl/strings/str_cat.h"
 #include "build_choices.h"
 #include "node/server/listeners/connection_limits.h"
@@ -49,8 +52,10 @@ class HengedCut : public testing::Test {
   void ExpectToOutlastCancelledCalls(const std::string& address, const std::string& method) {
     RawClient early(henged_.client_address());
     ASSERT_TRUE(early.Put("k", "v").ok());
-    const bool is_cut = IsCutWhileItCancels(address, method);
-    EXPECT_TRUE(is_cut || !HENGE_CHANNELZ_WATCH);
+    std::future<bool> is_cut = std::async(std::launch::async, IsCutWhileItCancels, address, method);
+    while (is_cut.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready)
+      EXPECT_TRUE(early.Get("k").ok());
+    EXPECT_TRUE(is_cut.get() || !HENGE_CHANNELZ_WATCH);
     EXPECT_TRUE(early.Get("k").ok());
   }
 

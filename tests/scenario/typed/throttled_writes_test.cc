@@ -21,7 +21,10 @@ class ThrottledWritesScenario : public DispatcherScene {
   // Gives the bucket the lowest limit on all nodes, and lets each shard write `written` records at once, one by one.
   void Throttle(const std::string& bucket, uint64_t written = 0) {
     WriteThrottle throttle;
-    for (uint64_t dead = 1'000'000; !throttle.rate().has_value(); ++dead) throttle.NoteCounts({dead, dead, dead});
+    for (uint64_t dead = 1'000'000; !throttle.rate().has_value(); ++dead) {
+      throttle.Take(1, MonotonicTime());
+      throttle.NoteCounts({dead, dead, dead});
+    }
     ASSERT_EQ(throttle.rate(), WriteThrottle::kRateMin);
     const BucketId id = State(1).FindBucket(bucket)->id;
     for (int node = 1; node <= scene_.size(); ++node) {

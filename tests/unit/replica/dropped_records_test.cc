@@ -108,5 +108,19 @@ TEST_F(SlowDroppedRecordsTest, ErasuresKeepToTheBudget) {
   EXPECT_EQ(Left(), 0u);
 }
 
+TEST_F(SlowDroppedRecordsTest, ErasuresKeepUpWithADatabaseThatIsFlushedAgainAndAgain) {
+  const StoredRecord record = rig_.engine.records.at(Key("k"));
+  for (int flush = 0; flush < 30; ++flush) {
+    Drop();
+    Adopt(*CreateBucket(rig_.ring->state(), "old", ConflictPolicy::kSiblings, {}));
+    const BucketId bucket = rig_.ring->state().FindBucket("old")->id;
+    for (size_t i = 0; i < 10 * kDropped; ++i) {
+      rig_.engine.records[{PartitionOf("k"), bucket, absl::StrCat("{k}", i)}] = record;
+      if (i % kDropped == 0) rig_.loop.Pass(seconds(1));
+    }
+  }
+  EXPECT_LT(Left(), 100 * kDropped) << "a third of all that were written";
+}
+
 }  // namespace dropped_records_test
 }  // namespace henge::node_test

@@ -97,6 +97,29 @@ TEST(WriteThrottleTest, ItGivesUpIfSlowerWritersDoNotHelp) {
   EXPECT_EQ(bucket.Run({.deletes = 8000}, 1000).limited_periods, 6);
 }
 
+TEST(WriteThrottleTest, TheLimitReturnsOnceTheRoundsWorkAgain) {
+  ThrottledBucket bucket;
+  const uint64_t backlog = bucket.Run({.deletes = 15'000}, 30).dead_max;
+  ASSERT_EQ(bucket.throttle().rate(), std::nullopt);
+  EXPECT_LT(bucket.Run({.deletes = 15'000, .erasures = 6000}, 2000).dead_max, backlog * 11 / 10);
+}
+
+TEST(WriteThrottleTest, AnOwnerThatTakesNoWritesSetsNoLimitUntilItDoes) {
+  WriteThrottle throttle;
+  uint64_t dead = 0;
+  const auto grow = [&] {
+    dead += 150'000;
+    throttle.NoteCounts({.records = dead, .dead = dead, .surely_dead = dead});
+  };
+  for (int period = 0; period < 100; ++period) {
+    grow();
+    ASSERT_EQ(throttle.rate(), std::nullopt);
+  }
+  throttle.Take(150'000, kStart);
+  grow();
+  EXPECT_EQ(throttle.rate(), 5000);
+}
+
 TEST(WriteThrottleTest, RepliesWaitForTheirShareAndWritesBeyondTheLongestWaitAreRefused) {
   ThrottledBucket bucket;
   bucket.Run({.deletes = 2000}, WriteThrottle::kOverduePeriods + 3);
@@ -120,6 +143,7 @@ class BacklogWatchTest : public ::testing::Test {
   void Grow(int periods) {
     for (int period = 0; period < periods; ++period) {
       dead_ += 100'000;
+      if (WriteThrottle* const throttle = books_.ThrottleOf(kBucket)) throttle->Take(100'000, rig_.clock.Now());
       rig_.engine.counted = {{.bucket = kBucket, .records = 10, .live = 10},
                              {.bucket = PageBucketOf(kBucket), .records = dead_}};
       watch_.Check();
