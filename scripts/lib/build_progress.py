@@ -23,9 +23,6 @@ SOURCE_BYTES_PER_SECOND = 12_000
 COROUTINE_BYTES_PER_SECOND = 7_500
 TEST_BYTES_PER_SECOND = 4_500
 HEADER_BYTES_PER_SECOND = 48_000
-# These tests use whole nodes or all formats, so each of their units compiles many more templates.
-WIDE_TESTS = ("contract", "golden", "integration", "scenario")
-WIDE_TEST_FACTOR = 1.9
 # Each unit that includes one of these libraries compiles many of its templates.
 LARGE_LIBRARIES = ("CLI/", "grpcpp/", "httplib", "nlohmann/")
 LARGE_LIBRARY_COST = 6.5
@@ -57,9 +54,7 @@ def cost_of_unit(unit: Path) -> float:
         bytes_per_second = TEST_BYTES_PER_SECOND
     elif "co_await" in code:
         bytes_per_second = COROUTINE_BYTES_PER_SECOND
-    cost = len(code) / bytes_per_second + len(declarations) / HEADER_BYTES_PER_SECOND + libraries * LARGE_LIBRARY_COST
-    is_wide = any(source.is_relative_to(TOP / "tests" / name) for source in sources for name in WIDE_TESTS)
-    return WIDE_TEST_FACTOR * cost if is_wide else cost
+    return len(code) / bytes_per_second + len(declarations) / HEADER_BYTES_PER_SECOND + libraries * LARGE_LIBRARY_COST
 
 
 def cost_of(build: Path, step: str) -> float:

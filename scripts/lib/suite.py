@@ -15,8 +15,10 @@ from typing import Any
 from progress import Progress
 
 # Seconds of a test that has not run in this build, by its label.
-USUAL_COSTS = {"cluster": 3.0, "check": 3.0, "consumer": 10.0, "sim": 0.9, "model": 2.0}
-UNIT_TEST_COST = 0.13
+USUAL_COSTS = {"cluster": 1.3, "check": 0.6, "consumer": 7.0, "sim": 1.5, "model": 2.0}
+UNIT_TEST_COST = 0.1
+# Such a test is a whole file of cases.
+CLUSTER_SCRIPT_COST = 6.5
 _RESULT = re.compile(r" *\d+/\d+ Test +#\d+: (.*?) \.* *(\*\*\*\w+|Passed)")
 
 
@@ -75,6 +77,8 @@ def costs_of(build: Path, tests: list[tuple[str, dict[str, Any]]]) -> list[tuple
     costs = []
     for name, properties in tests:
         usual = max(USUAL_COSTS.get(label, UNIT_TEST_COST) for label in properties.get("LABELS", [""]))
+        if name[0].islower() and "cluster" in properties.get("LABELS", []):
+            usual = CLUSTER_SCRIPT_COST
         costs.append((name, float(measured.get(name) or properties.get("COST") or usual)))
     return costs
 
