@@ -142,9 +142,13 @@ TEST_F(ClientUpdateTest, MayDelete) {
 
 TEST_F(ClientUpdateTest, TriesAgainstAWriterThatAlwaysComesBetweenUntilItsDeadline) {
   int runs = 0;
+  const auto begun = std::chrono::steady_clock::now();
   WriteResult result = client_.Update("k",
                                       [&](const ReadResult& now) {
                                         ++runs;
+                                        // The deadline passes here. During a write it would leave the outcome unknown.
+                                        if (std::chrono::steady_clock::now() > begun + Millis(600))
+                                          std::this_thread::sleep_for(Millis(1000));
                                         register_.Set({"other"});
                                         return AppendX(now);
                                       },
