@@ -33,7 +33,9 @@ SentinelBoard::SentinelBoard(Host host, ChannelHub& hub, Executor& loop, Clock& 
 SentinelNote SentinelBoard::OwnNote() const {
   const bool follows =
       master_.epoch > 0 && master_.member != host_.self && host_.ring()->state().FindMember(master_.member) != nullptr;
-  return {master_, follows && host_.reaches(master_.member), host_.address, host_.serves()};
+  SentinelNote note{master_, follows && host_.reaches(master_.member), host_.address, host_.serves()};
+  if (host_.ring()->state().level >= kLevelOfSentinelPorts) note.sentinel_address = host_.sentinel_address;
+  return note;
 }
 
 std::string SentinelBoard::Answer(const std::string& question) {
@@ -99,7 +101,7 @@ void SentinelBoard::TakeAnswer(Round& round, MemberId member, const absl::Status
   const SentinelNote note = SentinelNoteOrEmpty(*answer);
   master_ = std::max(master_, note.master);
   round.notes.emplace(member, note);
-  previous_[member] = {.address = note.address, .serves = note.serves};
+  previous_[member] = {.address = note.address, .serves = note.serves, .sentinel_address = note.sentinel_address};
 }
 
 void SentinelBoard::Advance(const std::shared_ptr<Round>& round) {
@@ -132,7 +134,9 @@ SentinelBoard::Notes SentinelBoard::WithPreviousNotes(const Round& round) const 
     if (is_master && previous.last_call_failed) continue;  // Stands() goes by the others then.
     // A replica that hasn't heard of the reader would fail its check of the role.
     const bool is_fit = !previous.last_call_failed && (is_master || !round.has_reader);
-    notes[member] = {.address = previous.address, .serves = previous.serves && is_fit};
+    notes[member] = {.address = previous.address,
+                     .serves = previous.serves && is_fit,
+                     .sentinel_address = previous.sentinel_address};
   }
   return notes;
 }
@@ -157,7 +161,9 @@ SentinelRoles SentinelBoard::RolesBy(const Notes& notes) const {
     if (note.address.empty()) continue;
     roles.sentinels.emplace(member, note.address);
     if (note.serves) roles.replicas.emplace(member, note.address);
+    if (!note.sentinel_address.empty()) roles.sentinel_ports.emplace(member, note.sentinel_address);
   }
+  if (!host_.sentinel_address.empty()) roles.sentinel_ports.emplace(host_.self, host_.sentinel_address);
   if (!Stands(notes)) {
     roles.master.member = roles.replicas.empty() ? host_.self : BestSentinelMaster(*host_.ring(), roles.replicas);
     roles.master.address = notes.at(roles.master.member).address;

@@ -46,9 +46,12 @@ struct SentinelNote {
   bool reaches_master = false;
   std::string address = {};
   bool serves = false;
-  std::string reader = {};  // of a question: the client that is being sent to the replicas, if any
+  std::string reader = {};            // of a question: the client that is being sent to the replicas, if any
+  std::string sentinel_address = {};  // of its sentinel port, if it has one
 
-  static auto Fields(auto& m) { return std::tie(m.master, m.reaches_master, m.address, m.serves, m.reader); }
+  static auto Fields(auto& m) {
+    return field::List(m.master, m.reaches_master, m.address, m.serves, m.reader, field::LastIfAny(m.sentinel_address));
+  }
 };
 
 // What this member tells a client.
@@ -57,6 +60,7 @@ struct SentinelRoles {
   std::map<MemberId, std::string> replicas = {};   // the addresses of the others that serve
   std::map<MemberId, std::string> sentinels = {};  // of all that have answered, with this one
   bool serves = false;                             // this member does; otherwise it may be cut off, and names no master
+  std::map<MemberId, std::string> sentinel_ports = {};  // of this one and those others that have such a port
 };
 
 struct SentinelQuestion {
@@ -74,6 +78,7 @@ class SentinelBoard {
     std::function<bool(MemberId)> reaches;  // another member
     // Runs for each question of any member. `is_replica`: the master is another member, and in reach.
     std::function<void(bool is_replica, const std::string& reader)> on_question;
+    std::string sentinel_address = {};  // empty without a sentinel port
   };
 
   SentinelBoard(Host host, ChannelHub& hub, Executor& loop, Clock& clock);
@@ -104,6 +109,7 @@ class SentinelBoard {
     std::string address;
     bool serves = false;
     bool last_call_failed = false;
+    std::string sentinel_address = {};
   };
 
   SentinelNote OwnNote() const;

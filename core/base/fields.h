@@ -137,6 +137,23 @@ struct OnlyIf {
   T& value;
 };
 
+// A string or a list at the very end of a message, which is left out while it is empty. So a later release level can
+// add it to a message that earlier ones have.
+template <class T>
+struct LastIfAny {
+  explicit LastIfAny(T& last) : value(last) {}
+  void Write(ByteWriter* out) const {
+    if (!value.empty()) WriteFields(out, value);
+  }
+  void ReadInPlace(ByteReader* in) const {
+    if (in->remaining() == 0) return;
+    ReadFields(in, value);
+    if (value.empty()) in->Fail();
+  }
+
+  T& value;
+};
+
 }  // namespace field
 
 template <class Tag, class Rep>

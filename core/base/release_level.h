@@ -86,6 +86,8 @@ inline constexpr ReleaseLevel kLevelOfOwedEntries{6};
 inline constexpr ReleaseLevel kLevelOfColdStarts{6};
 // From this level on, a backup has a sequence number, which orders it among the others without a clock.
 inline constexpr ReleaseLevel kLevelOfBackupSequence{6};
+// From this level on, the members tell each other the addresses of their sentinel ports.
+inline constexpr ReleaseLevel kLevelOfSentinelPorts{6};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

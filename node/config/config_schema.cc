@@ -93,6 +93,12 @@ constexpr ConfigKey kSetupSchema[] = {
      {},
      "HOST:PORT of a second Redis port, for clients of Redis Cluster. It answers SCAN, DBSIZE and the like for its own "
      "slots only, and CLUSTER SLOTS at either port announces it. Set it on all nodes. Empty: nowhere."},
+    {"resp_sentinel_listen",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.resp_sentinel_listen; },
+     {},
+     "HOST:PORT of a Redis port that is a sentinel and nothing else, for clients of Redis Sentinel. It sends them to "
+     "resp_listen. Empty: nowhere."},
     {"memcached_listen",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.memcached_listen; },
@@ -178,6 +184,11 @@ constexpr ConfigKey kSetupSchema[] = {
      {},
      "HOST:PORT that is announced in place of resp_cluster_advertise to IPv4 clients which come from a gateway or from "
      "beyond this node's network, as through a published port or a NAT. Empty: all clients get the same."},
+    {"resp_sentinel_advertise",
+     ConfigKind::kString,
+     [](NodeConfig& c) { return &c.resp_sentinel_advertise; },
+     {},
+     "As resp_advertise, for resp_sentinel_listen."},
     {"resp_sentinel_names",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.resp_sentinel_names; },

@@ -91,26 +91,38 @@ absl::Status CheckMemcachedPort(const NodeConfig& config) {
   return named.ok() ? named : absl::InvalidArgumentError(absl::StrCat("memcached_bucket: ", named.message()));
 }
 
-absl::Status CheckRespClusterPort(const NodeConfig& config) {
-  if (config.resp_cluster_listen.empty()) {
-    if (config.resp_cluster_advertise.empty() && config.resp_cluster_outside.empty()) return absl::OkStatus();
+// Checks the settings NAME_listen and NAME_advertise of a Redis port beside the plain one.
+absl::Status CheckFurtherRespPort(const NodeConfig& config, const std::string& name, const std::string& listen,
+                                  const std::string& advertise) {
+  if (listen.empty()) {
+    if (advertise.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError(
-        absl::StrCat(config.resp_cluster_advertise.empty() ? "resp_cluster_outside" : "resp_cluster_advertise",
-                     " is given without resp_cluster_listen: say where that port listens"));
+        absl::StrCat(name, "_advertise is given without ", name, "_listen: say where that port listens"));
   }
   if (config.resp_listen.empty()) {
     return absl::InvalidArgumentError(
-        "resp_cluster_listen is given without resp_listen: say where the plain Redis port listens, too");
+        absl::StrCat(name, "_listen is given without resp_listen: say where the plain Redis port listens, too"));
   }
-  if (absl::Status status = CheckAddress(config.resp_cluster_listen, 0); !status.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat("resp_cluster_listen ", status.message()));
+  if (absl::Status status = CheckAddress(listen, 0); !status.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(name, "_listen ", status.message()));
   }
-  HENGE_RETURN_IF_ERROR(CheckAdvertised("resp_cluster_advertise", config.resp_cluster_advertise));
+  return CheckAdvertised((name + "_advertise").c_str(), advertise);
+}
+
+absl::Status CheckRespClusterPort(const NodeConfig& config) {
+  HENGE_RETURN_IF_ERROR(
+      CheckFurtherRespPort(config, "resp_cluster", config.resp_cluster_listen, config.resp_cluster_advertise));
+  if (config.resp_cluster_listen.empty() && !config.resp_cluster_outside.empty()) {
+    return absl::InvalidArgumentError(
+        "resp_cluster_outside is given without resp_cluster_listen: say where that port listens");
+  }
   return CheckAdvertised("resp_cluster_outside", config.resp_cluster_outside);
 }
 
 absl::Status CheckRespPort(const NodeConfig& config) {
   HENGE_RETURN_IF_ERROR(CheckRespClusterPort(config));
+  HENGE_RETURN_IF_ERROR(
+      CheckFurtherRespPort(config, "resp_sentinel", config.resp_sentinel_listen, config.resp_sentinel_advertise));
   if (config.resp_listen.empty()) {
     if (config.resp_advertise.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError("resp_advertise is given without resp_listen: say where the Redis port listens");

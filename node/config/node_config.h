@@ -51,6 +51,8 @@ struct NodeConfig {
   std::string resp_cluster_listen;  // empty: no port for clients of Redis Cluster
   std::string resp_cluster_advertise;
   std::string resp_cluster_outside;
+  std::string resp_sentinel_listen;  // empty: no port that is only a sentinel
+  std::string resp_sentinel_advertise;
   std::string resp_sentinel_names = "mymaster";
   bool resp_sentinel_public = false;
   bool resp_standalone = false;

@@ -38,11 +38,13 @@ class DemoCluster(redis_clusters.HengeRedisCluster):
 
     def __init__(self, folder, build):
         super().__init__(folder, build)
+        self.sentinel_ports = processes.free_ports(self.size)
         with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", REDIS_PORT)):
             self.redis_ports[0] = REDIS_PORT
 
     def _command(self, i):
-        return [*super()._command(i), "--resp-cluster-listen", "127.0.0.1:0"]
+        return [*super()._command(i), "--resp-cluster-listen", "127.0.0.1:0",
+                "--resp-sentinel-listen", f"127.0.0.1:{self.sentinel_ports[i]}"]
 
     def ended_by_kill(self, i):
         """Waits for the end of node i, which was sent SIGKILL."""
@@ -176,7 +178,8 @@ def run(once):
         step("Starting three new nodes, for Redis clients and real data")
         with DemoCluster(folder, build) as cluster:
             for i in range(clusters.NODES):
-                say(f"   n{i + 1} serves clients on {cluster.endpoint(i)}, Redis clients on port {cluster.redis_ports[i]}")
+                say(f"   n{i + 1} serves clients on {cluster.endpoint(i)}, Redis clients on port {cluster.redis_ports[i]}"
+                    f", as a sentinel on {cluster.sentinel_ports[i]}")
             demo = Demo(cluster, folder, build)
             demo.serve_redis_clients()
             demo.load_packages()

@@ -209,6 +209,10 @@ std::string NoteOfSentinel() {
   return EncodeMessage(SentinelNote{{300, MemberId(2), "b:1"}, true, "a:1", true, "c d"});
 }
 
+std::string NoteOfSentinelWithPort() {
+  return EncodeMessage(SentinelNote{{300, MemberId(2), "b:1"}, true, "a:1", true, "", "a:2"});
+}
+
 absl::StatusOr<std::string> SentinelNoteAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const SentinelNote note, DecodeMessage<SentinelNote>(bytes, "a note"));
   return EncodeMessage(note);
@@ -435,6 +439,7 @@ constexpr GoldenFormat kFormats[] = {
     {"channel-list", ChannelList, ChannelCallAgain},
     {"channel-answer", Subscribers, ChannelAnswerAgain},
     {"sentinel-note", NoteOfSentinel, SentinelNoteAgain},
+    {"sentinel-note-with-port", NoteOfSentinelWithPort, SentinelNoteAgain},
     {"roster-note", NoteOfRoster, DecodeAndEncode<RosterNote>},
     {"vote-ask", Vote<VoteKind::kAsk>, CallAgain},
     {"vote-promise", Vote<VoteKind::kPromise>, CallAgain},

@@ -7,7 +7,7 @@
 {{- $first = append $first (printf "%s-%d=%s:7400/%s:7401" $name . $host $host) }}
 {{- $seeds = append $seeds (print $host ":7401") }}
 {{- end }}
-{{- $ports := list "client=7400" "peer=7401" "admin=7402" "resp=6379" "resp-cluster=6380" }}
+{{- $ports := list "client=7400" "peer=7401" "admin=7402" "resp=6379" "resp-cluster=6380" "resp-sentinel=26379" }}
 {{- if .Values.memcached.enabled }}{{ $ports = append $ports "memcached=11211" }}{{ end }}
 {{- if .Values.site.enabled }}{{ $ports = append $ports "site=7403" }}{{ end }}
 {{- $s3Ca := or .Values.backup.ca.secret .Values.backup.ca.configMap }}
@@ -154,6 +154,7 @@ spec:
             - {name: admin, containerPort: 7402}
             - {name: redis, containerPort: 6379}
             - {name: redis-cluster, containerPort: 6380}
+            - {name: redis-sentinel, containerPort: 26379}
             {{- if .Values.memcached.enabled }}
             - {name: memcached, containerPort: 11211}
             {{- end }}

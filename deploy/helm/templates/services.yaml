@@ -18,6 +18,7 @@ spec:
     - {name: admin, port: 7402}
     - {name: redis, port: 6379}
     - {name: redis-cluster, port: 6380}
+    - {name: redis-sentinel, port: 26379}
 ---
 # For clients: any node that is ready.
 apiVersion: v1

@@ -97,7 +97,8 @@ struct ClientState {
   std::string library_version;
   bool no_evict = false;
   bool no_touch = false;
-  bool has_seen_role = false;  // in INFO
+  bool has_seen_role = false;        // in INFO
+  bool was_told_standalone = false;  // by INFO SERVER
   std::optional<OpenTransaction> transaction;
   std::shared_ptr<const SlotShare> scanned;  // at the cluster port: what its last SCAN from cursor 0 has covered
   ClientWatches watched;

@@ -128,6 +128,18 @@ void AnswerFromSlotMap(RespSession& session, CommandWords&) {
   AwaitSlotMap(session, answer, ReaderOfMap(session));
 }
 
+// A client that takes this node for one Redis, and then learns of other plain ports, takes each for a copy of it. It
+// sends its commands to them in turn, and so out of order. Cluster ports tell it what they are.
+void AnswerClusterNodes(RespSession& session, CommandWords& words) {
+  const bool has_cluster_port = !session.port().options.endpoint.cluster.empty();
+  if (has_cluster_port || !session.state().was_told_standalone) {
+    return AnswerFromSlotMap<WriteClusterNodes>(session, words);
+  }
+  session.reply().Error(
+      "ERR This instance has cluster support disabled for a connection that INFO SERVER has told it is standalone: use "
+      "another connection, or give the nodes resp_cluster_listen");
+}
+
 void AnswerClusterInfo(RespSession& session, CommandWords&) {
   AwaitSlotMap(session, [](RespSession& caller, const SlotMapPtr& map, bool serves) {
     ReplyWriter out = caller.reply();
@@ -241,7 +253,7 @@ constexpr PortCommand kClusterRows[] = {
     {{"cluster|shards", 2, "", {}, Role::kNone, "", "The nodes in reach, each with its hash slots."},
      AnswerFromSlotMap<WriteClusterShards>},
     {{"cluster|nodes", 2, "", {}, Role::kNone, "", "A line for each node in reach, with its hash slots."},
-     AnswerFromSlotMap<WriteClusterNodes>},
+     AnswerClusterNodes},
     {{"cluster|info", 2, "loading", {}, Role::kNone, "", "Counts the nodes in reach, and says if a key can be served."},
      AnswerClusterInfo},
     {{"cluster|myid", 2, "loading", {}, Role::kNone, "", "The id of this node in CLUSTER NODES."}, AnswerClusterMyId},

@@ -21,13 +21,19 @@ void AnswerAuth(RespSession& session, CommandWords& words) {
 
 void WriteGreeting(RespSession& session) {
   ReplyWriter out = session.reply();
-  out.Map(7);
+  const bool is_sentinel = session.at_sentinel_port();
+  out.Map(is_sentinel ? 6 : 7);
   for (const char* text : {"server", "redis", "version", kRedisVersion, "proto"}) out.Bulk(text);
   out.Integer(static_cast<int>(out.protocol()));
   out.Bulk("id");
   out.Integer(static_cast<int64_t>(session.facts().id));
-  const char* mode = IsClusterMode(session) ? "cluster" : "standalone";
-  for (const char* text : {"mode", mode, "role", "master", "modules"}) out.Bulk(text);
+  out.Bulk("mode");
+  if (is_sentinel) {
+    out.Bulk("sentinel");
+  } else {
+    for (const char* text : {IsClusterMode(session) ? "cluster" : "standalone", "role", "master"}) out.Bulk(text);
+  }
+  out.Bulk("modules");
   out.Array(0);
 }
 
@@ -78,10 +84,8 @@ void WritePong(RespSession& session, const CommandWords& words) {
 void AnswerPing(RespSession& session, CommandWords& words) {
   if (words.size() > 2) return session.reply().Error(WrongArity("ping"));
   KeyService& service = session.port().service;
-  // A subscriber asks about its connection, and needs no key.
-  if (session.in_exec() || session.state().subscriptions.any() || service.WasServingLately()) {
-    return WritePong(session, words);
-  }
+  const bool needs_no_key = session.state().subscriptions.any() || session.at_sentinel_port();
+  if (session.in_exec() || needs_no_key || service.WasServingLately()) return WritePong(session, words);
   auto done = session.Await<absl::Status>([words = std::move(words)](RespSession& caller, const absl::Status& serves) {
     if (!serves.ok()) return caller.RefuseForNow(serves);
     WritePong(caller, words);

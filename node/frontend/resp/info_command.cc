@@ -50,7 +50,10 @@ void InfoOfServer(InfoPage& page) {
   page.Add("redis_version", kRedisVersion);
   page.Add("server_name", "henge");
   page.Add("henge_version", kHengeVersion);
-  page.Add("redis_mode", IsClusterMode(page.session) ? "cluster" : "standalone");
+  const bool is_cluster = IsClusterMode(page.session);
+  page.Add("redis_mode", is_cluster ? "cluster" : "standalone");
+  const bool asks_for_mode = page.words.size() == 2 && IsWord(page.words[1], "server");
+  if (asks_for_mode) page.session.state().was_told_standalone = !is_cluster;
   page.Add("os", "Linux");
   page.Add("arch_bits", sizeof(void*) * CHAR_BIT);
   page.Add("process_id", getpid());
@@ -236,12 +239,7 @@ constexpr InfoSection kInfoSections[] = {
 };
 
 bool IsAskedFor(const InfoSection& section, const CommandWords& words) {
-  if (words.size() == 1) return section.by_default;
-  const std::string name = absl::AsciiStrToLower(section.title);
-  return std::any_of(words.begin() + 1, words.end(), [&](const std::string& word) {
-    return IsWord(word, name) || IsWord(word, "all") || IsWord(word, "everything") ||
-           (section.by_default && IsWord(word, "default"));
-  });
+  return AsksForInfoSection(words, absl::AsciiStrToLower(section.title), section.by_default);
 }
 
 // A call of INFO, with what has been collected for it.
@@ -310,6 +308,14 @@ constexpr PortCommand kInfoRows[] = {
 };
 
 }  // namespace
+
+bool AsksForInfoSection(const CommandWords& words, std::string_view name, bool by_default) {
+  if (words.size() == 1) return by_default;
+  return std::any_of(words.begin() + 1, words.end(), [&](const std::string& word) {
+    return IsWord(word, name) || IsWord(word, "all") || IsWord(word, "everything") ||
+           (by_default && IsWord(word, "default"));
+  });
+}
 
 std::span<const PortCommand> InfoPortCommands() { return kInfoRows; }
 

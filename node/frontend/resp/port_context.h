@@ -28,8 +28,16 @@
 
 namespace henge {
 
+// What a listener of the port stands for.
+enum class PortRole : uint8_t {
+  kPlain,     // one Redis with all keys
+  kCluster,   // a node of Redis Cluster, which lists the keys of its own slots
+  kSentinel,  // a sentinel, which has no keys
+};
+
 struct RespOptions {
   RespEndpoint endpoint;
+  std::string sentinel_address = {};  // empty without a sentinel port
   std::vector<std::string> sentinel_names = {};
   bool sentinel_public = false;  // Sentinel's clients need no token to find the nodes
   bool standalone = false;       // the plain port denies being a cluster
@@ -76,7 +84,9 @@ struct PortContext {
   InertSettings settings = {};
   KeyService service{node, clock, options.signs};
   SlotDirectory slots{node, clock, options.endpoint, options.run_id, options.notes};
-  SentinelWatch sentinel{node, clock, service, options.endpoint.plain, options.sentinel_names};
+  SentinelWatch sentinel{
+      node, clock, service, options.endpoint.plain, options.sentinel_address, options.sentinel_names};
+  std::vector<PortRole> roles = {PortRole::kPlain};  // by ConnectionFacts::listener; constant once the port has started
   SlowLog slow_log = {};
   Monitors monitors = {};
   std::atomic<bool> has_workers = false;  // a blocking command has come

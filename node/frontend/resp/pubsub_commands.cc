@@ -98,12 +98,14 @@ void ConfirmSteps(RespSession& session, ChannelKind kind, const SubscriptionStep
   }
 }
 
+bool HearsOnlySentinel(RespSession& session) { return session.at_sentinel_port() || IsSentinelGuest(session); }
+
 // The names of the running command and of its repetitions in a pipeline, which share one round trip to the members.
 // Each command of a guest has to be checked by itself.
 std::vector<CommandWords> TakeNamesOfCalls(RespSession& session, CommandWords& words) {
   std::vector<CommandWords> calls;
   calls.push_back(TakeWordsFrom(words, 1));
-  if (IsSentinelGuest(session)) return calls;
+  if (HearsOnlySentinel(session)) return calls;
   while (std::optional<CommandWords> next = session.TakeRepetition()) calls.push_back(TakeWordsFrom(*next, 1));
   return calls;
 }
@@ -139,7 +141,7 @@ template <ChannelKind kKind>
 void AnswerSubscribe(RespSession& session, CommandWords& words) {
   if (!HasChannels(session, words)) return;
   ClientSubscriptions& own = session.state().subscriptions;
-  const bool is_guest = IsSentinelGuest(session);
+  const bool is_guest = HearsOnlySentinel(session);
   if (own.any() && own.as_guest != is_guest) {
     return session.reply().Error("ERR this connection has subscribed with other rights: unsubscribe first");
   }

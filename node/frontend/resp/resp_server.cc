@@ -44,6 +44,12 @@ RespServer::RespServer(RespOptions options, std::unique_ptr<Listener> listener, 
   port_.WithChannels([](ChannelHub& hub) { hub.directory().Greet(); });
 }
 
+void RespServer::AddPort(PortRole role, std::unique_ptr<Listener> listener) {
+  if (listener == nullptr) return;
+  port_.roles.push_back(role);
+  sockets_.Add(std::move(listener));
+}
+
 Duration RespServer::WindDown(Duration patience) {
   port_.winds_down = true;
   if (!port_.has_workers) return Duration{0};

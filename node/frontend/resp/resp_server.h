@@ -16,8 +16,8 @@ class RespServer {
   RespServer(RespOptions options, std::unique_ptr<Listener> listener, Node& node, Clock& clock, UnreadReplies& unread,
              const SocketThreads& threads);
 
-  // The port that answers for its own slots. Once, before Start().
-  void AddClusterPort(std::unique_ptr<Listener> listener) { sockets_.Add(std::move(listener)); }
+  // Adds a listener beside the plain one, before Start(). It does nothing if `listener` is null.
+  void AddPort(PortRole role, std::unique_ptr<Listener> listener);
   absl::Status Start() { return sockets_.Start(); }
   // For before Node::Drain(): hands no more elements to blocking commands, and serves all others for a moment. So a
   // worker can record the job that it has just taken. Returns how long that took, at most half of `patience`.

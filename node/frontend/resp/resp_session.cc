@@ -24,6 +24,13 @@ std::string TextOfRefusal(const absl::Status& refusal) {
   return absl::StrCat(absl::IsPermissionDenied(refusal) ? "NOPERM " : "LOADING ", refusal.message());
 }
 
+void RefuseUnlessOfSentinel(PortCall& call) {
+  if (!call.error.empty() || HandlerAtSentinelPort(*call.command) != nullptr) return;
+  call.command = nullptr;
+  call.error = absl::StrCat("ERR unknown command '", Echoed(call.words[0]),
+                            "': this port is a sentinel. SENTINEL GET-MASTER-ADDR-BY-NAME tells where the keys are");
+}
+
 bool SaysTryAgain(std::string_view reply) {
   return reply.starts_with('-') && reply.substr(1).starts_with(kTryAgainError);
 }
@@ -165,6 +172,7 @@ bool RespSession::Peek() {
   if (result == RequestParser::Result::kCommand) {
     next_.emplace().words = std::move(words);
     next_->command = port_.table.Resolve(next_->words, &next_->error);
+    if (at_sentinel_port()) RefuseUnlessOfSentinel(*next_);
   } else if (result == RequestParser::Result::kTooLarge) {
     const size_t bytes_max = port_.room.command_bytes_max();
     next_.emplace().error = bytes_max < kLongJobBytesMax
@@ -263,7 +271,8 @@ void RespSession::Run(PortCall call) {
   running_bytes_ = MemoryOfWords(call.words);
   running_words_.Clear();
   if (port_.slow_log.threshold() >= 0) running_words_.Add(call);
-  const PortHandler handler = NeedsOwnSlots(call) ? AnswerForOwnSlots : command.handler;
+  PortHandler handler = at_sentinel_port() ? HandlerAtSentinelPort(command) : command.handler;
+  if (NeedsOwnSlots(call)) handler = AnswerForOwnSlots;
   handler(*this, call.words);
   CompleteUnlessWaiting();
 }

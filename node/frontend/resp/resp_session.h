@@ -58,7 +58,9 @@ class RespSession final : public PortSession {
   ClientState& state() { return state_; }
   PortTally& tally() { return tally_; }
   // It has come by resp_cluster_listen, and gets the keys and the key events of this node's slots alone.
-  bool at_cluster_port() const { return facts_.listener > 0; }
+  bool at_cluster_port() const { return port_.roles[facts_.listener] == PortRole::kCluster; }
+  // It has come by resp_sentinel_listen, and has only the commands of a sentinel.
+  bool at_sentinel_port() const { return port_.roles[facts_.listener] == PortRole::kSentinel; }
   MonotonicTime active_at() const { return began_at_; }
   // The running command, or else the last one. Null if that was unknown.
   const KnownCommand* command() const { return command_; }
@@ -172,6 +174,8 @@ inline void PassReplyOn(RespSession& session, const CommandReply& reply) { sessi
 // Whether the port calls itself a Redis Cluster: the cluster port always, and the other if database 0 is spread,
 // unless resp_standalone is set.
 bool IsClusterMode(RespSession& session);
+// Whether the words of INFO ask for the section `name`, which is in lower case.
+bool AsksForInfoSection(const CommandWords& words, std::string_view name, bool by_default = true);
 // The number of the port by which the client has come.
 std::string AnnouncedPort(RespSession& session);
 // Suspends the running command until the members have answered. `serves`: this node can serve some key.
@@ -183,9 +187,13 @@ void AnswerForOwnSlots(RespSession& session, CommandWords& words);
 // Clients that a sentinel has sent to a replica refuse a node that calls itself a master, and others refuse to write to
 // a replica. So only the former get a master's address here, which ROLE and INFO then show.
 std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words);
-// A guest has no token, but resp_sentinel_public lets it find the nodes. IsOpenToGuest() is false for anybody else.
+// A guest has no token, but resp_sentinel_public lets it find the nodes.
 bool IsSentinelGuest(RespSession& session);
+// Whether the call needs no role. That holds for a sentinel's commands, if a guest sends them or they come by the
+// sentinel port with any token.
 bool IsOpenToGuest(RespSession& session, const PortCall& call);
+// Returns the handler that the command has at the sentinel port, or null if that port doesn't know it.
+PortHandler HandlerAtSentinelPort(const KnownCommand& command);
 
 // Runs `then` once this node keeps those of the scripts that any member has. It may suspend the running command.
 void FetchScripts(RespSession& session, const std::vector<std::string>& digests, SessionStep then);

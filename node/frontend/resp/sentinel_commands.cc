@@ -1,9 +1,10 @@
 // SENTINEL: each node is a sentinel too. For any service it names one living node as the master, and the others as its
-// replicas (coordinator/channels/sentinel_board.h).
+// replicas (coordinator/channels/sentinel_board.h). The sentinel port has nothing else, and says so in ROLE and INFO.
 #include <algorithm>
 #include <array>
 #include <utility>
 
+#include "absl/strings/str_format.h"
 #include "core/base/text.h"
 #include "node/frontend/resp/resp_session.h"
 #include "platform/net/host_port.h"
@@ -74,13 +75,16 @@ struct SentinelView {
   std::string name;  // of the service
   RingPtr ring = session.port().node.ring();
   ReplyWriter out = session.reply();
+  // A client adds these addresses to its list, so they are of the kind of port that it has asked. This node is one.
+  const std::map<MemberId, std::string>& sentinels =
+      session.at_sentinel_port() ? roles.sentinel_ports : roles.sentinels;
 };
 
 using SentinelFields = std::vector<std::pair<std::string_view, std::string>>;
 
-void WriteSentinelFields(SentinelView& view, const std::string& name, MemberId member, const SentinelFields& more) {
-  const MasterAppointment& master = view.roles.master;
-  const HostPort address = SplitHostPort(member == master.member ? master.address : view.roles.sentinels.at(member));
+void WriteSentinelFields(SentinelView& view, const std::string& name, MemberId member, const std::string& host_and_port,
+                         const SentinelFields& more) {
+  const HostPort address = SplitHostPort(host_and_port);
   SentinelFields fields = {{"name", name},
                            {"ip", address.host},
                            {"port", address.port},
@@ -95,12 +99,12 @@ void WriteSentinelFields(SentinelView& view, const std::string& name, MemberId m
 
 // A node that can serve no key may be cut off. Its answer makes clients ask the next sentinel.
 void WriteSentinelMaster(SentinelView& view) {
-  WriteSentinelFields(view, view.name, view.roles.master.member,
+  WriteSentinelFields(view, view.name, view.roles.master.member, view.roles.master.address,
                       {{"flags", view.roles.serves ? "master" : "s_down,o_down,master"},
                        {"role-reported", "master"},
                        {"config-epoch", absl::StrCat(view.ring->version().value() + view.roles.master.epoch)},
                        {"num-slaves", absl::StrCat(view.roles.replicas.size())},
-                       {"num-other-sentinels", absl::StrCat(view.roles.sentinels.size() - 1)},
+                       {"num-other-sentinels", absl::StrCat(view.sentinels.size() - 1)},
                        {"quorum", absl::StrCat(view.ring->state().members.size() / 2 + 1)}});
 }
 
@@ -129,7 +133,7 @@ void WriteSentinelReplicas(SentinelView& view) {
   const HostPort master = SplitHostPort(view.roles.master.address);
   view.out.Array(view.roles.replicas.size());
   for (const auto& [member, address] : view.roles.replicas) {
-    WriteSentinelFields(view, address, member,
+    WriteSentinelFields(view, address, member, address,
                         {{"flags", "slave"},
                          {"role-reported", "slave"},
                          {"master-link-down-time", "0"},
@@ -142,10 +146,10 @@ void WriteSentinelReplicas(SentinelView& view) {
 }
 
 void WriteOtherSentinels(SentinelView& view) {
-  view.out.Array(view.roles.sentinels.size() - 1);
-  for (const auto& [member, address] : view.roles.sentinels) {
+  view.out.Array(view.sentinels.size() - 1);
+  for (const auto& [member, address] : view.sentinels) {
     if (member == view.session.port().node.self()) continue;
-    WriteSentinelFields(view, ClusterNodeId(view.ring->state(), member), member, {{"flags", "sentinel"}});
+    WriteSentinelFields(view, ClusterNodeId(view.ring->state(), member), member, address, {{"flags", "sentinel"}});
   }
 }
 
@@ -155,19 +159,57 @@ void WriteSentinelQuorum(SentinelView& view) {
   view.out.Simple(absl::StrCat("OK ", usable, " Quorum and failover authorization can be reached"));
 }
 
-template <void (*kWrite)(SentinelView&), bool kSendsToReplicas = false>
-void AnswerAsSentinel(RespSession& session, CommandWords& words) {
-  std::string name = words.size() > 2 ? std::move(words[2]) : "";
-  std::string reader = kSendsToReplicas ? CheckingReaderOf(session, words) : "";
-  auto done = session.Await<SentinelRoles>([name](RespSession& caller, const SentinelRoles& roles) {
-    // The node has begun to stop meanwhile. A later question would end the connection too, and all clients move on.
-    if (!roles.serves && !caller.port().node.door().Check().ok()) return caller.End();
-    SentinelView view{caller, roles, name};
-    kWrite(view);
-  });
+// Guests may read this, too.
+std::string ServerInfoOfSentinel(RespSession& session) {
+  return absl::StrCat("# Server\r\nredis_version:", kRedisVersion, "\r\nredis_mode:sentinel\r\ntcp_port:",
+                      SplitHostPort(session.port().options.sentinel_address).port, "\r\n");
+}
+
+std::string MastersInfoOfSentinel(const SentinelView& view) {
+  const std::vector<std::string>& names = view.session.port().options.sentinel_names;
+  std::string text = absl::StrCat("# Sentinel\r\nsentinel_masters:", names.size(), "\r\nsentinel_tilt:0\r\n");
+  for (size_t i = 0; i < names.size(); ++i) {
+    absl::StrAppendFormat(&text, "master%d:name=%s,status=%s,address=%s,slaves=%d,sentinels=%d\r\n", i, names[i],
+                          view.roles.serves ? "ok" : "odown", view.roles.master.address, view.roles.replicas.size(),
+                          view.sentinels.size());
+  }
+  return text;
+}
+
+// Suspends the running command until the members have told their roles.
+void AwaitRoles(RespSession& session, std::string name, std::string reader, std::function<void(SentinelView&)> write) {
+  auto done =
+      session.Await<SentinelRoles>([name, write = std::move(write)](RespSession& caller, const SentinelRoles& roles) {
+        // The node has begun to stop meanwhile. A later question would end the connection too, and all clients move on.
+        if (!roles.serves && !caller.port().node.door().Check().ok()) return caller.End();
+        SentinelView view{caller, roles, name};
+        write(view);
+      });
   session.port().node.executor(0).Post(
       [&sentinel = session.port().sentinel, name = std::move(name), reader = std::move(reader),
        done = std::move(done)]() mutable { sentinel.Find(name, std::move(reader), std::move(done)); });
+}
+
+template <void (*kWrite)(SentinelView&), bool kSendsToReplicas = false>
+void AnswerAsSentinel(RespSession& session, CommandWords& words) {
+  std::string reader = kSendsToReplicas ? CheckingReaderOf(session, words) : "";
+  AwaitRoles(session, words.size() > 2 ? std::move(words[2]) : "", std::move(reader), kWrite);
+}
+
+void AnswerInfoOfSentinel(RespSession& session, CommandWords& words) {
+  std::string text = AsksForInfoSection(words, "server") ? ServerInfoOfSentinel(session) : "";
+  if (!AsksForInfoSection(words, "sentinel")) return session.reply().Verbatim(text);
+  if (!text.empty()) text += "\r\n";
+  AwaitRoles(session, "", "", [text](SentinelView& view) { view.out.Verbatim(text + MastersInfoOfSentinel(view)); });
+}
+
+void AnswerRoleOfSentinel(RespSession& session, CommandWords&) {
+  const std::vector<std::string>& names = session.port().options.sentinel_names;
+  ReplyWriter out = session.reply();
+  out.Array(2);
+  out.Bulk("sentinel");
+  out.Array(names.size());
+  for (const std::string& name : names) out.Bulk(name);
 }
 
 constexpr PortHandler kAnswerReplicas = AnswerAsSentinel<WriteSentinelReplicas, /*kSendsToReplicas=*/true>;
@@ -218,8 +260,10 @@ bool IsSentinelGuest(RespSession& session) {
 }
 
 bool IsOpenToGuest(RespSession& session, const PortCall& call) {
-  if (!IsSentinelGuest(session)) return false;
+  const bool has_token_for_sentinel = session.at_sentinel_port() && session.IsAuthenticated();
+  if (!has_token_for_sentinel && !IsSentinelGuest(session)) return false;
   const std::string_view name = call.command->spec.name;
+  if (name == "info" || name == "role") return session.at_sentinel_port();
   const CommandWords& words = call.words;
   if (name == "subscribe") return MayGuestSubscribe(session, ChannelKind::kPlain, words);
   if (name == "psubscribe") return MayGuestSubscribe(session, ChannelKind::kPattern, words);
@@ -227,6 +271,17 @@ bool IsOpenToGuest(RespSession& session, const PortCall& call) {
   if (name == "client|tracking") return words.size() == 4 && IsWord(words[2], "on") && IsWord(words[3], "optin");
   constexpr std::array kAboutConnection = {"ping", "client|setname", "client|setinfo", "unsubscribe", "punsubscribe"};
   return name.starts_with("sentinel|") || std::ranges::count(kAboutConnection, name) > 0;
+}
+
+PortHandler HandlerAtSentinelPort(const KnownCommand& command) {
+  const std::string_view name = command.spec.name;
+  if (name == "info") return AnswerInfoOfSentinel;
+  if (name == "role") return AnswerRoleOfSentinel;
+  constexpr std::array kShared = {"auth",      "hello",       "ping",       "quit",         "reset",
+                                  "subscribe", "unsubscribe", "psubscribe", "punsubscribe", "acl|whoami"};
+  const bool is_known =
+      command.group == "sentinel" || name.starts_with("client|") || std::ranges::count(kShared, name) > 0;
+  return is_known ? command.handler : nullptr;
 }
 
 std::span<const PortCommand> SentinelPortCommands() { return kSentinelRows; }

@@ -52,7 +52,7 @@ bool HearsSentinelEvents(ChannelKind kind, const std::string& name) {
 }
 
 SentinelWatch::SentinelWatch(Node& node, Clock& clock, KeyService& service, std::string address,
-                             const std::vector<std::string>& names)
+                             std::string sentinel_address, const std::vector<std::string>& names)
     : node_(node),
       clock_(clock),
       startup_ends_at_(clock.Now() + kSentinelStartupTime),
@@ -61,7 +61,8 @@ SentinelWatch::SentinelWatch(Node& node, Clock& clock, KeyService& service, std:
               .ring = [&node] { return node.ring(); },
               .serves = [&service] { return service.Check().ok(); },
               .reaches = [&service](MemberId member) { return service.Reaches(member); },
-              .on_question = [this](bool is_replica, const std::string& reader) { NoteQuestion(is_replica, reader); }},
+              .on_question = [this](bool is_replica, const std::string& reader) { NoteQuestion(is_replica, reader); },
+              .sentinel_address = std::move(sentinel_address)},
              node.channels(), node.executor(0), clock),
       names_(names.begin(), names.end()) {}
 

@@ -22,8 +22,8 @@ bool HearsSentinelEvents(ChannelKind kind, const std::string& name);
 
 class SentinelWatch {
  public:
-  // The references outlive the loop. `address` is that of the plain port.
-  SentinelWatch(Node& node, Clock& clock, KeyService& service, std::string address,
+  // The references outlive the loop. `address` is that of the plain port. `sentinel_address` may be empty.
+  SentinelWatch(Node& node, Clock& clock, KeyService& service, std::string address, std::string sentinel_address,
                 const std::vector<std::string>& names);
 
   // For a client that asks about the service `name`, or about all if that is empty. `reader` names the client if it
@@ -33,7 +33,8 @@ class SentinelWatch {
   // The connection `id` has subscribed to some of the events, or has left its channels.
   void AddListener(uint64_t id, ChannelKind kind);
   void RemoveListener(uint64_t id);
-  // The subscribers without a token. They are kept apart from the hub's, so that no other message can reach them.
+  // The subscribers without a token, and those at the sentinel port. They are kept apart from the hub's, so that no
+  // other message can reach them.
   SubscriberTable& guests() { return guests_; }
 
   // The master's address, if that is another node, and some sentinel has just sent `reader` to the replicas. Any

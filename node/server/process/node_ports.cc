@@ -35,6 +35,7 @@ absl::StatusOr<NodePorts> BindNodePorts(const NodePortParts& parts, NodeConfig* 
     ports.resp = std::make_unique<Listener>(*std::move(resp), limits, parts.clock, parts.tracer, on_broken);
   }
   for (const auto& [address, port] : {std::pair(&config->resp_cluster_listen, &ports.resp_cluster),
+                                      std::pair(&config->resp_sentinel_listen, &ports.resp_sentinel),
                                       std::pair(&config->memcached_listen, &ports.memcached)}) {
     if (address->empty()) continue;
     HENGE_ASSIGN_OR_RETURN(BoundAddress bound, parts.own_name.Listen(*address, BindAddress));

@@ -18,10 +18,11 @@ namespace henge {
 struct NodePorts {
   std::unique_ptr<Listener> peer;
   std::unique_ptr<Listener> client;
-  std::unique_ptr<Listener> resp;          // null if the node has none
-  std::unique_ptr<Listener> resp_cluster;  // likewise
-  std::unique_ptr<Listener> memcached;     // likewise
-  std::unique_ptr<Listener> site;          // likewise
+  std::unique_ptr<Listener> resp;           // null if the node has none
+  std::unique_ptr<Listener> resp_cluster;   // likewise
+  std::unique_ptr<Listener> resp_sentinel;  // likewise
+  std::unique_ptr<Listener> memcached;      // likewise
+  std::unique_ptr<Listener> site;           // likewise
 };
 
 // All outlive the ports.

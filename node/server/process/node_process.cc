@@ -309,7 +309,8 @@ void NodeProcess::Impl::MakeServers() {
                      .service = [this] { return signals_.service(); }};
     options.notes = engine_.get();
     resp_ = std::make_unique<RespServer>(std::move(options), std::move(ports_.resp), *node_, clock_, unread_, threads_);
-    if (ports_.resp_cluster != nullptr) resp_->AddClusterPort(std::move(ports_.resp_cluster));
+    resp_->AddPort(PortRole::kCluster, std::move(ports_.resp_cluster));
+    resp_->AddPort(PortRole::kSentinel, std::move(ports_.resp_sentinel));
   }
   if (ports_.memcached != nullptr) {
     const MemcachedOptions options{config_.memcached_bucket, config_.network_memory_bytes_max,
@@ -484,6 +485,7 @@ const std::string& NodeProcess::peer_listen() const { return impl_->config().pee
 const std::string& NodeProcess::resp_listen() const { return impl_->config().resp_listen; }
 
 const std::string& NodeProcess::resp_cluster_listen() const { return impl_->config().resp_cluster_listen; }
+const std::string& NodeProcess::resp_sentinel_listen() const { return impl_->config().resp_sentinel_listen; }
 const std::string& NodeProcess::memcached_listen() const { return impl_->config().memcached_listen; }
 const std::string& NodeProcess::site_listen() const { return impl_->config().site_listen; }
 std::string NodeProcess::client_address() const { return ReachableAddress(client_listen()); }

@@ -34,10 +34,11 @@ class NodeProcess {
   // Where it listens: the configured addresses, with the ports that were bound.
   const std::string& client_listen() const;
   const std::string& peer_listen() const;
-  const std::string& resp_listen() const;          // empty: it has no Redis port
-  const std::string& resp_cluster_listen() const;  // likewise
-  const std::string& memcached_listen() const;     // likewise
-  const std::string& site_listen() const;          // likewise
+  const std::string& resp_listen() const;           // empty: it has no Redis port
+  const std::string& resp_cluster_listen() const;   // likewise
+  const std::string& resp_sentinel_listen() const;  // likewise
+  const std::string& memcached_listen() const;      // likewise
+  const std::string& site_listen() const;           // likewise
   // Where it can be reached, also if it listens on all interfaces.
   std::string client_address() const;
   std::string peer_address() const;

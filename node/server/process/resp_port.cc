@@ -42,19 +42,21 @@ RespOptions RespOptionsOf(const NodeConfig& config, int connections_max, const T
   OsRandom random;
   std::string run_id;
   for (int i = 0; i < 5; ++i) absl::StrAppend(&run_id, absl::Hex(random.Next64() >> 32, absl::kZeroPad8));
-  return {.endpoint = {AdvertisedRespAddress(config, config.resp_listen, config.resp_advertise),
-                       AdvertisedRespAddress(config, config.resp_cluster_listen, config.resp_cluster_advertise),
-                       config.resp_cluster_outside},
-          .sentinel_names = absl::StrSplit(config.resp_sentinel_names, absl::ByAnyChar(", "), absl::SkipEmpty()),
-          .sentinel_public = config.resp_sentinel_public,
-          .standalone = config.resp_standalone,
-          .run_id = std::move(run_id),
-          .connections_max = connections_max,
-          .input_bytes_max = config.network_memory_bytes_max,
-          .tls = tls,
-          .outage_wait = config.resp_outage_wait,
-          .command_bytes_max = config.node.command_bytes_max,
-          .large_commands_bytes_max = config.command_memory_bytes_max};
+  return {
+      .endpoint = {AdvertisedRespAddress(config, config.resp_listen, config.resp_advertise),
+                   AdvertisedRespAddress(config, config.resp_cluster_listen, config.resp_cluster_advertise),
+                   config.resp_cluster_outside},
+      .sentinel_address = AdvertisedRespAddress(config, config.resp_sentinel_listen, config.resp_sentinel_advertise),
+      .sentinel_names = absl::StrSplit(config.resp_sentinel_names, absl::ByAnyChar(", "), absl::SkipEmpty()),
+      .sentinel_public = config.resp_sentinel_public,
+      .standalone = config.resp_standalone,
+      .run_id = std::move(run_id),
+      .connections_max = connections_max,
+      .input_bytes_max = config.network_memory_bytes_max,
+      .tls = tls,
+      .outage_wait = config.resp_outage_wait,
+      .command_bytes_max = config.node.command_bytes_max,
+      .large_commands_bytes_max = config.command_memory_bytes_max};
 }
 
 }  // namespace henge

@@ -174,6 +174,7 @@ void KeepPorts(const NodeProcess& process, NodeConfig* config) {
   config->peer_listen = process.peer_listen();
   config->resp_listen = process.resp_listen();
   config->resp_cluster_listen = process.resp_cluster_listen();
+  config->resp_sentinel_listen = process.resp_sentinel_listen();
   config->memcached_listen = process.memcached_listen();
   config->site_listen = process.site_listen();
 }

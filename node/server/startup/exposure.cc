@@ -10,9 +10,10 @@ namespace henge {
 
 absl::StatusOr<bool> IsExposed(const NodeConfig& config, Tracer& tracer) {
   const std::pair<const std::string*, const TlsFiles*> ports[] = {
-      {&config.client_listen, &config.tls},    {&config.peer_listen, &config.peer_tls},
-      {&config.resp_listen, &config.tls},      {&config.resp_cluster_listen, &config.tls},
-      {&config.memcached_listen, &config.tls}, {&config.site_listen, &config.site_tls}};
+      {&config.client_listen, &config.tls},        {&config.peer_listen, &config.peer_tls},
+      {&config.resp_listen, &config.tls},          {&config.resp_cluster_listen, &config.tls},
+      {&config.resp_sentinel_listen, &config.tls}, {&config.memcached_listen, &config.tls},
+      {&config.site_listen, &config.site_tls}};
   bool exposed = false;
   for (const auto& [address, tls] : ports) {
     const bool for_clients = tls == &config.tls;

@@ -152,7 +152,8 @@ bool RestartCheck::HoldsPortOf(const std::string& address) const {
   const auto has_port = [&port](const std::string& own) { return SplitHostPort(own).port == port; };
   return has_port(running_.admin_listen) || has_port(running_.client_listen) || has_port(running_.peer_listen) ||
          has_port(running_.resp_listen) || has_port(running_.resp_cluster_listen) ||
-         has_port(running_.memcached_listen) || has_port(running_.site_listen);
+         has_port(running_.resp_sentinel_listen) || has_port(running_.memcached_listen) ||
+         has_port(running_.site_listen);
 }
 
 }  // namespace henge

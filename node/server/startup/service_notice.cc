@@ -18,24 +18,25 @@ ServiceText TextOfService(const NodeConfig& config, const Ring& ring, MemberId s
   const std::string admin = ReachableAddress(config.admin_listen);
   const std::string resp = config.resp_listen.empty() ? "" : ReachableAddress(config.resp_listen);
   const std::string slots = config.resp_cluster_listen.empty() ? "" : ReachableAddress(config.resp_cluster_listen);
+  const std::string sentinel = config.resp_sentinel_listen.empty() ? "" : ReachableAddress(config.resp_sentinel_listen);
   const std::string memcached = config.memcached_listen.empty() ? "" : ReachableAddress(config.memcached_listen);
   const std::string site = config.site_listen.empty() ? "" : ReachableAddress(config.site_listen);
   const char* const reach = config.console_is_local() ? "  (from this machine only)" : "";
   // A newcomer has no partitions until a plan gives it some.
   const bool plan = OwnsNothing(ring.state(), self);
-  return {
-      .ready = absl::StrCat("client=", client, "\npeer=", peer, "\nadmin=", admin, "\npid=", getpid(),
-                            resp.empty() ? "" : "\nresp=", resp, memcached.empty() ? "" : "\nmemcached=", memcached,
-                            slots.empty() ? "" : "\nresp_cluster=", slots, site.empty() ? "" : "\nsite=", site, "\n"),
-      .banner = absl::StrCat("henged serves as ", config.name, " of a cluster of ", ring.state().members.size(),
-                             ", each key on ", ring.Owners(PartitionId(0)).size(), " of them\n  clients  ", client,
-                             resp.empty() ? "" : "\n  redis    ", resp, slots.empty() ? "" : ", for cluster clients ",
-                             slots, memcached.empty() ? "" : "\n  memcache ", memcached, "\n  peers    ", peer,
-                             site.empty() ? "" : "\n  sites    ", site, "\n  console  http://", admin, reach,
-                             "\n  metrics  http://", admin, "/metrics\n  data     ", config.store.data_dir,
-                             "\n\nnext:  henge --endpoint ", client,
-                             plan ? " cluster plan     # what this node would take over\n" : " put greeting hello\n",
-                             insecure ? "\nWARNING: whoever reaches these ports can read and write all data\n" : "")};
+  return {.ready = absl::StrCat("client=", client, "\npeer=", peer, "\nadmin=", admin, "\npid=", getpid(),
+                                resp.empty() ? "" : "\nresp=", resp, memcached.empty() ? "" : "\nmemcached=", memcached,
+                                slots.empty() ? "" : "\nresp_cluster=", slots, site.empty() ? "" : "\nsite=", site,
+                                sentinel.empty() ? "" : "\nresp_sentinel=", sentinel, "\n"),
+          .banner = absl::StrCat(
+              "henged serves as ", config.name, " of a cluster of ", ring.state().members.size(), ", each key on ",
+              ring.Owners(PartitionId(0)).size(), " of them\n  clients  ", client, resp.empty() ? "" : "\n  redis    ",
+              resp, slots.empty() ? "" : ", for cluster clients ", slots, sentinel.empty() ? "" : "\n  sentinel ",
+              sentinel, memcached.empty() ? "" : "\n  memcache ", memcached, "\n  peers    ", peer,
+              site.empty() ? "" : "\n  sites    ", site, "\n  console  http://", admin, reach, "\n  metrics  http://",
+              admin, "/metrics\n  data     ", config.store.data_dir, "\n\nnext:  henge --endpoint ", client,
+              plan ? " cluster plan     # what this node would take over\n" : " put greeting hello\n",
+              insecure ? "\nWARNING: whoever reaches these ports can read and write all data\n" : "")};
 }
 
 absl::Status ServiceNotice::Tell(const absl::Status& service, const ServiceText& text) {

@@ -35,13 +35,15 @@ absl::Status CheckPort(const std::string& address, const HoldsPort& holds_port, 
 
 // Each would bind alone.
 absl::Status CheckPortsDiffer(const NodeConfig& config) {
-  const std::pair<const char*, HostPort> ports[] = {{"admin_listen", SplitHostPort(config.admin_listen)},
-                                                    {"client_listen", SplitHostPort(config.client_listen)},
-                                                    {"peer_listen", SplitHostPort(config.peer_listen)},
-                                                    {"resp_listen", SplitHostPort(config.resp_listen)},
-                                                    {"resp_cluster_listen", SplitHostPort(config.resp_cluster_listen)},
-                                                    {"memcached_listen", SplitHostPort(config.memcached_listen)},
-                                                    {"site_listen", SplitHostPort(config.site_listen)}};
+  const std::pair<const char*, HostPort> ports[] = {
+      {"admin_listen", SplitHostPort(config.admin_listen)},
+      {"client_listen", SplitHostPort(config.client_listen)},
+      {"peer_listen", SplitHostPort(config.peer_listen)},
+      {"resp_listen", SplitHostPort(config.resp_listen)},
+      {"resp_cluster_listen", SplitHostPort(config.resp_cluster_listen)},
+      {"resp_sentinel_listen", SplitHostPort(config.resp_sentinel_listen)},
+      {"memcached_listen", SplitHostPort(config.memcached_listen)},
+      {"site_listen", SplitHostPort(config.site_listen)}};
   for (size_t i = 0; i < std::size(ports); ++i) {
     const auto& [name, one] = ports[i];
     for (const auto& [other_name, other] : std::span(ports).subspan(i + 1)) {
@@ -74,7 +76,7 @@ std::vector<absl::Status> CheckSurroundings(const NodeConfig& config, const Hold
   errors.push_back(ShareFiles(RaiseFileLimit(), config.members.size(), ShardCount(config)).status());
   for (const std::string* address :
        {&config.admin_listen, &config.client_listen, &config.peer_listen, &config.resp_listen,
-        &config.resp_cluster_listen, &config.memcached_listen, &config.site_listen}) {
+        &config.resp_cluster_listen, &config.resp_sentinel_listen, &config.memcached_listen, &config.site_listen}) {
     if (!address->empty()) errors.push_back(CheckPort(*address, holds_port, log));
   }
   errors.push_back(CheckPortsDiffer(config));

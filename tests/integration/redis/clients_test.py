@@ -5,6 +5,7 @@ nobody configured, and with `cluster` a spread bucket. Their packages are kept i
 They need Node.js 20, Go 1.24, Java 17 and Maven.
 """
 
+import itertools
 import shutil
 import socket
 import subprocess
@@ -150,16 +151,16 @@ class SentinelTest(unittest.TestCase):
         programs = {"python": [PYTHON, "sentinel.py"], "node": ["node", "sentinel.mjs"],
                     "go": ["env", "CGO_ENABLED=0", "go", "run", "-mod=mod", "-gcflags=all=-N -l -dwarf=false",
                            "./sentinel"]}
-        nodes = self.enterContext(three_nodes())
-        for language, program in programs.items():
-            ports = nodes.resp_ports
-            with self.subTest(language), subprocess.Popen([*program, *map(str, ports)], cwd=FOLDER / language,
+        nodes = self.enterContext(three_nodes("--resp-sentinel-listen", "127.0.0.1:0"))
+        for (language, program), kind in itertools.product(programs.items(), ("resp_sentinel", "resp")):
+            ports = [nodes.port(i, kind) for i in range(nodes.size)]
+            with self.subTest((language, kind)), subprocess.Popen([*program, *map(str, ports)], cwd=FOLDER / language,
                                                           stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                                           text=True) as client:
                 self.assertEqual(client.stdout.readline(), "connected\n")
                 with Connection(ports[0]) as sentinel:
                     address = sentinel.call("SENTINEL", "get-master-addr-by-name", "mymaster")
-                master = ports.index(int(address.split()[-1]))
+                master = nodes.resp_ports.index(int(address.split()[-1]))
                 nodes.kill(master)
                 client.communicate("\n", timeout=TIMEOUT_S)
                 nodes.bring_back(master)

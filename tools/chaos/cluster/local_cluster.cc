@@ -141,8 +141,9 @@ absl::Status LocalCluster::AddNode(int site) {
   for (std::string* address : {&node.client_address, &node.peer_address, &node.resp_address, &node.admin_address}) {
     HENGE_ASSIGN_OR_RETURN(*address, sandbox_.ReserveAddress());
   }
-  if (options_.resp_cluster_ports) {
+  if (options_.all_resp_ports) {
     HENGE_ASSIGN_OR_RETURN(node.resp_cluster_address, sandbox_.ReserveAddress());
+    HENGE_ASSIGN_OR_RETURN(node.resp_sentinel_address, sandbox_.ReserveAddress());
   }
   if (options_.tls) HENGE_RETURN_IF_ERROR(CertifyNode(sandbox_.directory(), node.name, "127.0.0.1"));
   if (options_.sites > 1) {
@@ -167,7 +168,10 @@ std::vector<std::string> LocalCluster::ArgumentsOf(int number, int ready_fd) con
                                         absl::StrCat("--admin-listen=", node.admin_address),
                                         absl::StrCat("--ready-fd=", ready_fd),
                                         "--log-format=text"};
-  if (options_.resp_cluster_ports) arguments.push_back("--resp-cluster-listen=" + node.resp_cluster_address);
+  if (options_.all_resp_ports) {
+    arguments.push_back("--resp-cluster-listen=" + node.resp_cluster_address);
+    arguments.push_back("--resp-sentinel-listen=" + node.resp_sentinel_address);
+  }
   if (options_.backups) arguments.push_back("--backup-dir=" + sandbox_.PathOf("backups"));
   const auto list = [&arguments](const char* flag, const Nodes& nodes, auto entry) {
     arguments.push_back(flag + absl::StrJoin(nodes, ",", [&entry](std::string* out, int i) { *out += entry(i); }));

@@ -31,7 +31,8 @@ struct LocalNode {
   std::string client_address;
   std::string peer_address;
   std::string resp_address;
-  std::string resp_cluster_address;  // empty without such a port
+  std::string resp_cluster_address;   // empty without such a port
+  std::string resp_sentinel_address;  // likewise
   std::string admin_address;
   int site = 0;
   std::string link_address;  // empty without sites
@@ -46,7 +47,7 @@ struct LocalClusterOptions {
   bool machine_faults = false;          // the nodes load libhenge-faults.so
   bool tls = false;
   bool usual_resp_port = false;  // n1 takes 6379 if it is free
-  bool resp_cluster_ports = false;
+  bool all_resp_ports = false;   // each node has a cluster port and a sentinel port
   std::vector<std::string> node_flags;
   uint64_t link_bytes_per_second = 0;  // of each connection through a proxy, also without a fault; 0: no limit
   bool backups = false;                // the nodes share a backup directory

@@ -81,6 +81,7 @@ void PrintCluster(Context& context, chaos::LocalCluster& cluster, bool breakable
                                {"log", sandbox.PathOf(node.name + ".log")},
                                {"resp_address", node.resp_address},
                                {"resp_cluster_address", node.resp_cluster_address},
+                               {"resp_sentinel_address", node.resp_sentinel_address},
                                {"admin_address", node.admin_address}});
       if (has_sites) json["nodes"].back()["site"] = chaos::SiteName(node.site);
     }
@@ -97,6 +98,11 @@ void PrintCluster(Context& context, chaos::LocalCluster& cluster, bool breakable
     context.out() << node.name << (has_sites ? " at " + chaos::SiteName(node.site) : "") << " serves clients on "
                   << node.client_address << ", Redis clients on " << node.resp_address << ", process "
                   << sandbox.pid(node.name) << ", log " << sandbox.PathOf(node.name + ".log") << '\n';
+  }
+  if (!has_sites) {
+    context.out() << "The sentinels of the service mymaster are at";
+    for (const chaos::LocalNode& node : nodes) context.out() << ' ' << node.resp_sentinel_address;
+    context.out() << '\n';
   }
   context.out() << "The console is at http://" << nodes.front().admin_address << "/\n";
   if (has_sites) {
@@ -153,7 +159,7 @@ ExitCode Demo(Context& context, const DemoFlags& flags) {
                                .prefix = kDemoPrefix,
                                .proxies = !flags.no_chaos,
                                .usual_resp_port = true,
-                               .resp_cluster_ports = true});
+                               .all_resp_ports = true});
   const OnInterrupt removal([&cluster] { cluster.sandbox().Remove(); });
   absl::Status started = cluster.Start();
   if (started.ok() && flags.sites > 1) started = ShareDemoBuckets(cluster);
