@@ -93,6 +93,13 @@ std::string OutOfRange(int64_t least, int64_t most) {
   return absl::StrCat("ERR value is out of range, value must between ", least, " and ", most);
 }
 
+std::string CrossSlotError(std::string_view bucket) {
+  return absl::StrCat(
+      "CROSSSLOT Keys in request don't hash to the same slot: give them one {tag}, or let the database take any keys "
+      "with 'henge bucket convert ",
+      AbslText(bucket), " --placement together'");
+}
+
 std::string WrongArity(std::string_view name) {
   return absl::StrCat("ERR wrong number of arguments for '", AbslText(name), "' command");
 }

@@ -40,6 +40,8 @@ std::optional<double> ParseLenientDouble(std::string_view text, bool in_range = 
 absl::StatusOr<int> ParseDatabase(std::string_view word);
 
 std::string OutOfRange(int64_t least, int64_t most);
+// Returns the error for keys of several hash slots in the spread bucket of this name.
+std::string CrossSlotError(std::string_view bucket);
 // `name` is in lower case, such as "get" or "config|get".
 std::string WrongArity(std::string_view name);
 // For words[1].

@@ -41,6 +41,12 @@ class Keyspace {
   // The calls from here on are those of this command.
   virtual void BeginCall(const CommandSpec& /*command*/) {}
 
+  // Returns the error for a command that names a key of another hash slot than the run may use. Using that key would
+  // abort the run. The words have passed CheckWords.
+  virtual std::optional<std::string> CheckSlotOf(const CommandSpec& /*command*/, const CommandWords& /*words*/) {
+    return std::nullopt;
+  }
+
   virtual KeyType TypeOf(std::string_view key) = 0;
   virtual void Delete(std::string_view key) = 0;
   // The key is absent. If it has only expired, it now stays away even if another side has renewed it (T18).

@@ -8,6 +8,7 @@
 #include "core/model/messages/resp_value.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
+#include "redis/arguments.h"
 #include "redis/reply_writer.h"
 
 namespace henge {
@@ -29,7 +30,7 @@ std::optional<std::string_view> SharedRoute(const Bucket& bucket, std::span<cons
 std::string CrossSlotReply(const Bucket& bucket) {
   return ErrorReply(bucket.linearizable()
                         ? "CROSSSLOT A command, transaction or script takes one key in a linearizable database"
-                        : "CROSSSLOT Keys in request don't hash to the same slot");
+                        : CrossSlotError(bucket.name));
 }
 
 size_t BytesOfWords(const CommandWords& words) {

@@ -26,6 +26,9 @@ class CommandsOfScript final : public ScriptHost {
     const CommandRow* row = FindCommandRow(words[0]);
     if (const char* refusal = RefusalOf(row, words)) {
       writer.Error(refusal);
+    } else if (std::optional<std::string> error = eval_.keys.CheckSlotOf(row->spec, words)) {
+      writer.Error(*error);
+      slot_error_ = std::move(error);
     } else {
       CommandCall call{row->spec, words, eval_.keys, writer, writer.size(), eval_.budget, eval_.scripts};
       call.in_script = true;
@@ -42,6 +45,11 @@ class CommandsOfScript final : public ScriptHost {
 
   uint64_t Random() override { return eval_.keys.Random(); }
   void ForbidWrites() override { read_only_ = true; }
+
+  // Whether the script has ended with the refusal of another slot's key, which it might have caught.
+  bool IsSlotError(const RespValue& result) const {
+    return slot_error_.has_value() && result.kind == RespValue::Kind::kError && result.text.starts_with(*slot_error_);
+  }
 
  private:
   const char* RefusalOf(const CommandRow* row, const CommandWords& words) const {
@@ -61,6 +69,7 @@ class CommandsOfScript final : public ScriptHost {
 
   CommandCall& eval_;
   bool read_only_;
+  std::optional<std::string> slot_error_;
 };
 
 // A cluster client follows such an error to the address in it, and shows its token there. Another client may have
@@ -134,6 +143,8 @@ void RunScript(CommandCall& call, const ScriptCall& script, bool read_only) {
   const absl::StatusOr<RespValue> result = call.scripts.Run(script, host, call.budget);
   if (call.keys.aborted()) return;
   if (!result.ok()) return call.keys.Exceed(std::string(result.status().message()));
+  // Such a script was written for one Redis, where it would not have stopped half way.
+  if (host.IsSlotError(*result)) return call.keys.Abort(result->text);
   WriteScriptValue(*result, call.reply);
 }
 

@@ -9,6 +9,7 @@
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
 #include "core/model/versions/hlc.h"
+#include "redis/arguments.h"
 #include "redis/command_runner.h"
 #include "redis/reply_writer.h"
 
@@ -182,14 +183,21 @@ void JobKeyspace::NoteSlotOf(const LoadedKey& key) {
   crosses_slots_ = key.key.bucket != first_key_->key.bucket || slot_of(key) != slot_of(*first_key_);
 }
 
-// A script may name keys that it doesn't use.
-bool JobKeyspace::CrossedSlots(const CommandWords* words) const {
+// A spread bucket runs a script in the slot of the keys that it names, or in slot 0. It may use other keys than those.
+bool JobKeyspace::CrossedSlots(std::span<const CommandWords> commands) const {
   if (first_call_ == nullptr || !first_bucket_->tablets.is_together()) return false;
-  if (words != nullptr && first_call_->Has(CommandSpec::kSplits)) return false;
-  if (crosses_slots_ || words == nullptr || first_call_->keys.counted_at == 0) return crosses_slots_;
+  if (!job_.transaction && first_call_->Has(CommandSpec::kSplits)) return false;
+  if (crosses_slots_ || (!job_.transaction && first_call_->keys.counted_at == 0)) return crosses_slots_;
   std::vector<std::string_view> keys;
-  AppendKeys(*first_call_, *words, &keys);
-  return std::ranges::adjacent_find(keys, std::not_equal_to(), PartitionOf) != keys.end();
+  keys.reserve(job_.watched.size() + commands.size());
+  for (const KeyVersion& watched : job_.watched) keys.emplace_back(watched.key);
+  for (const CommandWords& words : commands) {
+    const CommandSpec* const spec = words.empty() ? nullptr : FindKeyCommand(words.front());
+    if (spec != nullptr && !CheckWords(spec, words).has_value()) AppendKeys(*spec, words, &keys);
+  }
+  if (std::ranges::adjacent_find(keys, std::not_equal_to(), PartitionOf) != keys.end()) return true;
+  const PartitionId named = keys.empty() ? PartitionId(0) : PartitionOf(keys.front());
+  return first_key_ != nullptr && PartitionOf(ClientKey(*first_bucket_, first_key_->key.key)) != named;
 }
 
 uint64_t JobKeyspace::Random() { return Hash64("random", ++random_); }
@@ -221,6 +229,20 @@ void JobKeyspace::Name(const Bucket& bucket, std::string_view key) {
   name_.key.assign(bucket.tablets.is_per_slot() ? "" : PartitionTag(tenure_.partition())).append(key);
 }
 
+bool JobKeyspace::MayUseSlotOf(std::string_view key, PartitionId partition) const {
+  return partition == tenure_.partition() && (!only_slot_.has_value() || PartitionOf(key) == *only_slot_);
+}
+
+std::optional<std::string> JobKeyspace::CheckSlotOf(const CommandSpec& command, const CommandWords& words) {
+  if (bucket_->tablets.is_together()) return std::nullopt;
+  named_keys_.clear();
+  AppendKeys(command, words, &named_keys_);
+  for (const std::string_view key : named_keys_) {
+    if (!MayUseSlotOf(key, bucket_->tablets.PartitionOfKey(key))) return CrossSlotError(bucket_->name);
+  }
+  return std::nullopt;
+}
+
 LoadedKey& JobKeyspace::Find(std::string_view key) {
   name_.partition = bucket_->tablets.PartitionOfKey(key);
   Name(*bucket_, key);
@@ -230,8 +252,8 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
     keys_max = std::max(keys_max, BoundForCommandSize(kLongJobKeysMax, command_bytes_max()));
   if (const absl::Status fits = CheckKeyFits(*bucket_, key); !fits.ok()) {
     Abort(absl::StrCat("ERR ", fits.message()));
-  } else if (name_.partition != tenure_.partition() || (only_slot_.has_value() && PartitionOf(key) != *only_slot_)) {
-    Abort("CROSSSLOT Keys in request don't hash to the same slot");
+  } else if (!MayUseSlotOf(key, name_.partition)) {
+    Abort(CrossSlotError(bucket_->name));
   } else if (counted_keys_ >= keys_max && !tenure_.keys.WasUsedIn(run_, name_)) {
     // A key that the command has seen must not vanish under it.
     Exceed(absl::StrCat("ERR a command, transaction or script may use at most ", keys_max, " keys",

@@ -73,8 +73,8 @@ class JobKeyspace final : public Keyspace {
   void RemoveOverdueFields(const Use& use);
   // Why a long run has ended early. It then has no result.
   const absl::Status& interruption() const { return interruption_; }
-  // Whether the last command would fail in a spread bucket. `words` is null for a transaction.
-  bool CrossedSlots(const CommandWords* words) const;
+  // Whether the last command would fail in a spread bucket. `commands` are as for KeepToSlotOf().
+  bool CrossedSlots(std::span<const CommandWords> commands) const;
   std::string_view command_name() const { return first_call_ == nullptr ? "" : first_call_->name; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
   bool wrote() const { return !undo_.empty() || flushes_; }
@@ -96,10 +96,13 @@ class JobKeyspace final : public Keyspace {
   void BeginCall(const CommandSpec& command) override {
     call_ = command.name;
     if (!Allows(bucket_->role, BucketUse::kConsume)) CheckUse(UseOfCommand(command));
+    // A spread bucket can't list its keys within a transaction or script.
+    if (command.Has(CommandSpec::kAllKeys) && (job_.transaction || first_call_ != nullptr)) crosses_slots_ = true;
     if (first_call_ == nullptr) first_call_ = &command;
     texts_.clear();
     uses_keys_ = CountsUses() && !command.Has(CommandSpec::kOnlyLooks | CommandSpec::kAllKeys);
   }
+  std::optional<std::string> CheckSlotOf(const CommandSpec& command, const CommandWords& words) override;
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
   void Delete(std::string_view key) override;
   void DeleteExpired(std::string_view key) override;
@@ -215,6 +218,7 @@ class JobKeyspace final : public Keyspace {
   void Name(const Bucket& bucket, std::string_view key);
   // After an interruption the run has only the keys that it has used.
   LoadedKey& FindUsed();
+  bool MayUseSlotOf(std::string_view key, PartitionId partition) const;
   void NoteSlotOf(const LoadedKey& key);
   bool HasUsableListing(const KeySelection& wanted) const;
   // Those of the listing and those in memory. Null after an abort.

@@ -412,7 +412,7 @@ void TypedSequencer::RunCommands(const Job& job, CommandRunner& runner, JobKeysp
 }
 
 void TypedSequencer::NoteIfCrossed(const CommandJob& job, size_t command, const JobKeyspace& keys) {
-  if (!keys.CrossedSlots(job.transaction ? nullptr : &job.commands[command])) return;
+  if (!keys.CrossedSlots(std::span(job.commands).subspan(command, job.transaction ? std::dynamic_extent : 1))) return;
   const Bucket* const bucket = core_.ring->state().FindBucket(job.databases[0].bucket);
   if (bucket != nullptr)
     cross_slot_log_.Note(*bucket, job.transaction ? "exec" : keys.command_name(), core_.env.clock.Now());

@@ -2,6 +2,11 @@
 {{ .Values.autoscaling.minNodes | default .Values.replicas }}
 {{- end }}
 
+{{/* The seconds of a duration that the schema has passed, such as 5m. */}}
+{{- define "henge.seconds" -}}
+{{ mul (regexFind "[0-9]+" .) (get (dict "s" 1 "m" 60 "h" 3600) (regexFind "[smh]" .)) }}
+{{- end }}
+
 {{/* The number of pods with which an autoscaled cluster begins. */}}
 {{- define "henge.firstNodes" -}}
 {{ .Values.nodes | max (include "henge.minNodes" .) | min .Values.autoscaling.maxNodes }}

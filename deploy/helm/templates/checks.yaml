@@ -12,6 +12,17 @@
 {{- if not (or .cpuPercent .diskPercent .requestsPerSecond) }}
 {{- fail "autoscaling has no target: give cpuPercent, diskPercent or requestsPerSecond" }}
 {{- end }}
+{{- $interval := include "henge.seconds" .interval | int }}
+{{- $window := include "henge.seconds" .window | int }}
+{{- if lt $window $interval }}
+{{- fail (printf "autoscaling.window is %s, but must span two looks that lie %s apart: raise it" .window .interval) }}
+{{- end }}
+{{- if gt (div $window $interval) 1000 }}
+{{- fail (printf "autoscaling.interval is %s, so the window would hold more than 1,000 looks: raise it" .interval) }}
+{{- end }}
+{{- if lt (include "henge.seconds" .timeout | int) $interval }}
+{{- fail (printf "autoscaling.timeout is %s, but the next look comes only after %s: raise it" .timeout .interval) }}
+{{- end }}
 {{- end }}
 {{- else if lt (int .Values.nodes) (int .Values.replicas) }}
 {{- fail (printf "nodes is %d, but each key has %d replicas: raise nodes, or install with fewer replicas" (int .Values.nodes) (int .Values.replicas)) }}

@@ -194,9 +194,13 @@ void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
   });
 }
 
+bool MessageFits(const std::string& channel, const std::string& payload) {
+  return channel.size() <= kChannelNameBytesMax && payload.size() <= kPublishedBytesMax;
+}
+
 // The reply to a message that is not published, or nothing.
 std::string ReplyInPlaceOfPublishing(const ChannelMessage& message) {
-  if (message.channel.size() > kChannelNameBytesMax || message.payload.size() > kPublishedBytesMax) {
+  if (!MessageFits(message.channel, message.payload)) {
     return ErrorReply(absl::StrCat("ERR a channel name has at most ", kChannelNameBytesMax, " bytes, and a message ",
                                    kPublishedBytesMax >> 20, " MiB"));
   }
@@ -326,6 +330,11 @@ void WriteMessages(RespSession& session) {
                     WriteLetters(waiting, found);
                 }));
   });
+}
+
+bool IsMessageThatFits(const PortCall& call) {
+  const std::string_view name = call.command->spec.name;
+  return (name == "publish" || name == "spublish") && MessageFits(call.words[1], call.words[2]);
 }
 
 std::span<const PortCommand> PubsubPortCommands() { return kPubsubRows; }

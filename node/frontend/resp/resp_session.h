@@ -204,6 +204,8 @@ void WriteMonitoredCommands(RespSession& session);
 
 // The database that `call` chooses, if it is a valid SELECT.
 std::optional<int> SelectedBy(const PortCall& call);
+// Whether the call is a PUBLISH or SPUBLISH within the limits of their sizes.
+bool IsMessageThatFits(const PortCall& call);
 // Moves the messages of a subscriber from its mailbox to its output.
 void WriteMessages(RespSession& session);
 // For CLIENT TRACKING: before a request of a session that tracks; while no command runs; and at its end.

@@ -1,7 +1,7 @@
 // MULTI, EXEC and WATCH.
 //
-// A sequencer runs the key commands of a transaction as one. The port's own commands, such as PUBLISH, run after that
-// has succeeded, and their replies take their places among the others.
+// A sequencer runs the key commands of a transaction as one. The port's own commands run after that has succeeded, and
+// their replies take their places among the others.
 #include <algorithm>
 
 #include "core/model/messages/resp_value.h"
@@ -73,18 +73,31 @@ struct ExecPlan {
   std::vector<std::optional<size_t>> places = {};
 };
 
+// The messages of a transaction that writes leave by its sequencer, so subscribers get them in the order of the writes.
+// That sequencer checks the role to publish in its own database, and must know the subscribers of all nodes.
+bool SequencerPublishes(RespSession& session, const std::vector<PortCall>& calls) {
+  const auto selects = [](const PortCall& call) { return SelectedBy(call).has_value(); };
+  const auto writes_keys = [](const PortCall& call) {
+    const KnownCommand& command = *call.command;
+    return command.spec.role == Role::kWrite && (command.handler == nullptr || command.spec.name == "evalsha");
+  };
+  return session.port().node.ring()->state().level >= kLevelOfSharedClients &&
+         std::ranges::any_of(calls, writes_keys) && std::ranges::none_of(calls, selects);
+}
+
 // Moves the key commands into `request`. False if their scripts make them too large.
 bool TakeKeyCommands(RespSession& session, ExecPlan& plan, CommandRequest& request) {
   int selected = session.state().database;
   int told = selected;
   size_t bytes = 0;
+  const bool publishes = SequencerPublishes(session, plan.calls);
   for (size_t i = 0; i < plan.calls.size() && bytes <= kQueuedBytesMax; ++i) {
     PortCall& call = plan.calls[i];
     selected = SelectedBy(call).value_or(selected);
     // A later EVALSHA may need it.
     // discarded: the reply comes when the command runs in its place
     if (call.command->spec.name == "script|load") session.port().scripts.Load(call.words[2]).IgnoreError();
-    if (!session.PrepareForSequencer(call, selected)) continue;
+    if (!(publishes && IsMessageThatFits(call)) && !session.PrepareForSequencer(call, selected)) continue;
     if (request.commands.empty()) request.database = told = selected;
     if (std::exchange(told, selected) != selected) {
       request.commands.push_back({"select", std::to_string(selected)});

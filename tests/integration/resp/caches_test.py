@@ -43,6 +43,7 @@ class CacheTest(PortTest):
         (cache,) = self.nodes.run(["status"], TIMEOUT_S)["caches"]
         self.assertEqual((cache["hits"], cache["misses"]), (1, 2))
         self.assertRegex(self.henge("status").stdout, r"c +allkeys-lfu .* of 1.0 MiB .* 33.3%")
+        self.assertRegex(self.henge("status").stdout.splitlines()[-1], r"^\d+ of \d+ member")
         info = self.client.info()
         self.assertEqual((info["maxmemory"], info["maxmemory_policy"]), (str(1 << 20), "allkeys-lfu"))
         self.assertGreater(int(info["evicted_keys"]), 1000)

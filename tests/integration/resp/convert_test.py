@@ -107,6 +107,22 @@ class ConvertTest(PortTest):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assert_spread_and_whole(2, counts)
 
+    def test_the_dry_run_names_the_scripts_that_a_spread_bucket_would_refuse(self):
+        client = self.new_database(9)
+
+        def named():
+            report = self.run_henge("bucket convert db9 --placement spread --dry-run")
+            return [use["command"] for use in report["cross_slot"]]
+        read_argument = "return redis.call('get', ARGV[1])"
+        client("EVAL", read_argument, 1, "{a}named", "{a}other")
+        client.lines("MULTI", "EVAL return 0", "EXEC", "KEYS *", "DBSIZE", "FLUSHDB")
+        self.assertEqual(named(), [])
+        client("EVAL", read_argument, 0, "a")
+        client("EVAL_RO", "return redis.call('keys', '*')", 0)
+        client.lines("MULTI", f'EVAL "{read_argument}" 1 b a', "EXEC")
+        self.assertEqual(named(), ["eval", "eval_ro", "exec"])
+        self.assertIn("overtake", self.convert("db9", "--placement", "spread", "--dry-run").stderr)
+
     def test_the_dry_run_names_what_crosses_slots_and_mistakes_change_nothing(self):
         client = self.database(3)
         client.lines("MSET a 1 b 2", "RENAME a b", "SUNIONSTORE {x}a {x}b", "SET '' v")

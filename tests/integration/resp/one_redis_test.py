@@ -38,6 +38,19 @@ class OneRedisTest(PortTest):
                        for info in (client.info("keyspace") for client in clients))
         self.until("the counts", all_count_them)
 
+    def test_the_messages_of_transactions_come_in_the_order_of_their_writes(self) -> None:
+        for database in 0, 1, 2:
+            channel = f"counts:{database}"
+            subscriber, writers = self.connect(), [self.select(database, node) for node in NODES]
+            subscriber("SUBSCRIBE", channel)
+            for _ in range(20):
+                for node, writer in enumerate(writers):
+                    writer.send(f"MULTI\r\nAPPEND order {node}\r\nPUBLISH {channel} {node}\r\nEXEC\r\n".encode())
+                for writer in writers:
+                    self.assertEqual([writer.read() for _ in range(4)][-1][1], 1)
+                heard = "".join(subscriber.read()[2] for _ in writers)
+                self.assertEqual(heard, writers[0]("GETDEL", "order"))
+
     def test_clients_of_other_nodes_are_listed_counted_unblocked_and_killed(self) -> None:
         workers, admin = self.clients(), self.connect()
         ids = [worker.lines("CLIENT SETNAME worker", "CLIENT ID")[1] for worker in workers]

@@ -224,8 +224,17 @@ TEST_F(TypedScenario, AScriptBeyondALimitChangesNothing) {
       "redis.call('hdel', KEYS[1], 'a') redis.call('del', KEYS[1]) redis.call('hset', KEYS[1], 'c', 3) ";
   const std::string grows = "for i = 6, 9 do redis.call('hset', KEYS[1], i, ('x'):rep(1024):rep(i * 1024)) end";
   EXPECT_THAT(Run(1, {"EVAL", begin + grows, "1", "{k}h"}).value.text, HasSubstr("the limit is"));
-  EXPECT_THAT(Run(1, {"EVAL", begin + "redis.pcall('get', 'far')", "1", "{k}h"}).value.text, HasSubstr("CROSSSLOT"));
+  EXPECT_THAT(Run(1, {"EVAL", begin + "redis.call('get', 'far')", "1", "{k}h"}).value.text, HasSubstr("CROSSSLOT"));
   EXPECT_EQ(Run(1, {"HGETALL", "{k}h"}).value, before);
+}
+
+TEST_F(TypedScenario, AScriptMayCatchTheRefusalOfAnotherSlotsKey) {
+  const std::string script =
+      "local caught = not pcall(redis.call, 'del', KEYS[1], 'far') "
+      "return redis.call('append', KEYS[1], tostring(caught) .. redis.pcall('set', 'far', 1).err:sub(1, 9))";
+  Run(1, {"SET", "{k}s", "kept "});
+  Run(1, {"EVAL", script, "1", "{k}s"});
+  EXPECT_EQ(Run(1, {"GET", "{k}s"}).value.text, "kept trueCROSSSLOT");
 }
 
 TEST_F(TypedScenario, P37OneFullDiskStopsNothingAndThreeStopOnlyNewValues) {

@@ -84,6 +84,7 @@ ExitCode ShowDryRun(Context& context, const ConvertFlags& flags, const Conversio
   if (view.present.placement != "together")
     return ReportConversion(context, flags, view, plan + "; nothing was changed");
   context.Say(plan);
+  context.Say("the writes of one pipeline to different slots may then overtake each other");
   if (!view.silent.empty())
     context.Say(absl::StrCat("without what these owners have seen: ", absl::StrJoin(view.silent, ", ")));
   if (view.cross_slot.empty()) {
@@ -102,7 +103,8 @@ ExitCode ShowDryRun(Context& context, const ConvertFlags& flags, const Conversio
   return ReportConversion(
       context, flags, view,
       "these commands have used keys of several slots, and would fail with CROSSSLOT: give the keys "
-      "of each a hash tag, as in {user:7}:cart; nothing was changed");
+      "of each a hash tag, as in {user:7}:cart. A script must also name one of its keys, and list none; nothing was "
+      "changed");
 }
 
 std::string ConversionLine(const ConversionView& view) {

@@ -144,9 +144,10 @@ void PrintBuckets(Context& context, const ClusterState& state, const std::vector
 }
 
 void PrintForPeople(Context& context, const Ring& ring, const std::vector<MemberAnswer>& answers,
-                    const ClusterHealth& health, bool all_peers) {
+                    const ClusterHealth& health, const std::optional<SitesView>& sites, bool all_peers) {
   PrintNodes(context, ring.state(), answers);
   PrintBuckets(context, ring.state(), answers);
+  PrintCaches(ring.state(), answers, context.out());
   context.out() << '\n';
   for (const MemberAnswer& answer : answers) {
     if (!answer.status.ok()) continue;
@@ -156,6 +157,7 @@ void PrintForPeople(Context& context, const Ring& ring, const std::vector<Member
     const std::string peers = PeersText(ring.state(), *answer.status, all_peers);
     if (!peers.empty()) context.out() << name << " sees " << peers << '\n';
   }
+  if (sites.has_value()) context.out() << SitesSummary(*sites) << '\n';
   for (const std::string& side : TextsOfSides(health)) context.out() << side << '\n';
   context.out() << Summary(health) << '\n';
 }
@@ -340,9 +342,7 @@ ExitCode Show(Context& context, const Ring& ring, const std::vector<MemberAnswer
   if (context.output() == Output::kJson)
     PrintJson(context, ring, answers, health, sites);
   else
-    PrintForPeople(context, ring, answers, health, all_peers);
-  if (context.output() != Output::kJson && sites.has_value()) context.out() << SitesSummary(*sites) << '\n';
-  if (context.output() != Output::kJson) PrintCaches(ring.state(), answers, context.out());
+    PrintForPeople(context, ring, answers, health, sites, all_peers);
   SayProblems(context, ring, answers);
   for (const std::string& line : ProblemLines(ring.state(), answers)) context.Say(line);
   SayMissingCopies(context, ring.state());

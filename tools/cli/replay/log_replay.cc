@@ -209,12 +209,7 @@ absl::Status LogReplay::RunOnSlots(const CommandWords& words) {
     ranges.emplace_back(first, last);
   }
   if (ranges.empty()) return CantReplay(words, "its subcommand is unknown");
-  for (auto& [number, keys] : keys_->databases()) {
-    std::erase_if(keys, [&ranges](const auto& key) {
-      const auto slot = static_cast<int>(PartitionOf(key.first).value());
-      return std::ranges::any_of(ranges, [slot](auto range) { return range.first <= slot && slot <= range.second; });
-    });
-  }
+  for (const auto& [first, last] : ranges) keys_->FlushSlots(first, last);
   return absl::OkStatus();
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/model/ring/slot.h"
 #include "redis/arguments.h"
 #include "redis/model/types/cell.h"
 
@@ -60,8 +61,28 @@ ReplayKeyspace::Value* ReplayKeyspace::Find(std::string_view key) {
 }
 
 ReplayKeyspace::Value& ReplayKeyspace::FindOrCreate(std::string_view key) {
-  if (found_ == nullptr || found_->first != key) found_ = &*Selection().try_emplace(std::string(key)).first;
+  if (found_ != nullptr && found_->first == key) return found_->second;
+  const auto [place, is_new] = Selection().try_emplace(std::string(key));
+  if (is_new && names_by_slot_.has_value()) (*names_by_slot_)[PartitionOf(key).value()].emplace(key);
+  found_ = &*place;
   return found_->second;
+}
+
+void ReplayKeyspace::FlushSlots(int first, int last) {
+  if (first > last) return;
+  if (!names_by_slot_.has_value()) {
+    names_by_slot_.emplace();
+    for (const auto& [number, keys] : databases_) {
+      for (const auto& [name, value] : keys) (*names_by_slot_)[PartitionOf(name).value()].insert(name);
+    }
+  }
+  found_ = nullptr;
+  const auto end = names_by_slot_->upper_bound(last);
+  for (auto slot = names_by_slot_->lower_bound(first); slot != end; slot = names_by_slot_->erase(slot)) {
+    for (auto& [number, keys] : databases_) {
+      for (const std::string& name : slot->second) keys.erase(name);
+    }
+  }
 }
 
 KeyType ReplayKeyspace::TypeOf(std::string_view key) {
@@ -73,6 +94,9 @@ KeyType ReplayKeyspace::TypeOf(std::string_view key) {
 void ReplayKeyspace::Delete(std::string_view key) {
   found_ = nullptr;
   removed_keys_.push_back(Selection().extract(std::string(key)));
+  if (!names_by_slot_.has_value()) return;
+  const bool remains = std::ranges::any_of(databases_, [key](const auto& one) { return one.second.contains(key); });
+  if (!remains) (*names_by_slot_)[PartitionOf(key).value()].erase(std::string(key));
 }
 
 int64_t ReplayKeyspace::ExpiresAt(std::string_view key) {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -46,6 +47,8 @@ class ReplayKeyspace final : public Keyspace {
   const std::string& error() const { return error_; }
   // The key keeps its expiry, and an earlier reason.
   void Lose(std::string_view key, const std::string& why);
+  // Removes the keys of these hash slots from all databases. Only the first call reads all keys.
+  void FlushSlots(int first, int last);
   std::map<int, Database>& databases() { return databases_; }
 
   int64_t now_ms() const override { return now_ms_; }
@@ -87,6 +90,9 @@ class ReplayKeyspace final : public Keyspace {
                  int64_t expires_at_ms);
 
   std::map<int, Database> databases_;
+  // The names that any database has, and perhaps some that a flush has removed. Most logs flush no slot, so it is
+  // absent until one does.
+  std::optional<std::map<int, std::set<std::string, std::less<>>>> names_by_slot_;
   std::set<std::string> losses_;
   uint64_t writes_ = 0;  // of members
 

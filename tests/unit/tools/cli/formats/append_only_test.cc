@@ -95,6 +95,12 @@ TEST(AppendOnlyTest, KeysMoveBetweenAnyDatabases) {
   EXPECT_THAT(Replayed(Log({"MSET a 1 b 1", "TRIMSLOTS RANGES 1 0 4000", "CLUSTER FLUSHSLOT 15495"})), IsEmpty());
 }
 
+TEST(AppendOnlyTest, AFlushOfASlotFindsTheKeysThatCameSinceAnEarlierOne) {
+  EXPECT_THAT(Replayed(Log({"SET a 1", "CLUSTER FLUSHSLOT 1", "MSET {a}new 1 b 1", "COPY a a DB 1", "DEL a",
+                            "CLUSTER FLUSHSLOT 15495", "SET {a}last 1"})),
+              ElementsAre("0 b@0 1", "0 {a}last@0 1"));
+}
+
 TEST(AppendOnlyTest, AnUnknownValueIsFollowedUntilItIsReplaced) {
   EXPECT_THAT(Replayed(Log({"JSON.SET a $ 1", "RENAME a b", "COPY b c", "SET c 1", "ARSET d 0 x", "DEL d"})),
               ElementsAre(HasSubstr("key 'b': it was written by JSON.SET"), "0 c@0 1"));
