@@ -28,7 +28,7 @@
 
 namespace henge {
 
-// What a listener of the port stands for.
+// The kind of Redis server that a listener presents to its clients.
 enum class PortRole : uint8_t {
   kPlain,     // one Redis with all keys
   kCluster,   // a node of Redis Cluster, which lists the keys of its own slots

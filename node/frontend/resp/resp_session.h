@@ -189,8 +189,8 @@ void AnswerForOwnSlots(RespSession& session, CommandWords& words);
 std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words);
 // A guest has no token, but resp_sentinel_public lets it find the nodes.
 bool IsSentinelGuest(RespSession& session);
-// Whether the call needs no role. That holds for a sentinel's commands, if a guest sends them or they come by the
-// sentinel port with any token.
+// Whether the call needs no role. A sentinel's commands need none from a guest. At the sentinel port they need none
+// from a client with any token, either.
 bool IsOpenToGuest(RespSession& session, const PortCall& call);
 // Returns the handler that the command has at the sentinel port, or null if that port doesn't know it.
 PortHandler HandlerAtSentinelPort(const KnownCommand& command);

@@ -74,7 +74,8 @@ struct ExecPlan {
 };
 
 // The messages of a transaction that writes leave by its sequencer, so subscribers get them in the order of the writes.
-// That sequencer checks the role to publish in its own database, and must know the subscribers of all nodes.
+// After a SELECT, the sequencer would check the role to publish in the wrong database. At an earlier release level, it
+// would count only the subscribers of its own node.
 bool SequencerPublishes(RespSession& session, const std::vector<PortCall>& calls) {
   const auto selects = [](const PortCall& call) { return SelectedBy(call).has_value(); };
   const auto writes_keys = [](const PortCall& call) {

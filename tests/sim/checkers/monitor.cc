@@ -257,7 +257,7 @@ std::set<int> Monitor::HoldersOf(const std::vector<Dot>& dots, const std::string
 }
 
 // A replacing write takes the place of a version that waits for the same batch (P50). No store then shows that version,
-// but its dot is missing just below the dot of the next one. That write can't have ended before this one began.
+// but its dot is missing just below the dot of the next one. The two writes must overlap in time.
 std::optional<Dot> Monitor::FindUnstoredDot(const MutationRecord& m) const {
   for (const auto& [dot, minting] : dots_) {
     if (minting.key != m.key || dot.counter <= 1) continue;
