@@ -20,6 +20,10 @@ constexpr Duration kLearnTime = std::chrono::seconds(2);
 constexpr Duration kRoundPauseFirst = milliseconds(10);
 constexpr Duration kPauseMax = milliseconds(640);
 constexpr size_t kProposalsWaitingMax = 64;
+// A phase may carry the state to or from each voter, so it also gets the time that a slow link needs for that.
+constexpr Duration kPhaseTimeOfByte = std::chrono::microseconds(1);
+// After ballots that rivals have overtaken, this node waits for up to so many times the duration of the last one.
+constexpr int64_t kRivalPauseFactorMax = 8;
 
 PaxosProposer::Phase PhaseOf(StateAsk ask) {
   return ask == StateAsk::kPrepare ? PaxosProposer::Phase::kPrepare : PaxosProposer::Phase::kAccept;
@@ -128,6 +132,8 @@ Task<absl::StatusOr<StateVersion>> StateProposer::Decide(Proposal* proposal) {
           "time as the others, nothing else can be decided";
     } else if (const absl::Status only = voter_.MayVote(); !only.ok()) {
       proposal->problem = std::string(only.message());
+    } else if (base->version() == rivalry_.version && clock_.Now() < rivalry_.pause_until) {
+      proposal->problem = "other members are deciding another proposal";
     } else {
       absl::StatusOr<ClusterState> next = proposal->change(base->state());
       if (!next.ok()) co_return next.status();
@@ -156,11 +162,13 @@ Task<void> StateProposer::Attempt(Proposal* proposal, RingPtr base, ClusterState
   HENGE_CHECK(2 * quorum > base->state().Voters().size());  // P31: any two quorums share a voter
   round_ = std::max(round_, voter_.round()) + 1;
   auto round = std::make_shared<Round>(base, PaxosProposer({round_, self_}, own, voters, quorum));
-  const MonotonicTime deadline = std::min(proposal->deadline, clock_.Now() + 2 * kPhaseTime);
-  co_await AskAll(round, StateAsk::kPrepare, std::min(deadline, clock_.Now() + kPhaseTime));
+  const uint64_t own_round = round_;
+  const MonotonicTime begun = clock_.Now();
+  const Duration phase_time = kPhaseTime + static_cast<int64_t>(own.size() * (voters.size() - 1)) * kPhaseTimeOfByte;
+  co_await AskAll(round, StateAsk::kPrepare, std::min(proposal->deadline, begun + phase_time));
   if (round->paxos.phase() == PaxosProposer::Phase::kAccept) {
     if (round->paxos.value() == own) proposal->in_doubt = version;
-    co_await AskAll(round, StateAsk::kAccept, std::min(deadline, clock_.Now() + kPhaseTime));
+    co_await AskAll(round, StateAsk::kAccept, std::min(proposal->deadline, clock_.Now() + phase_time));
   }
   round_ = std::max(round_, round->paxos.round_seen());
   if (round->paxos.phase() != PaxosProposer::Phase::kDecided) {
@@ -168,6 +176,7 @@ Task<void> StateProposer::Attempt(Proposal* proposal, RingPtr base, ClusterState
     for (const auto& [member, text] : round->why) why.push_back(absl::StrCat(Names({member}), " (", text, ")"));
     proposal->problem = absl::StrCat(quorum, " of ", voters.size(), " members must take part, and these did not: ",
                                      why.empty() ? Names(round->paxos.Missing()) : absl::StrJoin(why, ", "));
+    if (std::max(round_, voter_.round()) > own_round) GiveWayToRival(base->version(), clock_.Now() - begun);
     co_return;
   }
   Broadcast(round->paxos.value());
@@ -176,6 +185,14 @@ Task<void> StateProposer::Attempt(Proposal* proposal, RingPtr base, ClusterState
   holder_.Learn(round->paxos.value(), [learned](absl::Status status) mutable { learned.Set(std::move(status)); });
   const absl::Status status = co_await learned;
   if (!status.ok()) proposal->problem = std::string(status.message());
+}
+
+// A rival needs about as long as this node's ballot has taken. Pauses that are shorter would overtake it for ever.
+void StateProposer::GiveWayToRival(StateVersion version, Duration ballot_time) {
+  if (rivalry_.version != version) rivalry_ = {.version = version};
+  rivalry_.pause_factor = std::min(2 * rivalry_.pause_factor, kRivalPauseFactorMax);
+  const auto longest = static_cast<uint64_t>(rivalry_.pause_factor * ballot_time.count());
+  rivalry_.pause_until = clock_.Now() + Duration(static_cast<int64_t>(random_.Below(longest + 1)));
 }
 
 Task<void> StateProposer::AskAll(std::shared_ptr<Round> round, StateAsk ask, MonotonicTime deadline) {

@@ -46,6 +46,12 @@ class StateProposer {
  private:
   struct Proposal;
   struct Round;
+  // The contest with other proposers for the successor of one version. It outlasts the proposals of this node.
+  struct Rivalry {
+    StateVersion version = {};
+    int64_t pause_factor = 1;        // doubles with each ballot that a rival overtakes
+    MonotonicTime pause_until = {};  // no ballot for that successor begins before this time
+  };
 
   void Start(Proposal proposal);
   Task<void> Run(Proposal proposal);
@@ -53,6 +59,7 @@ class StateProposer {
   Task<absl::StatusOr<StateVersion>> Decide(Proposal* proposal);
   // Runs one ballot for `value`, the successor of `base`.
   Task<void> Attempt(Proposal* proposal, RingPtr base, ClusterState value);
+  void GiveWayToRival(StateVersion version, Duration ballot_time);
   Task<void> AskAll(std::shared_ptr<Round> round, StateAsk ask, MonotonicTime deadline);
   void AskOne(const std::shared_ptr<Round>& round, MemberId voter, const StateCall& call, Duration patience,
               bool teach);
@@ -71,6 +78,7 @@ class StateProposer {
   bool busy_ = false;
   std::deque<Completion<bool>> turns_;  // the waiting proposals, in order
   uint64_t round_ = 0;                  // the highest round of a ballot seen so far
+  Rivalry rivalry_;
   TaskScope tasks_;
 };
 
