@@ -145,6 +145,10 @@ class Keyspace {
   virtual Origin OriginOfNextWrite(std::string_view /*key*/) { return {}; }
   // Whether it serves alone, and marks the stream entries that it adds and delivers (T53).
   virtual bool marks_streams() const { return false; }
+  // Whether a stream's consumer stores the time of its last entry beside that of its last poll.
+  virtual bool keeps_consumer_times() const { return true; }
+  // Says that the last write can't let a blocked command end, so that none has to try.
+  virtual void NoteQuietWrite() {}
   // Whether the streams of the selected database note which entries they owe to their groups (S38).
   virtual bool shares_streams() const { return false; }
   // Returns a time up to which all other sites know the writes of the selected database. It has all that they have

@@ -111,6 +111,10 @@ constexpr CommandRow kDumpRows[] = {
       "key milliseconds payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ frequency]",
       "Creates a key from the reply of DUMP in Henge, Redis or Valkey."},
      RunRestore},
+    {{"restore-asking", -4, "write denyoom asking", kOneKey, Role::kWrite,
+      "key milliseconds payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ frequency]",
+      "RESTORE, as MIGRATE of a Redis Cluster sends it."},
+     RunRestore},
 };
 
 }  // namespace

@@ -64,7 +64,8 @@ class Dumper {
     const GroupCursor cursor = CursorWithoutGaps(group);
     Add(RdbSection::kGroup, {name, cursor.last.Text(), absl::StrCat(cursor.read.value_or(-1))});
     for (const auto& [consumer, facts] : group.Consumers()) {
-      if (!Add(RdbSection::kConsumer, {name, std::string(consumer), absl::StrCat(facts.seen_at_ms)})) return false;
+      if (!Add(RdbSection::kConsumer, {name, std::string(consumer), absl::StrCat(facts.times.seen_at_ms)}))
+        return false;
     }
     for (const PendingEntry& entry : group.Pending({})) {
       const RdbRow row = {name, std::string(entry.consumer), entry.id.Text(), absl::StrCat(entry.delivered_at_ms),
@@ -93,7 +94,7 @@ void RestoreStreamRow(const StreamKey& stream, RdbSection section, const RdbRow&
     const int64_t read = CountOfWord(row[2]);
     group.SetCursor({IdOfWord(row[1]), read < 0 ? std::nullopt : std::optional(read)});
   } else if (section == RdbSection::kConsumer) {
-    group.SetConsumer(row[1], CountOfWord(row[2]));
+    group.SetConsumer(row[1], {CountOfWord(row[2]), CountOfWord(row.back())});
   } else {
     group.SetPending({IdOfWord(row[2]), CountOfWord(row[3]), CountOfWord(row[4]), row[1]});
   }

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cstdlib>
 
+#include "redis/arguments.h"
 #include "redis/lua/sandbox.h"
 
 namespace henge {
@@ -155,9 +156,6 @@ void WrapInTable(lua_State* lua, const char* name) {
   lua_setfield(lua, -2, name);
 }
 
-std::string FormatLuaNumber(lua_Number number) {
-  char digits[32];
-  return {digits, std::to_chars(digits, std::end(digits), number, std::chars_format::general, 17).ptr};
-}
+std::string FormatLuaNumber(lua_Number number) { return number == 0 ? "0" : FormatRedisDouble(number); }
 
 }  // namespace henge

@@ -48,7 +48,7 @@ std::map<std::string_view, ConsumerFacts> ConsumerGroup::ConsumersFrom(uint64_t 
   VisitRanks(stream_.call(), stream_.key(), page, /*backwards=*/false, [&](const Element& member) {
     const std::string_view name = member.name().substr(pending_prefix_.size());
     const RankSpan ranks = stream_.Ranks(OwnedPrefix(name));
-    consumers[name] = {DecodeSeenTime(member.value()), std::ssize(ranks)};
+    consumers[name] = {ConsumerTimes::Decode(member.value()), std::ssize(ranks)};
     return true;
   });
   return consumers;
@@ -61,17 +61,26 @@ std::map<std::string_view, ConsumerFacts> ConsumerGroup::Consumers() const {
   if (owned == CountPending() && IsIndexed()) return consumers;
   for (auto& [name, facts] : consumers) facts.pending = 0;
   for (const PendingEntry& entry : Pending({})) {
-    ++consumers.try_emplace(entry.consumer, ConsumerFacts{entry.delivered_at_ms}).first->second.pending;
+    ++consumers.try_emplace(entry.consumer, ConsumerFacts{{entry.delivered_at_ms, entry.delivered_at_ms}})
+          .first->second.pending;
   }
   return consumers;
 }
 
-void ConsumerGroup::SeeConsumer(std::string_view consumer, bool idle) const {
-  const std::string name = NameOfConsumer(consumer);
-  const Element* stored = stream_.Find(name);
-  if (stored != nullptr && idle && IdleMs(DecodeSeenTime(stored->value())) < kIdleConsumerWriteMs) return;
-  stream_.Write(name, EncodeSeenTime(stream_.call().keys.now_ms()));
+void ConsumerGroup::SeeConsumer(std::string_view consumer, bool is_active) const {
+  Keyspace& keys = stream_.call().keys;
+  const Element* stored = stream_.Find(NameOfConsumer(consumer));
+  ConsumerTimes times{.active_at_ms = ConsumerTimes::kNever};
+  if (stored != nullptr) times = ConsumerTimes::Decode(stored->value());
+  if (stored != nullptr && !is_active && IdleMs(times.seen_at_ms) < kIdleConsumerWriteMs) return;
+  SetConsumer(consumer, {keys.now_ms(), is_active ? keys.now_ms() : times.active_at_ms});
+  if (!keys.aborted()) keys.NoteQuietWrite();
   if (stored == nullptr) stream_.call().Notify('t', "xgroup-createconsumer", stream_.key());
+}
+
+void ConsumerGroup::SetConsumer(std::string_view consumer, ConsumerTimes times) const {
+  if (!stream_.call().keys.keeps_consumer_times()) times.active_at_ms = times.seen_at_ms;
+  stream_.Write(NameOfConsumer(consumer), times.Encode());
 }
 
 size_t ConsumerGroup::DeleteConsumer(std::string_view consumer) const {

@@ -18,7 +18,7 @@
 namespace henge {
 
 // A consumer that polls and gets nothing is written at most once in this time.
-inline constexpr int64_t kIdleConsumerWriteMs = 1000;
+inline constexpr int64_t kIdleConsumerWriteMs = 50;
 
 struct PendingQuery {
   StreamIdRange range = {};
@@ -28,7 +28,7 @@ struct PendingQuery {
 };
 
 struct ConsumerFacts {
-  int64_t seen_at_ms = 0;
+  ConsumerTimes times = {};
   int64_t pending = 0;
 };
 
@@ -52,11 +52,10 @@ class ConsumerGroup {
   // A page of those that were created, by their names.
   std::map<std::string_view, ConsumerFacts> ConsumersFrom(uint64_t offset, uint64_t count) const;
   bool HasConsumer(std::string_view consumer) const { return stream_.Find(NameOfConsumer(consumer)) != nullptr; }
-  // Creates it, with the event, or notes the time.
-  void SeeConsumer(std::string_view consumer, bool idle = false) const;
-  void SetConsumer(std::string_view consumer, int64_t seen_at_ms) const {
-    stream_.Write(NameOfConsumer(consumer), EncodeSeenTime(seen_at_ms));
-  }
+  // Notes the time at which the consumer has asked for entries. With `is_active`, some have become pending for it.
+  // Creates it, with the event, if it is new.
+  void SeeConsumer(std::string_view consumer, bool is_active) const;
+  void SetConsumer(std::string_view consumer, ConsumerTimes times) const;
   // Returns the number of its pending entries, which go with it.
   size_t DeleteConsumer(std::string_view consumer) const;
 

@@ -113,7 +113,7 @@ void RunXGroupCreateConsumer(CommandCall& call) {
   const ConsumerGroup group = GroupOfSubcommand(call);
   if (!CheckGroupExists(call, group)) return;
   const bool is_new = !group.HasConsumer(call.words[4]);
-  if (is_new) group.SeeConsumer(call.words[4]);
+  if (is_new) group.SeeConsumer(call.words[4], /*is_active=*/false);
   call.reply.Integer(is_new);
 }
 
@@ -204,10 +204,12 @@ void RunXInfoConsumers(CommandCall& call) {
   call.reply.Array(consumers.size());
   for (const auto& [name, facts] : consumers) {
     if (!call.Spend(kStepsOfElement)) return;
-    call.reply.Map(3);
+    call.reply.Map(4);
     InfoText(call, "name", name);
     InfoNumber(call, "pending", facts.pending);
-    InfoNumber(call, "idle", group.IdleMs(facts.seen_at_ms));
+    InfoNumber(call, "idle", group.IdleMs(facts.times.seen_at_ms));
+    const int64_t active_at_ms = facts.times.active_at_ms;
+    InfoNumber(call, "inactive", active_at_ms == ConsumerTimes::kNever ? active_at_ms : group.IdleMs(active_at_ms));
   }
 }
 
@@ -236,9 +238,10 @@ void DescribeGroupInFull(CommandCall& call, const ConsumerGroup& group, size_t m
   call.reply.Array(consumers.size());
   for (const auto& [name, facts] : consumers) {
     if (!call.Spend(kStepsOfElement)) return;
-    call.reply.Map(4);
+    call.reply.Map(5);
     InfoText(call, "name", name);
-    InfoNumber(call, "seen-time", facts.seen_at_ms);
+    InfoNumber(call, "seen-time", facts.times.seen_at_ms);
+    InfoNumber(call, "active-time", facts.times.active_at_ms);
     InfoNumber(call, "pel-count", facts.pending);
     DescribePending(call, group, {.most = most, .consumer = name});
   }

@@ -131,7 +131,7 @@ void ReplyWithEntryIds(CommandCall& call, const std::vector<StreamEntry>& entrie
 }
 
 void EndEntryClaim(CommandCall& call, const ConsumerGroup& group, const EntryClaim& claim) {
-  if (!claim.claimed.empty()) group.SeeConsumer(call.words[3]);
+  group.SeeConsumer(call.words[3], /*is_active=*/!claim.claimed.empty());
   group.Mend();
   claim.just_ids ? ReplyWithEntryIds(call, claim.claimed) : ReplyWithEntries(call, claim.claimed);
 }

@@ -292,13 +292,15 @@ void RunXSetId(CommandCall& call) {
   if (!exists) return;
   if (!*exists) return call.reply.Error("ERR no such key");
   const StreamKey stream(call, call.key());
+  const StreamFacts facts = stream.Facts();
+  if (*last < facts.greatest_deleted)
+    return call.reply.Error("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
   if (!stream.Entries(StreamIdRange::After(*last), 1).empty()) {
     return call.reply.Error("ERR The ID specified in XSETID is smaller than the target stream top item");
   }
   if (added && *added < std::ssize(stream.EntryRanks())) {
     return call.reply.Error("ERR The entries_added specified in XSETID is smaller than the target stream length");
   }
-  const StreamFacts facts = stream.Facts();
   stream.SetFacts({*last, added.value_or(facts.added), deleted == kLeastStreamId ? facts.greatest_deleted : *deleted});
   call.reply.Ok();
   call.Notify('t', "xsetid", call.key());

@@ -82,6 +82,18 @@ PendingEntry PendingEntry::Decode(StreamId id, std::string_view bytes) {
   return {id, TakeOrderedCount(reader), TakeOrderedCount(reader), reader.String()};
 }
 
+std::string ConsumerTimes::Encode() const {
+  std::string bytes = EncodeSeenTime(seen_at_ms);
+  if (active_at_ms != seen_at_ms) AppendOrderedNumber(static_cast<uint64_t>(active_at_ms) + 1, &bytes);
+  return bytes;
+}
+
+ConsumerTimes ConsumerTimes::Decode(std::string_view bytes) {
+  ByteReader reader(bytes);
+  const int64_t seen_at_ms = TakeOrderedCount(reader);
+  return {seen_at_ms, reader.remaining() > 0 ? TakeOrderedCount(reader) - 1 : seen_at_ms};
+}
+
 std::string EncodeSeenTime(int64_t at_ms) {
   std::string bytes;
   AppendOrderedNumber(at_ms, &bytes);

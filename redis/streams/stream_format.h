@@ -3,7 +3,7 @@
 //   member     name                                    value
 //   facts      0                                       id(last) number(added) id(greatest deleted)
 //   group      1 group                                 id(last delivered) [number(entries read)]
-//   consumer   2 string(group) consumer                number(seen at)
+//   consumer   2 string(group) consumer                number(seen at) [number(active at + 1)]
 //   entry      3 id                                    (string(field) string(value))+
 //   pending    4 string(group) id                      number(delivered at) number(deliveries) string(consumer)
 //   owned      5 string(group) string(consumer) id     empty
@@ -76,6 +76,17 @@ struct PendingEntry {
 
   std::string Encode() const;
   static PendingEntry Decode(StreamId id, std::string_view bytes);
+};
+
+struct ConsumerTimes {
+  static constexpr int64_t kNever = -1;
+
+  int64_t seen_at_ms = 0;    // when it last asked for entries
+  int64_t active_at_ms = 0;  // when it last got one that became pending, or kNever
+
+  // The second time is stored only if it differs.
+  std::string Encode() const;
+  static ConsumerTimes Decode(std::string_view bytes);
 };
 
 std::string EncodeSeenTime(int64_t at_ms);

@@ -1,6 +1,7 @@
 #include "redis/streams/stream_key.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "redis/ranked_members.h"
 
@@ -10,23 +11,25 @@ namespace {
 StreamId IdOfEntry(const Element& entry) { return DecodeStreamId(entry.name().substr(1)); }
 
 bool HasGapFrom(const StreamExtent& extent, StreamId id) {
-  return extent.length > 0 && extent.facts.greatest_deleted >= std::max(extent.first, id);
+  return extent.length > 0 && extent.facts.greatest_deleted != kLeastStreamId && extent.facts.greatest_deleted >= id;
 }
 
 // How many entries were ever added up to `id`. Only the ends of the stream tell.
 std::optional<int64_t> AddedUpTo(const StreamExtent& extent, StreamId id) {
   const StreamFacts& facts = extent.facts;
   if (id > facts.last) return std::nullopt;
-  if (id == facts.last || extent.length == 0) return facts.added;
-  if (id > extent.first || HasGapFrom(extent, id)) return std::nullopt;
+  if (extent.length == 0) return facts.added;
+  if (id != kLeastStreamId && id < facts.greatest_deleted) return std::nullopt;
+  if (id == facts.last) return facts.added;
+  if (id > extent.first || HasGapFrom(extent, extent.first)) return std::nullopt;
   return facts.added - extent.length + (id == extent.first ? 1 : 0);
 }
 
 }  // namespace
 
 void StreamExtent::Advance(GroupCursor* cursor, StreamId id) const {
-  cursor->last = id;
-  if (!cursor->read || HasGapFrom(*this, id)) {
+  const StreamId before = std::exchange(cursor->last, id);
+  if (!cursor->read || before < first || HasGapFrom(*this, before)) {
     cursor->read = AddedUpTo(*this, id);
   } else {
     cursor->read = SaturatedIncrement(*cursor->read);
@@ -34,7 +37,8 @@ void StreamExtent::Advance(GroupCursor* cursor, StreamId id) const {
 }
 
 std::optional<int64_t> StreamExtent::Lag(const GroupCursor& cursor) const {
-  if (facts.added == 0) return 0;
+  if (length == 0) return 0;
+  if (cursor.last < first && facts.greatest_deleted < first) return length;
   const std::optional<int64_t> read =
       cursor.read && !HasGapFrom(*this, cursor.last) ? cursor.read : AddedUpTo(*this, cursor.last);
   if (!read) return std::nullopt;

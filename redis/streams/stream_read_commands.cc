@@ -33,8 +33,6 @@ void FindStreamKeys(const CommandWords& words, std::vector<std::string_view>* ke
 }
 
 bool ReadBlockOption(CommandCall& call, size_t at, StreamRead* read) {
-  if (call.in_script)
-    return call.Refuse("ERR " + call.words[0] + " command is not allowed with BLOCK option from scripts");
   read->timeout_ms = ReadCount(call, at, INT64_MIN, "ERR timeout is not an integer or out of range");
   if (!read->timeout_ms) return false;
   if (*read->timeout_ms < 0) return call.Refuse("ERR timeout is negative");
@@ -63,8 +61,11 @@ bool ReadStreamOptions(CommandCall& call, bool grouped, StreamRead* read) {
       if (!grouped) return refuse_option("NOACK");
       read->no_ack = true;
     } else if (left > 0 && IsWord(words[at], "streams")) {
-      if (left % 2 != 0)
-        return call.Refuse("ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
+      if (left % 2 != 0) {
+        return call.Refuse(absl::StrCat("ERR Unbalanced '", AbslText(call.spec.name),
+                                        "' list of streams: for each stream key an ID or '", grouped ? ">" : "$",
+                                        "' must be specified."));
+      }
       read->keys = std::span(words).subspan(at + 1, left / 2);
       read->ids = std::span(words).last(left / 2);
       return !grouped || read->group || call.Refuse("ERR Missing GROUP option for XREADGROUP");
@@ -119,8 +120,7 @@ bool ReadStreamStart(CommandCall& call, std::string_view key, std::string_view w
 
 std::vector<StreamEntry> DeliverNewEntries(const ConsumerGroup& group, const StreamRead& read) {
   std::vector<StreamEntry> entries = TakeNewEntries(group, read.most);
-  if (entries.empty()) return entries;
-  group.SeeConsumer(read.consumer);
+  group.SeeConsumer(read.consumer, /*is_active=*/!entries.empty() && !read.no_ack);
   const int64_t now_ms = group.stream().call().keys.now_ms();
   for (const StreamEntry& entry : entries) {
     if (!read.no_ack && !group.SetPending({entry.id, now_ms, 1, read.consumer})) break;
@@ -137,7 +137,7 @@ std::vector<StreamEntry> DeliverEntriesAgain(const ConsumerGroup& group, StreamI
     if (entries.back().member == nullptr) continue;
     if (!group.SetPending({pending.id, now_ms, SaturatedIncrement(pending.deliveries), read.consumer})) break;
   }
-  group.SeeConsumer(read.consumer, /*idle=*/entries.empty());
+  group.SeeConsumer(read.consumer, /*is_active=*/false);
   return entries;
 }
 

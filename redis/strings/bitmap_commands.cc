@@ -136,15 +136,12 @@ IndexRange BitsOfRange(IndexRange range, int unit, size_t bytes) {
 }
 
 void RunBitCount(CommandCall& call) {
-  const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kString);
-  if (!exists) return;
-  if (!*exists) return call.reply.Integer(0);
   if (call.words.size() == 3 || call.words.size() > 5) return call.reply.Error(kSyntaxError);
   const std::optional<IndexRange> range = call.words.size() == 2 ? IndexRange{} : ReadRange(call, 2);
-  if (!range) return;
-  if (range->backwards()) return call.reply.Integer(0);
-  const std::optional<int> unit = ReadBitUnit(call, 4);
-  if (!unit) return;
+  const std::optional<int> unit = range ? ReadBitUnit(call, 4) : std::nullopt;
+  const std::optional<bool> exists = unit ? call.FindToRead(call.key(), KeyType::kString) : std::nullopt;
+  if (!exists) return;
+  if (!*exists || range->backwards()) return call.reply.Integer(0);
   int64_t count = 0;
   const auto add = [&count](std::string_view block, IndexRange bits, int64_t /*before*/) {
     count += CountBits(block, bits.first, bits.last);
@@ -158,9 +155,6 @@ void RunBitPos(CommandCall& call) {
   const std::optional<int64_t> bit = call.Integer(2);
   if (!bit) return;
   if (*bit != 0 && *bit != 1) return call.reply.Error("ERR The bit argument must be 1 or 0.");
-  const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kString);
-  if (!exists) return;
-  if (!*exists) return call.reply.Integer(-*bit);
   if (call.words.size() > 6) return call.reply.Error(kSyntaxError);
   const std::optional<int64_t> start = call.words.size() > 3 ? call.Integer(3) : 0;
   const std::optional<int> unit = start ? ReadBitUnit(call, 5) : std::nullopt;
@@ -168,6 +162,9 @@ void RunBitPos(CommandCall& call) {
   const bool has_end = call.words.size() > 4;
   const std::optional<int64_t> end = has_end ? call.Integer(4) : -1;
   if (!end) return;
+  const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kString);
+  if (!exists) return;
+  if (!*exists) return call.reply.Integer(-*bit);
   const IndexRange range = BitsOfRange({*start, *end}, *unit, call.keys.TextSize(call.key()));
   const bool padding_counts = *bit == 0 && !has_end && range.first <= range.last;
   int64_t position = padding_counts ? range.last + 1 : -1;

@@ -32,7 +32,7 @@ def peer_program(name: str, build: str, package: str = "") -> str:
 
 def conda_program(name: str, build: str, package: str = "") -> str:
     """As peer_program, even if PATH has one of this name."""
-    prefix = os.path.abspath(os.path.join(build, "peers", name))
+    prefix = os.path.abspath(os.path.join(build, "peers", package.replace("=", "-") or name))
     path = os.path.join(prefix, "bin", name)
     if os.path.exists(path):
         return path

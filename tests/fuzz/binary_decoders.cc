@@ -74,6 +74,7 @@ bool ReadsStreamMember(std::string_view bytes) {
   GroupCursor::Decode(bytes);
   PendingEntry::Decode(DecodeStreamId(bytes), bytes);
   DecodeSeenTime(bytes);
+  ConsumerTimes::Decode(bytes);
   ParsePageKey({PartitionId(0), PageBucketOf(BucketId(2)), std::string(bytes)});
   return !DecodeEntryFields(bytes).empty();
 }

@@ -20,7 +20,7 @@ enum class RdbSection : uint8_t {
   kEntry,     // id, then names and values
   kState,     // last id, entries added, greatest deleted id
   kGroup,     // name, last delivered id, entries read or -1
-  kConsumer,  // group, name; perhaps the Unix milliseconds at which it was seen
+  kConsumer,  // group, name; perhaps the Unix milliseconds at which it was seen, and at which it was active or -1
   kPending,   // group, consumer, id, Unix milliseconds of the delivery, deliveries
   kString,
 };

@@ -234,8 +234,10 @@ class StreamDecoder : CollectionDecoder {
     });
     Repeat([&] {
       const std::string consumer = in_.String();
-      Add(RdbSection::kConsumer, {group, consumer, absl::StrCat(AsCount(in_.LittleEndian(8)))});
-      if (type_ >= RdbType::kStream3) in_.LittleEndian(8);  // when it last got an entry
+      RdbRow row = {group, consumer, absl::StrCat(AsCount(in_.LittleEndian(8)))};
+      if (type_ >= RdbType::kStream3)
+        row.push_back(absl::StrCat(std::max<int64_t>(static_cast<int64_t>(in_.LittleEndian(8)), -1)));
+      Add(RdbSection::kConsumer, std::move(row));
       ReadPendingOf(group, consumer, pending);
     });
     if (type_ >= RdbType::kStream5) {

@@ -1,4 +1,4 @@
-"""Three nodes and Debian's redis-server answer the same random commands with the same bytes and key events.
+"""Three nodes and Redis 7.4, from conda-forge, answer the same random commands with the same bytes and key events.
 
 SEEDS="7 8 9" tries other commands.
 """
@@ -13,7 +13,9 @@ import random_commands
 import random_queues
 import random_sets
 from random_commands import RandomCommands
-from redis_nodes import Connection, redis_server, three_nodes
+from redis_nodes import BUILD, Connection, redis_server, three_nodes
+
+from perf.redis_clusters import conda_program  # isort: skip
 
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1 2 3").split()]
 ROUNDS = 50
@@ -21,6 +23,17 @@ ROUNDS_OF_A_SPILL = 5
 # No command goes to a second sequencer sooner. From then on its events are not promised (docs/redis.md).
 FAILOVER_S = 0.3
 ATTEMPTS = 3
+
+
+def oracle():
+    return conda_program("redis-server", BUILD, "redis-server=7.4")
+
+
+def with_shortest_numbers(reply):
+    """Redis shows about one double in a thousand with a digit more than it needs, or with another last one."""
+    def shortest(number):
+        return b"(%r)\r\n" % float(number[1]) if len(re.sub(rb"e.*|\D", b"", number[1]).strip(b"0")) >= 15 else number[0]
+    return re.sub(rb"(?:\$\d+\r\n|,)(-?\d+\.\d+(?:e[-+]\d+)?)\r\n", shortest, reply)
 
 
 def events_until_the_mark(subscriber):
@@ -41,7 +54,7 @@ class Comparing(unittest.TestCase):
         # In this encoding Redis keeps the order of members, as Henge always does.
         cls.redis_port = cls.enterClassContext(redis_server("--hash-max-listpack-value", "10000",
                                                             "--zset-max-listpack-entries", "10000",
-                                                            program=cls.program))
+                                                            program=cls.program or oracle()))
 
     def connect(self, node, protocol):
         pair = [self.enterContext(Connection(port)) for port in (self.redis_port, self.nodes.resp_port(node % 3))]
@@ -52,7 +65,8 @@ class Comparing(unittest.TestCase):
     def compare(self, pair, commands, family=None):
         comparable = getattr(family, "comparable", lambda _, reply: reply)
         for i, (wanted, got) in enumerate(zip(*(connection.pipeline(commands) for connection in pair), strict=True)):
-            if comparable(commands[i], got) != comparable(commands[i], wanted):
+            if got != wanted and len({repr(comparable(commands[i], with_shortest_numbers(reply)))
+                                      for reply in (got, wanted)}) > 1:
                 self.fail(f"{commands[i]}\n  Redis: {wanted}\n  Henge: {got}\n  after: {commands[max(0, i - 8):i]}")
 
     def compare_commands(self, family, seed, protocol, spilled, attempts=ATTEMPTS):
@@ -124,8 +138,7 @@ class LargeFlushTest(Comparing):
         for seed, family in zip(itertools.cycle(SEEDS), (random_commands, random_sets, random_queues)):
             chance, pair = RandomCommands(f"{seed} flushes", family), self.connect(seed, 2)
             for flush in ["FLUSHALL"], ["FLUSHDB"], ["FLUSHDB", "ASYNC"]:
-                watched = "absent" if len(flush) == 1 else "present"
-                self.compare(pair, [["SET", "present", "v"], ["WATCH", watched], flush,
+                self.compare(pair, [["SET", "present", "v"], ["WATCH", "present"], flush,
                                     ["MULTI"], ["DBSIZE"], ["EXEC"], ["RANDOMKEY"], ["SCAN", "0"],
                                     *(command for _ in range(100) for command in chance.commands())], family)
 

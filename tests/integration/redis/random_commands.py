@@ -21,6 +21,9 @@ WORDS = {
     "second": [4_000_000_000, 4_000_000_001, 5_000_000_000, 0, -1, GREATEST],
     "milli": [4_000_000_000_000, 4_000_000_000_500, 5_000_000_000_499, 2**62, 0, -1],
     "span": [10**9, 2 * 10**9, 0, -1, GREATEST],
+    "moment": [4_000_000_000, 5_000_000_000, 1],
+    "instant": [4_000_000_000_000, 5_000_000_001_000, 1],
+    "fields": ["FIELDS 1 field", "FIELDS 2 field field"],
     "when": ["NX", "XX", "GT", "Lt"],
     "option": ["NX", "XX", "GET", "KeepTtl", "EXAT second", "PXAT milli", "PERSIST"],
     "lcs": ["LEN", "IDX", "IDX", "WITHMATCHLEN", "MINMATCHLEN bit"],
@@ -40,6 +43,7 @@ WORDS = {
 # A form with "!" comes only within a transaction, where it can't block. One with "~" comes only on its own, so that
 # the family's comparable() sees its reply. Neither gets a wrong word.
 # Only the key "t" gets relative expiries, which the two servers turn into different times.
+# Only the hash "e" gets fields that expire, since Redis moves those to the front.
 FORMS = """
     GET key; SET str value; SET num int; SET key value option*; SETNX key value; GETSET key value; GETDEL key;
     GETEX key option?; MGET key key*; MSET pair*; MSETNX pair*; APPEND str value; STRLEN key; SETRANGE str index value;
@@ -53,7 +57,9 @@ FORMS = """
     RENAME key key; RENAMENX key key; COPY key key copy*; MOVE key db; SELECT db; EXPIREAT key second when*;
     PEXPIREAT key milli when?; EXPIRETIME key; PEXPIRETIME key; PERSIST key; SETEX t span v; PSETEX t span v;
     SET t v EX span; GETEX t PX span; EXPIRE t span; PEXPIRE t span NX?; PERSIST t; TTL none; PING value?; ECHO value;
-    DBSIZE; KEYS [s]; NOSUCH value*
+    HSET e entry entry; HEXPIREAT e moment when? fields; HPEXPIREAT e instant when? fields; HPERSIST e fields;
+    HEXPIRETIME e fields; HPEXPIRETIME e fields; HMSET hash entry; HEXPIRE none bit fields; HPEXPIRE none bit fields;
+    HTTL none fields; HPTTL none fields; DBSIZE; KEYS [s]; NOSUCH value*
 """
 # These make collections too large for one record.
 SPILL = [["DEL", "h"], ["HSET", "h", *(word for i in range(120, 0, -1) for word in (f"f{i}", i))]]
@@ -123,8 +129,6 @@ class RandomCommands(random.Random):
         words = self.words(form)
         if self.random() < 0.1:
             at = self.randint(1, len(words))
-            if words[0] in ("ZRANK", "ZREVRANK"):
-                at = min(at, 2)  # Redis 7.0 refuses a further word as too many, where Henge expects WITHSCORE
             words[at:at + 1] = ["junk" if at > 1 else f"junk-{words[0]}"]
         if self.random() < 0.15:
             return [self.choice(["EVAL", "EVAL", "EVAL_RO"]), self.choice(CALLS), 0, *words]

@@ -68,5 +68,5 @@ def comparable(words, reply):
     if words[0] == "XPENDING":
         return re.sub(rb":\d+(\r\n:)", rb"idle\1", reply)
     if words[0] == "XINFO":
-        return re.sub(rb"(idle|radix-tree-\w+)\r\n:\d+|:\d{13}", rb"\1", reply)
+        return re.sub(rb"(idle|inactive|radix-tree-\w+)\r\n:\d+|:\d{13}", rb"\1", reply)
     return reply

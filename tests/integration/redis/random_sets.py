@@ -9,7 +9,8 @@ WORDS = {
     "set": ["s1", "s1", "s2", "s2", "s3", "s3", "key"],
     "zset": ["z1", "z1", "z2", "z2", "z3", "z3", "key"],
     "member": ["a", "b", "c", "f1", "f2", 1, 2, -7, b"", b"\xff\0", lambda chance: f"f{chance.randrange(200)}"],
-    "score": [0, 1, 1, 2, -3, 40, 77, "0.1", "-2.5", "1e3", "oddscore"],
+    "score": [0, 1, 1, 2, -3, 40, 77, "0.1", "-2.5", "1e3", "3.14", "fraction", "oddscore"],
+    "fraction": [lambda chance: f"{chance.randrange(-10**chance.randrange(1, 13), 10**7)}e{chance.randrange(-25, 25)}"],
     "oddscore": ["inf", "-inf", "+inf", "nan", "-0", "3e25", "1e-20", "0x10", "1e999", 2**53 - 1, b"", b" 1"],
     "scored": ["score member"],
     "flag": ["NX", "XX", "GT", "Lt", "CH", "INCR"],
@@ -51,7 +52,8 @@ FORMS = """
     SPOP one few?; SRANDMEMBER one index?; ~SADD ints index*; SMEMBERS ints;
     ZADD zset scored scored*; ZADD zset scored scored scored; ZADD zset flag* scored scored?;
     ZADD zset flag? INCR scored; ZINCRBY zset scored; ZREM zset member*; ZCARD zset; ZSCORE zset member;
-    ZMSCORE zset member*; ZRANK zset member; ZREVRANK zset member; ZADD lex 0 member 0 member; ZCOUNT zset low high;
+    ZMSCORE zset member*; ZRANK zset member WITHSCORE?; ZREVRANK zset member WITHSCORE?;
+    ZADD lex 0 member 0 member; ZCOUNT zset low high;
     ZLEXCOUNT lex from to; ZRANGE range WITHSCORES?; ZRANGE zset 0 -1 WITHSCORES; ZRANGESTORE z3 range;
     ZREVRANGE zset index index WITHSCORES?; ZRANGEBYSCORE zset low high WITHSCORES? limit?;
     ZREVRANGEBYSCORE zset high low limit? WITHSCORES?; ZRANGEBYLEX lex from to limit?;

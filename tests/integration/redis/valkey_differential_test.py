@@ -1,4 +1,4 @@
-"""As differential_test.py, with what is newer than Debian's Redis: Valkey judges, which comes from conda-forge."""
+"""As differential_test.py, with what Redis 7.4 lacks: Valkey judges, which comes from conda-forge."""
 
 import unittest
 

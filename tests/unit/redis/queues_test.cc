@@ -211,6 +211,16 @@ TEST_F(Queues, PollsThatGetNothingSeldomWrite) {
   EXPECT_EQ(keys_.writes, 1U);
 }
 
+TEST_F(Queues, AConsumerThatPollsIsSeenButInactive) {
+  Do("XGROUP CREATE k g $ MKSTREAM; XREADGROUP GROUP g c STREAMS k >");
+  Expect({{"XINFO CONSUMERS k g", "*1 *8 $4 name $1 c $7 pending :0 $4 idle :0 $8 inactive :-1"}});
+  Do("XADD k 1 f v; XREADGROUP GROUP g c STREAMS k >");
+  keys_.time_ms += 900;
+  Do("XREADGROUP GROUP g c STREAMS k >");
+  keys_.time_ms += 7;
+  Expect({{"XINFO CONSUMERS k g", "*1 *8 $4 name $1 c $7 pending :1 $4 idle :7 $8 inactive :907"}});
+}
+
 TEST_F(Queues, AnEntryThatBothSidesDeliveredHasOneConsumer) {
   Do("XADD k 1 f v; XGROUP CREATE k g 0");
   const StoredMembers before = Stored();
