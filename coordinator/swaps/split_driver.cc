@@ -1,6 +1,7 @@
 #include "coordinator/swaps/split_driver.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,8 @@ constexpr Duration kSplitRetryPause = std::chrono::seconds(5);
 // Each cancelled split uses up two partitions (T59).
 constexpr Duration kPauseAfterCancelledSplit = std::chrono::seconds(30);
 constexpr Duration kRoomAnswerTime = std::chrono::seconds(2);
+// Bounds what a member's answer can make this node allocate.
+constexpr uint64_t kShardsOfMemberMax = 1024;
 
 std::string TabletInWords(const SplitStatus& split) {
   return absl::StrCat("slots ", split.tablet.first_slot, "-", split.tablet.last_slot, " of ", split.bucket);
@@ -74,40 +77,68 @@ Task<void> SplitDriver::Watch() {
     const bool has_news = state.moves.empty() && std::exchange(seen, state.version) != state.version;
     if (!has_news && env.clock.Now() < next_look) continue;
     next_look = env.clock.Now() + kSplitRetryPause;
-    std::vector<Candidate> candidates = FindTooLarge(*ring);
-    std::ranges::copy(FindTooCoarse(state), std::back_inserter(candidates));
-    Task<void> beginning = BeginOneOf(ring, std::move(candidates));
-    co_await beginning;
+    co_await CheckTablets(ring);
   }
   wanted_.reset();
+  large_.Forget();
   watches_ = false;
 }
 
-// The largest of each bucket. A single slot comes last, only to be reported.
-std::vector<SplitDriver::Candidate> SplitDriver::FindTooLarge(const Ring& ring) const {
+Task<void> SplitDriver::CheckTablets(RingPtr ring) {
+  co_await large_.Update(ring);
+  std::vector<Candidate> candidates = FindTooLarge();
+  const bool watches_balance = WatchesBalance(ring->state());
+  absl::Status ready;
+  if (watches_balance || !candidates.empty()) ready = co_await LearnShards(ring);
+  if (watches_balance) std::ranges::copy(FindTooCoarse(ring->state()), std::back_inserter(candidates));
+  Task<void> beginning = BeginOneOf(ring, std::move(candidates), std::move(ready));
+  co_await beginning;
+}
+
+bool SplitDriver::WatchesBalance(const ClusterState& state) const {
+  const auto first = std::ranges::find_if(state.members, &Member::MayOwn);
+  return follows_cluster_ && state.moves.empty() && first != state.members.end() && first->id == parts_.self;
+}
+
+Task<absl::Status> SplitDriver::LearnShards(RingPtr ring) {
+  if (shards_in_ == ring->version() || ring->state().level < kLevelOfUnevenSplits) co_return absl::OkStatus();
+  if (absl::Status alive = parts_.CheckAllAlive(); !alive.ok()) co_return alive;
+  const SwapCall call{.step = SwapStep::kShards, .source = BucketId()};
+  std::map<MemberId, Completion<absl::StatusOr<SwapAnswer>>> answers;
+  for (const Member& member : ring->state().members) {
+    if (member.MayOwn()) answers[member.id] = parts_.Ask(member.id, call, parts_.env.clock.Now() + kRoomAnswerTime);
+  }
+  for (const auto& [member, asking] : answers) {
+    const absl::StatusOr<SwapAnswer> answer = co_await asking;
+    if (!answer.ok()) co_return answer.status();
+    shards_.Set(member, static_cast<int>(std::clamp<uint64_t>(answer->left, 1, kShardsOfMemberMax)));
+  }
+  shards_in_ = ring->version();
+  coarse_in_ = StateVersion();
+  co_return absl::OkStatus();
+}
+
+// Takes the largest tablet of each bucket that a split can help.
+std::vector<SplitDriver::Candidate> SplitDriver::FindTooLarge() const {
   std::vector<Candidate> candidates;
-  std::set<PartitionId> measured;
-  for (const Bucket& bucket : ring.state().buckets) {
-    if (!HasLocalTablets(bucket) || bucket.cache.has_value()) continue;
-    std::optional<Tablet> chosen;
-    std::pair<bool, uint64_t> highest;
-    for (const Tablet& tablet : bucket.tablets.listed()) {
-      const std::span<const MemberId> owners = ring.Owners(tablet.partition);
-      if (owners.empty() || owners.front() != parts_.self || !measured.insert(tablet.partition).second) continue;
-      const std::pair rank(tablet.slots() > 1, bytes_of_(tablet.partition));
-      if (rank.second <= options_.tablet_bytes_max || rank <= highest) continue;
-      highest = rank;
-      chosen = tablet;
-    }
-    if (chosen.has_value()) candidates.push_back({bucket.id, *chosen, SplitGoal::kSmallerTablets});
+  for (const LargeTablets::Finding& found : large_.findings()) {
+    if (!found.middle.has_value() || std::ranges::count(candidates, found.bucket, &Candidate::bucket) > 0) continue;
+    candidates.push_back({found.bucket, found.tablet, SplitGoal::kSmallerTablets, *found.middle});
   }
   return candidates;
+}
+
+std::vector<LargeSlot> SplitDriver::LargeSlots() const {
+  std::vector<LargeSlot> slots;
+  for (const LargeTablets::Finding& found : large_.findings()) {
+    if (found.large_slot.has_value()) slots.push_back(*found.large_slot);
+  }
+  return slots;
 }
 
 const std::vector<SplitDriver::Candidate>& SplitDriver::FindTooCoarse(const ClusterState& state) {
   if (std::exchange(coarse_in_, state.version) == state.version) return coarse_;
   coarse_.clear();
-  if (!options_.follows_cluster || !state.moves.empty() || state.members.front().id != parts_.self) return coarse_;
   const SplitNeed need(state, shards_);
   for (const Bucket& bucket : state.buckets) {
     const std::optional<Tablet> tablet = bucket.shared() ? std::nullopt : need.TooCoarse(bucket.tablets);
@@ -116,10 +147,17 @@ const std::vector<SplitDriver::Candidate>& SplitDriver::FindTooCoarse(const Clus
   return coarse_;
 }
 
-Task<void> SplitDriver::BeginOneOf(RingPtr ring, std::vector<Candidate> candidates) {
+Task<void> SplitDriver::BeginOneOf(RingPtr ring, std::vector<Candidate> candidates, absl::Status ready) {
   std::optional<SplitStatus> waiting;
+  if (const std::vector<LargeSlot> slots = LargeSlots(); candidates.empty() && !slots.empty()) {
+    waiting = SplitStatus{slots.front().bucket, {slots.front().slot, slots.front().slot, {}}};
+    waiting->progress.waits_for = "a single slot can't split: use more hash tags";
+  }
   for (const Candidate& candidate : candidates) {
-    const absl::Status begun = co_await Begin(ring, candidate);
+    absl::Status begun = CheckMaySplit(ring->state(), *ring->state().FindBucket(candidate.bucket));
+    begun.Update(parts_.CheckAllAlive());
+    begun.Update(ready);
+    if (begun.ok()) begun = co_await Begin(ring, candidate);
     if (begun.ok()) begun_ = candidate;
     if (begun.ok() || absl::IsAborted(begun)) break;
     if (!waiting.has_value()) {
@@ -137,13 +175,10 @@ Task<void> SplitDriver::BeginOneOf(RingPtr ring, std::vector<Candidate> candidat
 
 Task<absl::Status> SplitDriver::Begin(RingPtr ring, Candidate candidate) {
   const Bucket& bucket = *ring->state().FindBucket(candidate.bucket);
-  absl::Status status = CheckMaySplit(ring->state(), bucket);
-  status.Update(parts_.CheckAllAlive());
-  if (!status.ok()) co_return status;
   const absl::StatusOr<ClusterState> next =
-      BeginSplit(ring->state(), bucket.id, candidate.tablet.partition, shards_, candidate.goal);
+      BeginSplit(ring->state(), bucket.id, candidate.tablet.partition, shards_, candidate.goal, candidate.middle);
   if (!next.ok()) co_return next.status();
-  status = co_await CheckRoom(ring, *next->FindSplit(), !bucket.cache.has_value());
+  const absl::Status status = co_await CheckRoom(ring, *next->FindSplit(), !bucket.cache.has_value());
   if (!status.ok()) co_return status;
   const Completion<absl::Status> proposing =
       parts_.Propose([next](const ClusterState& state) -> absl::StatusOr<ClusterState> {

@@ -5,11 +5,11 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "coordinator/swaps/large_tablets.h"
 #include "coordinator/swaps/split_status.h"
 #include "coordinator/swaps/swap_parts.h"
 #include "core/base/figures.h"
@@ -31,10 +31,12 @@ struct SplitMetrics : FigureSet {
 
 class SplitDriver {
  public:
-  using BytesFn = std::function<uint64_t(PartitionId)>;
   // `shards` and `bytes_of` are about this node.
-  SplitDriver(SwapParts parts, SplitOptions options, int shards, BytesFn bytes_of)
-      : parts_(std::move(parts)), options_(options), shards_(shards), bytes_of_(std::move(bytes_of)) {}
+  SplitDriver(SwapParts parts, SplitOptions options, int shards, LargeTablets::BytesFn bytes_of)
+      : parts_(std::move(parts)),
+        follows_cluster_(options.follows_cluster),
+        shards_(shards),
+        large_(parts_, options.tablet_bytes_max, std::move(bytes_of)) {}
 
   // To be called with each new state, and with the first.
   void Look();
@@ -42,6 +44,8 @@ class SplitDriver {
 
   // Of the split that this node leads, or else of the one that it wants to begin.
   std::optional<SplitStatus> status() const { return led_.has_value() ? led_ : wanted_; }
+  // Returns those in the tablets of which this node is the first owner.
+  std::vector<LargeSlot> LargeSlots() const;
   const SplitMetrics& metrics() const { return metrics_; }
 
  private:
@@ -49,12 +53,19 @@ class SplitDriver {
     BucketId bucket;
     Tablet tablet;
     SplitGoal goal;
+    uint16_t middle = 0;  // as in TabletSplit
   };
 
   Task<void> Watch();
-  std::vector<Candidate> FindTooLarge(const Ring& ring) const;
+  // Begins a split if a tablet needs one.
+  Task<void> CheckTablets(RingPtr ring);
+  bool WatchesBalance(const ClusterState& state) const;
+  // Asks the members for their numbers of shards, unless it has done so under this state.
+  Task<absl::Status> LearnShards(RingPtr ring);
+  std::vector<Candidate> FindTooLarge() const;
   const std::vector<Candidate>& FindTooCoarse(const ClusterState& state);
-  Task<void> BeginOneOf(RingPtr ring, std::vector<Candidate> candidates);
+  // Unless `ready` is OK, it only reports that the first candidate waits.
+  Task<void> BeginOneOf(RingPtr ring, std::vector<Candidate> candidates, absl::Status ready);
   Task<absl::Status> Begin(RingPtr ring, Candidate candidate);
   Task<absl::Status> CheckRoom(RingPtr ring, TabletSplit split, bool needs_disk) const;
   // Null unless this node leads the split under way.
@@ -63,9 +74,10 @@ class SplitDriver {
   Task<void> EndIfLeft(TabletSplit paused);
 
   SwapParts parts_;
-  const SplitOptions options_;
-  const int shards_;
-  const BytesFn bytes_of_;
+  const bool follows_cluster_;
+  ShardCounts shards_;
+  StateVersion shards_in_;  // all members of this version have told theirs
+  LargeTablets large_;
   SplitMetrics metrics_;
   bool watches_ = false;
   bool leads_ = false;

@@ -18,6 +18,11 @@ absl::Status FailureOfMember(const std::string& name, const absl::Status& why) {
   return {IsQueueFull(why) ? absl::StatusCode::kUnavailable : why.code(), absl::StrCat(name, ": ", why.message())};
 }
 
+// A member that is joining or was removed owns nothing and keeps no hints, so it can't change a key.
+bool MayChangeKeys(const Member& member) {
+  return member.status != MemberStatus::kJoining && member.status != MemberStatus::kRemoved;
+}
+
 }  // namespace
 
 Completion<absl::Status> SwapParts::Propose(Change change) const {
@@ -58,7 +63,7 @@ Task<absl::Status> SwapParts::AskAll(SwapCall call, MonotonicTime deadline) cons
   std::vector<Completion<absl::StatusOr<SwapAnswer>>> answers;
   const RingPtr now = ring();
   for (const Member& member : now->state().members) {
-    if (member.status != MemberStatus::kJoining) answers.push_back(Ask(member.id, call, deadline));
+    if (MayChangeKeys(member)) answers.push_back(Ask(member.id, call, deadline));
   }
   absl::Status status;
   for (const Completion<absl::StatusOr<SwapAnswer>>& answer : answers) {
@@ -71,7 +76,7 @@ Task<absl::Status> SwapParts::AskAll(SwapCall call, MonotonicTime deadline) cons
 absl::Status SwapParts::CheckAllAlive() const {
   const RingPtr now = ring();
   for (const Member& member : now->state().members) {
-    if (member.id == self || member.status == MemberStatus::kJoining || is_alive(member.id)) continue;
+    if (member.id == self || !MayChangeKeys(member) || is_alive(member.id)) continue;
     return absl::UnavailableError(absl::StrCat(member.name, " is down: start it, or remove it"));
   }
   return absl::OkStatus();

@@ -88,6 +88,14 @@ inline constexpr ReleaseLevel kLevelOfColdStarts{6};
 inline constexpr ReleaseLevel kLevelOfBackupSequence{6};
 // From this level on, the members tell each other the addresses of their sentinel ports.
 inline constexpr ReleaseLevel kLevelOfSentinelPorts{6};
+// From this level on, a tablet may split at any slot, and members tell each other their numbers of shards.
+inline constexpr ReleaseLevel kLevelOfUnevenSplits{6};
+// From this level on, a job says what its WATCH commands are for.
+inline constexpr ReleaseLevel kLevelOfWatchUses{6};
+// From this level on, members tell each other how many keys expire, and the exact counts of their tablets.
+inline constexpr ReleaseLevel kLevelOfDetailedCounts{6};
+// From this level on, a stream's consumer records both when it last polled and when it last got an entry.
+inline constexpr ReleaseLevel kLevelOfConsumerTimes{6};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -41,6 +41,7 @@ struct NodeFigures {
   UpgradeProgress upgrade;
   std::map<PartitionId, uint64_t> tablet_bytes;  // of the listed tablets that it owns
   std::optional<SplitStatus> split;
+  std::vector<LargeSlot> large_slots;
 };
 
 // The keys of each bucket in this store, without those in the targets of a split and in former tablets (T58).

@@ -72,6 +72,7 @@ Completion<SwapMember::Answer> SwapMember::AskShard(int shard, absl::AnyInvocabl
 }
 
 Task<SwapMember::Answer> SwapMember::Find(SwapCall call, MonotonicTime deadline) {
+  if (call.step == SwapStep::kShards) co_return SwapAnswer{.left = static_cast<uint64_t>(node_.shard_count())};
   if (absl::Status known = co_await AwaitState(&call, deadline); !known.ok()) co_return known;
   if (const std::optional<PartitionId> partition = call.partition; partition.has_value()) {
     Task<Answer> asking = AskPartition(std::move(call), *partition, deadline);

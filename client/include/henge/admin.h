@@ -144,6 +144,14 @@ struct SplitView {
   std::string waits_for;  // for people; empty = nothing
 };
 
+// A slot with nearly all bytes of a tablet that is above limits.tablet_size. No split can make that tablet smaller.
+struct LargeSlotView {
+  std::string bucket;
+  uint32_t slot = 0;
+  std::string tag;     // the hash tag with most of its bytes; empty if the caller may not read the bucket
+  uint64_t bytes = 0;  // estimated
+};
+
 // A node's report about itself.
 struct NodeStatus {
   uint32_t member = 0;
@@ -181,6 +189,7 @@ struct NodeStatus {
   bool splits_paused = false;
   std::map<uint32_t, uint64_t> tablet_bytes = {};  // estimated, by the partition of each tablet that it owns
   std::vector<uint32_t> shared_buckets = {};       // the ids of those that sites share, whose tablets never split
+  std::vector<LargeSlotView> large_slots = {};     // in the tablets of which it is the first owner
 
   // The value of the figure with this name, such as "henge_hints_delivered_total"; 0 if the node has none. Several with
   // this name are added up, or only those that have `label` as the value of a label.
@@ -282,6 +291,7 @@ struct BucketView {
   uint64_t max_memory_bytes = 0;     // of a cache, on each node
   std::string eviction = {};         // of a cache
   std::string tablets = {};          // of a spread typed bucket or cache: their number, or per-slot
+  bool automatic_tablets = false;    // no operator has chosen their number for a cluster of this size
 };
 
 absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, const AdminOptions& options);

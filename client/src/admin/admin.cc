@@ -171,6 +171,8 @@ absl::StatusOr<NodeStatus> FetchNodeStatus(std::string_view endpoint, const Admi
     status.split = SplitView{split.bucket(), split.first_slot(), split.last_slot(),
                              split.begun(),  split.share(),      split.waits_for()};
   }
+  for (const v1::LargeSlot& one : reply->large_slots())
+    status.large_slots.push_back({one.bucket(), one.slot(), one.tag(), one.bytes()});
   status.splits_paused = reply->splits_paused();
   for (const auto& entry : reply->tablet_bytes()) status.tablet_bytes[entry.first] = entry.second;
   status.shared_buckets.assign(reply->shared_buckets().begin(), reply->shared_buckets().end());

@@ -6,6 +6,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/tablets/tablet_choice.h"
 #include "henge/admin.h"
 #include "henge/backups.h"
 
@@ -92,7 +93,8 @@ absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, 
                      .kind = KindOf(bucket),
                      .placement = bucket.typed ? PlacementOf(bucket) : "",
                      .redis_db = bucket.redis_db,
-                     .tablets = bucket.typed ? bucket.tablets.CountInWords() : ""});
+                     .tablets = bucket.typed ? bucket.tablets.CountInWords() : "",
+                     .automatic_tablets = HasAutomaticTablets(bucket.tablets, state)});
     if (!bucket.cache.has_value()) continue;
     views.back().conflict = views.back().durability = "none";
     views.back().max_memory_bytes = bucket.cache->bytes_max;

@@ -12,6 +12,8 @@ namespace {
 
 // Lower numbers stand for the partition of a together bucket, plus 1.
 constexpr uint64_t kTabletListMark = kPartitionCount + 1;
+// The same list, with a split that names its middle.
+constexpr uint64_t kUnevenSplitMark = kTabletListMark + 1;
 
 std::vector<PartitionId> SortedPartitionsOf(std::span<const Tablet> tablets) {
   std::vector<PartitionId> partitions(tablets.size());
@@ -35,8 +37,8 @@ Tablet ReadTablet(uint16_t first_slot, ByteReader* in) {
 }  // namespace
 
 std::array<Tablet, 2> TabletSplit::Halves() const {
-  const auto middle = static_cast<uint16_t>(source.first_slot + source.slots() / 2);
-  return {Tablet{source.first_slot, static_cast<uint16_t>(middle - 1), low}, Tablet{middle, source.last_slot, high}};
+  const auto upper = middle != 0 ? middle : static_cast<uint16_t>(source.first_slot + source.slots() / 2);
+  return {Tablet{source.first_slot, static_cast<uint16_t>(upper - 1), low}, Tablet{upper, source.last_slot, high}};
 }
 
 void TabletMap::SetLists(std::vector<Tablet> tablets, std::vector<Tablet> former) {
@@ -129,6 +131,8 @@ bool TabletMap::MaySplit(const TabletSplit& split) const {
   const auto is_new = [this](PartitionId target) {
     return target != PartitionId(0) && !Uses(target) && !IsFormer(target);
   };
+  if (split.middle != 0 && (split.middle <= split.source.first_slot || split.middle > split.source.last_slot))
+    return false;
   return is_ranged() && size() < kTabletsOfBucketMax && TabletIn(split.source.partition) == split.source &&
          split.source.slots() > 1 && split.low != split.high && is_new(split.low) && is_new(split.high);
 }
@@ -184,7 +188,8 @@ std::string TabletMap::CountInWords() const {
 
 void TabletMap::Write(ByteWriter* out) const {
   if (!is_ranged()) return out->Varint(is_together_ ? lists_->tablets.front().partition.value() + 1U : 0U);
-  out->Varint(kTabletListMark);
+  const bool is_uneven = split_.has_value() && split_->middle != 0;
+  out->Varint(is_uneven ? kUnevenSplitMark : kTabletListMark);
   for (const Tablet& tablet : listed()) WriteTablet(tablet, out);
   out->Varint(chosen_for_);
   out->Varint(former().size());
@@ -197,10 +202,11 @@ void TabletMap::Write(ByteWriter* out) const {
   out->Varint(split_->high.value());
   out->Varint(split_->source.partition.value());
   out->Fixed64(split_->pause);
+  if (is_uneven) out->Varint(split_->middle);
 }
 
 TabletMap TabletMap::Read(ByteReader* in) {
-  const uint64_t first = in->VarintUpTo(kTabletListMark);
+  const uint64_t first = in->VarintUpTo(kUnevenSplitMark);
   if (first == 0 || !in->ok()) return {};
   if (first < kTabletListMark) return Together(PartitionId(static_cast<uint16_t>(first - 1)));
   std::vector<Tablet> tablets;
@@ -216,8 +222,11 @@ TabletMap TabletMap::Read(ByteReader* in) {
   if (const PartitionId low(ReadSlotNumber(in)); low != PartitionId(0)) {
     const PartitionId high(ReadSlotNumber(in));
     const Tablet source = map.TabletIn(PartitionId(ReadSlotNumber(in))).value_or(Tablet());
-    if (!map.MaySplit(map.split_.emplace(TabletSplit{source, low, high, in->Fixed64()}))) in->Fail();
+    TabletSplit& split = map.split_.emplace(TabletSplit{source, low, high, in->Fixed64()});
+    if (first == kUnevenSplitMark) split.middle = ReadSlotNumber(in);
+    if (!map.MaySplit(split)) in->Fail();
   }
+  if (first == kUnevenSplitMark && map.split_.value_or(TabletSplit()).middle == 0) in->Fail();
   if (!map.HasEachPartitionOnce()) in->Fail();
   return in->ok() ? map : TabletMap();
 }

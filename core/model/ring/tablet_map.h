@@ -35,7 +35,8 @@ struct TabletSplit {
   Tablet source;
   PartitionId low;  // it names the split. Neither target is partition 0, with which a scan's cursor begins
   PartitionId high;
-  uint64_t pause = 0;  // as in BucketSwap, but only for this tablet
+  uint64_t pause = 0;   // as in BucketSwap, but only for this tablet
+  uint16_t middle = 0;  // the first slot of the upper target; 0 gives each target half of the slots
   bool operator==(const TabletSplit&) const = default;
 
   bool HasTarget(PartitionId partition) const { return partition == low || partition == high; }
@@ -94,7 +95,7 @@ class TabletMap {
   // Not 0: an operator has chosen the number of tablets for a cluster with so many shards in all.
   uint32_t chosen_for() const { return chosen_for_; }
 
-  // Whether the source is one of its tablets and can be halved, and the targets are new to it.
+  // Whether the source is one of its tablets and can be divided there, and the targets are new to it.
   bool MaySplit(const TabletSplit& split) const;
   TabletMap WithSplit(const TabletSplit& split) const;
   // These two end the split under way, if there is one.

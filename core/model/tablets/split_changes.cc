@@ -26,7 +26,7 @@ absl::StatusOr<ClusterState> ChangeTabletPause(ClusterState state, PartitionId l
   const TabletSplit before = *found;
   for (Bucket& bucket : state.buckets) {
     if (bucket.tablets.split() != nullptr && *bucket.tablets.split() == before)
-      bucket.tablets = bucket.tablets.WithSplit({before.source, before.low, before.high, to});
+      bucket.tablets = bucket.tablets.WithSplit({before.source, before.low, before.high, to, before.middle});
   }
   return state;
 }
@@ -60,15 +60,17 @@ absl::Status CheckMaySplit(const ClusterState& state, const Bucket& bucket) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition, int shards,
-                                        SplitGoal goal) {
+absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition,
+                                        const ShardCounts& shards, SplitGoal goal, uint16_t middle) {
   const Bucket* const named = state.FindBucket(bucket);
   const std::optional<Tablet> source = named == nullptr ? std::nullopt : named->tablets.TabletIn(partition);
   if (!source.has_value() || state.FindSplit() != nullptr)
     return absl::AbortedError("the tablets have changed meanwhile");
   HENGE_RETURN_IF_ERROR(CheckMaySplit(state, *named));
   if (source->slots() == 1) return absl::FailedPreconditionError("a single slot can't split: use more hash tags");
-  const std::optional<TabletSplit> split = PlaceHalves(state, named->tablets, *source, shards, goal);
+  TabletSplit unplaced{*source, {}, {}};
+  if (state.level >= kLevelOfUnevenSplits) unplaced.middle = middle;
+  const std::optional<TabletSplit> split = PlaceHalves(state, named->tablets, unplaced, shards, goal);
   if (!split.has_value()) {
     return absl::FailedPreconditionError("it has used up the partitions: convert it to another number of tablets");
   }

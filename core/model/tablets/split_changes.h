@@ -20,9 +20,11 @@ const Bucket* FindSplittingBucket(const ClusterState& state);
 absl::Status CheckMaySplit(const ClusterState& state, const Bucket& bucket);
 
 // Chooses the targets for the bucket's tablet in `partition`. Stored buckets with the same tablets split together, so
-// that MOVE goes on working between them. A cache splits alone. `shards` are those of each member.
-absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition, int shards,
-                                        SplitGoal goal = SplitGoal::kEvenLoad);
+// that MOVE goes on working between them. A cache splits alone. `middle` is as in TabletSplit; before
+// kLevelOfUnevenSplits it is ignored.
+absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition,
+                                        const ShardCounts& shards, SplitGoal goal = SplitGoal::kEvenLoad,
+                                        uint16_t middle = 0);
 absl::StatusOr<ClusterState> CancelSplit(const ClusterState& state, PartitionId low);
 
 // As for a swap (T47): the last two end the pause if it is still that one.

@@ -12,35 +12,56 @@ namespace {
 constexpr uint64_t kTabletLoadPercentMax = 127;
 // Batches get too small if tablets with less than this part of a shard's share go on splitting.
 constexpr uint32_t kEvenedTabletsOfShardMax = 4;
+// A plan can relieve a member, but only a split moves slots between its shards. So these go on to smaller tablets.
+constexpr uint32_t kEvenedTabletsOfBusyShardMax = 16;
+
+bool AwaitsPlan(const Member& member) {
+  return member.status != MemberStatus::kRemoved && (member.is_new || !member.MayOwn());
+}
 
 }  // namespace
 
-SplitNeed::SplitNeed(const ClusterState& state, int shards) : state_(state), shards_(CountShards(state, shards)) {
+bool IsChosenFor(const TabletMap& tablets, const ClusterState& state, const ShardCounts& shards) {
+  return std::ranges::any_of(state.members, [&](const Member& member) {
+    return member.MayOwn() && tablets.chosen_for() == CountShards(state, shards.Of(member.id));
+  });
+}
+
+SplitNeed::SplitNeed(const ClusterState& state, ShardCounts shards) : state_(state), shards_(std::move(shards)) {
+  for (const Member& member : state.members) shards_in_all_ += member.MayOwn() ? shards_.Of(member.id) : 0;
   for (const PreferenceList& owners : state.owners) {
     for (const MemberId owner : owners) ++shares_[owner];
   }
 }
 
 std::optional<Tablet> SplitNeed::TooCoarse(const TabletMap& tablets) const {
-  const auto awaits_plan = [](const Member& member) { return member.is_new || !member.MayOwn(); };
-  if (!tablets.is_ranged() || tablets.chosen_for() == shards_) return std::nullopt;
-  if (state_.copies_lost || std::ranges::any_of(state_.members, awaits_plan)) return std::nullopt;
+  if (!tablets.is_ranged() || IsChosenFor(tablets, state_, shards_)) return std::nullopt;
+  if (state_.copies_lost || std::ranges::any_of(state_.members, AwaitsPlan)) return std::nullopt;
+  const auto shard_of = [this](MemberId member, const Tablet& tablet) {
+    return std::pair(member, tablet.partition.value() % shards_.Of(member));
+  };
+  // All three are on the scale of a member's copies.
   std::map<MemberId, uint64_t> copies;
-  std::map<MemberId, uint64_t> firsts;  // on the scale of the copies
+  std::map<MemberId, uint64_t> firsts;
+  std::map<std::pair<MemberId, int>, uint64_t> firsts_of_shards;
   for (const Tablet& tablet : tablets.listed()) {
     const PreferenceList& owners = state_.owners[tablet.partition.value()];
     if (owners.empty()) return std::nullopt;
     firsts[owners.front()] += tablet.slots() * owners.size();
+    firsts_of_shards[shard_of(owners.front(), tablet)] += tablet.slots() * owners.size() * shards_.Of(owners.front());
     for (const MemberId owner : owners) copies[owner] += tablet.slots();
   }
   std::optional<Tablet> chosen;
   std::pair<uint32_t, uint64_t> highest;
   for (const Tablet& tablet : tablets.listed()) {
-    const uint64_t slots_if_all_alike = uint64_t{tablet.slots()} * shards_;
-    if (tablet.slots() == 1 || slots_if_all_alike * kEvenedTabletsOfShardMax <= kPartitionCount) continue;
     const PreferenceList& owners = state_.owners[tablet.partition.value()];
-    uint64_t percent =
-        std::max(100 * slots_if_all_alike / kPartitionCount, 100 * firsts[owners.front()] / shares_.at(owners.front()));
+    const uint64_t share = shares_.at(owners.front());
+    const uint64_t member_percent = 100 * firsts[owners.front()] / share;
+    const uint64_t shard_percent = 100 * firsts_of_shards[shard_of(owners.front(), tablet)] / share;
+    const bool is_busy_shard = shard_percent > std::max(kTabletLoadPercentMax, member_percent);
+    const uint64_t parts_max = is_busy_shard ? kEvenedTabletsOfBusyShardMax : kEvenedTabletsOfShardMax;
+    if (tablet.slots() == 1 || tablet.slots() * shards_in_all_ * parts_max <= kPartitionCount) continue;
+    uint64_t percent = std::max(shard_percent, member_percent);
     for (const MemberId owner : owners) percent = std::max(percent, 100 * copies[owner] / shares_.at(owner));
     const std::pair rank(tablet.slots(), percent);
     if (percent <= kTabletLoadPercentMax || rank <= highest) continue;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bitset>
 #include <map>
+#include <span>
 #include <tuple>
 
 #include "core/model/ring/shares.h"
@@ -178,32 +179,51 @@ void TabletSeating::Assign(std::vector<Seat>* seats) {
 // Spreads the tablets of one bucket over the shards of their owners.
 class ShardSeating {
  public:
-  explicit ShardSeating(int shards) : shards_(shards) {}
+  explicit ShardSeating(ShardCounts shards) : shards_(std::move(shards)) {}
 
   void Count(const PreferenceList& owners, PartitionId partition, int64_t weight) {
-    const int shard = partition.value() % shards_;
-    if (!owners.empty()) firsts_[{owners.front(), shard}] += weight;
-    for (const MemberId owner : owners) copies_[{owner, shard}] += weight;
+    for (const MemberId owner : owners) {
+      std::vector<Load>& loads = LoadsOf(owner);
+      Load& load = loads[partition.value() % loads.size()];
+      load.copies += weight;
+      if (owner == owners.front()) load.firsts += weight;
+    }
   }
 
   // Takes one of the partitions on offer, if possible none of the `avoided` ones.
   PartitionId Take(TabletSeating::Offer* offer, int64_t weight, const PartitionSet& avoided) {
-    std::vector<std::pair<int64_t, int64_t>> loads(static_cast<size_t>(shards_));
-    for (int shard = 0; shard < shards_ && !offer->owners.empty(); ++shard) {
-      loads[shard].first = firsts_[{offer->owners.front(), shard}];
-      for (const MemberId owner : offer->owners) loads[shard].second += copies_[{owner, shard}];
+    std::vector<std::span<const Load>> owners;
+    owners.reserve(offer->owners.size());
+    for (const MemberId owner : offer->owners) owners.emplace_back(LoadsOf(owner));
+    PartitionId best;
+    std::tuple<int64_t, int64_t, bool> lowest = {INT64_MAX, 0, false};
+    for (const PartitionId partition : offer->partitions) {
+      const size_t number = partition.value();
+      const int64_t firsts = owners.empty() ? 0 : owners.front()[number % owners.front().size()].firsts;
+      int64_t copies = 0;
+      for (const std::span<const Load> loads : owners) copies += loads[number % loads.size()].copies;
+      if (const std::tuple rank(firsts, copies, avoided[number]); rank < lowest) {
+        lowest = rank;
+        best = partition;
+      }
     }
-    const auto rank = [&](PartitionId one) { return std::pair(loads[one.value() % shards_], avoided[one.value()]); };
-    const PartitionId best = std::ranges::min(offer->partitions, {}, rank);
     std::erase(offer->partitions, best);
     Count(offer->owners, best, weight);
     return best;
   }
 
  private:
-  const int shards_;
-  std::map<std::pair<MemberId, int>, int64_t> firsts_;  // by member and shard
-  std::map<std::pair<MemberId, int>, int64_t> copies_;
+  struct Load {
+    int64_t copies = 0;
+    int64_t firsts = 0;
+  };
+
+  std::vector<Load>& LoadsOf(MemberId member) {
+    return loads_.try_emplace(member, static_cast<size_t>(shards_.Of(member))).first->second;
+  }
+
+  const ShardCounts shards_;
+  std::map<MemberId, std::vector<Load>> loads_;  // by member and shard
 };
 
 // As they will be once the present moves have ended.
@@ -243,8 +263,9 @@ std::vector<PartitionId> PlaceTablets(const ClusterState& state, size_t count, i
   return chosen;
 }
 
-std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, const Tablet& source,
-                                       int shards, SplitGoal goal) {
+std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, TabletSplit split,
+                                       const ShardCounts& shards, SplitGoal goal) {
+  const Tablet& source = split.source;
   PartitionSet reserved = PartitionsWithTablets(state).set(0);
   PartitionSet avoided;  // they may hold records that wait to be erased
   for (const Bucket& bucket : state.buckets) {
@@ -258,19 +279,23 @@ std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMa
   }
   TabletSeating seating(state, owners, /*maps=*/1, reserved);
   ShardSeating by_shard(shards);
-  const Tablet half = TabletSplit{source, {}, {}}.Halves().front();
-  const uint32_t smallest = std::min(SlotsOfSmallest(map), half.slots());
+  const auto [low, high] = split.Halves();
+  const uint32_t smallest = std::min({SlotsOfSmallest(map), low.slots(), high.slots()});
   for (const Tablet& tablet : map.listed()) {
     if (tablet == source) continue;
     seating.CountFixed(owners[tablet.partition.value()], WeightOfTablet(tablet, smallest));
     by_shard.Count(owners[tablet.partition.value()], tablet.partition, WeightOfTablet(tablet, smallest));
   }
-  const int64_t weight = WeightOfTablet(half, smallest);
-  std::vector<TabletSeating::Seat> seats(2, {.maps = {{0, weight}}});
+  // The larger target chooses first, so that no shard ends with more slots than the source's has now.
+  std::array targets = {std::pair(WeightOfTablet(low, smallest), &split.low),
+                        std::pair(WeightOfTablet(high, smallest), &split.high)};
+  if (targets[0].first < targets[1].first) std::swap(targets[0], targets[1]);
+  std::vector<TabletSeating::Seat> seats = {{.maps = {{0, targets[0].first}}}, {.maps = {{0, targets[1].first}}}};
   seating.Assign(&seats);
   if (seats[0].offer == nullptr || seats[1].offer == nullptr) return std::nullopt;
-  return TabletSplit{source, by_shard.Take(seats[0].offer, weight, avoided),
-                     by_shard.Take(seats[1].offer, weight, avoided)};
+  for (size_t i = 0; i < targets.size(); ++i)
+    *targets[i].second = by_shard.Take(seats[i].offer, targets[i].first, avoided);
+  return split;
 }
 
 void BalanceTablets(const ClusterState& state, Assignment* planned) {

@@ -9,6 +9,7 @@
 
 #include "core/model/ring/assignment.h"
 #include "core/model/ring/cluster_state.h"
+#include "core/model/tablets/shard_counts.h"
 
 namespace henge {
 
@@ -24,10 +25,10 @@ enum class SplitGoal : uint8_t {
   kSmallerTablets,
 };
 
-// As PlaceTablets, for the halves of one of the tablets in `map`. No bucket uses their partitions, and none with this
-// map has used them (T59). None if too few such partitions are left.
-std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, const Tablet& source,
-                                       int shards, SplitGoal goal);
+// As PlaceTablets, for the targets of `split`, whose source is one of the tablets in `map`. No bucket uses their
+// partitions, and none with this map has used them (T59). None if too few such partitions are left.
+std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, TabletSplit split,
+                                       const ShardCounts& shards, SplitGoal goal);
 
 // Lets tablets trade their `planned` owners with other partitions, which keeps each member's number of partitions. A
 // tablet moves only if it must, or if that evens out its bucket.

@@ -12,6 +12,7 @@ namespace {
 
 // With more, batches get smaller (docs/design/0077-tablets.md).
 constexpr size_t kTabletsOfShard = 2;
+constexpr std::string_view kAutomaticPrefix = "auto:";
 
 // The bucket whose tablets a new one takes over; null if there is none.
 const Bucket* FindTabletPeer(const ClusterState& state, const TabletWish& wish, size_t count, bool is_database) {
@@ -34,12 +35,24 @@ absl::StatusOr<TabletWish> ParseTabletWish(std::string_view word, int shards) {
   if (word == "auto") return TabletWish{.kind = Kind::kAuto, .shards = shards};
   if (word == "per-slot") return TabletWish{.kind = Kind::kPerSlot};
   size_t count = 0;
-  const char* const end = word.data() + word.size();
-  if (std::from_chars(word.data(), end, count).ptr == end && count >= 1 && count <= kTabletsOfBucketMax)
-    return TabletWish{Kind::kCount, count, shards};
+  const std::string_view digits = WithoutAutomaticPrefix(word);
+  const char* const end = digits.data() + digits.size();
+  if (std::from_chars(digits.data(), end, count).ptr == end && count >= 1 && count <= kTabletsOfBucketMax)
+    return TabletWish{digits == word ? Kind::kCount : Kind::kAuto, count, shards};
   return absl::InvalidArgumentError(
       absl::StrCat("a bucket can't have \"", std::string(word.substr(0, kBucketNameBytesMax)),
                    "\" tablets: give a number from 1 to ", kTabletsOfBucketMax, ", auto or per-slot"));
+}
+
+bool HasAutomaticTablets(const TabletMap& tablets, const ClusterState& state) {
+  const uint32_t members = std::max(CountShards(state, /*shards_of_member=*/1), 1U);
+  return tablets.is_ranged() && (tablets.chosen_for() == 0 || tablets.chosen_for() % members != 0);
+}
+
+std::string AutomaticTabletsWord(size_t count) { return std::string(kAutomaticPrefix) + std::to_string(count); }
+
+std::string_view WithoutAutomaticPrefix(std::string_view word) {
+  return word.starts_with(kAutomaticPrefix) ? word.substr(kAutomaticPrefix.size()) : word;
 }
 
 uint32_t CountShards(const ClusterState& state, int shards_of_member) {
@@ -58,7 +71,8 @@ absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletW
   HENGE_RETURN_IF_ERROR(CheckFeature("a bucket with tablets", kLevelOfTablets, state.level));
   const bool is_counted = wish.kind == TabletWish::Kind::kCount;
   const uint32_t shards = CountShards(state, wish.shards);
-  const size_t count = is_counted ? wish.count : std::clamp<size_t>(kTabletsOfShard * shards, 1, kTabletsOfBucketMax);
+  const size_t automatic = std::clamp<size_t>(kTabletsOfShard * shards, 1, kTabletsOfBucketMax);
+  const size_t count = is_counted ? wish.count : std::max(wish.count, automatic);
   const Bucket* const peer = FindTabletPeer(state, wish, count, is_database);
   const size_t in_all = CountTablets(state) + (peer != nullptr ? peer->tablets.size() : count);
   if (in_all > kTabletsOfClusterMax) {

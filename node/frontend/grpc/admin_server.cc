@@ -140,11 +140,9 @@ class AdminServer::Service : public v1::Admin::CallbackService {
                                           v1::NodeStatusReply* reply) override {
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     const bool whole = MaySeeStatus(server_.node_.door(), *context);
-    BucketFilter hot_keys;
-    if (request->hot_keys())
-      hot_keys =
-          ReadableBuckets(server_.node_.door(), ClientIdentity(ProofOf(*context), "unary").By(server_.node_.door()));
-    Fill(reply, whole, std::move(hot_keys), [reactor, reply, whole] {
+    BucketFilter readable =
+        ReadableBuckets(server_.node_.door(), ClientIdentity(ProofOf(*context), "unary").By(server_.node_.door()));
+    Fill(reply, whole, request->hot_keys(), std::move(readable), [reactor, reply, whole] {
       if (!whole) KeepHealth(reply);
       reactor->Finish(grpc::Status::OK);
     });
@@ -153,12 +151,19 @@ class AdminServer::Service : public v1::Admin::CallbackService {
 
   // As AdminServer::GetStatus. Without `whole`, for strangers, it leaves out the figures that take long to read: they
   // would keep the thread from all other connections.
-  void Fill(v1::NodeStatusReply* reply, bool whole, BucketFilter hot_keys, Closure done) {
-    auto fill = [this, reply, hot_keys = std::move(hot_keys),
+  void Fill(v1::NodeStatusReply* reply, bool whole, bool with_hot_keys, BucketFilter readable, Closure done) {
+    auto fill = [this, reply, with_hot_keys, readable = std::move(readable),
                  done = std::move(done)](const NodeFigures& figures) mutable {
       NodeFiguresToProto(figures, server_.counters_before_, server_.node_.ring()->state(), reply);
       FillProcess(figures, reply);
-      if (hot_keys) ReportHotKeys(figures.hot_keys, hot_keys, reply->mutable_hot_keys());
+      if (with_hot_keys) ReportHotKeys(figures.hot_keys, readable, reply->mutable_hot_keys());
+      for (const LargeSlot& slot : figures.large_slots) {
+        v1::LargeSlot* const out = reply->add_large_slots();
+        out->set_bucket(slot.bucket);
+        out->set_slot(slot.slot);
+        out->set_bytes(slot.bytes);
+        if (readable && readable(slot.bucket)) out->set_tag(slot.tag);
+      }
       done();
     };
     if (whole) {
@@ -431,7 +436,7 @@ void AdminServer::Collect(absl::AnyInvocable<void(NodeFigures)> done) {
 
 void AdminServer::GetStatus(v1::NodeStatusReply* reply, Closure done) {
   service_->Fill(
-      reply, /*whole=*/true, [](std::string_view) { return true; }, std::move(done));
+      reply, /*whole=*/true, /*with_hot_keys=*/true, [](std::string_view) { return true; }, std::move(done));
 }
 
 void AdminServer::Describe(const KeyExplanation& explanation, v1::ExplainReply* reply) {

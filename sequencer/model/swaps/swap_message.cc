@@ -17,7 +17,7 @@ struct WholeSwapCall {
 
   static auto Fields(auto& whole) {
     auto& m = whole.call;
-    return field::List(field::Between(m.step, SwapStep::kTrack, SwapStep::kRoom), m.source, field::Fixed(m.number),
+    return field::List(field::Between(m.step, SwapStep::kTrack, SwapStep::kShards), m.source, field::Fixed(m.number),
                        m.taken, m.shard, m.split, m.partition, m.backlog_max, m.epoch, m.era, m.copies);
   }
 };

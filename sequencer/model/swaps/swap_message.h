@@ -30,6 +30,8 @@ enum class SwapStep : uint8_t {
   kItems = 9,    // give a cache's items for the first keys of `copies`; at least one
   kSettle = 10,  // as kQuiet, but win the term first, which settles what earlier ones have left in doubt
   kRoom = 11,    // answer if no backup is beginning here, and the disk has room for `taken` more bytes
+  // From cluster version 0.6 on:
+  kShards = 12,  // tell the number of this member's shards
 };
 
 // A record, or the item of a cache, on its way into another partition.
@@ -97,6 +99,7 @@ struct ConversionProgress {
 struct SwapAnswer {
   std::vector<RecordKey> changed = {};  // the oldest first
   // Further ones. For kTrack with a shard: the member's further shards. For kRoom: the bytes of `partition`.
+  // For kShards: all of the member's shards.
   uint64_t left = 0;
   ConversionProgress progress = {};
   std::vector<CrossSlotUse> crossed = {};

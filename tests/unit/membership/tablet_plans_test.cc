@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <set>
 
 #include "core/model/ring/assignment.h"
@@ -119,8 +120,17 @@ void ExpectEvenSlots(const ClusterState& state) {
   }
 }
 
+void ExpectEvenShards(const ClusterState& state, int shards) {
+  std::map<std::pair<MemberId, int>, double> firsts;
+  for (const Tablet& tablet : state.FindBucket("wide")->tablets.listed())
+    firsts[{state.owners[tablet.partition.value()].front(), tablet.partition.value() % shards}] += tablet.slots();
+  const size_t count = state.members.size() * static_cast<size_t>(shards);
+  EXPECT_EQ(firsts.size(), count) << "some shards run nothing";
+  for (const auto& [shard, slots] : firsts) EXPECT_LE(slots, 1.3 * kPartitionCount / static_cast<double>(count));
+}
+
 TEST(TabletPlansTest, T57SplitsKeepSlotsEvenAsTheClusterGrowsAndShrinks) {
-  for (const int shards : {1, 4}) {
+  for (const int shards : {1, 2, 4}) {
     ClusterState state = topology_test::Cluster(3);
     state.level = kLevelOfTablets;
     const TabletMap tablets = *ChooseTablets(state, *ParseTabletWish("auto", shards), /*is_database=*/false);
@@ -133,8 +143,22 @@ TEST(TabletPlansTest, T57SplitsKeepSlotsEvenAsTheClusterGrowsAndShrinks) {
       state.members = Staying(state);
       SplitUntilRest(shards, &state);
       ExpectEvenSlots(state);
+      ExpectEvenShards(state, shards);
     }
   }
+}
+
+TEST(TabletPlansTest, AChosenNumberHoldsWhereMembersHaveUnequalShards) {
+  ClusterState state = topology_test::Cluster(3);
+  state.level = kLevelOfTablets;
+  const TabletMap chosen = *ChooseTablets(state, *ParseTabletWish("1", /*shards=*/4), /*is_database=*/false);
+  ShardCounts shards(2);
+  shards.Set(state.members.back().id, 4);
+  EXPECT_FALSE(SplitNeed(state, shards).TooCoarse(chosen).has_value());
+  EXPECT_FALSE(HasAutomaticTablets(chosen, state));
+  const TabletMap restored = *ChooseTablets(state, *ParseTabletWish(AutomaticTabletsWord(20), 1), false);
+  EXPECT_EQ(restored.size(), 20U);
+  EXPECT_TRUE(HasAutomaticTablets(restored, state));
 }
 
 }  // namespace tablet_plans_test

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
+#include "core/model/tablets/tablet_choice.h"
 #include "storage/model/backup_set.h"
 #include "storage/model/restored.h"
 #include "tools/cli/backup/backup_nodes.h"
@@ -51,7 +52,8 @@ absl::StatusOr<std::vector<WantedBucket>> WantedBuckets(const ClusterState& then
   }
   // Two buckets in one would hide values of each other.
   std::set<std::string> from, to;
-  for (const WantedBucket& bucket : wanted) {
+  for (WantedBucket& bucket : wanted) {
+    bucket.has_automatic_tablets = HasAutomaticTablets(bucket.from->tablets, then);
     if (from.insert(bucket.from->name).second && to.insert(bucket.to).second) continue;
     return absl::InvalidArgumentError(absl::StrCat("--into ", bucket.from->name, "=", bucket.to,
                                                    ": each bucket can be named once only. Restore again for a copy"));

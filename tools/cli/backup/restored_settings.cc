@@ -7,6 +7,7 @@
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/replica_count.h"
+#include "core/model/tablets/tablet_choice.h"
 #include "tools/cli/common/giving_way.h"
 #include "tools/cli/transfer/all_buckets.h"
 
@@ -27,7 +28,8 @@ BucketOptions OptionsOfRestored(const WantedBucket& wanted, uint32_t replicas) {
   if (from.typed) {
     options.kind = KindOf(from);
     options.placement = PlacementOf(from);
-    options.tablets = from.tablets.CountInWords();
+    options.tablets =
+        wanted.has_automatic_tablets ? AutomaticTabletsWord(from.tablets.size()) : from.tablets.CountInWords();
   }
   if (from.cache.has_value()) {
     options.durability.clear();
@@ -73,7 +75,8 @@ void BringCaches(Context& context, const ClusterState& then, const ClusterState&
   for (const Bucket& bucket : then.buckets) {
     const Bucket* there = now.FindBucket(bucket.name);
     if (!bucket.cache.has_value() || (there != nullptr && there->cache.has_value())) continue;
-    const absl::Status made = BringNewBucket(context, OptionsOfRestored({&bucket, bucket.name}, LeastReplicas(now)));
+    const WantedBucket wanted{&bucket, bucket.name, HasAutomaticTablets(bucket.tablets, then)};
+    const absl::Status made = BringNewBucket(context, OptionsOfRestored(wanted, LeastReplicas(now)));
     if (made.ok()) {
       context.Say(absl::StrCat("cache ", bucket.name, " was created; a backup has none of its keys"));
       continue;

@@ -14,6 +14,7 @@ namespace henge::cli {
 struct WantedBucket {
   const Bucket* from;  // in the backup
   std::string to;
+  bool has_automatic_tablets = false;
 
   // A copy under a new name doesn't take the number from its original.
   std::optional<int> number() const { return to == from->name ? from->redis_db : std::nullopt; }

@@ -8,12 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/model/tablets/tablet_choice.h"
+#include "core/model/tablets/split_need.h"
 #include "tools/cli/cluster/tablet_list.h"
+#include "tools/cli/output/encoding.h"
 
 namespace henge::cli {
 namespace {
 
+constexpr size_t kShownTagBytesMax = 80;
 constexpr double kTabletLoadWarn = 1.3;
 
 std::string WayToMoreTablets(const Bucket& bucket, bool is_shared, const std::string& count) {
@@ -29,6 +31,8 @@ void CheckWaitingSplits(const ExaminedCluster& cluster, std::vector<Finding>* fi
     const std::optional<SplitView>& split = answer.status->split;
     if (!split.has_value() || split->waits_for.empty()) continue;
     if (split->first_slot == split->last_slot) {
+      // A node of release 0.5 names no hash tag.
+      if (!answer.status->large_slots.empty()) continue;
       findings->push_back({Urgency::kWarning, answer.member->name,
                            absl::StrCat("slot ", split->first_slot, " of bucket ", split->bucket,
                                         ", or of one with the same tablets, is larger than limits.tablet_size, ",
@@ -38,6 +42,22 @@ void CheckWaitingSplits(const ExaminedCluster& cluster, std::vector<Finding>* fi
       findings->push_back({Urgency::kWarning, answer.member->name,
                            absl::StrCat(NameOfSplit(*split), " waits: ", split->waits_for),
                            "remove that cause if it lasts; the split then goes on by itself"});
+    }
+  }
+}
+
+void CheckLargeSlots(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
+  for (const MemberAnswer& answer : cluster.answers) {
+    if (!answer.status.ok()) continue;
+    for (const LargeSlotView& large : answer.status->large_slots) {
+      const std::string tag =
+          large.tag.empty() ? ""
+                            : absl::StrCat(", mostly under the hash tag {", OneLine(large.tag, kShownTagBytesMax), "}");
+      findings->push_back(
+          {Urgency::kWarning, answer.member->name,
+           absl::StrCat("slot ", large.slot, " of bucket ", large.bucket, " has about ", HumanBytes(large.bytes), tag,
+                        ". Its tablet is larger than limits.tablet_size, and a single slot can't split"),
+           "spread its keys over more hash tags, or raise limits.tablet_size"});
     }
   }
 }
@@ -86,15 +106,18 @@ void CheckTablets(const ExaminedCluster& cluster, std::vector<Finding>* findings
   } else if (state.moves.empty()) {
     CheckWaitingSplits(cluster, findings);
   }
+  CheckLargeSlots(cluster, findings);
   const auto first = std::ranges::find_if(cluster.answers, [](const MemberAnswer& one) { return one.status.ok(); });
   if (!state.moves.empty() || first == cluster.answers.end()) return;
   size_t shards = 0;
+  ShardCounts of_members(static_cast<int>(first->status->shards));
   for (const MemberAnswer& answer : cluster.answers) {
+    if (answer.status.ok()) of_members.Set(answer.member->id, static_cast<int>(answer.status->shards));
     if (answer.ownership.owned > 0) shards += answer.status.ok() ? answer.status->shards : 1;
   }
   for (const Bucket& bucket : state.buckets) {
     const bool is_shared = std::ranges::count(first->status->shared_buckets, bucket.id.value()) > 0;
-    const bool is_chosen = bucket.tablets.chosen_for() == CountShards(state, static_cast<int>(first->status->shards));
+    const bool is_chosen = IsChosenFor(bucket.tablets, state, of_members);
     if (!bucket.tablets.is_ranged() || (!is_shared && !is_chosen)) continue;
     if (bucket.tablets.size() >= std::min(shards, kTabletsOfBucketMax)) {
       CheckTabletLoads(cluster, bucket, is_shared, findings);

@@ -15,6 +15,7 @@
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/tablet_map.h"
+#include "core/model/tablets/tablet_choice.h"
 #include "tools/cli/formats/reading.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/json.h"
@@ -222,9 +223,12 @@ absl::Status AddTypeSettings(const Json& json, BucketOptions* bucket) {
 }
 
 absl::StatusOr<std::string> TabletsOfLine(const Json& json, bool is_spread) {
+  const Json is_automatic = json.value("automatic_tablets", Json(false));
+  if (!is_automatic.is_boolean()) return Wrong(R"("automatic_tablets" must be true or false)");
   if (json.value("tablets", Json()).is_null()) return std::string(is_spread ? "per-slot" : "");
   const int64_t count = WholeNumber(json["tablets"]).value_or(0);
-  if (is_spread && count >= 1 && std::cmp_less_equal(count, kTabletsOfBucketMax)) return absl::StrCat(count);
+  if (is_spread && count >= 1 && std::cmp_less_equal(count, kTabletsOfBucketMax))
+    return is_automatic.get<bool>() ? AutomaticTabletsWord(static_cast<size_t>(count)) : absl::StrCat(count);
   return Wrong(absl::StrCat(R"("tablets" needs the "placement" "spread", and must be a number from 1 to )",
                             kTabletsOfBucketMax));
 }
@@ -242,8 +246,9 @@ absl::StatusOr<ImportRecord> ParseBucket(const Json& json) {
   for (const std::string& name : texts) {
     if (!json.contains(name) || !json[name].is_string()) return Wrong(absl::StrCat("\"", name, "\" must be a string"));
   }
-  HENGE_RETURN_IF_ERROR(CheckFields(json, {"bucket", "conflict", "mode", "durability", "read_quorum", "write_quorum",
-                                           "ttl_ms", "kind", "placement", "tablets", "redis_db", "key_events"}));
+  HENGE_RETURN_IF_ERROR(
+      CheckFields(json, {"bucket", "conflict", "mode", "durability", "read_quorum", "write_quorum", "ttl_ms", "kind",
+                         "placement", "tablets", "automatic_tablets", "redis_db", "key_events"}));
   BucketOptions bucket{.name = json["bucket"].get<std::string>(),
                        .conflict = json["conflict"].get<std::string>(),
                        .mode = json["mode"].get<std::string>(),
@@ -351,6 +356,7 @@ std::string BucketLine(const BucketView& bucket, uint32_t key_events) {
                {"ttl_ms", static_cast<uint64_t>(bucket.ttl.count())}};
   if (!bucket.placement.empty()) json.update({{"kind", bucket.kind}, {"placement", bucket.placement}});
   if (uint32_t count = 0; absl::SimpleAtoi(bucket.tablets, &count)) json["tablets"] = count;
+  if (bucket.automatic_tablets) json["automatic_tablets"] = true;
   if (bucket.redis_db.has_value()) json["redis_db"] = *bucket.redis_db;
   if (key_events != 0) json["key_events"] = FormatKeyEvents(key_events);
   return OneLineJson(json);

@@ -18,7 +18,8 @@
 //   MS}
 //
 // A typed bucket also has "kind" and "placement", and a Redis database has "redis_db" and perhaps "key_events".
-// A spread bucket has the number "tablets", unless it has a partition for each slot.
+// A spread bucket has the number "tablets", unless it has a partition for each slot. With "automatic_tablets" that is
+// only the least number, and the cluster adds more as it needs them.
 //
 // MS is Unix time in milliseconds, 0 for never. Without it a value that is imported expires as the bucket sets.
 #pragma once

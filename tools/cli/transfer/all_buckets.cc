@@ -13,6 +13,7 @@
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/cluster_state.h"
 #include "core/model/ring/replica_count.h"
+#include "core/model/tablets/tablet_choice.h"
 #include "henge/backups.h"
 #include "henge/sites.h"
 #include "tools/cli/common/cluster_view.h"
@@ -275,6 +276,9 @@ absl::Status BringNewBucket(Context& context, const BucketOptions& bucket) {
       context.Say(absl::StrCat("cluster version ", upgrade.release, " has no tablets: bucket '", bucket.name,
                                "' gets a partition for each slot"));
       possible.tablets = "per-slot";
+    } else if (upgrade.release == ReleaseOf(kLevelOfTablets)) {
+      // A node of that release knows only a plain number.
+      possible.tablets = WithoutAutomaticPrefix(bucket.tablets);
     }
   }
   return PlaceBucket(context, possible, /*is_new=*/true);

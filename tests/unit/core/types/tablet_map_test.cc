@@ -78,7 +78,8 @@ TEST(TabletMapTest, AStoredKeyHashesToThePartitionOfItsTablet) {
 
 TEST(TabletMapTest, OnlyAllOfItsBytesAreRead) {
   EXPECT_FALSE(MapOf(1) == TabletMap::Together(PartitionId(10)));
-  for (const TabletMap& map : {TabletMap(), TabletMap::Together(PartitionId(16383)), MapOf(1), MapOf(7), Splitting()}) {
+  for (const TabletMap& map : {TabletMap(), TabletMap::Together(PartitionId(16383)), MapOf(1), MapOf(7), Splitting(),
+                               MapOf(1).WithSplit({MapOf(1)[0], PartitionId(1), PartitionId(2), 0, /*middle=*/5})}) {
     std::string bytes;
     ByteWriter out(&bytes);
     map.Write(&out);

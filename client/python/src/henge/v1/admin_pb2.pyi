@@ -653,8 +653,20 @@ class HotKey(_message.Message):
     per_second: float
     def __init__(self, bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., per_second: _Optional[float] = ...) -> None: ...
 
+class LargeSlot(_message.Message):
+    __slots__ = ["bucket", "bytes", "slot", "tag"]
+    BUCKET_FIELD_NUMBER: _ClassVar[int]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    SLOT_FIELD_NUMBER: _ClassVar[int]
+    TAG_FIELD_NUMBER: _ClassVar[int]
+    bucket: str
+    bytes: int
+    slot: int
+    tag: bytes
+    def __init__(self, bucket: _Optional[str] = ..., slot: _Optional[int] = ..., tag: _Optional[bytes] = ..., bytes: _Optional[int] = ...) -> None: ...
+
 class NodeStatusReply(_message.Message):
-    __slots__ = ["clock_ahead_ms", "cluster", "cpu_seconds", "disk", "entropy", "figures", "hints", "hot_keys", "keys", "member", "name", "not_ready", "owned_partitions", "peers", "reaping_waits", "recovering_partitions", "refused_as_second", "resident_bytes", "second_processes", "serves_nobody", "shards", "shared_buckets", "split", "splits_paused", "state", "state_version", "store", "tablet_bytes", "upgrade", "uptime_s", "version", "warnings"]
+    __slots__ = ["clock_ahead_ms", "cluster", "cpu_seconds", "disk", "entropy", "figures", "hints", "hot_keys", "keys", "large_slots", "member", "name", "not_ready", "owned_partitions", "peers", "reaping_waits", "recovering_partitions", "refused_as_second", "resident_bytes", "second_processes", "serves_nobody", "shards", "shared_buckets", "split", "splits_paused", "state", "state_version", "store", "tablet_bytes", "upgrade", "uptime_s", "version", "warnings"]
     class TabletBytesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -671,6 +683,7 @@ class NodeStatusReply(_message.Message):
     HINTS_FIELD_NUMBER: _ClassVar[int]
     HOT_KEYS_FIELD_NUMBER: _ClassVar[int]
     KEYS_FIELD_NUMBER: _ClassVar[int]
+    LARGE_SLOTS_FIELD_NUMBER: _ClassVar[int]
     MEMBER_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     NOT_READY_FIELD_NUMBER: _ClassVar[int]
@@ -703,6 +716,7 @@ class NodeStatusReply(_message.Message):
     hints: _containers.RepeatedCompositeFieldContainer[PendingHints]
     hot_keys: _containers.RepeatedCompositeFieldContainer[HotKey]
     keys: _containers.RepeatedCompositeFieldContainer[BucketKeys]
+    large_slots: _containers.RepeatedCompositeFieldContainer[LargeSlot]
     member: int
     name: str
     not_ready: str
@@ -726,7 +740,7 @@ class NodeStatusReply(_message.Message):
     uptime_s: int
     version: str
     warnings: _containers.RepeatedCompositeFieldContainer[RecentWarning]
-    def __init__(self, member: _Optional[int] = ..., name: _Optional[str] = ..., cluster: _Optional[int] = ..., store: _Optional[int] = ..., state_version: _Optional[int] = ..., version: _Optional[str] = ..., state: _Optional[str] = ..., uptime_s: _Optional[int] = ..., shards: _Optional[int] = ..., owned_partitions: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., cpu_seconds: _Optional[float] = ..., peers: _Optional[_Iterable[_Union[PeerStatus, _Mapping]]] = ..., disk: _Optional[str] = ..., refused_as_second: _Optional[str] = ..., entropy: _Optional[_Iterable[_Union[EntropyPeer, _Mapping]]] = ..., reaping_waits: _Optional[_Iterable[_Union[ReapingWait, _Mapping]]] = ..., hints: _Optional[_Iterable[_Union[PendingHints, _Mapping]]] = ..., serves_nobody: _Optional[str] = ..., second_processes: _Optional[_Iterable[str]] = ..., recovering_partitions: _Optional[int] = ..., clock_ahead_ms: _Optional[int] = ..., keys: _Optional[_Iterable[_Union[BucketKeys, _Mapping]]] = ..., not_ready: _Optional[str] = ..., warnings: _Optional[_Iterable[_Union[RecentWarning, _Mapping]]] = ..., figures: _Optional[_Iterable[_Union[Figure, _Mapping]]] = ..., hot_keys: _Optional[_Iterable[_Union[HotKey, _Mapping]]] = ..., split: _Optional[_Union[SplitProgress, _Mapping]] = ..., splits_paused: bool = ..., tablet_bytes: _Optional[_Mapping[int, int]] = ..., shared_buckets: _Optional[_Iterable[int]] = ..., upgrade: _Optional[_Union[UpgradeProgress, _Mapping]] = ...) -> None: ...
+    def __init__(self, member: _Optional[int] = ..., name: _Optional[str] = ..., cluster: _Optional[int] = ..., store: _Optional[int] = ..., state_version: _Optional[int] = ..., version: _Optional[str] = ..., state: _Optional[str] = ..., uptime_s: _Optional[int] = ..., shards: _Optional[int] = ..., owned_partitions: _Optional[int] = ..., resident_bytes: _Optional[int] = ..., cpu_seconds: _Optional[float] = ..., peers: _Optional[_Iterable[_Union[PeerStatus, _Mapping]]] = ..., disk: _Optional[str] = ..., refused_as_second: _Optional[str] = ..., entropy: _Optional[_Iterable[_Union[EntropyPeer, _Mapping]]] = ..., reaping_waits: _Optional[_Iterable[_Union[ReapingWait, _Mapping]]] = ..., hints: _Optional[_Iterable[_Union[PendingHints, _Mapping]]] = ..., serves_nobody: _Optional[str] = ..., second_processes: _Optional[_Iterable[str]] = ..., recovering_partitions: _Optional[int] = ..., clock_ahead_ms: _Optional[int] = ..., keys: _Optional[_Iterable[_Union[BucketKeys, _Mapping]]] = ..., not_ready: _Optional[str] = ..., warnings: _Optional[_Iterable[_Union[RecentWarning, _Mapping]]] = ..., figures: _Optional[_Iterable[_Union[Figure, _Mapping]]] = ..., hot_keys: _Optional[_Iterable[_Union[HotKey, _Mapping]]] = ..., split: _Optional[_Union[SplitProgress, _Mapping]] = ..., splits_paused: bool = ..., tablet_bytes: _Optional[_Mapping[int, int]] = ..., shared_buckets: _Optional[_Iterable[int]] = ..., large_slots: _Optional[_Iterable[_Union[LargeSlot, _Mapping]]] = ..., upgrade: _Optional[_Union[UpgradeProgress, _Mapping]] = ...) -> None: ...
 
 class NodeStatusRequest(_message.Message):
     __slots__ = ["hot_keys"]
