@@ -52,6 +52,7 @@ void Sequencer::UpdateRing(RingPtr ring) {
   parts_->settler.UpdateRing();
   parts_->queues.WakeAll();
   parts_->typed.CheckWaiters(bucket_has_gone);
+  if (bucket_has_gone) parts_->typed.UnloadDropped();
   parts_->typed.cross_slot_log().ForgetDropped(parts_->core.ring->state());
 }
 
@@ -64,6 +65,8 @@ void Sequencer::AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl
 }
 
 void Sequencer::HeedCopies(CopyTracker* copies) { parts_->typed.HeedCopies(copies); }
+
+void Sequencer::AddBucketMetrics(FigureList* sum) { parts_->typed.work().AddMetrics(parts_->core.ring->state(), sum); }
 
 std::vector<CrossSlotUse> Sequencer::CrossSlotUses(const Bucket& bucket) {
   return parts_->typed.cross_slot_log().Of(bucket, parts_->core.env.clock.Now());

@@ -16,10 +16,10 @@
 #include "membership/model/gossip/liveness.h"
 #include "redis/subscriber_counts.h"
 #include "sequencer/entries/holder/voter_place.h"
+#include "sequencer/model/collection_memory.h"
 #include "sequencer/model/swaps/copy_tracker.h"
 #include "sequencer/model/swaps/swap_message.h"
 #include "sequencer/terms/sequencer_metrics.h"
-#include "sequencer/typed/collection_memory.h"
 #include "storage/model/cut.h"
 
 namespace henge {
@@ -83,6 +83,7 @@ class Sequencer final : public LocalSequencer {
 
   CacheHolder& caches();
   const SequencerMetrics& metrics() const;
+  void AddBucketMetrics(FigureList* sum);
 
  private:
   struct Parts;

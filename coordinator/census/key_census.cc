@@ -11,7 +11,20 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kCensusVersion = 1;
+// Its answer also has the exact counts.
+constexpr uint8_t kDetailedCensusVersion = 2;
 constexpr Duration kCensusTimeout = std::chrono::milliseconds(500);
+
+std::optional<HeldKeys> DecodeHeldKeys(std::string_view bytes, uint8_t version) {
+  ByteReader in(bytes);
+  if (in.Byte() != version) return std::nullopt;
+  HeldKeys held{.totals = {.live = in.Varint(), .records = in.Varint()}};
+  for (size_t left = version == kDetailedCensusVersion ? in.Count(2) : 0; left > 0; --left) {
+    const PartitionId partition(static_cast<uint16_t>(in.VarintUpTo(kPartitionCount - 1)));
+    held.exact[partition] = in.Varint();
+  }
+  return in.AtEnd() ? std::optional(std::move(held)) : std::nullopt;
+}
 
 }  // namespace
 
@@ -47,6 +60,24 @@ absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
   return KeyTotals{scaled(sum.live), scaled(sum.records)};
 }
 
+std::optional<uint64_t> AgreedKeys(const Ring& ring, const Bucket& bucket, const std::map<MemberId, HeldKeys>& held) {
+  uint64_t sum = 0;
+  for (size_t i = 0; i < bucket.tablets.size(); ++i) {
+    const PartitionId partition = bucket.tablets[i].partition;
+    std::optional<uint64_t> agreed;
+    for (const MemberId owner : ring.Owners(partition)) {
+      const auto answer = held.find(owner);
+      if (answer == held.end() || !answer->second.exact.contains(partition)) return std::nullopt;
+      const uint64_t live = answer->second.exact.at(partition);
+      if (agreed.value_or(live) != live) return std::nullopt;
+      agreed = live;
+    }
+    if (!agreed.has_value()) return std::nullopt;
+    sum += *agreed;
+  }
+  return sum;
+}
+
 KeyCensus::KeyCensus(Clock& clock, ReplicaCaller& members, CountHere count_here)
     : clock_(clock), members_(members), count_here_(std::move(count_here)) {}
 
@@ -59,7 +90,8 @@ void KeyCensus::Count(RingPtr ring, LivenessPtr liveness, BucketId bucket, Done 
 Task<void> KeyCensus::AskMembers(RingPtr ring, LivenessPtr liveness, const Bucket* bucket, Done done) {
   ControlRequest question{.kind = ControlKind::kKeyCounts};
   ByteWriter out(&question.body);
-  out.Byte(kCensusVersion);
+  const uint8_t version = ring->state().level >= kLevelOfDetailedCounts ? kDetailedCensusVersion : kCensusVersion;
+  out.Byte(version);
   out.Varint(bucket->id.value());
   std::map<MemberId, Completion<absl::StatusOr<PeerReply>>> calls;
   for (const MemberId member : ring->state().MemberIds()) {
@@ -68,35 +100,46 @@ Task<void> KeyCensus::AskMembers(RingPtr ring, LivenessPtr liveness, const Bucke
     members_.Call(member, question, clock_.Now() + kCensusTimeout,
                   [call = calls[member]](absl::StatusOr<PeerReply> reply) mutable { call.Set(std::move(reply)); });
   }
-  std::map<MemberId, KeyTotals> held;
+  std::map<MemberId, HeldKeys> held;
+  std::map<MemberId, KeyTotals> totals;
   for (auto& [member, call] : calls) {
     const absl::StatusOr<PeerReply> reply = co_await call;
     const auto* answer = reply.ok() ? std::get_if<ControlReply>(&*reply) : nullptr;
-    if (answer == nullptr) continue;
-    ByteReader in(answer->body);
-    if (in.Byte() != kCensusVersion) continue;
-    const KeyTotals totals{.live = in.Varint(), .records = in.Varint()};
-    if (in.AtEnd()) held[member] = totals;
+    std::optional<HeldKeys> keys = answer == nullptr ? std::nullopt : DecodeHeldKeys(answer->body, version);
+    if (!keys.has_value()) continue;
+    totals[member] = keys->totals;
+    held[member] = *std::move(keys);
   }
-  done(EstimateKeys(*ring, *bucket, held));
+  absl::StatusOr<KeyTotals> estimate = EstimateKeys(*ring, *bucket, totals);
+  if (const std::optional<uint64_t> agreed = AgreedKeys(*ring, *bucket, held); agreed.has_value() && estimate.ok())
+    estimate = KeyTotals{*agreed, estimate->records, /*is_exact=*/true};
+  done(std::move(estimate));
 }
 
 void KeyCensus::Serve(MemberId /*from*/, std::string body, MonotonicTime /*deadline*/, ReplyFn reply) {
   ByteReader in(body);
-  absl::Status version = ReadMessageVersion(in, kCensusVersion, "a question for key counts");
-  if (!version.ok()) return reply(std::move(version));
+  const uint8_t version = body.starts_with(char{kCensusVersion}) ? kCensusVersion : kDetailedCensusVersion;
+  absl::Status known = ReadMessageVersion(in, version, "a question for key counts");
+  if (!known.ok()) return reply(std::move(known));
   const BucketId bucket(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
   if (!in.AtEnd()) return reply(absl::InvalidArgumentError("cannot parse the message as a question for key counts"));
-  tasks_.Spawn(Answer(bucket, std::move(reply)));
+  tasks_.Spawn(Answer(bucket, version, std::move(reply)));
 }
 
-Task<void> KeyCensus::Answer(BucketId bucket, ReplyFn reply) {
-  const KeyTotals totals = co_await count_here_(bucket, clock_.Now() + kCensusTimeout / 2);
+Task<void> KeyCensus::Answer(BucketId bucket, uint8_t version, ReplyFn reply) {
+  const HeldKeys held = co_await count_here_(bucket, clock_.Now() + kCensusTimeout / 2);
   std::string answer;
   ByteWriter out(&answer);
-  out.Byte(kCensusVersion);
-  out.Varint(totals.live);
-  out.Varint(totals.records);
+  out.Byte(version);
+  out.Varint(held.totals.live);
+  out.Varint(held.totals.records);
+  if (version == kDetailedCensusVersion) {
+    out.Varint(held.exact.size());
+    for (const auto& [partition, live] : held.exact) {
+      out.Varint(partition.value());
+      out.Varint(live);
+    }
+  }
   reply(std::move(answer));
 }
 

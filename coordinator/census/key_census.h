@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
@@ -22,10 +23,20 @@ namespace henge {
 
 struct KeyTotals {
   uint64_t live = 0;
-  uint64_t records = 0;  // including deleted and expired keys
+  uint64_t records = 0;   // including deleted and expired keys
+  bool is_exact = false;  // all owners have the same number of live keys in each tablet, and none is about to expire
 
   bool operator==(const KeyTotals&) const = default;
 };
+
+// What one member holds of a bucket.
+struct HeldKeys {
+  KeyTotals totals = {};
+  std::map<PartitionId, uint64_t> exact = {};  // the live keys of the tablets that it owns, where they are no estimate
+};
+
+// Returns the number of the bucket's keys if all owners agree on the exact count of each tablet.
+std::optional<uint64_t> AgreedKeys(const Ring& ring, const Bucket& bucket, const std::map<MemberId, HeldKeys>& held);
 
 // The bucket's keys, by what some members hold. Exact while all replicas are equal and, if the bucket is spread, all
 // members have answered. UNAVAILABLE if no owner has.
@@ -35,7 +46,7 @@ absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
 class KeyCensus : public ControlService {
  public:
   // It may wait for writes that are under way, until the deadline.
-  using CountHere = std::function<Task<KeyTotals>(BucketId, MonotonicTime deadline)>;
+  using CountHere = std::function<Task<HeldKeys>(BucketId, MonotonicTime deadline)>;
   KeyCensus(Clock& clock, ReplicaCaller& members, CountHere count_here);
 
   // `done` runs once, on the loop.
@@ -46,7 +57,7 @@ class KeyCensus : public ControlService {
 
  private:
   Task<void> AskMembers(RingPtr ring, LivenessPtr liveness, const Bucket* bucket, Done done);
-  Task<void> Answer(BucketId bucket, ReplyFn reply);
+  Task<void> Answer(BucketId bucket, uint8_t version, ReplyFn reply);
 
   Clock& clock_;
   ReplicaCaller& members_;

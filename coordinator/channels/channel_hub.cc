@@ -8,8 +8,13 @@
 
 namespace henge {
 
-ChannelHub::ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring, std::function<bool(MemberId)> is_dead)
-    : self_(self), env_(environment), is_dead_(std::move(is_dead)), started_at_(env_.clock.Now()) {
+ChannelHub::ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring, std::function<bool(MemberId)> is_dead,
+                       size_t subscription_bytes_max)
+    : self_(self),
+      env_(environment),
+      is_dead_(std::move(is_dead)),
+      started_at_(env_.clock.Now()),
+      directory_(self_, env_, subscription_bytes_max) {
   UpdateRing(std::move(ring));
 }
 
@@ -88,7 +93,7 @@ void ChannelHub::Publish(std::vector<ChannelMessage> messages, Publication::Done
 void ChannelHub::Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
                            std::vector<std::string> names, Done<absl::StatusOr<SubscriptionSteps>> done) {
   const bool is_first = table_.empty();
-  absl::StatusOr<SubscriptionSteps> steps = table_.Add(subscriber, kind, std::move(names));
+  absl::StatusOr<SubscriptionSteps> steps = table_.Add(subscriber, kind, std::move(names), directory_.bytes_left());
   if (!steps.ok()) return done(std::move(steps));
   NoteChanged(kind, *steps);
   if (is_first) WakePeers();

@@ -68,7 +68,8 @@ class ChannelHub : public ControlService {
   using Done = absl::AnyInvocable<void(Result)>;
 
   // Questions leave out the members for which `is_dead` holds.
-  ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring, std::function<bool(MemberId)> is_dead);
+  ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring, std::function<bool(MemberId)> is_dead,
+             size_t subscription_bytes_max = kSubscribersBytesMax);
 
   void UpdateRing(RingPtr ring);
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
@@ -138,7 +139,7 @@ class ChannelHub : public ControlService {
   const MonotonicTime started_at_;
   std::map<MemberId, Peer> peers_;  // none while the cluster's level has no channels
   SubscriberTable table_;
-  SubscriberDirectory directory_{self_, env_};
+  SubscriberDirectory directory_;
   PortQuestions questions_{self_, env_, is_dead_};
   size_t waking_ = 0;
   std::vector<Closure> confirmations_;  // wait until no peer is being woken

@@ -1,6 +1,7 @@
 #include "coordinator/channels/member_summary.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "coordinator/census/key_census.h"
 
@@ -26,6 +27,21 @@ std::optional<uint64_t> KeysOfDatabase(const ClusterSummary& summary, const Ring
     if (std::ranges::count_if(owners, holds_none) < needed) return 0;
   }
   return std::nullopt;
+}
+
+ExpiringKeys ExpiringKeysOfDatabase(const ClusterSummary& summary, BucketId bucket, uint64_t keys) {
+  ExpiringKeys expiring;
+  double copies = 0;
+  for (const auto& [member, of_member] : summary) {
+    for (size_t i = 0; i < std::min(of_member.keys.size(), of_member.expiries.of_keys.size()); ++i) {
+      if (of_member.keys[i].bucket != bucket) continue;
+      copies += static_cast<double>(of_member.keys[i].live);
+      expiring.Add(of_member.expiries.of_keys[i]);
+    }
+  }
+  const double share = std::min(static_cast<double>(expiring.count) / std::max(copies, 1.0), 1.0);
+  expiring.count = static_cast<uint64_t>(std::llround(share * static_cast<double>(keys)));
+  return expiring.count == 0 ? ExpiringKeys() : expiring;
 }
 
 }  // namespace henge

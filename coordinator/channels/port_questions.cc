@@ -9,6 +9,7 @@ namespace henge {
 
 void PortQuestions::UpdateMembers(const ClusterState& state) {
   peers_.clear();
+  tells_expiries_ = state.level >= kLevelOfDetailedCounts;
   std::erase_if(silent_until_, [&state](const auto& one) { return state.FindMember(one.first) == nullptr; });
   if (state.level < kLevelOfSharedClients) return;
   for (const Member& member : state.members) {
@@ -16,13 +17,17 @@ void PortQuestions::UpdateMembers(const ClusterState& state) {
   }
 }
 
+void PortQuestions::AnswerWithSummary(bool with_expiries, PortAnswerFn done) {
+  count_keys_([this, with_expiries, done = std::move(done)](MemberSummary summary) mutable {
+    if (port_ != nullptr) port_->CountClients(&summary);
+    ChannelAnswer answer{.names = {EncodeMessage(summary)}};
+    if (with_expiries) answer.names.push_back(EncodeMessage(summary.expiries));
+    done(std::move(answer));
+  });
+}
+
 void PortQuestions::Answer(const ChannelCall& question, PortAnswerFn done) {
-  if (question.op == ChannelCall::Op::kSummary) {
-    return count_keys_([this, done = std::move(done)](MemberSummary summary) mutable {
-      if (port_ != nullptr) port_->CountClients(&summary);
-      done({.names = {EncodeMessage(summary)}});
-    });
-  }
+  if (question.op == ChannelCall::Op::kSummary) return AnswerWithSummary(tells_expiries_, std::move(done));
   if (port_ == nullptr) return done({});
   port_->Answer(question, [&loop = env_.executor, done = std::move(done)](ChannelAnswer answer) mutable {
     loop.Post([done = std::move(done), answer = std::move(answer)]() mutable { done(std::move(answer)); });
@@ -46,10 +51,12 @@ void PortQuestions::Ask(const ChannelCall& question, std::optional<MemberId> onl
                         });
   }
   if (only.value_or(self_) != self_) return round->Release();
-  Answer(question, [round, self = self_](ChannelAnswer answer) {
+  PortAnswerFn take_own = [round, self = self_](ChannelAnswer answer) {
     round->answers.emplace(self, std::move(answer));
     round->Release();
-  });
+  };
+  if (question.op == ChannelCall::Op::kSummary) return AnswerWithSummary(/*with_expiries=*/true, std::move(take_own));
+  Answer(question, std::move(take_own));
 }
 
 void PortQuestions::Summarize(absl::AnyInvocable<void(ClusterSummary)> done) {
@@ -65,7 +72,12 @@ void PortQuestions::BeginSummary() {
         for (const auto& [member, answer] : answers) {
           if (answer.names.empty()) continue;
           absl::StatusOr<MemberSummary> one = DecodeMessage<MemberSummary>(answer.names.front(), "a summary");
-          if (one.ok()) summary.emplace(member, *std::move(one));
+          if (!one.ok()) continue;
+          if (answer.names.size() > 1) {
+            using Expiries = MemberSummary::Expiries;
+            one->expiries = DecodeMessage<Expiries>(answer.names[1], "counts of expiries").value_or(Expiries());
+          }
+          summary.emplace(member, *std::move(one));
         }
         for (auto& done : wanting) done(summary);
         summarizing_ = false;

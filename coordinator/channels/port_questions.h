@@ -57,6 +57,7 @@ class PortQuestions {
   void Answer(const ChannelCall& question, PortAnswerFn done);
 
  private:
+  void AnswerWithSummary(bool with_expiries, PortAnswerFn done);
   void BeginSummary();
 
   const MemberId self_;
@@ -66,6 +67,7 @@ class PortQuestions {
   PortService* port_ = nullptr;  // null without a Redis port
   std::vector<MemberId> peers_;
   std::map<MemberId, MonotonicTime> silent_until_;  // summaries don't wait for these
+  bool tells_expiries_ = false;                     // to other members
   bool summarizing_ = false;
   std::vector<absl::AnyInvocable<void(ClusterSummary)>> wanting_summary_;
 };

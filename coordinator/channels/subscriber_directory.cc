@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "coordinator/channels/channel_link.h"
+#include "coordinator/channels/subscriber_table.h"
 
 namespace henge {
 namespace {
@@ -115,11 +116,7 @@ absl::Status SubscriberDirectory::Receive(MemberId from, const ChannelCall& call
   heard.sequence = call.sequence;
   for (const ChannelCount& count : call.news.counts) {
     changed.push_back(count);
-    if (count.subscribers == 0) {
-      heard.counts.erase({count.kind, count.name});
-    } else {
-      heard.counts[{count.kind, count.name}] = count.subscribers;
-    }
+    Hear(count, &heard);
   }
   Recount(std::move(changed));
   if (!heard.counts.empty()) TickLater();
@@ -132,10 +129,27 @@ absl::Status SubscriberDirectory::Receive(MemberId from, const ChannelCall& call
   return absl::OkStatus();
 }
 
+// Members take names at the same time, and some may have a larger budget. Beyond a margin for that, this node leaves
+// further names out of its counts. Their subscribers still get all messages.
+void SubscriberDirectory::Hear(const ChannelCount& count, Heard* heard) {
+  Counts::key_type name(count.kind, count.name);
+  if (count.subscribers == 0) {
+    heard_bytes_ -= heard->counts.erase(name) * BytesOfSubscription(count.name);
+  } else if (const auto known = heard->counts.find(name); known != heard->counts.end()) {
+    known->second = count.subscribers;
+  } else if (heard_bytes_ < bytes_max_ + bytes_max_ / 2) {
+    heard->counts.emplace(std::move(name), count.subscribers);
+    heard_bytes_ += BytesOfSubscription(count.name);
+  }
+}
+
 std::vector<ChannelCount> SubscriberDirectory::TakeNames(Heard& heard) {
   std::vector<ChannelCount> names;
   names.reserve(heard.counts.size());
-  for (const auto& [name, subscribers] : heard.counts) names.push_back({name.first, name.second});
+  for (const auto& [name, subscribers] : heard.counts) {
+    names.push_back({name.first, name.second});
+    heard_bytes_ -= BytesOfSubscription(name.second);
+  }
   heard = Heard();
   return names;
 }

@@ -7,6 +7,7 @@
 // Owned by the ChannelHub; control loop only, but for latest().
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -29,7 +30,12 @@ inline constexpr int kDirectorySilentTicksMax = 5;
 
 class SubscriberDirectory {
  public:
-  SubscriberDirectory(MemberId self, ShardEnvironment environment) : self_(self), env_(environment) {}
+  // `bytes_max` is for the names of all members.
+  SubscriberDirectory(MemberId self, ShardEnvironment environment, size_t bytes_max)
+      : self_(self), env_(environment), bytes_max_(bytes_max) {}
+
+  // Returns the memory that the other members' names leave for those of this node.
+  size_t bytes_left() const { return bytes_max_ - std::min(bytes_max_, heard_bytes_); }
 
   void UpdateMembers(const ClusterState& state);
   // For a process that has just started: the others drop the counts of the one before, and send theirs at once.
@@ -70,12 +76,15 @@ class SubscriberDirectory {
   void TickLater();
   void Tick();
   // Empties `heard`, and returns its names.
-  static std::vector<ChannelCount> TakeNames(Heard& heard);
+  std::vector<ChannelCount> TakeNames(Heard& heard);
+  void Hear(const ChannelCount& count, Heard* heard);
   // Makes a snapshot with the present sums of these names.
   void Recount(std::vector<ChannelCount> names);
 
   const MemberId self_;
   ShardEnvironment env_;
+  const size_t bytes_max_;
+  size_t heard_bytes_ = 0;  // of all names in heard_
   SubscriberCounts own_;
   std::vector<ChannelCount> unflushed_;  // the changes of one turn share a snapshot and a call
   uint64_t version_ = 0;                 // of own_

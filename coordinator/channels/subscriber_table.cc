@@ -7,18 +7,14 @@
 #include "redis/glob.h"
 
 namespace henge {
-namespace {
 
-// Two copies of the name, and three nodes of trees.
-size_t BytesOfSubscription(const std::string& name) { return 2 * name.size() + 224; }
-
-}  // namespace
-
-absl::Status SubscriberTable::CheckRoom(uint64_t id, ChannelKind kind, const std::vector<std::string>& names) const {
+absl::Status SubscriberTable::CheckRoom(uint64_t id, ChannelKind kind, const std::vector<std::string>& names,
+                                        size_t all_names_bytes_max) const {
   const bool patterns = kind == ChannelKind::kPattern;
   const size_t name_bytes_max = patterns ? kChannelPatternBytesMax : kChannelNameBytesMax;
   const ByName& known = by_name_[static_cast<size_t>(kind)];
   size_t bytes = 0;
+  size_t new_name_bytes = 0;
   size_t different = known.size();
   for (const std::string& name : names) {
     if (name.size() > name_bytes_max) {
@@ -26,7 +22,10 @@ absl::Status SubscriberTable::CheckRoom(uint64_t id, ChannelKind kind, const std
           absl::StrCat(patterns ? "a pattern" : "a channel name", " has at most ", name_bytes_max, " bytes"));
     }
     const auto at = known.find(name);
-    if (at == known.end()) ++different;
+    if (at == known.end()) {
+      ++different;
+      new_name_bytes += BytesOfSubscription(name);
+    }
     if (at == known.end() || !at->second.contains(id)) bytes += BytesOfSubscription(name);
   }
   const auto own = subscribers_.find(id);
@@ -36,19 +35,25 @@ absl::Status SubscriberTable::CheckRoom(uint64_t id, ChannelKind kind, const std
   if (bytes + bytes_ > kSubscribersBytesMax || (patterns && different > kChannelPatternsMax)) {
     return absl::ResourceExhaustedError("this node has too many subscriptions: end some, or use another node");
   }
+  if (new_name_bytes > 0 && name_bytes_ + new_name_bytes > all_names_bytes_max) {
+    return absl::ResourceExhaustedError(
+        "the cluster has too many channels with subscribers: end some, or raise limits.subscription_memory");
+  }
   return absl::OkStatus();
 }
 
 absl::StatusOr<SubscriptionSteps> SubscriberTable::Add(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
-                                                       std::vector<std::string> names) {
-  HENGE_RETURN_IF_ERROR(CheckRoom(subscriber->id(), kind, names));
+                                                       std::vector<std::string> names, size_t all_names_bytes_max) {
+  HENGE_RETURN_IF_ERROR(CheckRoom(subscriber->id(), kind, names, all_names_bytes_max));
   const auto index = static_cast<size_t>(kind);
   SubscriptionSteps steps;
   for (std::string& name : names) {
     Entry& entry = subscribers_[subscriber->id()];
     entry.subscriber = subscriber;
     if (entry.names[index].insert(name).second) {
-      by_name_[index][name].emplace(subscriber->id(), subscriber.get());
+      const auto [named, is_new] = by_name_[index].try_emplace(name);
+      named->second.emplace(subscriber->id(), subscriber.get());
+      if (is_new) name_bytes_ += BytesOfSubscription(name);
       entry.bytes += BytesOfSubscription(name);
       bytes_ += BytesOfSubscription(name);
     }
@@ -66,7 +71,10 @@ SubscriptionSteps SubscriberTable::Remove(uint64_t id, ChannelKind kind, std::ve
     if (entry.names[index].erase(name) > 0) {
       const auto at = by_name_[index].find(name);
       at->second.erase(id);
-      if (at->second.empty()) by_name_[index].erase(at);
+      if (at->second.empty()) {
+        by_name_[index].erase(at);
+        name_bytes_ -= BytesOfSubscription(name);
+      }
       entry.bytes -= BytesOfSubscription(name);
       bytes_ -= BytesOfSubscription(name);
     }

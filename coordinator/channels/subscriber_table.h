@@ -29,6 +29,13 @@ inline constexpr size_t kSubscribersBytesMax = size_t{128} << 20;
 // The names that one node lists.
 inline constexpr size_t kChannelListBytesMax = size_t{8} << 20;
 
+// Returns the memory of one subscription, or of a name that another member's subscribers have. Either takes two copies
+// of the name, and three nodes of trees.
+inline size_t BytesOfSubscription(const std::string& name) {
+  constexpr size_t kTreeNodesBytes = 224;
+  return 2 * name.size() + kTreeNodesBytes;
+}
+
 class Subscriber {
  public:
   virtual ~Subscriber() = default;
@@ -54,9 +61,10 @@ class SubscriberTable {
   size_t subscribers() const { return subscribers_.size(); }
   size_t names(ChannelKind kind) const { return by_name_[static_cast<size_t>(kind)].size(); }
 
-  // Takes all names, or none if that would pass a limit.
+  // Takes all names, or none if that would pass a limit. All different names of this node may take
+  // `all_names_bytes_max`.
   absl::StatusOr<SubscriptionSteps> Add(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
-                                        std::vector<std::string> names);
+                                        std::vector<std::string> names, size_t all_names_bytes_max = SIZE_MAX);
   // Without names: all of that kind.
   SubscriptionSteps Remove(uint64_t id, ChannelKind kind, std::vector<std::string> names);
 
@@ -79,11 +87,13 @@ class SubscriberTable {
   };
   using ByName = std::map<std::string, std::map<uint64_t, Subscriber*>>;
 
-  absl::Status CheckRoom(uint64_t id, ChannelKind kind, const std::vector<std::string>& names) const;
+  absl::Status CheckRoom(uint64_t id, ChannelKind kind, const std::vector<std::string>& names,
+                         size_t all_names_bytes_max) const;
 
   std::map<uint64_t, Entry> subscribers_;
   std::array<ByName, kChannelKinds> by_name_;
   size_t bytes_ = 0;
+  size_t name_bytes_ = 0;  // as bytes_, but each name counts once
 };
 
 }  // namespace henge

@@ -152,7 +152,7 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
     const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
     if (!route.has_value()) break;
     one_route = one_route && (plain.empty() || *route == plain.front().route);
-    may_stop_early = may_stop_early && OnlyReads({spec, *route});
+    may_stop_early = may_stop_early && MayRunAgain(*spec);
     if (!bucket_->tablets.is_ranged() || !HasShortReply(*spec, words)) ++long_replies;
     if (!one_route && !may_stop_early && long_replies > kWaveCommandsMax) break;
     plain.push_back({spec, *route});
@@ -175,8 +175,9 @@ Task<void> CommandRun::RunInOneJob(std::span<const Routed> commands) {
 
 Task<void> CommandRun::RunInWave(std::span<const Routed> commands) {
   std::vector<RoutedJob> jobs;
-  std::vector<std::pair<size_t, size_t>> places;  // of each command: its job, and its place there
-  const bool may_stop_early = commands.size() > kWaveCommandsMax && std::ranges::all_of(commands, OnlyReads);
+  CommandPlaces places;
+  const bool may_stop_early = commands.size() > kWaveCommandsMax &&
+                              std::ranges::all_of(commands, [](const Routed& one) { return MayRunAgain(*one.spec); });
   jobs.reserve(std::min(commands.size(), bucket_->tablets.size()));
   places.reserve(commands.size());
   for (size_t i = 0; i < commands.size(); ++i) {
@@ -190,6 +191,8 @@ Task<void> CommandRun::RunInWave(std::span<const Routed> commands) {
   JobWave wave(call_, *bucket_, jobs, may_stop_early ? JobWave::Goal::kFirstReplies : JobWave::Goal::kAllReplies);
   const Completion<bool> ended = wave.Run();
   co_await ended;
+  if (std::ranges::any_of(jobs, &RoutedJob::has_lost_number))
+    co_return AnswerAll(co_await FinishPipeline(&call_, &jobs, &places));
   call_.reply().replies.reserve(request_.commands.size());
   for (const auto& [job, place] : places) {
     if (place >= jobs[job].replies.size()) break;

@@ -169,7 +169,8 @@ Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const 
   const absl::StatusOr<KeyTotals> totals = co_await EstimateDatabase(call, bucket);
   if (!totals.ok()) co_return call->Fail(totals.status());
   uint64_t keys = call->slots() == nullptr ? totals->live : call->slots()->PartOf(totals->live);
-  if (totals->records <= (bucket->tablets.is_per_slot() ? kExactSizeSpreadMax : kExactSizeTogetherMax)) {
+  const bool is_exact = totals->is_exact && call->slots() == nullptr;
+  if (!is_exact && totals->records <= (bucket->tablets.is_per_slot() ? kExactSizeSpreadMax : kExactSizeTogetherMax)) {
     keys = 0;
     for (KeyWalk walk(call, bucket); !walk.done();) {
       const KeyWalk::Page page = co_await walk.Next();

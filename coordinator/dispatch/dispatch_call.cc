@@ -52,6 +52,7 @@ DispatchCall::DispatchCall(DispatchCore& core, const CommandRights& rights, cons
       rights_(rights),
       protocol_(request.protocol),
       no_touch_(request.no_touch && core.ring->state().level >= kLevelOfSharedClients),
+      watch_use_(core.ring->state().level >= kLevelOfWatchUses ? request.watch_use : WatchUse::kVersion),
       one_deadline_(request.budget != Duration{0}),
       ends_at_(core.env.clock.Now() + (one_deadline_ ? std::min(request.budget, kEndlessWait) - waited : kEndlessWait)),
       waited_(waited),
@@ -132,7 +133,7 @@ JobDatabase DispatchCall::DatabaseOf(const Bucket& bucket) const {
 }
 
 CommandJob DispatchCall::JobIn(const Bucket& bucket) const {
-  return {.databases = {DatabaseOf(bucket)}, .protocol = protocol_, .no_touch = no_touch_};
+  return {.databases = {DatabaseOf(bucket)}, .protocol = protocol_, .no_touch = no_touch_, .watch_use = watch_use_};
 }
 
 Task<absl::Status> DispatchCall::OpenDatabase(int number) {

@@ -85,6 +85,7 @@ class DispatchCall {
   const CommandRights& rights_;
   const RespVersion protocol_;
   const bool no_touch_;
+  const WatchUse watch_use_;
   bool one_deadline_;  // for all steps
   const MonotonicTime ends_at_;
   Duration waited_;

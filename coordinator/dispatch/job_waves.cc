@@ -26,10 +26,12 @@ constexpr int kListingsOfJobMax = 4 * kRedisDatabases;
 
 void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
   std::vector<CommandWords>& commands = routed->job.commands;
-  if (routed->job.transaction || replies.size() == commands.size()) {
+  if (routed->job.transaction || (replies.size() == commands.size() && routed->spent.empty())) {
     routed->spent = std::exchange(commands, {});
   } else {
-    commands.erase(commands.begin(), commands.begin() + std::ssize(replies));
+    const auto unanswered = commands.begin() + std::ssize(replies);
+    std::move(commands.begin(), unanswered, std::back_inserter(routed->spent));
+    commands.erase(commands.begin(), unanswered);
   }
   if (routed->replies.empty()) {
     routed->replies = std::move(replies);
@@ -64,7 +66,7 @@ void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJ
 Task<void> RunInSuccessor(DispatchCall* call, const Bucket* successor, RoutedJob* routed) {
   std::vector<CommandWords> commands = std::exchange(routed->job.commands, {});
   std::vector<RoutedJob> jobs;
-  std::vector<std::pair<size_t, size_t>> places;  // of each command: its job, and its place there
+  CommandPlaces places;
   for (size_t next = 0; next < commands.size(); jobs.clear(), places.clear()) {
     for (; next < commands.size() && jobs.size() < kWaveCommandsMax; ++next) {
       const CommandSpec& spec = *FindKeyCommand(commands[next][0]);
@@ -80,7 +82,8 @@ Task<void> RunInSuccessor(DispatchCall* call, const Bucket* successor, RoutedJob
     }
     if (!jobs.empty()) {
       co_await RunWave(call, successor, &jobs);
-      for (const auto& [job, place] : places) routed->replies.push_back(std::move(jobs[job].replies[place]));
+      std::vector<std::string> replies = co_await FinishPipeline(call, &jobs, &places);
+      std::ranges::move(replies, std::back_inserter(routed->replies));
       continue;
     }
     CommandWords& words = commands[next++];
@@ -103,6 +106,19 @@ bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<Com
   held_back->insert(held_back->begin(), std::make_move_iterator(rest), std::make_move_iterator(commands.end()));
   commands.erase(rest, commands.end());
   return true;
+}
+
+// A listing reads the stores, so no sequencer tells it of a flush or a conversion.
+bool MeetsSwap(const ClusterState& state, const CommandJob& job) {
+  return std::ranges::any_of(job.databases, [&state](const JobDatabase& database) {
+    // A database that the job can't reach has no bucket.
+    return database.role != Role::kNone && (state.IsDropped(database.bucket) || IsPaused(state, database.bucket));
+  });
+}
+
+void ForgetListings(CommandJob* job) {
+  for (JobDatabase& database : job->databases)
+    database = {database.number, database.bucket, database.role, database.key_events};
 }
 
 }  // namespace
@@ -166,7 +182,8 @@ Task<void> JobWave::Continue(RoutedJob* routed, OpId id, SequencedReply first) {
   ClientRequest envelope{.op_id = id};
   FillEnvelope(*routed, &envelope);
   co_await Advance(routed, envelope, std::move(first));
-  while (goal_ == Goal::kAllReplies && !routed->job.commands.empty()) co_await Advance(routed, envelope, std::nullopt);
+  while (goal_ == Goal::kAllReplies && !routed->job.commands.empty() && !routed->has_lost_number)
+    co_await Advance(routed, envelope, std::nullopt);
   EndJob();
 }
 
@@ -204,27 +221,30 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
       TakeResult(routed, *std::move(result));
       break;
     }
-    if (result->need == JobResult::Need::kSuccessor) {
-      const bool goes_on = co_await FollowSuccessor(routed);
-      if (goes_on) continue;
-      break;
+    if (result->need != JobResult::Need::kSuccessor) {
+      call_.NoteProgress(result->exclusive);
+      // A listing is true only for the command that has asked for it, and a long job has only one.
+      if (result->need != JobResult::Need::kDatabase && RepliesOwed(job) > 1) {
+        held_back.insert(held_back.begin(), std::make_move_iterator(job.commands.begin() + 1),
+                         std::make_move_iterator(job.commands.end()));
+        job.commands.resize(1);
+      }
+      const bool may_list = result->need != JobResult::Need::kListing || ++listings <= kListingsOfJobMax;
+      absl::Status met = absl::AbortedError("keys are written faster than they can be listed: send the command alone");
+      if (may_list) met = co_await MeetNeed(&call_, &bucket_, &*result, &job);
+      if (met.ok()) continue;
+      if (!may_list || !MeetsSwap(core->ring->state(), job)) {
+        TakeReplies({call_.Fail(met)}, routed);
+        break;
+      }
+      ForgetListings(&job);
     }
-    call_.NoteProgress(result->exclusive);
-    // A listing is true only for the command that has asked for it, and a long job has only one.
-    if (result->need != JobResult::Need::kDatabase && RepliesOwed(job) > 1) {
-      std::move(job.commands.begin() + 1, job.commands.end(), std::back_inserter(held_back));
-      job.commands.resize(1);
-    }
-    absl::Status met = absl::AbortedError("keys are written faster than they can be listed: send the command alone");
-    if (result->need != JobResult::Need::kListing || ++listings <= kListingsOfJobMax) {
-      met = co_await MeetNeed(&call_, &bucket_, &*result, &job);
-    }
-    if (!met.ok()) TakeReplies({call_.Fail(met)}, routed);
+    const bool goes_on = co_await FollowSuccessor(routed);
+    if (!goes_on) break;
   }
   std::ranges::move(held_back, std::back_inserter(job.commands));
   job.is_long = false;
-  for (JobDatabase& database : job.databases)
-    database = {database.number, database.bucket, database.role, database.key_events};
+  ForgetListings(&job);
 }
 
 Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
@@ -237,7 +257,7 @@ Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
     if (goal_ == Goal::kFirstReplies) co_return false;
     const Bucket* const present = FindDatabase(state, job.databases[0].number);
     if (routed->follows_number && present != nullptr && present->typed) {
-      co_await RunInSuccessor(&call_, present, routed);
+      routed->has_lost_number = true;
       co_return false;
     }
     RenewNumber(state, &job.databases.front());
@@ -268,6 +288,39 @@ Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJ
   JobWave wave(*call, *bucket, *jobs, JobWave::Goal::kAllReplies);
   const Completion<bool> ended = wave.Run();
   co_await ended;
+}
+
+Task<std::vector<std::string>> FinishPipeline(DispatchCall* call, std::vector<RoutedJob>* jobs,
+                                              const CommandPlaces* places) {
+  std::vector<std::string> replies(places->size());
+  RoutedJob rest{.route = {}, .job = {}, .follows_number = true};
+  std::vector<size_t> of_rest;  // the place of each of its commands in the pipeline
+  for (size_t i = 0; i < places->size(); ++i) {
+    RoutedJob& routed = (*jobs)[(*places)[i].first];
+    const size_t place = (*places)[i].second;
+    if (place >= routed.replies.size()) {
+      HENGE_CHECK(routed.has_lost_number);
+      rest.job.databases = routed.job.databases;
+      rest.job.commands.push_back(std::move(routed.job.commands[place - routed.replies.size()]));
+    } else if (!of_rest.empty() && place < routed.spent.size() &&
+               MayRunAgain(*FindKeyCommand(routed.spent[place][0]))) {
+      rest.job.commands.push_back(std::move(routed.spent[place]));
+    } else {
+      replies[i] = std::move(routed.replies[place]);
+      continue;
+    }
+    of_rest.push_back(i);
+  }
+  if (of_rest.empty()) co_return replies;
+  const RingPtr ring = call->core().ring;
+  const Bucket* const present = FindDatabase(ring->state(), rest.job.databases[0].number);
+  if (present != nullptr && present->typed) {
+    co_await RunInSuccessor(call, present, &rest);
+  } else {
+    FailJob(*call, absl::NotFoundError("the bucket was dropped"), /*in_doubt=*/false, &rest);
+  }
+  for (size_t i = 0; i < of_rest.size(); ++i) replies[of_rest[i]] = std::move(rest.replies[i]);
+  co_return replies;
 }
 
 Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words,

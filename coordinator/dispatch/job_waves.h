@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordinator/dispatch/dispatch_call.h"
@@ -29,6 +30,7 @@ struct RoutedJob {
   std::vector<CommandWords> spent = {};  // as in CommandReply
   // After a SWAPDB, whole commands go to their database's new bucket. The parts of one command stay together (T63).
   bool follows_number = false;
+  bool has_lost_number = false;  // so it has stopped, and FinishPipeline() runs the rest
 
   void Add(const CommandSpec& spec, CommandWords words);
 };
@@ -73,6 +75,15 @@ class JobWave {
 
 // Runs all jobs to their ends.
 Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs);
+// For each command of a pipeline: its job, and its place there.
+using CommandPlaces = std::vector<std::pair<size_t, size_t>>;
+// Returns the replies of a pipeline whose wave has ended with Goal::kAllReplies. If a SWAPDB has stopped some jobs,
+// their commands run in the new bucket. So do all reads behind those, so that none shows the former one (T63).
+Task<std::vector<std::string>> FinishPipeline(DispatchCall* call, std::vector<RoutedJob>* jobs,
+                                              const CommandPlaces* places);
+// Returns whether the command may run again. Only a plain read may.
+inline bool MayRunAgain(const CommandSpec& spec) { return spec.role < Role::kWrite && spec.keys.counted_at == 0; }
+
 // Runs a command that splits, with a job for each route, or for each slot.
 Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words,
                              bool by_slot = false);

@@ -27,12 +27,29 @@ Completion<CommandReply> SendAsNode(CommandDispatcher* dispatcher, CommandReques
 
 Task<absl::Status> TouchKeys(CommandDispatcher* dispatcher, std::string bucket, std::vector<std::string> keys) {
   if (keys.empty()) co_return absl::OkStatus();
-  CommandRequest request{.bucket = std::move(bucket)};
+  CommandRequest request{.bucket = std::move(bucket), .watch_use = WatchUse::kVersion};
   // WATCH only reads a version. Unlike EXISTS, it publishes no event "keymiss".
   for (std::string& key : keys) request.commands.push_back({"watch", std::move(key)});
   const Completion<CommandReply> answer = SendAsNode(dispatcher, std::move(request));
   const CommandReply reply = co_await answer;
   co_return reply.status;
+}
+
+Task<absl::StatusOr<std::vector<std::string>>> ResendCachedKeys(CommandDispatcher* dispatcher, std::string cache,
+                                                                std::span<const std::string> keys) {
+  CommandRequest request{.bucket = std::move(cache), .no_touch = true, .watch_use = WatchUse::kRefill};
+  for (const std::string& key : keys) request.commands.push_back({"watch", key});
+  const Completion<CommandReply> answer = SendAsNode(dispatcher, std::move(request));
+  const CommandReply reply = co_await answer;
+  if (!reply.status.ok()) co_return reply.status;
+  if (!reply.exclusive || reply.replies.size() != keys.size())
+    co_return absl::UnavailableError("too few owners of the cache answer");
+  std::vector<std::string> existing;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    // The version of a key that exists is odd.
+    if (ParseRespValue(reply.replies[i]).value_or(RespValue()).integer % 2 != 0) existing.push_back(keys[i]);
+  }
+  co_return existing;
 }
 
 Task<absl::StatusOr<TypedValue>> ReadHashAtSequencer(CommandDispatcher* dispatcher, std::string bucket, std::string key,

@@ -47,6 +47,13 @@ int64_t FitCommand(const NodeConfig& config, int64_t most) {
   return Bounded(config.memory_bytes / kCommandShare, static_cast<int64_t>(kJobBytesMax), most);
 }
 
+int64_t FitSubscriptions(const NodeConfig& config, int64_t usual) {
+  constexpr uint64_t kSubscriptionShare = 128;
+  constexpr int64_t kSubscriptionBytesMax = 2048 * kMebibyte;
+  const int64_t least = Bounded(config.memory_bytes / kShare, kMebibyte, usual);
+  return Bounded(config.memory_bytes / kSubscriptionShare, least, kSubscriptionBytesMax);
+}
+
 int64_t FitQueue(const NodeConfig& config, int64_t most) {
   return Bounded(config.memory_bytes / kQueueShare, most / 4, most);
 }

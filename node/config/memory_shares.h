@@ -22,6 +22,8 @@ int64_t FitCollections(const NodeConfig& config, int64_t least);
 // Of one Redis command. On its way to the disks it is in memory several times over.
 int64_t FitCommand(const NodeConfig& config, int64_t most);
 int64_t FitLargeCommands(const NodeConfig& config, int64_t usual);
+// Of the names that the cluster's clients have subscribed to.
+int64_t FitSubscriptions(const NodeConfig& config, int64_t usual);
 // Of one write buffer. The disk must have room for all of them when puts are still accepted.
 int64_t FitWriteBuffer(const NodeConfig& config, int64_t least);
 

@@ -188,6 +188,13 @@ constexpr ConfigKey kTuningSchema[] = {
      "The Redis commands above 8MiB of all clients together, until their replies. auto: 1/16 of the memory that the "
      "process may use, at least 32MiB.",
      FitLargeCommands},
+    {"limits.subscription_memory",
+     ConfigKind::kBytes,
+     [](NodeConfig& c) { return &c.node.subscription_bytes_max; },
+     {1 << 20, kConfigNoMax},
+     "The names of the channels and patterns that have subscribers anywhere in the cluster, which each node keeps. "
+     "auto: 1/128 of the memory that the process may use, up to 2GiB; but at least 128MiB, or 1/16 if that is less.",
+     FitSubscriptions},
     {"limits.flush_deletes",
      ConfigKind::kInteger,
      [](NodeConfig& c) { return &c.node.coordinator.flush_deletes_max; },

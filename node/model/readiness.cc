@@ -26,6 +26,9 @@ absl::Status CheckStartIsOver(const ReadinessFacts& facts) {
   }
   if (!facts.eras_compared)
     return absl::UnavailableError("this node is still asking its peers whether its data is old");
+  if (facts.copies_caches) {
+    return absl::UnavailableError("this node is copying its caches back: stop no other node until it is ready");
+  }
   return absl::OkStatus();
 }
 

@@ -35,9 +35,10 @@ struct ReadinessFacts {
 
   // Until the start is over:
   Duration uptime{0};
-  absl::Status service;       // why it serves no clients
-  bool eras_compared = true;  // it has asked its peers whether its disk is an old copy (P24)
-  std::string peer_address;   // where the others dial it
+  absl::Status service;        // why it serves no clients
+  bool eras_compared = true;   // it has asked its peers whether its disk is an old copy (P24)
+  bool copies_caches = false;  // it is getting the keys of its caches from the other owners
+  std::string peer_address;    // where the others dial it
   std::vector<Peer> peers;
 };
 

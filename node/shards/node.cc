@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordinator/own_commands/cache_refill.h"
 #include "coordinator/own_commands/expiry_sweep.h"
 #include "coordinator/watch/key_tracker.h"
 #include "core/base/check.h"
@@ -114,6 +115,7 @@ absl::Status Node::Start() {
   control().Post([this, ring] {
     if (options_.on_state) options_.on_state(ring);
     sweep_->UpdateRing(ring);
+    cache_refill_->UpdateRing(ring);
     swaps_->Look();
     splits_->Look();
     keeper_->Begin();
@@ -375,6 +377,7 @@ void Node::Adopt(const RingPtr& before, const RingPtr& ring) {
   channels_->UpdateRing(ring);
   tracker_->UpdateRing(ring);
   sweep_->UpdateRing(ring);
+  cache_refill_->UpdateRing(ring);
   gossip_->UpdateRing(ring);
   TellRecovering();
   leaves_->UpdateRing(ring);
@@ -413,6 +416,7 @@ void Node::CollectFigures(absl::AnyInvocable<void(NodeFigures)> done) {
         sum.keys = CountListedKeys(environment_.engine, ring()->state(), wall_ms);
         sum.tablet_bytes = MeasureTablets(environment_.engine, *ring(), self());
         sum.split = splits_->status();
+        sum.large_slots = splits_->LargeSlots();
         sum.figures.Add(splits_->metrics());
         StoreFigures store = environment_.engine.figures();
         for (const BucketKeys& keys : sum.keys) {

@@ -51,6 +51,7 @@
 namespace henge {
 
 class CacheCensus;
+class CacheRefill;
 class CommandLink;
 class ExpirySweep;
 class KeyCensus;
@@ -69,6 +70,7 @@ struct NodeOptions {
   size_t collection_bytes_max = size_t{64} << 20;
   size_t command_bytes_max = kLongJobBytesMax;
   size_t cache_bytes_max = size_t{64} << 20;
+  size_t subscription_bytes_max = kSubscribersBytesMax;
   uint64_t hint_bytes_max = uint64_t{1} << 30;  // as well
   BackgroundBudgetOptions background;           // of all shards together
   // Runs on the control loop for the state that the node starts with, and for each that it adopts.
@@ -210,6 +212,8 @@ class Node {
   // The partitions of which this node is an owner that answers no reads (P15). Partitions that it copies for a move
   // don't count, because their former owners answer these reads.
   size_t CountRecovering() const;
+  // As CacheRefill::IsCopying.
+  bool IsCopyingCaches() const;
 
   // Compares this node's records with those of all live peers now. Any thread.
   void CompareReplicas();
@@ -310,6 +314,7 @@ class Node {
   std::unique_ptr<CacheCensus> cache_census_;
   std::vector<std::unique_ptr<CommandLink>> command_links_;  // of each shard
   std::unique_ptr<ExpirySweep> sweep_;
+  std::unique_ptr<CacheRefill> cache_refill_;
   std::unique_ptr<KeyTracker> tracker_;
   std::unique_ptr<SwapDriver> swaps_;
   std::unique_ptr<SplitDriver> splits_;

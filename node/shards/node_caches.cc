@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "coordinator/census/cache_census.h"
+#include "coordinator/own_commands/cache_refill.h"
+#include "node/shards/command_link.h"
 #include "node/shards/node.h"
 #include "sequencer/cache/cache_holder.h"
 
@@ -24,6 +26,11 @@ void Node::StartCaches() {
   };
   cache_census_ = std::make_unique<CacheCensus>(environment_.shards[0].clock, replicas(), ask_shards);
   control_plane_.Register(ControlKind::kCaches, *cache_census_);
+  CommandLink& link = *command_links_.front();
+  cache_refill_ = std::make_unique<CacheRefill>(CacheRefill::Parts{
+      self(), environment_.shards[0], link, link.dispatcher(), [this](MemberId member) { return IsAlive(member); }});
 }
+
+bool Node::IsCopyingCaches() const { return cache_refill_->IsCopying(); }
 
 }  // namespace henge

@@ -14,23 +14,33 @@ struct DatabaseCount {
   RingPtr ring;
   int missing_shards = 0;
   absl::AnyInvocable<void(MemberSummary)> done;
-  std::map<BucketId, uint64_t> live = {};
+  std::map<BucketId, BucketKeys> sums = {};
 
-  void Finish(const std::vector<BucketKeys>& stored) {
-    for (const BucketKeys& keys : stored) live[keys.bucket] += keys.live;
+  void Add(const std::vector<BucketKeys>& counted) {
+    for (const BucketKeys& keys : counted) {
+      sums[keys.bucket].live += keys.live;
+      sums[keys.bucket].expiring.Add(keys.expiring);
+    }
+  }
+  void Finish() {
     MemberSummary summary;
     for (const Bucket& bucket : ring->state().buckets) {
-      if (bucket.redis_db.has_value()) summary.keys.push_back({bucket.id, live[bucket.id]});
+      if (!bucket.redis_db.has_value()) continue;
+      summary.keys.push_back({bucket.id, sums[bucket.id].live});
+      summary.expiries.of_keys.push_back(sums[bucket.id].expiring);
     }
     std::exchange(done, nullptr)(std::move(summary));
   }
 };
 
-std::vector<MemberSummary::Keys> CountCachedKeys(Shard& shard, const ClusterState& state) {
-  std::vector<MemberSummary::Keys> all;
+std::vector<BucketKeys> CountCachedKeys(Shard& shard, const ClusterState& state) {
+  std::vector<BucketKeys> all;
   for (const Bucket& bucket : state.buckets) {
-    if (!bucket.redis_db.has_value() || !bucket.cache.has_value()) continue;
-    all.push_back({bucket.id, shard.caches().Answer({bucket.id}).count});
+    const HeldCache* const cache = bucket.redis_db.has_value() ? shard.caches().Of(bucket.id) : nullptr;
+    if (cache == nullptr) continue;
+    all.push_back({.bucket = bucket.id,
+                   .live = cache->table.listed_size(),
+                   .expiring = cache->table.CountExpiring(shard.caches().now())});
   }
   return all;
 }
@@ -38,11 +48,12 @@ std::vector<MemberSummary::Keys> CountCachedKeys(Shard& shard, const ClusterStat
 // An acknowledged write reaches the store's counts only once its batch is applied, so it waits briefly for that.
 void CountDatabases(Node* node, const NodeEnvironment* environment, absl::AnyInvocable<void(MemberSummary)> done) {
   const auto count = std::make_shared<DatabaseCount>(DatabaseCount{node->ring(), node->shard_count(), std::move(done)});
-  const auto add = [count, environment](const std::vector<MemberSummary::Keys>& cached) {
-    for (const MemberSummary::Keys& keys : cached) count->live[keys.bucket] += keys.live;
+  const auto add = [count, environment](const std::vector<BucketKeys>& cached) {
+    count->Add(cached);
     if (--count->missing_shards > 0) return;
     const int64_t now_ms = environment->shards[0].clock.WallNow().time_since_epoch().count();
-    count->Finish(CountListedKeys(environment->engine, count->ring->state(), now_ms));
+    count->Add(CountListedKeys(environment->engine, count->ring->state(), now_ms));
+    count->Finish();
   };
   const MonotonicTime deadline = environment->shards[0].clock.Now() + kSummaryPatience / 2;
   for (int i = 0; i < node->shard_count(); ++i) {
@@ -58,7 +69,8 @@ void CountDatabases(Node* node, const NodeEnvironment* environment, absl::AnyInv
 
 void Node::StartChannels() {
   const auto is_dead = [this](MemberId member) { return gossip_->liveness()->Of(member) == Liveness::kDead; };
-  channels_ = std::make_unique<ChannelHub>(self(), environment_.shards[0], ring(), is_dead);
+  channels_ =
+      std::make_unique<ChannelHub>(self(), environment_.shards[0], ring(), is_dead, options_.subscription_bytes_max);
   control_plane_.Register(ControlKind::kChannels, *channels_);
   channels_->questions().CountKeysWith(std::bind_front(&CountDatabases, this, &environment_));
   for (const std::unique_ptr<Shard>& shard : shards_) {

@@ -1,8 +1,10 @@
 // Connects the command dispatchers of a node with its shards and the cluster state.
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <utility>
 
+#include "coordinator/own_commands/cache_refill.h"
 #include "coordinator/own_commands/expiry_sweep.h"
 #include "coordinator/own_commands/own_commands.h"
 #include "coordinator/watch/key_tracker.h"
@@ -21,17 +23,27 @@ absl::Status UnlessMadeAlready(const absl::Status& status) {
 }
 
 // A count is an estimate anyway while owners are away, so it is given even if batches stay pending.
-Task<KeyTotals> CountKeysHere(Node* node, const NodeEnvironment* environment, BucketId id, MonotonicTime deadline) {
+Task<HeldKeys> CountKeysHere(Node* node, const NodeEnvironment* environment, BucketId id, MonotonicTime deadline) {
   const RingPtr ring = node->ring();
-  if (const Bucket* const bucket = ring->state().FindBucket(id); bucket != nullptr && bucket->typed) {
-    [[maybe_unused]] const std::vector<PartitionId> pending =
-        co_await node->pending_batches().AwaitApplied(&bucket->tablets, deadline);
-  }
+  const Bucket* const bucket = ring->state().FindBucket(id);
+  std::vector<PartitionId> pending;
+  if (bucket != nullptr && bucket->typed)
+    pending = co_await node->pending_batches().AwaitApplied(&bucket->tablets, deadline);
   const int64_t now_ms = environment->shards[0].clock.WallNow().time_since_epoch().count();
-  for (const BucketKeys& keys : CountListedKeys(environment->engine, node->ring()->state(), now_ms)) {
-    if (keys.bucket == id) co_return KeyTotals{keys.live, keys.records};
+  const std::vector<BucketKeys> all = CountListedKeys(environment->engine, node->ring()->state(), now_ms);
+  const auto found = std::ranges::find(all, id, &BucketKeys::bucket);
+  const BucketKeys whole = found == all.end() ? BucketKeys() : *found;
+  HeldKeys held{.totals = {whole.live, whole.records}};
+  // A shared bucket hides keys that its store counts, such as those of another site's half-applied transaction.
+  if (bucket == nullptr || !bucket->typed || bucket->shared() || node->ring() != ring) co_return held;
+  for (const Tablet& tablet : bucket->tablets.listed()) {
+    const PartitionId partition = tablet.partition;
+    if (!ring->IsOwner(partition, node->self()) || node->recovering().contains(partition)) continue;
+    const BucketKeys keys =
+        bucket->tablets.is_together() ? whole : environment->engine.CountKeysIn(id, partition, now_ms);
+    if (!keys.estimated && std::ranges::count(pending, partition) == 0) held.exact[partition] = keys.live;
   }
-  co_return KeyTotals();
+  co_return held;
 }
 
 // Each part of the answer goes back to the loop of `home`.
@@ -150,6 +162,7 @@ void Node::DrainCommands(Closure idle) {
   };
   control().Post([this] {
     sweep_->Stop();
+    cache_refill_->Stop();
     swaps_->Stop();
     splits_->Stop();
   });

@@ -93,6 +93,7 @@ std::vector<BucketKeys> CountListedKeys(const StoreEngine& engine, const Cluster
       const BucketKeys part = engine.CountKeysIn(bucket->id, tablet.partition, now_ms);
       keys.records += part.records;
       keys.live += part.live;
+      keys.expiring.Add(part.expiring);
       keys.estimated = keys.estimated || part.estimated;
     }
   }

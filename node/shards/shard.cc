@@ -444,6 +444,7 @@ NodeFigures Shard::Figures() {
   HintFigures hints = hint_figures();
   figures.figures.Add(coordinator_->figures());
   figures.figures.Add(sequencer_->metrics());
+  sequencer_->AddBucketMetrics(&figures.figures);
   caches().AddMetrics(&figures.figures);
   if (dispatcher_ != nullptr) figures.hot_keys = dispatcher_->hot_keys().Read(clock_.Now());
   figures.figures.Add(replica_->figures());

@@ -3,6 +3,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <sstream>
@@ -41,6 +42,7 @@ ProcessUsage ReadProcessUsage() {
     const auto page_bytes = static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
     usage.resident_bytes = resident_pages * page_bytes;
     usage.virtual_bytes = total_pages * page_bytes;
+    usage.machine_bytes = static_cast<uint64_t>(std::max(sysconf(_SC_PHYS_PAGES), 0L)) * page_bytes;
   }
   rusage times{};
   if (getrusage(RUSAGE_SELF, &times) == 0) {
@@ -48,6 +50,7 @@ ProcessUsage ReadProcessUsage() {
       return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_usec) * 1e-6;
     };
     usage.cpu_seconds = seconds(times.ru_utime) + seconds(times.ru_stime);
+    usage.peak_resident_bytes = std::max(static_cast<uint64_t>(times.ru_maxrss) << 10, usage.resident_bytes);
   }
   usage.start_time_seconds = ReadStartTime();
   return usage;

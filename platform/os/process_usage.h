@@ -11,6 +11,8 @@ struct ProcessUsage {
   double cpu_seconds = 0;
   double start_time_seconds = 0;  // since the epoch
   uint64_t virtual_bytes = 0;     // of addresses
+  uint64_t peak_resident_bytes = 0;
+  uint64_t machine_bytes = 0;  // all of its memory
 };
 
 ProcessUsage ReadProcessUsage();

@@ -316,7 +316,7 @@ void JobKeyspace::Write(LoadedKey& key, absl::FunctionRef<void()> change) {
   changed_bytes_ -= static_cast<int64_t>(key.BatchBytes());
   change();
   changed_bytes_ += static_cast<int64_t>(key.BatchBytes());
-  if (length_ == RunLength::kLong && ++writes_ % kWritesBetweenPauses == 0) Pause();
+  if (++writes_ % kWritesBetweenPauses == 0 && length_ == RunLength::kLong) Pause();
 }
 
 LoadedKey& JobKeyspace::Held(std::string_view key) {
@@ -406,6 +406,7 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
       if (found.type() != KeyType::kNone) found.Delete(write_);
       if (found.head.newest == 0) found.head.born = tenure_.FloorOf(bucket_->id);
       found.Create(write_, type, expires_at_ms);
+      found.created_in = run_;
     }
     if (is_cache() && found.collection != nullptr) found.collection->KeepSingleCopies();
     change(found);
@@ -448,29 +449,6 @@ std::optional<KeyUse> JobKeyspace::UseOf(std::string_view key) {
   if (found.use.is_known()) return found.use;
   if (is_cache()) return KeyUse::Of(now_ms() - int64_t{1000} * HistoryOf(key).idle_s, /*frequency=*/0);
   return KeyUse::Of(static_cast<int64_t>(found.head.newest >> HybridClock::kLogicalBits), /*frequency=*/0);
-}
-
-// Odd for a key that exists. A merge may bring a write with an older stamp, so all writers count.
-int64_t JobKeyspace::VersionOf(std::string_view key) {
-  const LoadedKey& found = Read(key);
-  const Head& head = Held(key).head;
-  // Keys of two databases may have equal stamps, and SWAPDB has to change the version all the same (T63).
-  const uint64_t salt = bucket_->exchange == 0 ? 0 : Hash64("exchange", bucket_->exchange);
-  if (is_cache()) {
-    const uint64_t hash = Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas ^ salt);
-    return found.type() == KeyType::kNone ? 0 : static_cast<int64_t>(hash >> 1 | 1);
-  }
-  if (found.type() == KeyType::kNone) return static_cast<int64_t>(head.created.first << 2 >> 1);
-  uint64_t sum =
-      head.newest + head.expiry.first + (found.collection == nullptr ? 0 : found.collection->members().size());
-  for (const auto& [writer, stamp] : head.seen) sum = Hash64("writer", sum) + stamp;
-  return static_cast<int64_t>(Hash64("version", sum ^ salt) >> 1 | 1);
-}
-
-// The erasure of a tombstone is no change.
-bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
-  const int64_t present = VersionOf(key);
-  return present != version && !(present == 0 && version % 2 == 0);
 }
 
 void JobKeyspace::Publish(ChannelMessage message) {

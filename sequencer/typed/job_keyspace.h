@@ -77,6 +77,9 @@ class JobKeyspace final : public Keyspace {
   bool CrossedSlots(std::span<const CommandWords> commands) const;
   std::string_view command_name() const { return first_call_ == nullptr ? "" : first_call_->name; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
+  bool HasCreated(const LoadedKey& key) const { return key.created_in == run_; }
+  // Whether a write of the run may let a blocked command end.
+  bool may_serve_waiters() const { return writes_ > quiet_writes_; }
   bool wrote() const { return !undo_.empty() || flushes_; }
   // Whether the siblings of its shared keys are to be joined. The first site's reaper asks for that with WATCH (S26).
   bool joins_siblings() const { return call_ == "watch" && ring_->state().sites.is_first(); }
@@ -142,6 +145,10 @@ class JobKeyspace final : public Keyspace {
   void SetFieldExpiry(std::string_view key, std::string_view name, int64_t expires_at_ms) override;
   Origin OriginOfNextWrite(std::string_view key) override;
   bool marks_streams() const override { return tenure_.alone() && ring_->state().level >= kLevelOfStreamMarks; }
+  bool keeps_consumer_times() const override {
+    return (others_write() ? ring_->state().sites.level : ring_->state().level) >= kLevelOfConsumerTimes;
+  }
+  void NoteQuietWrite() override { ++quiet_writes_; }
   bool shares_streams() const override { return others_write() && ring_->state().sites.level >= kLevelOfOwedEntries; }
   int64_t sites_exchanged_until_ms() const override {
     return others_write() ? tenure_.core.reaping.sites_exchanged_until_ms : INT64_MAX;
@@ -202,6 +209,13 @@ class JobKeyspace final : public Keyspace {
   bool Resume(absl::Status may_go_on);
   void UseBucket(const Bucket* bucket);
 
+  // ---- Versions, in job_keyspace_versions.cc.
+  // Returns the version under WatchUse::kVersion.
+  int64_t PlainVersionOf(std::string_view key);
+  // Both need a key that is absent, and leave its name in `name_`.
+  AbsentVersion AbsentVersionOf(std::string_view key);
+  bool MayHaveExisted(std::string_view key, const AbsentVersion& watched);
+
   // ---- Shared buckets, in job_keyspace_sites.cc.
   static BucketUse UseOfCommand(const CommandSpec& command);
   // Aborts unless the selected database allows that at this site (S4).
@@ -257,6 +271,7 @@ class JobKeyspace final : public Keyspace {
   ColdKeyLoader load_;
   uint64_t news_;  // of the loaded keys, at the last pause
   size_t writes_ = 0;
+  size_t quiet_writes_ = 0;  // of those
   uint64_t hits_ = 0;
   uint64_t misses_ = 0;
   int64_t unevictable_growth_ = 0;

@@ -102,7 +102,9 @@ std::shared_ptr<void> JobKeyspace::CloseCache(const SequencedRequest& request) {
     const uint64_t flushed_at = tenure_.caches.Flush(first_bucket_->id);
     for (const Use& use : used_) use.key->flushed_at = flushed_at;
   }
-  for (const Use& use : used_) tenure_.caches.Close(use.key, {use.key->read_in == run_, HasWritten(*use.key), mutates});
+  const bool resends = job_.watch_use == WatchUse::kRefill;
+  for (const Use& use : used_)
+    tenure_.caches.Close(use.key, {use.key->read_in == run_, HasWritten(*use.key), mutates, resends});
   cache_->metrics.hits += hits_ * request.readers;
   cache_->metrics.misses += misses_ * request.readers;
   if (refused_) ++cache_->metrics.refusals;

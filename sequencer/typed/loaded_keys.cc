@@ -79,6 +79,7 @@ void LoadedKeys::OnOwnWrite(const RecordKey& key, uint64_t minter, const std::op
 }
 
 bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
+  if (!record.empty()) absent_.Forget(key);
   const std::optional<Found> found = FindOfRecord(key);
   if (!found.has_value()) return !record.empty();
   LoadedKey& loaded = **found->place;
@@ -99,6 +100,7 @@ bool LoadedKeys::OnWrite(const RecordKey& key, const Object& record) {
 }
 
 void LoadedKeys::NoteArrival(const RecordKey& key) {
+  absent_.Forget(key);
   arrivals_.emplace_back(NewMark(), key);
   arrival_bytes_ += kLinkBytes + key.key.size();
   for (; arrival_bytes_ > kArrivalBytesMax; arrivals_.pop_front()) {
@@ -136,6 +138,22 @@ void LoadedKeys::Recount(LoadedKey& key) {
 void LoadedKeys::Unload(const RecordKey& key) {
   const std::optional<Found> found = FindOfRecord(key);
   if (found.has_value() && found->place->use_count() == 1) Drop(found->place);
+}
+
+bool LoadedKeys::UnloadAll(absl::FunctionRef<bool(const RecordKey&)> is_unwanted) {
+  bool is_complete = true;
+  for (Group* const group : {&whole_, &paged_, &cached_}) {
+    for (auto next = group->order.begin(); next != group->order.end();) {
+      const auto place = next++;
+      if (!is_unwanted((*place)->key)) continue;
+      if (place->use_count() == 1) {
+        Drop(place);
+      } else {
+        is_complete = false;
+      }
+    }
+  }
+  return is_complete;
 }
 
 void LoadedKeys::Trim() {

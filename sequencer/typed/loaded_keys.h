@@ -21,8 +21,9 @@
 #include "redis/model/types/cache_marks.h"
 #include "redis/model/types/key_use.h"
 #include "redis/model/types/typed_key.h"
+#include "sequencer/model/absent_keys.h"
 #include "sequencer/model/cache/cache_entry.h"
-#include "sequencer/typed/collection_memory.h"
+#include "sequencer/model/collection_memory.h"
 
 namespace henge {
 
@@ -53,6 +54,7 @@ struct LoadedKey : TypedKey {
   uint64_t read_in = 0;
   uint64_t used_in = 0;
   uint64_t saved_in = 0;
+  uint64_t created_in = 0;
   KeyUse use;
   // Of LoadedKeys.
   size_t counted_bytes = 0;
@@ -96,6 +98,8 @@ class LoadedKeys {
   void Trim();
   // Unless it is in use.
   void Unload(const RecordKey& key);
+  // Unloads the keys for which `is_unwanted` holds. Returns false if some of them are in use, and so have stayed.
+  bool UnloadAll(absl::FunctionRef<bool(const RecordKey&)> is_unwanted);
 
   // No collection grows beyond this. But a merge may pass it, so a load gives up only some way above it.
   size_t collection_bytes_max() const { return memory_->bytes_max; }
@@ -103,6 +107,9 @@ class LoadedKeys {
   size_t command_bytes_max() const { return memory_->command_bytes_max; }
   // Whether a job may use it. Of a collection that is too large, that may use only the head.
   bool IsLoaded(const LoadedKey& key) const { return key.ready && (key.complete() || IsTooLarge(key)); }
+
+  // Whoever creates a key, or gets a record that may have, makes this table forget it.
+  AbsentKeys& absent() { return absent_; }
 
   void ForEach(absl::FunctionRef<void(const LoadedKey&)> visit) const;
   size_t bytes() const { return whole_.bytes + paged_.bytes + cached_.bytes; }
@@ -152,6 +159,7 @@ class LoadedKeys {
   std::deque<std::pair<uint64_t, RecordKey>> arrivals_;  // with their marks, ascending
   size_t arrival_bytes_ = 0;
   uint64_t last_forgotten_arrival_ = 0;
+  AbsentKeys absent_;
   const LoadedKey* largest_ = nullptr;
   Group whole_;  // each is one record
   Group paged_;

@@ -327,7 +327,7 @@ void TenureCaches::Close(const LoadedKeyPtr& key, Usage usage) {
   // The others may hold a key that a write has found absent, and it must not come back (T27).
   const bool changes = usage.written || (usage.by_mutation && !exists);
   key->is_new = key->is_new || changes;
-  if (changes || (exists && key->ballot < restarted_at_)) tenure_.AddKey(key, /*stores=*/false);
+  if (changes || (exists && (usage.resent || key->ballot < restarted_at_))) tenure_.AddKey(key, /*stores=*/false);
   CacheHolder& holder = tenure_.core.voter.caches();
   CacheTable& table = holder.Of(key->key.bucket)->table;
   CacheEntry* const entry = exists && (usage.read || changes) ? table.Find(tenure_.partition(), key->key.key) : nullptr;

@@ -39,6 +39,7 @@ class TenureCaches {
     bool read = false;
     bool written = false;
     bool by_mutation = false;
+    bool resent = false;  // an owner lacks the key
   };
   void Close(const LoadedKeyPtr& key, Usage usage);
   // Deletes all keys of a cache in this partition, with the open batch (T27). Returns the `flushed_at` of the keys that

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/runtime/timer_await.h"
 #include "sequencer/model/swaps/exchange_changes.h"
 #include "sequencer/model/swaps/swap_changes.h"
 #include "sequencer/typed/typed_sequencer.h"
@@ -14,6 +15,8 @@ namespace {
 constexpr size_t kBytesOfChangedRecord = 4096;
 // While a throttle limits the writes, a job takes so many commands of a pipeline.
 constexpr size_t kThrottledCommandsMax = WriteThrottle::kSmallRecordsMax / 2;
+// The last batches of a tablet keep their keys for a while.
+constexpr Duration kUnloadPause = std::chrono::seconds(1);
 
 Task<void> TellEnd(Endings endings, absl::AnyInvocable<void(absl::Status)> done) {
   absl::Status status;
@@ -68,6 +71,20 @@ Duration TypedSequencer::DelayOfWriter(const Job& job, const JobKeyspace& keys) 
   if (copies_ == nullptr || copies_->empty()) return for_reaping;
   const Duration for_record = copies_->DelayOf(core_.ring->state(), job.call->key, core_.env.clock.Now());
   return std::max(for_reaping, static_cast<int64_t>(records) * for_record);
+}
+
+void TypedSequencer::UnloadDropped() {
+  if (keys_.bytes() > 0 && !std::exchange(unloads_, true)) tasks_.Spawn(UnloadUntilNoneIsLeft());
+}
+
+Task<void> TypedSequencer::UnloadUntilNoneIsLeft() {
+  const auto is_dropped = [this](const RecordKey& key) {
+    return core_.ring->state().IsDropped(key.bucket, key.partition);
+  };
+  for (bool is_complete = false; !is_complete && !core_.draining; is_complete = keys_.UnloadAll(is_dropped)) {
+    co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kUnloadPause);
+  }
+  unloads_ = false;
 }
 
 void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {

@@ -16,6 +16,7 @@
 
 #include "redis/command_spec.h"
 #include "sequencer/model/batch_log.h"
+#include "sequencer/model/bucket_work.h"
 #include "sequencer/model/swaps/copy_tracker.h"
 #include "sequencer/model/swaps/cross_slot_log.h"
 #include "sequencer/typed/batch_events.h"
@@ -40,6 +41,8 @@ class TypedSequencer {
   // Sends away the waiters of the partitions that this node has stopped serving. If a bucket has gone, all ask again,
   // and so find its successor at once.
   void CheckWaiters(bool bucket_has_gone = false);
+  // Frees the memory of the keys in dropped buckets and former tablets, in the background.
+  void UnloadDropped();
 
   void OnWrite(const RecordKey& key, const Object& record);
   void OnArrival(const RecordKey& key, const Object& record);
@@ -50,6 +53,7 @@ class TypedSequencer {
   // OK once this node has the partition's newest term, and no batch of an earlier one is in doubt.
   void AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
   void HeedCopies(CopyTracker* copies) { copies_ = copies; }
+  BucketWork& work() { return work_; }
   CrossSlotLog& cross_slot_log() { return cross_slot_log_; }
   TenureBook& tenures() { return tenures_; }
   size_t loaded_bytes() const { return keys_.bytes(); }
@@ -110,6 +114,7 @@ class TypedSequencer {
   absl::Status CheckThrottle(Job* job, const JobKeyspace& keys) const;
   // Returns how many of its commands a run may begin.
   size_t CommandsMax(const Job& job) const;
+  Task<void> UnloadUntilNoneIsLeft();
   Task<void> Settle(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
 
   // ---- The timers of expiries, in typed_expiry.cc.
@@ -161,7 +166,9 @@ class TypedSequencer {
   std::map<ExpiringPlace, std::deque<std::string>> expiring_;
   BatchEvents events_{core_};
   CrossSlotLog cross_slot_log_;
+  BucketWork work_;
   CopyTracker* copies_ = nullptr;
+  bool unloads_ = false;        // UnloadUntilNoneIsLeft runs
   bool runs_long_job_ = false;  // one at a time, which bounds their memory
   Endings awaiting_long_turn_;
   TaskScope tasks_;  // last: its frames go before what they refer to

@@ -177,7 +177,7 @@ void TypedSequencer::TellLines(Job* job, const JobKeyspace& keys, const JobResul
   for (const JobKeyspace::Use& use : keys.used()) {
     if (!lines_.IsAwaited(use.key->key)) continue;
     TimeExpiry(use, job->now_ms);
-    if (!keys.HasWritten(*use.key)) continue;
+    if (!keys.HasWritten(*use.key) || !keys.may_serve_waiters()) continue;
     lines_.OnChange(use.key->key, job->claimant());
     if (!job->commands().wait.has_value()) job->served.push_back(lines_.AwaitServed(use.key->key));
   }

@@ -60,6 +60,7 @@ std::vector<BucketKeys> KeyCounts::At(int64_t now_ms) const {
       const double share = passing ? static_cast<double>(left) / static_cast<double>(kind.slot_width_ms()) : 1.0;
       const auto live = static_cast<uint64_t>(std::llround(static_cast<double>(count) * share));
       keys.live += live;
+      keys.expiring.Add({live, static_cast<uint64_t>(left - std::min(left, kind.slot_width_ms()) / 2)});
       keys.undecided += count - std::min(count, live);
     }
     all.push_back(keys);

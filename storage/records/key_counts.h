@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "core/base/ids.h"
+#include "core/model/versions/expiring_keys.h"
 #include "core/model/versions/key_kind.h"
 
 namespace henge {
@@ -30,12 +31,13 @@ struct KeyChange {
 // The keys of one bucket at some instant.
 struct BucketKeys {
   BucketId bucket;
-  uint64_t records = 0;    // including those whose values are deleted or expired
-  uint64_t live = 0;       // with a value
-  bool estimated = false;  // some values are about to expire
-  uint64_t bytes = 0;      // of the records with their keys, before compression. Only a tablet has this count
-  uint64_t cleared = 0;    // the dead records that were erased or written again since the counts were loaded
-  uint64_t undecided = 0;  // those that `live` leaves out by its estimate, though they may not have expired yet
+  uint64_t records = 0;        // including those whose values are deleted or expired
+  uint64_t live = 0;           // with a value
+  bool estimated = false;      // some values are about to expire
+  uint64_t bytes = 0;          // of the records with their keys, before compression. Only a tablet has this count
+  uint64_t cleared = 0;        // the dead records that were erased or written again since the counts were loaded
+  uint64_t undecided = 0;      // those that `live` leaves out by its estimate, though they may not have expired yet
+  ExpiringKeys expiring = {};  // of `live`
 };
 
 class KeyCounts {

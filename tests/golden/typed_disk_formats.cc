@@ -237,6 +237,18 @@ std::string SplittingState() {
   return state.Encode();
 }
 
+std::string StateWithUnevenSplit() {
+  ClusterState state = *ClusterState::Decode(SplittingState());
+  state.level = kLevelOfUnevenSplits;
+  for (Bucket& bucket : state.buckets) {
+    if (bucket.tablets.split() == nullptr) continue;
+    TabletSplit split = *bucket.tablets.split();
+    split.middle = 7;
+    bucket.tablets = bucket.tablets.WithSplit(split);
+  }
+  return state.Encode();
+}
+
 std::string StateWithSplitsPaused() {
   return PauseSplits(*ClusterState::Decode(SplittingState()), /*paused=*/true)->Encode();
 }
@@ -326,6 +338,11 @@ constexpr GoldenFormat kFormats[] = {
     {"stream-facts", Facts, DecodeAndEncode<StreamFacts>},
     {"stream-group", Cursor, DecodeAndEncode<GroupCursor>},
     {"stream-consumer", [] { return EncodeSeenTime(kNowMs); }, SeenTimeAgain},
+    {"stream-consumer-times",
+     [] {
+       return ConsumerTimes{kNowMs, ConsumerTimes::kNever}.Encode();
+     },
+     [](const std::string& bytes) -> absl::StatusOr<std::string> { return ConsumerTimes::Decode(bytes).Encode(); }},
     {"stream-entry", EntryFields, EntryFieldsAgain},
     {"stream-pending", Pending, PendingAgain},
     {"state-typed", TypedState, DecodeAndEncode<ClusterState>},
@@ -334,6 +351,7 @@ constexpr GoldenFormat kFormats[] = {
     {"state-swaps", SwappingState, DecodeAndEncode<ClusterState>},
     {"state-tablets", StateWithTablets, DecodeAndEncode<ClusterState>},
     {"state-split", SplittingState, DecodeAndEncode<ClusterState>},
+    {"state-uneven-split", StateWithUnevenSplit, DecodeAndEncode<ClusterState>},
     {"state-splits-paused", StateWithSplitsPaused, DecodeAndEncode<ClusterState>},
     {"state-exchanges", StateWithExchanges, DecodeAndEncode<ClusterState>},
     {"tablet-counts", TabletCountsNote, MadeAgain<TabletCountsNote>},

@@ -229,6 +229,13 @@ std::string NoTouchJob() {
       .Encode();
 }
 
+std::string RefillJob() {
+  return CommandJob{.databases = {{0, BucketId(2), Role::kRead}},
+                    .commands = {CommandWords{"watch", "k"}},
+                    .watch_use = WatchUse::kRefill}
+      .Encode();
+}
+
 absl::StatusOr<std::string> MemberSummaryAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const MemberSummary summary, DecodeMessage<MemberSummary>(bytes, "a summary"));
   return EncodeMessage(summary);
@@ -473,6 +480,7 @@ constexpr GoldenFormat kFormats[] = {
     {"job-long", LongJob, DecodeAndEncode<CommandJob>},
     {"job-result-selection", SelectingResult, DecodeAndEncode<JobResult>},
     {"job-no-touch", NoTouchJob, DecodeAndEncode<CommandJob>},
+    {"job-refill", RefillJob, DecodeAndEncode<CommandJob>},
     {"channel-subscribers", NewsOfSubscribers, ChannelCallAgain},
     {"member-summary", SummaryOfMember, MemberSummaryAgain},
     {"swap-call", SwapQuestion, DecodeAndEncode<SwapCall>},

@@ -17,6 +17,7 @@ constexpr uint8_t kSelectedListing = 3;
 constexpr uint8_t kNeedsSelectedListing = 4;
 // Added to the byte that tells the protocol.
 constexpr uint8_t kNoTouchFlag = 2;
+constexpr uint8_t kWatchUseFactor = 4;
 // Added to the byte that tells a transaction.
 constexpr uint8_t kLongJobFlag = 2;
 constexpr uint8_t kCutJobFlag = 4;
@@ -116,7 +117,8 @@ size_t CommandJob::Bytes() const {
 
 void CommandJob::Write(ByteWriter* out) const {
   out->Byte(kJobFormat);
-  out->Byte((protocol == RespVersion::kThree ? 1 : 0) + (no_touch ? kNoTouchFlag : 0));
+  out->Byte((protocol == RespVersion::kThree ? 1 : 0) + (no_touch ? kNoTouchFlag : 0) +
+            kWatchUseFactor * static_cast<uint8_t>(watch_use));
   out->Byte((transaction ? 1 : 0) + (is_long ? kLongJobFlag : 0) + (cut.empty() ? 0 : kCutJobFlag));
   if (!cut.empty()) out->String(cut);
   out->Varint(databases.size());
@@ -148,9 +150,10 @@ void CommandJob::Write(ByteWriter* out) const {
 
 void CommandJob::Read(ByteReader* in) {
   if (in->Byte() != kJobFormat) in->Fail();
-  const uint64_t client = in->VarintUpTo(1 + kNoTouchFlag);
+  const uint64_t client = in->VarintUpTo(1 + kNoTouchFlag + kWatchUseFactor * static_cast<uint8_t>(WatchUse::kRefill));
   protocol = client % kNoTouchFlag == 1 ? RespVersion::kThree : RespVersion::kTwo;
-  no_touch = client >= kNoTouchFlag;
+  no_touch = (client & kNoTouchFlag) != 0;
+  watch_use = static_cast<WatchUse>(client / kWatchUseFactor);
   const uint64_t form = in->VarintUpTo(kLongJobFlag + kCutJobFlag);
   transaction = form % kLongJobFlag == 1;
   is_long = (form & kLongJobFlag) != 0;

@@ -51,6 +51,13 @@ struct KeyVersion {
   bool operator==(const KeyVersion&) const = default;
 };
 
+// What the WATCH commands of a job are for. Each returns the key's version.
+enum class WatchUse : uint8_t {
+  kVersion = 0,      // nothing else
+  kTransaction = 1,  // the version of an absent key also tells whether the key has come and gone since
+  kRefill = 2,       // a cache sends the key to all its owners again
+};
+
 class ClientPresence;
 class ClientWait;
 struct SlotShare;
@@ -70,6 +77,7 @@ struct CommandRequest {
   std::shared_ptr<const SlotShare> slots = {};
   std::shared_ptr<const ClientPresence> client = {};  // may be null
   bool no_touch = false;                              // its keys don't count as used (CLIENT NO-TOUCH)
+  WatchUse watch_use = WatchUse::kTransaction;
 };
 
 struct CommandReply {
@@ -157,6 +165,7 @@ struct CommandJob {
   bool is_long = false;              // likewise, or with a transaction
   std::string cut = {};              // in place of commands: a CutPart from another site (sites/model/link_message.h)
   bool no_touch = false;             // as in CommandRequest
+  WatchUse watch_use = WatchUse::kVersion;
 
   bool operator==(const CommandJob&) const = default;
   // About what Encode() would give.

@@ -74,40 +74,80 @@ void InfoOfClients(InfoPage& page) {
            page.OfAllMembers(&MemberSummary::subscribed_clients, page.port.node.channels().figures().subscribers));
 }
 
+// Adds the number, and its form for people.
+void AddMemory(InfoPage& page, const char* name, uint64_t bytes) {
+  constexpr double kUnitFactor = 1024;
+  page.Add(name, bytes);
+  std::string text = absl::StrCat(bytes, "B");
+  auto value = static_cast<double>(bytes);
+  for (const char* unit = "KMGT"; *unit != '\0' && value >= kUnitFactor; ++unit) {
+    value /= kUnitFactor;
+    text = absl::StrFormat("%.2f%c", value, *unit);
+  }
+  page.Add(absl::StrCat(name, "_human"), text);
+}
+
 void InfoOfMemory(InfoPage& page) {
-  const uint64_t resident = ReadProcessUsage().resident_bytes;
-  page.Add("used_memory", resident);
-  page.Add("used_memory_human", absl::StrFormat("%.2fM", static_cast<double>(resident) / (1 << 20)));
-  page.Add("used_memory_rss", resident);
+  const ProcessUsage usage = ReadProcessUsage();
+  const uint64_t peak = std::max<uint64_t>(usage.peak_resident_bytes, 1);
+  AddMemory(page, "used_memory", usage.resident_bytes);
+  AddMemory(page, "used_memory_rss", usage.resident_bytes);
+  AddMemory(page, "used_memory_peak", peak);
+  page.Add("used_memory_peak_perc",
+           absl::StrFormat("%.2f%%", 100 * static_cast<double>(usage.resident_bytes) / static_cast<double>(peak)));
+  AddMemory(page, "total_system_memory", usage.machine_bytes);
+  page.Add("mem_fragmentation_ratio", "1.00");  // by its definition, used_memory_rss to used_memory
   page.Add("used_memory_scripts", page.port.scripts.bytes());
   page.Add("number_of_cached_scripts", page.port.scripts.count());
   page.Add("used_memory_caches", page.node.figures.Of("henge_cache_bytes"));
-  page.Add("maxmemory", page.session.SelectedCache().bytes_max);
+  AddMemory(page, "maxmemory", page.session.SelectedCache().bytes_max);
   page.Add("maxmemory_policy", NameOf(page.session.SelectedCache().eviction));
 }
 
-// The store's write-ahead log stands for the append-only file.
+// The store's write-ahead log stands for the append-only file. No change waits for a snapshot, so the last one is as
+// new as LASTSAVE says.
 void InfoOfPersistence(InfoPage& page) {
+  const char* const status = page.node.store_health.ok() ? "ok" : "err";
   page.Add("loading", 0);
+  page.Add("async_loading", 0);
+  page.Add("rdb_changes_since_last_save", 0);
+  page.Add("rdb_bgsave_in_progress", 0);
+  page.Add("rdb_last_save_time", page.port.clock.WallNow().time_since_epoch() / std::chrono::seconds(1));
+  page.Add("rdb_last_bgsave_status", status);
+  page.Add("rdb_last_bgsave_time_sec", -1);
+  page.Add("rdb_current_bgsave_time_sec", -1);
+  page.Add("rdb_saves", 0);
   page.Add("aof_enabled", 1);
-  page.Add("aof_last_write_status", page.node.store_health.ok() ? "ok" : "err");
+  page.Add("aof_rewrite_in_progress", 0);
+  page.Add("aof_rewrite_scheduled", 0);
+  page.Add("aof_last_rewrite_time_sec", -1);
+  page.Add("aof_current_rewrite_time_sec", -1);
+  page.Add("aof_last_bgrewrite_status", status);
+  page.Add("aof_last_write_status", status);
 }
 
 void InfoOfStats(InfoPage& page) {
   const ChannelFigures& channels = page.port.node.channels().figures();
   page.Add("total_connections_received", page.Counted(&RespFigures::accepted));
   page.Add("total_commands_processed", page.Counted(&RespFigures::commands));
+  const PortRates rates = page.port.stats.Rates(page.port.clock.Now());
+  page.Add("instantaneous_ops_per_sec", static_cast<uint64_t>(rates.commands));
+  page.Add("instantaneous_input_kbps", absl::StrFormat("%.2f", rates.received_bytes / (1 << 10)));
+  page.Add("instantaneous_output_kbps", absl::StrFormat("%.2f", rates.sent_bytes / (1 << 10)));
+  page.Add("rejected_connections", page.node.figures.Of("henge_connections_refused_total"));
   page.Add("total_net_input_bytes", page.Counted(&RespFigures::received));
   page.Add("total_net_output_bytes", page.Counted(&RespFigures::sent));
   page.Add("total_error_replies", page.Counted(&RespFigures::errors));
   page.Add("keyspace_hits", page.node.figures.Of("henge_cache_hits_total"));
   page.Add("keyspace_misses", page.node.figures.Of("henge_cache_misses_total"));
+  page.Add("expired_keys", page.node.figures.Of("henge_cache_expired_total"));
   page.Add("evicted_keys", page.node.figures.Of("henge_cache_evictions_total"));
   page.Add("tracking_total_keys", page.node.figures.Of("henge_tracking_keys"));
   page.Add("evicted_clients", page.Counted(&RespFigures::evicted));
   const bool of_node = page.session.at_cluster_port();
   const SubscriberCountsPtr all = page.port.node.channels().directory().latest();
   page.Add("pubsub_channels", of_node ? uint64_t{channels.channels} : all->names(ChannelKind::kPlain));
+  page.Add("pubsubshard_channels", all->names(ChannelKind::kSharded));
   page.Add("pubsub_patterns", of_node ? uint64_t{channels.patterns} : all->names(ChannelKind::kPattern));
 }
 
@@ -201,7 +241,6 @@ std::optional<uint64_t> KeysOfOwnSlots(const InfoPage& page, const Bucket& bucke
   return live;
 }
 
-// The store doesn't count the keys that expire, but exporters drop a line that lacks these fields.
 void InfoOfKeyspace(InfoPage& page) {
   for (int number = 0; number < kRedisDatabases; ++number) {
     const Bucket* bucket = FindDatabase(page.ring->state(), number);
@@ -209,7 +248,9 @@ void InfoOfKeyspace(InfoPage& page) {
     const std::optional<uint64_t> live =
         page.slots != nullptr ? KeysOfOwnSlots(page, *bucket) : KeysOfDatabase(page.members, *page.ring, *bucket);
     if (!live.has_value()) continue;
-    page.Add(absl::StrCat("db", number), absl::StrCat("keys=", *live, ",expires=0,avg_ttl=0"));
+    const ExpiringKeys expiring = ExpiringKeysOfDatabase(page.members, bucket->id, *live);
+    page.Add(absl::StrCat("db", number),
+             absl::StrCat("keys=", *live, ",expires=", expiring.count, ",avg_ttl=", expiring.average_ttl_ms));
   }
 }
 

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "core/base/status_macros.h"
+#include "sequencer/model/swaps/swap_changes.h"
 
 namespace henge {
 namespace {
@@ -27,6 +28,22 @@ KeyReach ReachOfBucket(const Ring& ring, const Bucket& bucket, const std::set<Me
     best = std::max(best, ReachOfOwners(ring.Owners(bucket.tablets[i].partition), bucket, up));
   }
   return best;
+}
+
+bool HasPausedDatabase(const ClusterState& state) {
+  return std::ranges::any_of(
+      state.buckets, [&state](const Bucket& one) { return one.redis_db.has_value() && IsPaused(state, one.id); });
+}
+
+// Only a change of the cluster state ends a pause.
+absl::Status CheckPauseCanEnd(const ClusterState& state, const std::set<MemberId>& up) {
+  if (!HasPausedDatabase(state)) return absl::OkStatus();
+  const std::vector<MemberId> voters = state.Voters();
+  const auto reached = std::ranges::count_if(voters, [&up](MemberId one) { return up.contains(one); });
+  if (2 * reached > std::ssize(voters)) return absl::OkStatus();
+  return absl::UnavailableError(
+      "a database is paused for a split, flush or conversion, and this node reaches too few others to end the pause: "
+      "ask another node");
 }
 
 }  // namespace
@@ -62,6 +79,7 @@ absl::Status KeyService::Check() {
   if (reach_ == KeyReach::kNone) {
     return absl::UnavailableError("this node reaches too few others to serve a key: start them, or ask another node");
   }
+  HENGE_RETURN_IF_ERROR(CheckPauseCanEnd(ring_->state(), up_));
   // The members may be there, and still lack their data or a working disk.
   if (reach_ == KeyReach::kMajority) HENGE_RETURN_IF_ERROR(signs_.service());
   NoteServed(clock_.Now());
@@ -71,6 +89,8 @@ absl::Status KeyService::Check() {
 // All threads of the port share the value, so it is written seldom.
 void KeyService::NoteServed(MonotonicTime now) {
   if (good_until_.load(std::memory_order_relaxed) > now + kServiceSignLife / 2) return;
+  // The reply may be from a tablet that is not paused.
+  if (HasPausedDatabase(node_.ring()->state())) return;
   good_until_.store(now + kServiceSignLife, std::memory_order_relaxed);
 }
 

@@ -8,6 +8,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kErrorCodeBytesMax = 32;
+constexpr size_t kRateSamples = 3;
 
 }  // namespace
 
@@ -39,6 +40,34 @@ PortTally PortStats::Sum() const {
 PortStats::Report PortStats::Read() const {
   const std::lock_guard lock(mutex_);
   return {at_reset_, Sum(), errors_};
+}
+
+PortStats::Sample PortStats::SampleAt(MonotonicTime now) const {
+  Sample sample{now};
+  for (const PortTally& tally : tallies_) {
+    sample.commands += tally.figures.commands;
+    sample.received_bytes += tally.figures.received;
+    sample.sent_bytes += tally.figures.sent;
+  }
+  return sample;
+}
+
+void PortStats::TakeSample(MonotonicTime now) {
+  const std::lock_guard lock(mutex_);
+  samples_.push_back(SampleAt(now));
+  if (samples_.size() > kRateSamples) samples_.pop_front();
+}
+
+PortRates PortStats::Rates(MonotonicTime now) const {
+  const std::lock_guard lock(mutex_);
+  if (samples_.empty()) return {};
+  const Sample& then = samples_.front();
+  const Sample present = SampleAt(now);
+  const double seconds = std::chrono::duration<double>(std::max(now - then.time, kSampleInterval)).count();
+  const auto rate = [&](uint64_t Sample::*count) {
+    return static_cast<double>(present.*count - then.*count) / seconds;
+  };
+  return {rate(&Sample::commands), rate(&Sample::received_bytes), rate(&Sample::sent_bytes)};
 }
 
 void PortStats::Reset() {

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <string>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "core/base/figures.h"
+#include "core/base/time.h"
 
 namespace henge {
 
@@ -50,6 +52,13 @@ struct PortTally {
   std::vector<CommandTally> commands;  // by KnownCommand::index
 };
 
+// Of the last one or two seconds.
+struct PortRates {
+  double commands = 0;  // each second, as the next two
+  double received_bytes = 0;
+  double sent_bytes = 0;
+};
+
 class PortStats {
  public:
   PortStats(size_t threads, size_t commands)
@@ -69,10 +78,24 @@ class PortStats {
   Report Read() const;
   void Reset();
 
+  // The rates compare the present counts with those of the oldest sample, so one must be taken at this interval.
+  static constexpr Duration kSampleInterval = std::chrono::milliseconds(500);
+  void TakeSample(MonotonicTime now);
+  PortRates Rates(MonotonicTime now) const;
+
  private:
+  struct Sample {
+    MonotonicTime time;
+    uint64_t commands = 0;
+    uint64_t received_bytes = 0;
+    uint64_t sent_bytes = 0;
+  };
+  Sample SampleAt(MonotonicTime now) const;
+
   mutable std::mutex mutex_;
   PortTally at_reset_;                      // protected by mutex_
   std::map<std::string, uint64_t> errors_;  // as well
+  std::deque<Sample> samples_;              // as well; the oldest first
   std::vector<PortTally> tallies_;
 };
 

@@ -33,6 +33,13 @@ SocketPort SocketsOfResp(PortContext& port) {
           .id_base = BaseOfClientIds(port)};
 }
 
+// The timer's closure is dropped with its loop, which ends before the port does.
+void KeepSampling(PortContext& port) {
+  const MonotonicTime now = port.clock.Now();
+  port.stats.TakeSample(now);
+  port.node.executor(0).RunAt(now + PortStats::kSampleInterval, [&port] { KeepSampling(port); });
+}
+
 }  // namespace
 
 RespServer::RespServer(RespOptions options, std::unique_ptr<Listener> listener, Node& node, Clock& clock,
@@ -42,6 +49,7 @@ RespServer::RespServer(RespOptions options, std::unique_ptr<Listener> listener, 
   node.channels().ShareScripts(&port_.scripts);
   node.channels().questions().AnswerWith(&for_members_);
   port_.WithChannels([](ChannelHub& hub) { hub.directory().Greet(); });
+  node.executor(0).Post([this] { KeepSampling(port_); });
 }
 
 void RespServer::AddPort(PortRole role, std::unique_ptr<Listener> listener) {

@@ -64,7 +64,8 @@ void Vitals::Look() {
                        .rebuilding = node.CountRecovering(),
                        .uptime = now - started_,
                        .service = parts_.signals.service(),
-                       .eras_compared = node.eras_compared()};
+                       .eras_compared = node.eras_compared(),
+                       .copies_caches = node.IsCopyingCaches()};
   std::map<MemberId, MonotonicTime> down;
   for (const Member& member : ring->state().members) {
     if (member.id == node.self()) {

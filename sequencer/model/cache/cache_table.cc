@@ -311,6 +311,15 @@ bool CacheTable::EvictOne(CacheTime now) {
   return true;
 }
 
+ExpiringKeys CacheTable::CountExpiring(CacheTime now) const {
+  constexpr uint64_t kSampledKeysMax = 256;
+  const Entries& entries = trees_[1].entries;
+  ExpiringKeys sample;
+  for (auto at = entries.begin(); at != entries.end() && sample.count < kSampledKeysMax; ++at)
+    sample.Add({1, static_cast<uint64_t>(std::max<int64_t>(at->second->expires_at_ms - now.wall_ms, 0))});
+  return {std::min(entries.size(), listed_size()), sample.average_ttl_ms};
+}
+
 CacheContents CacheTable::Answer(const CacheQuestion& question) const {
   CacheContents contents{.count = listed_size()};
   if (question.asks_partitions) {
@@ -329,7 +338,8 @@ CacheContents CacheTable::Answer(const CacheQuestion& question) const {
       if (std::exchange(last, segment) != segment && passed >= question.keys)
         contents.end = std::min(contents.end, segment);
       if (segment >= contents.end) break;
-      if (!IsVoid(*at)) contents.keys.emplace_back(at->second->key());
+      const CachePages* const pages = at->second->pages();
+      if (!IsVoid(*at) && (pages == nullptr || pages->complete())) contents.keys.emplace_back(at->second->key());
     }
   }
   return contents;

@@ -18,6 +18,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "core/model/ring/bucket.h"
+#include "core/model/versions/expiring_keys.h"
 #include "sequencer/model/cache/cache_entry.h"
 
 namespace henge {
@@ -83,6 +84,8 @@ class CacheTable {
   bool Tidy(CacheTime now);
 
   CacheContents Answer(const CacheQuestion& question) const;
+  // Takes the time that is left from a sample of the keys.
+  ExpiringKeys CountExpiring(CacheTime now) const;
 
  private:
   using Entries = absl::btree_multimap<uint64_t, CacheEntry::Ptr>;

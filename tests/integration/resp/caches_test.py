@@ -123,6 +123,15 @@ class CacheTest(PortTest):
             self.nodes.await_serving(node, TIMEOUT_S)
         self.assertEqual(self.connect().lines("RPUSH l last", "LRANGE l -2 -1"), [201, ["199", "last"]])
 
+    def test_a_rolling_restart_keeps_keys_that_nobody_reads(self) -> None:
+        self.nodes.change_bucket("set c --max-memory 16MiB")
+        self.client.lines(*(f"SET {key} v" for key in range(3000)), "SADD tags " + " ".join(map(str, range(5000))))
+        for node in range(3):
+            self.nodes.stop(node)
+            self.nodes.bring_back(node)
+            self.run_henge("cluster wait-converged")
+        self.assertEqual(self.connect().lines("DBSIZE", "SCARD tags"), [3001, 5000])
+
     def test_top_and_the_console_name_a_hot_key(self):
         def shows(text, look):
             self.client.lines(*['GET "hot\\x1b"'] * 50)

@@ -1,6 +1,7 @@
 """SWAPDB exchanges two databases for the clients of all nodes."""
 
 import contextlib
+import itertools
 import unittest
 
 from wire import Client, PortTest, encode
@@ -25,6 +26,18 @@ class SwapDbTest(PortTest):
             for number, value in enumerate(values):
                 for client in clients[number]:
                     self.assertEqual(client.lines("GET a", "MGET a b"), [value, [value, value]])
+
+    def test_a_pipeline_never_goes_back_to_the_former_bucket(self) -> None:
+        for number in 14, 15:
+            self.new_database(number, "--placement spread").lines(*(f"SET {key} {number}" for key in range(30)))
+        reader, swapper = self.select(14, 1), self.connect(2)
+        for before in ["14", "15"] * 5:
+            swapper.send(encode("SWAPDB", 14, 15))
+            seen = [before]
+            while seen[-1] == before:
+                seen += reader.lines(*(f"GET {key}" for key in range(30)))
+            self.assertEqual(swapper.read(), "+OK")
+            self.assertEqual(len(list(itertools.groupby(seen))), 2, seen[-30:])
 
     def test_a_blocked_client_stays_with_its_number(self) -> None:
         waiting, asking = self.select(3, 1), self.select(4, 1)

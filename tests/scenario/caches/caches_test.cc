@@ -45,8 +45,22 @@ TEST_F(CacheScenario, StaysWarmWhileOneNodeAfterTheOtherRestarts) {
     scene_.node(node).Kill();
     EXPECT_EQ(Hits(node % scene_.size() + 1), kKeys) << "without node " << node;
     Restart(node);
-    for (int round = 0; round < 6; ++round) EXPECT_EQ(Hits(node), kKeys) << "after the start of node " << node;
   }
+}
+
+TEST_F(CacheScenario, ARollingRestartKeepsTheKeysThatNobodyReads) {
+  Fill();
+  for (int i = 0; i < kKeys; ++i) Do(other_, {"HSET", key_, absl::StrCat(i), std::string(5000, 'v')});
+  Do(other_, {"DEL", "0"});
+  for (int node = 1; node <= scene_.size(); ++node) {
+    scene_.node(node).Kill();
+    scene_.Start(node);
+    scene_.Run(milliseconds(10));
+    EXPECT_TRUE(scene_.node(node).node().IsCopyingCaches());
+    ASSERT_TRUE(scene_.Until([&] { return !scene_.node(node).node().IsCopyingCaches(); }, kPatience));
+  }
+  EXPECT_EQ(Hits(other_), kKeys - 1);
+  EXPECT_EQ(Do(other_, {"HLEN", key_}), absl::StrCat(":", kKeys, "\r\n"));
 }
 
 TEST_F(CacheScenario, T25TheOnlyCopyThatIsLeftIsNoHit) {
@@ -70,8 +84,8 @@ TEST_F(CacheScenario, T27AKeyThatLooksAbsentIsDeletedAllTheSame) {
   scene_.Run(seconds(12));
   Do(other_, {"SET", tag_ + "last batch", "v"});
   scene_.Run(milliseconds(100));
-  Restart(owners_[0]);
   scene_.Isolate(owners_[2]);
+  Restart(owners_[0]);
   ASSERT_EQ(Do(owners_[0], {"DEL", key_}), ":0\r\n");
   scene_.node(owners_[0]).Kill();
   scene_.Heal();

@@ -24,6 +24,15 @@ TEST(ReadinessTest, AStartIsOverOnceThePeersThatItReachesReachIt) {
   EXPECT_TRUE(readiness.Judge(Well()).ok());
 }
 
+TEST(ReadinessTest, OnlyTheStartWaitsForCaches) {
+  Readiness readiness;
+  ReadinessFacts facts = Well();
+  facts.copies_caches = true;
+  EXPECT_THAT(WhyNot(readiness, facts), HasSubstr("copying its caches back"));
+  EXPECT_TRUE(readiness.Judge(Well()).ok());
+  EXPECT_TRUE(readiness.Judge(facts).ok());
+}
+
 TEST(ReadinessTest, APeerCountsAsDownOnlyAfterTheFirstDial) {
   Readiness readiness;
   ReadinessFacts facts = Well();

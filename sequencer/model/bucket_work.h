@@ -1,0 +1,45 @@
+// Counts the jobs and commands that one shard's sequencer has run in each typed bucket, for the node's metrics.
+//
+// A pure value of the shard's loop.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "core/base/figures.h"
+#include "core/model/ring/cluster_state.h"
+
+namespace henge {
+
+class BucketWork {
+ public:
+  void Note(BucketId bucket, uint64_t jobs, uint64_t commands) {
+    Counts& counts = counts_[bucket];
+    counts.jobs += jobs;
+    counts.commands += commands;
+  }
+  // Also forgets the buckets that `state` lacks.
+  void AddMetrics(const ClusterState& state, FigureList* sum);
+
+ private:
+  struct Counts {
+    uint64_t jobs = 0;
+    uint64_t commands = 0;
+  };
+
+  std::map<BucketId, Counts> counts_;
+};
+
+struct BucketWorkMetrics : FigureSet {
+  explicit BucketWorkMetrics(const std::string& name) : bucket{"bucket", name} {}
+
+  FigureLabel bucket;
+  Counter jobs{this, "henge_typed_bucket_requests_total",
+               "Requests in a typed bucket that this node has run as their sequencer. One may have many commands.",
+               bucket};
+  Counter commands{this, "henge_typed_bucket_commands_total",
+                   "Commands, transactions and scripts in a typed bucket that this node has run.", bucket};
+};
+
+}  // namespace henge

@@ -1,0 +1,74 @@
+// The part of a job's keyspace that serves WATCH: the versions of keys, and whether they still hold.
+#include <algorithm>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/hash.h"
+#include "sequencer/typed/job_keyspace.h"
+
+namespace henge {
+
+// The version is odd for a key that exists.
+int64_t JobKeyspace::VersionOf(std::string_view key) {
+  const LoadedKey& found = Read(key);
+  if (job_.watch_use == WatchUse::kRefill) held_bytes_ += found.BatchBytes();
+  if (found.type() != KeyType::kNone || job_.watch_use != WatchUse::kTransaction) return PlainVersionOf(key);
+  AbsentVersion version = AbsentVersionOf(key);
+  // A run that lacks the key has only taken it for absent.
+  if (lacks_keys_ || aborted()) return version.Encode();
+  AbsentKeys& absent = tenure_.keys.absent();
+  const std::optional<AbsentVersion> known = absent.Find(name_, tenure_.id());
+  if (known.has_value() && (version.tombstone == 0 || version.tombstone == known->tombstone)) {
+    version = *known;
+  } else if (is_cache()) {
+    version = AbsentVersion::Of(tenure_.id() + tenure_.keys.NewMark(), name_, /*floor=*/0);
+  }
+  absent.Note(name_, tenure_.id(), version);
+  return version.Encode();
+}
+
+// A merge may bring a write with an older stamp, so all writers count.
+int64_t JobKeyspace::PlainVersionOf(std::string_view key) {
+  const LoadedKey& found = Read(key);
+  const Head& head = Held(key).head;
+  // Keys of two databases may have equal stamps, and SWAPDB has to change the version all the same (T63).
+  const uint64_t salt = bucket_->exchange == 0 ? 0 : Hash64("exchange", bucket_->exchange);
+  if (is_cache()) {
+    const uint64_t hash = Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas ^ salt);
+    return found.type() == KeyType::kNone ? 0 : static_cast<int64_t>(hash >> 1 | 1);
+  }
+  if (found.type() == KeyType::kNone) return static_cast<int64_t>(head.created.first << 2 >> 1);
+  uint64_t sum =
+      head.newest + head.expiry.first + (found.collection == nullptr ? 0 : found.collection->members().size());
+  for (const auto& [writer, stamp] : head.seen) sum = Hash64("writer", sum) + stamp;
+  return static_cast<int64_t>(Hash64("version", sum ^ salt) >> 1 | 1);
+}
+
+AbsentVersion JobKeyspace::AbsentVersionOf(std::string_view key) {
+  const uint64_t stamp = Held(key).head.created.first;
+  return AbsentVersion::Of(is_cache() ? 0 : stamp, name_, tenure_.FloorOf(bucket_->id).value());
+}
+
+bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
+  const int64_t present = PlainVersionOf(key);
+  const std::optional<AbsentVersion> watched = AbsentVersion::Decode(version);
+  // The erasure of a tombstone is no change.
+  if (!watched.has_value()) return present != version && (present != 0 || version % 2 != 0);
+  return present % 2 != 0 || MayHaveExisted(key, *watched);
+}
+
+// Without a proof that the key has stayed absent, the transaction fails and its client tries again.
+bool JobKeyspace::MayHaveExisted(std::string_view key, const AbsentVersion& watched) {
+  const AbsentVersion present = AbsentVersionOf(key);
+  if (present.bucket != watched.bucket) {
+    // After SWAPDB the watched bucket is still there. A flush or a conversion has dropped it with its tombstones.
+    const auto is_watched = [&watched](const Bucket& one) { return AbsentVersion::HashOf(one.id) == watched.bucket; };
+    return present.tombstone != 0 || std::ranges::none_of(ring_->state().buckets, is_watched);
+  }
+  if (present.tombstone != 0) return present.tombstone != watched.tombstone;
+  const std::optional<AbsentVersion> known = tenure_.keys.absent().Find(name_, tenure_.id());
+  if (known.has_value() && known->Encode() == watched.Encode()) return false;
+  return is_cache() || present.floor != watched.floor;
+}
+
+}  // namespace henge
