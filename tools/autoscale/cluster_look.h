@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,18 @@ struct NodeTotals {
   std::vector<Bucket> durations;  // of the requests
   uint64_t data_bytes = 0;
   uint64_t free_bytes = 0;  // on the disk of the data
+
+  // A together bucket lies in one partition, its home, which other such buckets may share.
+  struct Together {
+    uint32_t home = 0;
+    uint64_t commands = 0;
+    uint64_t records = 0;
+    uint64_t home_bytes = 0;  // of all buckets in the home; estimated
+  };
+  std::map<std::string, Together> together = {};  // by the name of the bucket
+  uint64_t records = 0;
+  uint64_t typed_requests = 0;  // those that it has run as a sequencer
+  uint64_t typed_commands = 0;  // in these requests
 };
 
 // The weight of a member until an operator changes it.

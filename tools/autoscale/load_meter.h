@@ -14,6 +14,12 @@
 
 namespace henge::autoscale {
 
+// The part of a load that lies in the home of some together buckets.
+struct TogetherShare {
+  std::string bucket;  // the one with most of it
+  double share = 0;
+};
+
 // Of the nodes that own data and answer.
 struct Load {
   uint32_t nodes = 0;
@@ -21,6 +27,8 @@ struct Load {
   double requests = 0;          // that the average node gets each second
   double disk = 0;              // share of the room for data that the fullest node uses
   std::optional<Duration> p99;  // of all requests; none: there are too few
+  TogetherShare work = {};      // of the commands and of the other requests, in the busiest home
+  TogetherShare data = {};      // of the fullest node's data, in its largest home
 };
 
 class LoadMeter {

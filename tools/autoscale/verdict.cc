@@ -12,6 +12,9 @@ namespace {
 
 using Status = NodeLook::Status;
 
+// A load with this share in one partition stays with its owners, however many nodes join.
+constexpr double kTogetherShareMin = 0.8;
+
 enum class Unit : uint8_t { kShare, kRate, kTime };
 
 // One figure with a target.
@@ -22,6 +25,7 @@ struct Measure {
   Unit unit;
   bool spreads;  // over the nodes, so that fewer nodes have more of it
   bool rises_by_moves = false;
+  bool is_disk = false;
 };
 
 // A small number keeps three digits, so that it doesn't read as 0.
@@ -47,7 +51,7 @@ std::vector<Measure> MeasuresOf(const Policy& policy, const Load& load) {
   if (policy.requests) {
     measures.push_back({"requests/s of a node", load.requests, *policy.requests, Unit::kRate, true});
   }
-  if (policy.disk) measures.push_back({"disk", load.disk, *policy.disk, Unit::kShare, true});
+  if (policy.disk) measures.push_back({"disk", load.disk, *policy.disk, Unit::kShare, true, false, true});
   if (policy.p99 && load.p99) {
     measures.push_back({"p99", Seconds(*load.p99), Seconds(*policy.p99), Unit::kTime, false, true});
   }
@@ -167,6 +171,24 @@ void Shrink(const Policy& policy, const ClusterLook& look, const Past& past, Ver
   }
 }
 
+// Returns a hold if a new node would help with none of the targets that are passed.
+std::optional<Hold> HoldForTogether(const Load& load, const std::vector<Measure>& measures) {
+  std::optional<Hold> hold;
+  for (const Measure& measure : measures) {
+    if (measure.value <= measure.target) continue;
+    const TogetherShare& part = measure.is_disk ? load.data : load.work;
+    const bool passes_alone = measure.is_disk && measure.value * part.share > measure.target;
+    if (part.share < kTogetherShareMin && !passes_alone) return std::nullopt;
+    hold = {"together", absl::StrCat(Number(part.share, Unit::kShare),
+                                     measure.is_disk ? " of the data on the fullest disk" : " of the work",
+                                     " lies in the one partition of the together bucket ", part.bucket,
+                                     ", which no new node can share. Spread it with 'henge bucket convert ",
+                                     part.bucket, " --placement spread', or give its nodes ",
+                                     measure.is_disk ? "larger disks" : "faster cores")};
+  }
+  return hold;
+}
+
 // Why the nodes that are left could not bear the load; empty: they could.
 std::string TooMuchForFewer(const Policy& policy, const Load& load, const std::vector<Measure>& measures,
                             const Past& past) {
@@ -245,6 +267,8 @@ Verdict Judge(const Policy& policy, const Load& load, const ClusterLook& look, c
   if (!above.empty()) {
     verdict.why = absl::StrJoin(above, ", ");
     if (only_slow) verdict.slowed = SlowLoad{load.nodes, load.requests * load.nodes};
+    if (std::optional<Hold> hold = HoldForTogether(load, measures); hold.has_value())
+      verdict.holds.push_back(*std::move(hold));
     Grow(policy, look, past, &verdict);
     return verdict;
   }

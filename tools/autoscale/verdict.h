@@ -20,7 +20,7 @@ const char* NameOf(Wish wish);
 
 struct Hold {
   // nodes-max, nodes-min, replicas, cool-down, other-autoscaler, other-change, staged-change, broken-rule, zones,
-  // not-converged, paused.
+  // not-converged, paused, together.
   const char* rule;
   std::string text;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <random>
 #include <set>
 #include <utility>
@@ -42,7 +43,24 @@ NodeLook::Status StatusOf(MemberStatus status) {
   return NodeLook::Status::kJoining;
 }
 
-NodeTotals TotalsOf(const NodeStatus& status) {
+void AddTogetherBuckets(const NodeStatus& status, const ClusterState& state, NodeTotals* totals) {
+  std::map<uint32_t, uint64_t> records;
+  for (const BucketKeysView& keys : status.keys) {
+    if (state.FindBucket(BucketId(keys.bucket)) != nullptr) totals->records += records[keys.bucket] = keys.records;
+  }
+  totals->typed_requests = status.figure("henge_typed_bucket_requests_total");
+  totals->typed_commands = status.figure("henge_typed_bucket_commands_total");
+  for (const Bucket& bucket : state.buckets) {
+    if (!bucket.tablets.is_together() || bucket.name.empty()) continue;
+    const uint32_t home = bucket.tablets[0].partition.value();
+    const auto bytes = status.tablet_bytes.find(home);
+    totals->together[bucket.name] = {home, status.figure("henge_typed_bucket_commands_total", bucket.name),
+                                     records[bucket.id.value()],
+                                     bytes == status.tablet_bytes.end() ? 0 : bytes->second};
+  }
+}
+
+NodeTotals TotalsOf(const NodeStatus& status, const ClusterState& state) {
   constexpr double kMilli = 1000;
   NodeTotals totals{.uptime_s = status.uptime_s,
                     .cpu_seconds = status.cpu_seconds,
@@ -55,6 +73,7 @@ NodeTotals TotalsOf(const NodeStatus& status) {
     if (figure.name != "henge_request_duration_seconds") continue;
     for (const FigureView::Bucket& bucket : figure.buckets) totals.durations.push_back({bucket.up_to, bucket.count});
   }
+  AddTogetherBuckets(status, state, &totals);
   return totals;
 }
 
@@ -149,7 +168,7 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
                   .address = member.client_address,
                   .store = member.store.value()};
     if (IsOwnAnswer(answer, state)) {
-      node.totals = TotalsOf(*answer.status);
+      node.totals = TotalsOf(*answer.status, state);
       if (member.status == MemberStatus::kMember) {
         AppendTo(&known, member.client_address);
         AppendTo(&seeds, member.peer_address);

@@ -39,6 +39,22 @@ TEST(LoadMeterTest, TheLoadIsTheDifferenceOverTheWindow) {
   EXPECT_FALSE(meter.load().has_value());
 }
 
+TEST(LoadMeterTest, ATogetherBucketCountsWithItsCommands) {
+  LoadMeter meter(seconds(10));
+  meter.Add({.nodes = {NodeAfter("n1", 100, 0, 0)}}, MonotonicTime(seconds(0)));
+  NodeTotals totals = NodeAfter("n1", 110, 1, 300).totals.value_or(NodeTotals());
+  totals.typed_requests = 200;
+  totals.typed_commands = 900;
+  totals.records = 50;
+  totals.together = {{"redis-0", {7, 800, 10, 150}}, {"redis-1", {7, 100, 20, 150}}};
+  meter.Add({.nodes = {{.name = "n1", .owns = true, .totals = totals}}}, MonotonicTime(seconds(10)));
+  const Load load = meter.load().value_or(Load());
+  EXPECT_EQ(load.work.bucket, "redis-0");
+  EXPECT_DOUBLE_EQ(load.work.share, 0.9);
+  EXPECT_EQ(load.data.bucket, "redis-1");
+  EXPECT_DOUBLE_EQ(load.data.share, 0.5);
+}
+
 TEST(LoadMeterTest, ReservedCoresCountUnlessTheNodeHasFewer) {
   const auto share_of = [](double cores) {
     LoadMeter meter(seconds(10), cores);

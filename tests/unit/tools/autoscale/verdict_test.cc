@@ -43,6 +43,17 @@ class VerdictTest : public ::testing::Test {
   Past past_;
 };
 
+TEST_F(VerdictTest, NoNodeJoinsForALoadInOnePartition) {
+  load_.cpu = 0.9;
+  load_.work = {"redis-0", 0.95};
+  EXPECT_THAT(Rules(), ElementsAre("together"));
+  EXPECT_THAT(Judged().holds.at(0).text, HasSubstr("henge bucket convert redis-0 --placement spread"));
+  load_.disk = 0.8;
+  EXPECT_THAT(Rules(), IsEmpty()) << "a new node would take other data";
+  load_.data = {"redis-0", 0.9};
+  EXPECT_THAT(Rules(), ElementsAre("together"));
+}
+
 TEST_F(VerdictTest, EachTargetThatIsPassedCallsForANode) {
   EXPECT_EQ(Judged().wish, Wish::kStay);
   EXPECT_THAT(Judged().why, HasSubstr("with one node fewer: CPU 67 % above 48 %"));
