@@ -30,9 +30,8 @@ std::optional<int64_t> ParseRedisInteger(std::string_view text);
 std::optional<long double> ParseRedisFloat(std::string_view text);
 // Of a finite number: without an exponent, and with at most 17 decimals.
 std::string FormatRedisFloat(long double number);
-// For scores. They are shown with the fewest digits that give them back.
+// For scores.
 std::optional<double> ParseRedisDouble(std::string_view text);
-std::string FormatRedisDouble(double number);
 // Also takes spaces in front, anything after a NUL, and an empty text as 0. Unless `in_range`, it may overflow.
 std::optional<double> ParseLenientDouble(std::string_view text, bool in_range = false);
 

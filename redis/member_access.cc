@@ -9,6 +9,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "core/base/text.h"
 #include "redis/glob.h"
+#include "redis/model/types/double_text.h"
 #include "redis/name_scan.h"
 
 namespace henge {

@@ -1,11 +1,10 @@
 #include "redis/lua/lua_replies.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 
-#include "redis/arguments.h"
 #include "redis/lua/sandbox.h"
+#include "redis/model/types/double_text.h"
 
 namespace henge {
 namespace {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "redis/member_access.h"
+#include "redis/model/types/double_text.h"
 
 namespace henge {
 namespace {

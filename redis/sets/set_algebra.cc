@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
 #include "redis/member_access.h"
+#include "redis/model/types/double_text.h"
 #include "redis/pop_arguments.h"
 #include "redis/sets/scores.h"
 

@@ -8,6 +8,7 @@
 
 #include "redis/command_table.h"
 #include "redis/member_access.h"
+#include "redis/model/types/double_text.h"
 #include "redis/pop_arguments.h"
 #include "redis/sets/scores.h"
 #include "redis/sets/set_algebra.h"

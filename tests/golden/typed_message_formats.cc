@@ -228,12 +228,10 @@ std::string NoTouchJob() {
       .databases = {{0, BucketId(2), Role::kRead}}, .commands = {CommandWords{"get", "k"}}, .no_touch = true}
       .Encode();
 }
-
 std::string RefillJob() {
-  return CommandJob{.databases = {{0, BucketId(2), Role::kRead}},
-                    .commands = {CommandWords{"watch", "k"}},
-                    .watch_use = WatchUse::kRefill}
-      .Encode();
+  CommandJob job = *CommandJob::Decode(NoTouchJob());
+  job.watch_use = WatchUse::kRefill;
+  return job.Encode();
 }
 
 absl::StatusOr<std::string> MemberSummaryAgain(const std::string& bytes) {

@@ -162,8 +162,11 @@ grpc::ServerUnaryReactor* LinkServer::Take(grpc::CallbackServerContext* context,
   // A larger claim is garbage, and takes no memory.
   const size_t bytes = PlainBytesOf(request) <= kLinkMessageBytesMax ? PlainBytesOf(request) : 0;
   const size_t before = served_bytes_.fetch_add(bytes);
-  auto* const call = new Call(*this, context, bytes, reply);
-  if (before > 0 && before + bytes > bytes_max_) {
+  const bool is_refused = before > 0 && before + bytes > bytes_max_;
+  // A refused call is never unpacked, so it must not keep the next ones out until gRPC lets go of it.
+  if (is_refused) served_bytes_ -= bytes;
+  auto* const call = new Call(*this, context, is_refused ? 0 : bytes, reply);
+  if (is_refused) {
     call->answer()->Give(absl::ResourceExhaustedError(
         "the calls of other sites take all of this node's limits.network_memory: raise it if that goes on"));
     return call;

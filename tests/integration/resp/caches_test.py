@@ -129,7 +129,7 @@ class CacheTest(PortTest):
         for node in range(3):
             self.nodes.stop(node)
             self.nodes.bring_back(node)
-            self.run_henge("cluster wait-converged")
+            self.run_henge("wait-converged -t 1m")
         self.assertEqual(self.connect().lines("DBSIZE", "SCARD tags"), [3001, 5000])
 
     def test_top_and_the_console_name_a_hot_key(self):

@@ -75,6 +75,19 @@ class SplitsTest(PortTest):
         for node, writer in enumerate(writers):
             self.assertEqual(client("LRANGE", f"list:{node}", 0, -1), [str(i + 1) for i in range(writer.result())])
 
+    def test_a_large_hash_tag_is_copied_at_most_twice_and_then_named(self) -> None:
+        self.start_nodes(1, "--limits-tablet-size=1MiB")
+        client = self.new_database(0, "--tablets 1")
+        self.run_henge("cluster pause --splits")
+        self.fill(client, KEYS[:800])
+        for key in KEYS[:2000]:
+            client.send(encode("SET", f"{{big\x1b}}{key}", VALUES[key]))
+        self.assertEqual({client.read() for _ in range(2000)}, {"+OK"})
+        self.run_henge("cluster resume --splits")
+        self.nodes.await_that("the tag's name", lambda: "hash tag {big\\x1b}" in self.said("doctor"), 2 * TIMEOUT_S, 0.2)
+        self.assertIn(int(self.run_henge("bucket show db0")["tablets"]), (2, 3))
+        self.assertEqual(client("DBSIZE"), 2800)
+
     def test_large_tablets_split_while_clients_work(self) -> None:
         folder = self.new_folder()
         self.start_nodes(3, "--limits-tablet-size=1MiB", "--limits-flush-deletes=0",

@@ -336,8 +336,8 @@ TEST_F(StandbyTest, I52EachCaseOfTheTableMergesAsItSays) {
 }
 
 TEST(MergeCasesTest, EachWritingCommandHasOne) {
-  // MOVE and SWAPDB need two databases. They are COPY and DEL.
-  std::string used = " move swapdb ";
+  // MOVE and SWAPDB need two databases. They are COPY and DEL. RESTORE-ASKING is RESTORE.
+  std::string used = " move swapdb restore-asking ";
   for (const MergeCase& one : AllMergeCases()) absl::StrAppend(&used, " ", absl::AsciiStrToLower(one.first), " ");
   for (const auto rows :
        {StringRows(), BitmapRows(), SetRows(), SortedSetRows(), SortedRangeRows(), GeoRows(), HyperLogLogRows(),

@@ -10,6 +10,8 @@ namespace absent_watch_test {
 
 class AbsentWatchScenario : public DispatcherScene {
  protected:
+  AbsentWatchScenario() : DispatcherScene({.shards = 2, .reaping = {.interval = std::chrono::seconds(2)}}) {}
+
   int64_t Watch() { return ParseRespValue(Do(other_, {"WATCH", "k"}))->integer; }
   bool Stands(int64_t version) {
     const CommandReply reply =
@@ -24,7 +26,7 @@ class AbsentWatchScenario : public DispatcherScene {
   // The version of a key without a record is 0, unless it is for a transaction.
   void AwaitErasure() {
     const CommandRequest plain{.commands = {{"WATCH", "k"}}, .watch_use = WatchUse::kVersion};
-    for (int i = 0; i < 60 && Call(other_, plain).replies.at(0) != ":0\r\n"; ++i) scene_.Run(std::chrono::seconds(10));
+    for (int i = 0; i < 60 && Call(other_, plain).replies.at(0) != ":0\r\n"; ++i) scene_.Run(std::chrono::seconds(2));
     ASSERT_EQ(Call(other_, plain).replies.at(0), ":0\r\n");
   }
 };

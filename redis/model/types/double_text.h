@@ -1,0 +1,11 @@
+// The text of a floating-point number in a reply. Pure.
+#pragma once
+
+#include <string>
+
+namespace henge {
+
+// Returns the fewest digits that give the number back, in the notation of Redis 7.4.
+std::string FormatRedisDouble(double number);
+
+}  // namespace henge
