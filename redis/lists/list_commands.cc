@@ -133,7 +133,7 @@ void RunLPos(CommandCall& call) {
   for (size_t at = 3; at < call.words.size(); at += 2) {
     if (at + 1 == call.words.size()) return call.reply.Error(kSyntaxError);
     if (IsWord(call.words[at], "rank")) {
-      rank = call.Integer(at + 1);
+      rank = call.Integer(at + 1, -INT64_MAX, INT64_MAX);
       if (!rank) return;
       if (rank == 0) {
         return call.reply.Error(

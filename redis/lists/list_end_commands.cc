@@ -126,7 +126,7 @@ constexpr KeyPlaces kListsOfLMPop{.counted_at = 1};
 constexpr KeyPlaces kListsOfBLMPop{.counted_at = 2};
 
 constexpr CommandRow kListEndRows[] = {
-    {{"blmove", 6, "write denyoom noscript blocking", kTwoKeys, Role::kWrite,
+    {{"blmove", 6, "write denyoom blocking", kTwoKeys, Role::kWrite,
       "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout", "LMOVE that waits for an item.",
       CommandSpec::kBlocks | CommandSpec::kConsumes},
      RunLMove},
@@ -134,13 +134,13 @@ constexpr CommandRow kListEndRows[] = {
       "timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]", "LMPOP that waits for an item.",
       CommandSpec::kBlocks | CommandSpec::kConsumes},
      RunLMPop<true>},
-    {{"blpop", -3, "write noscript blocking", kListsBeforeTimeout, Role::kWrite, "key [key ...] timeout",
+    {{"blpop", -3, "write blocking", kListsBeforeTimeout, Role::kWrite, "key [key ...] timeout",
       "Pops the first item of one of the lists, or waits for one.", CommandSpec::kBlocks | CommandSpec::kConsumes},
      RunBlockingListPop<ListEnd::kLeft>},
-    {{"brpop", -3, "write noscript blocking", kListsBeforeTimeout, Role::kWrite, "key [key ...] timeout",
+    {{"brpop", -3, "write blocking", kListsBeforeTimeout, Role::kWrite, "key [key ...] timeout",
       "Pops the last item of one of the lists, or waits for one.", CommandSpec::kBlocks | CommandSpec::kConsumes},
      RunBlockingListPop<ListEnd::kRight>},
-    {{"brpoplpush", 4, "write denyoom noscript blocking", kTwoKeys, Role::kWrite, "source destination timeout",
+    {{"brpoplpush", 4, "write denyoom blocking", kTwoKeys, Role::kWrite, "source destination timeout",
       "The same as BLMOVE with RIGHT LEFT.", CommandSpec::kBlocks | CommandSpec::kConsumes},
      RunRPopLPush},
     {{"lmove", 5, "write denyoom", kTwoKeys, Role::kWrite, "source destination <LEFT | RIGHT> <LEFT | RIGHT>",

@@ -79,12 +79,9 @@ bool ReadStreamOptions(CommandCall& call, bool grouped, StreamRead* read) {
 bool CheckStreamToRead(CommandCall& call, std::string_view key, const StreamRead& read) {
   if (!call.has_waited && !call.FindToRead(key, KeyType::kStream)) return false;
   if (!read.group) return true;
-  if (call.has_waited && call.keys.TypeOf(key) != KeyType::kStream)
-    return call.Refuse("UNBLOCKED the stream key no longer exists");
+  if (call.has_waited && !call.FindToWrite(key, KeyType::kStream)) return false;
   const ConsumerGroup group({call, key}, *read.group);
-  if (group.Exists()) return true;
-  return call.Refuse(call.has_waited ? "NOGROUP the consumer group this client was blocked on no longer exists"
-                                     : NoSuchStreamOrGroup(group) + " in XREADGROUP with GROUP option");
+  return group.Exists() || call.Refuse(NoSuchStreamOrGroup(group) + " in XREADGROUP with GROUP option");
 }
 
 // The id before the last entry. Without one, only entries that come later count.

@@ -29,11 +29,16 @@ def oracle():
     return conda_program("redis-server", BUILD, "redis-server=7.4")
 
 
-def with_shortest_numbers(reply):
-    """Redis shows about one double in a thousand with a digit more than it needs, or with another last one."""
-    def shortest(number):
-        return b"(%r)\r\n" % float(number[1]) if len(re.sub(rb"e.*|\D", b"", number[1]).strip(b"0")) >= 15 else number[0]
-    return re.sub(rb"(?:\$\d+\r\n|,)(-?\d+\.\d+(?:e[-+]\d+)?)\r\n", shortest, reply)
+def with_digits_of(got, wanted):
+    """Redis shows about one double in a thousand with more digits than it needs. Those become as in `got`."""
+    number = rb"(?:\$\d+\r\n|,)(-?\d+(?:\.\d+)?(?:e[-+]\d+)?)\r\n"
+    shown = {float(one[1]): one[0] for one in re.finditer(number, got)}
+
+    def as_shown(one):
+        is_double = not one[1].lstrip(b"-").isdigit() or abs(float(one[1])) > 2**64
+        is_long = len(re.sub(rb"e.*|\D", b"", one[1]).strip(b"0")) > 15
+        return shown.get(float(one[1]), one[0]) if is_double and is_long else one[0]
+    return re.sub(number, as_shown, wanted)
 
 
 def events_until_the_mark(subscriber):
@@ -65,8 +70,7 @@ class Comparing(unittest.TestCase):
     def compare(self, pair, commands, family=None):
         comparable = getattr(family, "comparable", lambda _, reply: reply)
         for i, (wanted, got) in enumerate(zip(*(connection.pipeline(commands) for connection in pair), strict=True)):
-            if got != wanted and len({repr(comparable(commands[i], with_shortest_numbers(reply)))
-                                      for reply in (got, wanted)}) > 1:
+            if got != wanted and comparable(commands[i], got) != comparable(commands[i], with_digits_of(got, wanted)):
                 self.fail(f"{commands[i]}\n  Redis: {wanted}\n  Henge: {got}\n  after: {commands[max(0, i - 8):i]}")
 
     def compare_commands(self, family, seed, protocol, spilled, attempts=ATTEMPTS):

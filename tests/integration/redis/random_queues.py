@@ -28,7 +28,8 @@ WORDS = {
     # What "~" removes depends on the blocks of Redis, unless that is nothing.
     "trim": ["MAXLEN index", "MAXLEN = 90", "MINID id", b"NOMKSTREAM", "MAXLEN ~ 999 LIMIT few", "LIMIT bit"],
     "block": ["BLOCK wait"],
-    "from": [">", ">", ">", 0, "id"],
+    # Not the greatest id, which Redis takes for ">".
+    "from": [">", ">", ">", ">", 0, 0, "2-1", "3-2", "$", "1-"],
     "read": ["ENTRIESREAD 0", "ENTRIESREAD -1", "ENTRIESREAD -2"],
     "fact": ["ENTRIESADDED -1", "MAXDELETEDID id"],
     "idle": [0, 0, 0, -1, 10**7],

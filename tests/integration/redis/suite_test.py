@@ -146,7 +146,7 @@ class SuiteTest(unittest.TestCase):
 
     def test_each_skip_has_a_reason(self):
         for skip in SKIPS:
-            self.assertIn(skip["kind"], ("debugging", "replication", "encodings", "limits", "stress"))
+            self.assertIn(skip["kind"], ("debugging", "replication", "encodings", "limits", "changed", "stress"))
             self.assertTrue(skip["reason"])
 
 

@@ -120,7 +120,7 @@ TEST_F(BlockingScenario, AnEntryReachesAllReadersAndOneConsumerOfEachGroup) {
   for (const Client& client : served) EXPECT_THAT(ReplyOf(client), HasSubstr("5-5"));
   Do(1, {"PEXPIRE", "s", "100"});
   for (const Client& client : waiting) EXPECT_FALSE(client.reply->has_value());
-  EXPECT_LT(TimeOf([&] { EXPECT_THAT(ReplyOf(waiting.back()), HasSubstr("no longer exists")); }), milliseconds(150));
+  EXPECT_LT(TimeOf([&] { EXPECT_THAT(ReplyOf(waiting.back()), HasSubstr("NOGROUP")); }), milliseconds(150));
 }
 
 TEST_F(BlockingScenario, AWaitEndsWithItsTimeoutOrItsBudgetAndHoldsNoEarlierReplyBack) {
