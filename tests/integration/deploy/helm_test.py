@@ -18,10 +18,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import series
-from kubernetes import WAIT_S, Kubernetes, find_programs, kill, processes
+from api_server import WAIT_S, find_programs, processes
+from kubernetes import Kubernetes, kill
 
 CHART = os.path.join(series.TOP, "deploy/helm")
 KEYS = 300
+# Helm sometimes warns of a watch that it has cancelled itself.
+WARNING = "Warning(?!: watch ended)"
 WIDE_BUCKET = "buckets[0].name=wide,buckets[0].kind=typed,buckets[0].placement=spread,buckets[0].redisDb=1"
 
 
@@ -106,7 +109,7 @@ class ReleaseTest(unittest.TestCase):
     def helm(self, *arguments):
         done = self.cluster.helm(*arguments)
         self.assertEqual((done.returncode, self.cluster.failure), (0, None), done.stdout + self.cluster.logs())
-        self.assertNotIn("Warning", done.stdout)
+        self.assertNotRegex(done.stdout, WARNING)
 
     def upgrade(self, *values):
         self.helm("upgrade", "henge", CHART, "--reuse-values", *(f"--set={value}" for value in values))

@@ -3,10 +3,8 @@
 It needs namespaces of its own for mounts and the network. A pod has an address on loopback, and its own mounts.
 """
 
-import base64
 import contextlib
 import itertools
-import json
 import os
 import re
 import select
@@ -14,9 +12,7 @@ import shlex
 import signal
 import socket
 import socketserver
-import ssl
 import subprocess
-import sys
 import threading
 import time
 import urllib.error
@@ -25,25 +21,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import series
+from api_server import BUILD, TOP, WAIT_S, ApiServer, bracketed
 
-sys.path.insert(0, os.path.join(series.TOP, "scripts"))
-from perf import processes, redis_clusters
-
-BUILD = os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, "build"))
-WAIT_S = 300
 ASSIGNED_USER = 1000680000  # of a pod that names none
 PODS_MAX = 8
-PACKAGES = {"helm": "kubernetes-helm", "kube-apiserver": "kubernetes-server", "etcd": "etcd"}
 NOW = "2026-01-01T00:00:00Z"
-
-
-def find_programs():
-    return {name: redis_clusters.peer_program(name, BUILD, package) for name, package in PACKAGES.items()}
-
-
-def bracketed(address: str) -> str:
-    return f"[{address}]" if ":" in address else address
 
 
 def kill(pod):
@@ -52,67 +34,24 @@ def kill(pod):
     pod.wait()
 
 
-class Kubernetes:
+class Kubernetes(ApiServer):
     def __init__(self, folder, namespace="shop", *, index: int = 0, ipv6: bool = False):
-        """Clusters that run at the same time differ in their `index`."""
-        self._index, self._ipv6 = index, ipv6
-        self._api_host, self._api_port = "::1" if ipv6 else "127.0.0.1", 6443 + index
-        self._server = f"https://{bracketed(self._api_host)}:{self._api_port}"
-        self.folder, self.namespace, self.programs = Path(folder), namespace, find_programs()
+        super().__init__(folder, namespace, index=index, host="::1" if ipv6 else "127.0.0.1")
+        self._ipv6 = ipv6
         self.pods = {}  # of the StatefulSet, by number: the process and its template
         self.starts = 0
         self.failure = None
         self.deployed = {}  # the process of each Deployment, by uid and generation
         self._running = {}  # jobs and test pods, by uid
-        self._servers, self._stop = processes.Processes(), threading.Event()
+        self._stop = threading.Event()
         self._thread = threading.Thread(target=self._reconcile)
 
     def __enter__(self):
-        folder = self.folder
         for number in range(PODS_MAX if self._ipv6 else 0):
             subprocess.run(["ip", "address", "replace", self.address_of(number), "dev", "lo", "nodad"], check=True)
-        (folder / "hosts").write_text("127.0.0.1 localhost\n")
-        (folder / "tokens").write_text("secret,admin,1,system:masters\n")
-        subprocess.run(["openssl", "genrsa", "-out", folder / "accounts.key"], check=True, capture_output=True)
-        (folder / "kubeconfig").write_text(
-            json.dumps(
-                {
-                    "clusters": [{"name": "c", "cluster": {"server": self._server, "insecure-skip-tls-verify": True}}],
-                    "users": [{"name": "u", "user": {"token": "secret"}}],
-                    "current-context": "x",
-                    "contexts": [{"name": "x", "context": {"cluster": "c", "user": "u", "namespace": self.namespace}}],
-                }
-            )
-        )
-        etcd, peers = (f"http://127.0.0.1:{port + 2 * self._index}" for port in (2379, 2380))
-        urls = [f"--listen-client-urls={etcd}", f"--advertise-client-urls={etcd}", f"--listen-peer-urls={peers}"]
-        self._servers.start([self.programs["etcd"], "--unsafe-no-fsync", *urls], folder / "etcd.log", cwd=folder)
-        self._servers.start(
-            [
-                self.programs["kube-apiserver"],
-                f"--etcd-servers={etcd}",
-                "--cert-dir=.",
-                f"--bind-address={self._api_host}",
-                f"--secure-port={self._api_port}",
-                "--authorization-mode=RBAC",
-                "--advertise-address=192.0.2.1",
-                "--token-auth-file=tokens",
-                "--service-account-issuer=test",
-                "--service-account-key-file=accounts.key",
-                "--service-account-signing-key-file=accounts.key",
-                "--service-cluster-ip-range=10.0.0.0/24",
-                "--disable-admission-plugins=ServiceAccount",
-            ],
-            folder / "api.log",
-            cwd=folder,
-        )
-        labels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
-
-        def has_namespace():
-            with contextlib.suppress(OSError):
-                return self.call("/api/v1/namespaces", "POST", {"metadata": {"name": self.namespace, "labels": labels}})
-
-        processes.wait_until(has_namespace, self._servers, "the API server", WAIT_S, 0.5)
+        (self.folder / "hosts").write_text("127.0.0.1 localhost\n")
+        # No controller makes the default service account here.
+        self.start_api("--disable-admission-plugins=ServiceAccount")
         self._thread.start()
         return self
 
@@ -151,40 +90,6 @@ class Kubernetes:
                 yield f"127.0.0.1:{server.server_address[1]}"
             finally:
                 server.shutdown()
-
-    def token(self, account: str) -> str:
-        return self.call(f"{self.path('serviceaccounts')}/{account}/token", "POST", {"spec": {}})["status"]["token"]
-
-    def call(self, path, method="GET", body=None, kind="application/json", token="secret"):
-        text = body if isinstance(body, str) else json.dumps(body)
-        request = urllib.request.Request(
-            self._server + path,
-            body and text.encode(),
-            method=method,
-            headers={"Authorization": f"Bearer {token}", "Content-Type": kind},
-        )
-        with urllib.request.urlopen(request, timeout=WAIT_S, context=ssl._create_unverified_context()) as reply:
-            return json.load(reply)
-
-    def path(self, kind):
-        apps, batch = "apis/apps", "apis/batch"
-        group = {"statefulsets": apps, "deployments": apps, "jobs": batch, "cronjobs": batch}.get(kind, "api")
-        return f"/{group}/v1/namespaces/{self.namespace}/{kind}"
-
-    def secret(self, name):
-        return {
-            key: base64.b64decode(value) for key, value in self.call(f"{self.path('secrets')}/{name}")["data"].items()
-        }
-
-    def helm(self, *arguments):
-        return subprocess.run(
-            [self.programs["helm"], *arguments],
-            check=False,
-            text=True,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            env={"KUBECONFIG": self.folder / "kubeconfig", "HOME": self.folder},
-        )
 
     def logs(self):
         return "\n".join(f"{log.name}:\n{log.read_text()[-1500:]}" for log in sorted(self.folder.glob("pod-*.log")))
@@ -229,7 +134,7 @@ class Kubernetes:
         narrowed = "[::]" if self._ipv6 else "0.0.0.0", bracketed(self.address_of(number))
         (container,) = spec["containers"]
         image = dict(
-            re.findall(r"(HENGE_\w+)=(\S+)", Path(series.TOP, "deploy/Dockerfile").read_text().split("\nENV")[1])
+            re.findall(r"(HENGE_\w+)=(\S+)", Path(TOP, "deploy/Dockerfile").read_text().split("\nENV")[1])
         )
         fields = {"metadata.name": name, "metadata.labels['topology.kubernetes.io/zone']": f"zone-{number % 3}"}
         fields["status.podIPs"] = self.address_of(number)
