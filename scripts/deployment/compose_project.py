@@ -93,8 +93,10 @@ class Writer:
 
     _PREFIX = "during-faults-"
 
-    def __init__(self, project, path):
+    def __init__(self, project, path, pause_s=0.05):
+        """It pauses after every five records."""
         self.count = 0
+        self._pause_s = pause_s
         self._project = project
         self._path = path
         self._feeding = threading.Lock()
@@ -105,7 +107,7 @@ class Writer:
 
     def _feed(self):
         with open(self._path, "w", encoding="utf-8") as copy:
-            while not self._stop.wait(0.05):
+            while not self._stop.wait(self._pause_s):
                 with self._feeding:
                     lines = [record(f"{self._PREFIX}{self.count + i}") for i in range(5)]
                     try:

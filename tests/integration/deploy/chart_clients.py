@@ -1,0 +1,133 @@
+"""Clients of a release `henge` on machine.py, which know only its Service, its password and its authority."""
+
+import contextlib
+import socket
+import ssl
+import subprocess
+import threading
+import time
+
+from api_server import WAIT_S
+from machine import IMAGE
+
+REDIS_TIMEOUT_S = 10
+
+
+class ClientPod:
+    """The command `henge`, and so the C++ SDK, in a pod that is no node. It is a project for compose_project.Writer."""
+
+    def __init__(self, machine):
+        self._machine = machine
+        node = machine.call(machine.path("statefulsets") + "/henge")["spec"]["template"]["spec"]
+        secrets = ("auth", "client-tls")
+        environment = {
+            "HENGE_ENDPOINTS": "henge:7400",
+            "HENGE_TOKEN_FILE": "/run/auth/password",
+            "HENGE_TLS_CA": "/run/client-tls/ca.crt",
+        }
+        container = {
+            "name": "client",
+            "image": f"{IMAGE}:first",
+            "command": ["sleep", "infinity"],
+            "env": [{"name": name, "value": value} for name, value in environment.items()],
+            # Without a request it would get almost no CPU while the nodes are busy.
+            "resources": {"requests": {"cpu": "100m"}},
+            "securityContext": node["containers"][0]["securityContext"],
+            "volumeMounts": [{"name": name, "mountPath": f"/run/{name}"} for name in secrets],
+        }
+        spec = {
+            "containers": [container],
+            "securityContext": node["securityContext"],
+            "volumes": [volume for volume in node["volumes"] if volume["name"] in secrets],
+        }
+        machine.call(machine.path("pods"), "POST", {"metadata": {"name": "client"}, "spec": spec})
+        machine.kubectl("wait", "--for=condition=Ready", "pod/client", f"--timeout={WAIT_S}s")
+
+    def start_client(self, *arguments):
+        return subprocess.Popen(
+            self._machine.kubectl_command("exec", "--stdin", "client", "--", "henge", *arguments),
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
+
+    def run(self, *arguments, text=""):
+        """For the checks, which ask what is there, and not how fast a busy machine says so."""
+        command = "henge", "--timeout", "60s", *arguments
+        return self._machine.kubectl("exec", "--stdin", "client", "--", *command, text=text)
+
+    def count_keys(self, prefix):
+        return len(self.run("scan", "--prefix", prefix).splitlines())
+
+
+class RedisWriter:
+    """Sets numbered keys in database 1, and connects again after each failure. It never repeats a write."""
+
+    def __init__(self, machine):
+        self.acknowledged = []  # the numbers of the keys
+        self._failures, self._longest_gap_s = [], 0.0
+        self._address = machine.call(machine.path("services") + "/henge")["spec"]["clusterIP"]
+        self._password = machine.secret("henge-auth")["password"].decode()
+        self._trust = ssl.create_default_context(cadata=machine.secret("henge-client-tls")["ca.crt"].decode())
+        self._stop = threading.Event()
+        self._thread = threading.Thread(target=self._write)
+        self._thread.start()
+
+    def stop(self):
+        self._stop.set()
+        self._thread.join()
+
+    def take_troubles(self):
+        """The failures since the last call, and the longest time between two acknowledged writes."""
+        troubles = self._failures, self._longest_gap_s
+        self._failures, self._longest_gap_s = [], 0.0
+        return troubles
+
+    def lost(self):
+        """The numbers of the acknowledged keys that don't have their value."""
+        numbers, lost = list(self.acknowledged), []
+        with self._connection() as ask:
+            for first in range(0, len(numbers), 100):
+                batch = numbers[first : first + 100]
+                replies = ask(*(f"GET key{number}" for number in batch))
+                lost += [number for number, reply in zip(batch, replies, strict=True) if reply != str(number)]
+        return lost
+
+    @contextlib.contextmanager
+    def _connection(self):
+        with (
+            socket.create_connection((self._address, 6379), REDIS_TIMEOUT_S) as plain,
+            self._trust.wrap_socket(plain, server_hostname="henge") as connection,
+            connection.makefile(newline="\r\n") as replies,
+        ):
+
+            def read():
+                line = replies.readline().strip()
+                if not line or line.startswith("-"):
+                    raise ConnectionError(line or "closed")
+                return read() if line.startswith("$") and line != "$-1" else line
+
+            def ask(*commands):
+                connection.sendall("".join(f"{command}\r\n" for command in commands).encode())
+                return [read() for _ in commands]
+
+            ask(f"AUTH {self._password}", "SELECT 1")
+            yield ask
+
+    def _write(self):
+        number, last = 0, time.monotonic()
+        # The waits only set the rate.
+        while not self._stop.wait(0.1):
+            try:
+                with self._connection() as ask:
+                    # New connections show where the Service leads now, and old ones what becomes of its clients.
+                    for _ in range(20):
+                        number += 1
+                        ask(f"SET key{number} {number}")
+                        self.acknowledged.append(number)
+                        now = time.monotonic()
+                        self._longest_gap_s, last = max(self._longest_gap_s, now - last), now
+                        self._stop.wait(0.05)
+            except OSError as error:
+                self._failures.append(str(error))
