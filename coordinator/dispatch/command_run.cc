@@ -152,7 +152,7 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
     const std::optional<std::string_view> route = SharedRoute(*bucket_, keys);
     if (!route.has_value()) break;
     one_route = one_route && (plain.empty() || *route == plain.front().route);
-    may_stop_early = may_stop_early && MayRunAgain(*spec);
+    may_stop_early = may_stop_early && OnlyReads({spec, *route});
     if (!bucket_->tablets.is_ranged() || !HasShortReply(*spec, words)) ++long_replies;
     if (!one_route && !may_stop_early && long_replies > kWaveCommandsMax) break;
     plain.push_back({spec, *route});
@@ -176,8 +176,7 @@ Task<void> CommandRun::RunInOneJob(std::span<const Routed> commands) {
 Task<void> CommandRun::RunInWave(std::span<const Routed> commands) {
   std::vector<RoutedJob> jobs;
   CommandPlaces places;
-  const bool may_stop_early = commands.size() > kWaveCommandsMax &&
-                              std::ranges::all_of(commands, [](const Routed& one) { return MayRunAgain(*one.spec); });
+  const bool may_stop_early = commands.size() > kWaveCommandsMax && std::ranges::all_of(commands, OnlyReads);
   jobs.reserve(std::min(commands.size(), bucket_->tablets.size()));
   places.reserve(commands.size());
   for (size_t i = 0; i < commands.size(); ++i) {

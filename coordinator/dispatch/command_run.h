@@ -62,6 +62,10 @@ class CommandRun {
   Task<void> RunBlocking(Routed command);
   Task<void> RunInOneJob(std::span<const Routed> commands);
   Task<void> RunInWave(std::span<const Routed> commands);
+  // A read is the only command that may run again.
+  static bool OnlyReads(const Routed& command) {
+    return command.spec->role < Role::kWrite && command.spec->keys.counted_at == 0;
+  }
 
   DispatchCall call_;
   CommandRequest request_;

@@ -303,7 +303,7 @@ Task<std::vector<std::string>> FinishPipeline(DispatchCall* call, std::vector<Ro
       rest.job.databases = routed.job.databases;
       rest.job.commands.push_back(std::move(routed.job.commands[place - routed.replies.size()]));
     } else if (!of_rest.empty() && place < routed.spent.size() &&
-               MayRunAgain(*FindKeyCommand(routed.spent[place][0]))) {
+               FindKeyCommand(routed.spent[place][0])->role < Role::kWrite) {
       rest.job.commands.push_back(std::move(routed.spent[place]));
     } else {
       replies[i] = std::move(routed.replies[place]);

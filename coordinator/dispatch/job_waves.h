@@ -81,8 +81,6 @@ using CommandPlaces = std::vector<std::pair<size_t, size_t>>;
 // their commands run in the new bucket. So do all reads behind those, so that none shows the former one (T63).
 Task<std::vector<std::string>> FinishPipeline(DispatchCall* call, std::vector<RoutedJob>* jobs,
                                               const CommandPlaces* places);
-// Returns whether the command may run again. Only a plain read may.
-inline bool MayRunAgain(const CommandSpec& spec) { return spec.role < Role::kWrite && spec.keys.counted_at == 0; }
 
 // Runs a command that splits, with a job for each route, or for each slot.
 Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words,

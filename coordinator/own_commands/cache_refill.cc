@@ -22,6 +22,14 @@ constexpr Duration kRefillStallTime = std::chrono::seconds(10);
 // cache waits for late ones only for this time in all.
 constexpr Duration kLateKeysTimeMax = std::chrono::seconds(30);
 constexpr Duration kLateKeysPause = std::chrono::milliseconds(50);
+// The copy is complete after so many polls that have found nothing. The second one shows who has stood still.
+constexpr int kQuietPolls = 2;
+constexpr Duration kQuickPollPause = std::chrono::milliseconds(100);
+constexpr Duration kPollPause = std::chrono::seconds(2);
+// A node that keeps missing writes is overloaded. After so many passes in a row it counts as complete, and rests
+// between further ones for a multiple of their time.
+constexpr int kPassesInARowMax = 5;
+constexpr int kPassRestFactor = 9;
 constexpr size_t kResentKeysMax = 512;
 // A sequencer of release 0.5 puts all keys of a job into one batch, however large they are.
 constexpr size_t kResentKeysOfOlderMax = 16;
@@ -52,6 +60,7 @@ void CacheRefill::UpdateRing(RingPtr ring) {
     if (gained.none()) continue;
     const auto [progress, is_new] = running_.try_emplace(bucket.id);
     progress->second.due |= gained;
+    progress->second.quiet_polls = 0;
     progress->second.advanced_at = parts_.env.clock.Now();
     if (is_new) tasks_.Spawn(Refill(bucket.id));
   }
@@ -59,8 +68,11 @@ void CacheRefill::UpdateRing(RingPtr ring) {
 
 bool CacheRefill::IsCopying() const {
   const MonotonicTime now = parts_.env.clock.Now();
-  return std::ranges::any_of(running_,
-                             [now](const auto& one) { return now < one.second.advanced_at + kRefillStallTime; });
+  return std::ranges::any_of(running_, [now](const auto& one) {
+    const Progress& progress = one.second;
+    return progress.quiet_polls < kQuietPolls && progress.passes <= kPassesInARowMax &&
+           now < progress.advanced_at + kRefillStallTime;
+  });
 }
 
 const Bucket* CacheRefill::FindCache(BucketId id) const {
@@ -71,26 +83,82 @@ const Bucket* CacheRefill::FindCache(BucketId id) const {
 Task<void> CacheRefill::Refill(BucketId id) {
   const ShardEnvironment& env = parts_.env;
   Progress& progress = running_.at(id);
-  // The shards get the ring in this time.
-  co_await SleepUntil(env.executor, env.clock.Now() + kLateKeysPause);
-  while (progress.due.any()) {
-    const std::bitset<kPartitionCount> partitions = std::exchange(progress.due, {});
-    for (uint32_t segment = 0; segment < kRingSegments && FindCache(id) != nullptr;) {
-      if (const uint32_t partition = segment / kPartitionSegments; !partitions[partition]) {
-        segment = (partition + 1) * kPartitionSegments;
-        continue;
+  for (Duration pause = kQuickPollPause;;) {
+    co_await SleepUntil(env.executor, env.clock.Now() + pause);
+    if (FindCache(id) == nullptr) break;
+    co_await Poll(id);
+    if (progress.due.none()) {
+      progress.quiet_polls = std::min(progress.quiet_polls + 1, kQuietPolls);
+      if (progress.quiet_polls == kQuietPolls) {
+        progress.passes = 0;
+        progress.waited = Duration{0};
       }
-      const absl::StatusOr<uint32_t> next = co_await CopyPage(id, segment);
-      if (next.ok()) {
-        segment = *next;
-        progress.advanced_at = env.clock.Now();
-        continue;
-      }
-      env.tracer.Event(Severity::kDebug, "CacheRefillFailed", {{"why", std::string(next.status().message())}});
-      co_await SleepUntil(env.executor, env.clock.Now() + kRefillRetryPause);
+      pause = progress.quiet_polls == kQuietPolls ? kPollPause : kQuickPollPause;
+      continue;
     }
+    const MonotonicTime begun = env.clock.Now();
+    if (std::exchange(progress.quiet_polls, 0) == kQuietPolls) progress.advanced_at = begun;
+    progress.passes = std::min(progress.passes, kPassesInARowMax) + 1;
+    co_await RunPass(id);
+    pause = kQuickPollPause;
+    if (progress.passes > kPassesInARowMax) pause = std::max(kPollPause, kPassRestFactor * (env.clock.Now() - begun));
   }
   running_.erase(id);
+}
+
+Completion<CacheAnswers> CacheRefill::Ask(const CacheQuestion& question) const {
+  Completion<CacheAnswers> asking;
+  parts_.cluster.AskCaches(question, [asking](CacheAnswers answers) mutable { asking.Set(std::move(answers)); });
+  return asking;
+}
+
+Task<void> CacheRefill::Poll(BucketId id) {
+  Progress& progress = running_.at(id);
+  if (std::erase_if(progress.skipped_owners, parts_.is_alive) > 0) {
+    progress.skipped_owners.clear();
+    progress.due |= std::exchange(progress.skipped, {});
+  }
+  if (ring_->state().level < kLevelOfCacheGaps) co_return;
+  const MonotonicTime now = parts_.env.clock.Now();
+  CacheQuestion question{.bucket = id, .recent_s = UINT32_MAX};
+  // The margin covers the rounding, and the time for which a question is under way.
+  if (progress.polled_at.has_value())
+    question.recent_s = static_cast<uint32_t>((now - *progress.polled_at + kPollPause) / std::chrono::seconds(1));
+  const Completion<CacheAnswers> asking = Ask(question);
+  const CacheAnswers answers = co_await asking;
+  std::set<MemberId> answering;
+  for (const auto& [member, contents] : answers) {
+    answering.insert(member);
+    for (const CacheProgress& one : contents.recent) {
+      if (!ring_->IsOwner(one.partition, parts_.self) || !ring_->IsOwner(one.partition, member)) continue;
+      member == parts_.self ? progress.gaps.NoteOwn(one) : progress.gaps.NoteOfOther(one);
+    }
+  }
+  // A member that is back has not told of the time in which it was away.
+  const bool has_newcomer = progress.polled_at.has_value() && !std::ranges::includes(progress.answering, answering);
+  progress.polled_at = has_newcomer ? std::nullopt : std::optional(now);
+  progress.answering = std::move(answering);
+  progress.due |= progress.gaps.EndRound();
+}
+
+Task<void> CacheRefill::RunPass(BucketId id) {
+  const ShardEnvironment& env = parts_.env;
+  Progress& progress = running_.at(id);
+  const std::bitset<kPartitionCount> partitions = std::exchange(progress.due, {});
+  for (uint32_t segment = 0; segment < kRingSegments && FindCache(id) != nullptr;) {
+    if (const uint32_t partition = segment / kPartitionSegments; !partitions[partition]) {
+      segment = (partition + 1) * kPartitionSegments;
+      continue;
+    }
+    const absl::StatusOr<uint32_t> next = co_await CopyPage(id, segment);
+    if (next.ok()) {
+      segment = *next;
+      progress.advanced_at = env.clock.Now();
+      continue;
+    }
+    env.tracer.Event(Severity::kDebug, "CacheRefillFailed", {{"why", std::string(next.status().message())}});
+    co_await SleepUntil(env.executor, env.clock.Now() + kRefillRetryPause);
+  }
 }
 
 // The reply to a job says only that a majority has its keys. So the lists are compared again.
@@ -104,13 +172,15 @@ Task<absl::StatusOr<uint32_t>> CacheRefill::CopyPage(BucketId id, uint32_t segme
     const MonotonicTime begun = env.clock.Now();
     const absl::StatusOr<std::vector<std::string>> sent = co_await Resend(id, std::move(page->missing));
     if (!sent.ok()) co_return sent.status();
-    if (sent->empty() || progress.waited >= kLateKeysTimeMax) break;
+    // A sequencer takes a key for absent if one of its holders is slow to answer.
+    std::set<std::string> awaited = std::move(page->of_majority);
+    awaited.insert(sent->begin(), sent->end());
+    if (awaited.empty() || progress.waited >= kLateKeysTimeMax) break;
     co_await SleepUntil(env.executor, env.clock.Now() + pause);
     page = co_await ListMissing(id, segment);
     if (!page.ok()) co_return page.status();
     end = std::min(end, page->end);
     // Other keys were written meanwhile, and so are on their way.
-    const std::set<std::string_view> awaited(sent->begin(), sent->end());
     std::erase_if(page->missing, [&awaited](const std::string& key) { return !awaited.contains(key); });
     if (pause > Duration{0}) progress.waited += env.clock.Now() - begun;
     progress.advanced_at = env.clock.Now();
@@ -119,9 +189,7 @@ Task<absl::StatusOr<uint32_t>> CacheRefill::CopyPage(BucketId id, uint32_t segme
 }
 
 Task<absl::StatusOr<CacheRefill::Page>> CacheRefill::ListMissing(BucketId id, uint32_t segment) {
-  Completion<CacheAnswers> asking;
-  parts_.cluster.AskCaches({id, segment, CacheQuestion::kKeysMax},
-                           [asking](CacheAnswers answers) mutable { asking.Set(std::move(answers)); });
+  const Completion<CacheAnswers> asking = Ask({id, segment, CacheQuestion::kKeysMax});
   CacheAnswers answers = co_await asking;
   const Bucket* const cache = FindCache(id);
   if (cache == nullptr) co_return absl::NotFoundError("the cache was dropped");
@@ -132,30 +200,40 @@ Task<absl::StatusOr<CacheRefill::Page>> CacheRefill::ListMissing(BucketId id, ui
   for (uint32_t number = segment / kPartitionSegments; number * kPartitionSegments < page.end; ++number) {
     const PartitionId partition(static_cast<uint16_t>(number));
     if (!is_own(partition)) continue;
-    if (absl::Status answered = CheckOwnersAnswered(partition, answers); !answered.ok()) co_return answered;
+    if (absl::Status answered = CheckOwnersAnswered(partition, answers, &running_.at(id)); !answered.ok())
+      co_return answered;
   }
   const std::vector<std::string>& own_keys = answers[parts_.self].keys;
   const std::set<std::string_view> held(own_keys.begin(), own_keys.end());
-  std::set<std::pair<uint32_t, std::string_view>> missing;
+  std::map<std::pair<uint32_t, std::string_view>, size_t> missing;  // with the number of their holders
   for (const auto& [member, contents] : answers) {
     for (const std::string& key : contents.keys) {
       const PartitionId partition = PartitionOf(key);
       if (held.contains(key) || !is_own(partition)) continue;
       const uint32_t at = RingSegmentOf(RecordKey{partition, id, key});
-      if (at >= segment && at < page.end) missing.emplace(at, ClientKey(*cache, key));
+      if (at >= segment && at < page.end)
+        missing[{at, ClientKey(*cache, key)}] += ring_->IsOwner(partition, member) ? 1 : 0;
     }
   }
-  for (const auto& [at, key] : missing) page.missing.emplace_back(key);
+  for (const auto& [place, holders] : missing) {
+    const std::string& key = page.missing.emplace_back(place.second);
+    const PartitionId partition(static_cast<uint16_t>(place.first / kPartitionSegments));
+    if (holders >= QuorumOf(*ring_, partition)) page.of_majority.insert(key);
+  }
   co_return page;
 }
 
-absl::Status CacheRefill::CheckOwnersAnswered(PartitionId partition, const CacheAnswers& answers) const {
+absl::Status CacheRefill::CheckOwnersAnswered(PartitionId partition, const CacheAnswers& answers,
+                                              Progress* progress) const {
   size_t answered = 0;
   for (const MemberId owner : ring_->Owners(partition)) {
     if (answers.contains(owner)) {
       ++answered;
     } else if (owner == parts_.self || parts_.is_alive(owner)) {
       return absl::UnavailableError("an owner of the cache has not answered");
+    } else {
+      progress->skipped_owners.insert(owner);
+      progress->skipped.set(partition.value());
     }
   }
   if (answered >= QuorumOf(*ring_, partition)) return absl::OkStatus();

@@ -1,5 +1,5 @@
-// Gets this node a copy of each key of a cache that it owns and lacks: after its start, and after it has gained a
-// partition (docs/design/0080-caches.md).
+// Gets this node a copy of each key of a cache that it owns and lacks: after its start, after it has gained a
+// partition, and after it has missed writes (docs/design/0080-caches.md).
 //
 // Owned by the node; runs on the control loop. It compares the members' lists of keys page by page, and has the
 // sequencers write the missing keys again. So the copies come in ordinary batches, and the rules for those hold.
@@ -8,12 +8,15 @@
 #include <bitset>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "coordinator/dispatch/command_dispatcher.h"
 #include "core/model/ring/ring.h"
+#include "sequencer/model/cache/cache_gaps.h"
 
 namespace henge {
 
@@ -41,20 +44,36 @@ class CacheRefill {
     std::bitset<kPartitionCount> due;  // the partitions that the next pass takes
     MonotonicTime advanced_at = {};
     Duration waited{0};  // for keys that were sent again and have not arrived
+    // The dead owners that a pass had to do without, and their partitions. These are due again once one is back.
+    std::set<MemberId> skipped_owners;
+    std::bitset<kPartitionCount> skipped;
+    int passes = 0;       // since the copy was last complete
+    int quiet_polls = 0;  // that have found nothing since the last pass, up to kQuietPolls
+    // Of the polls:
+    CacheGaps gaps;
+    std::set<MemberId> answering;
+    std::optional<MonotonicTime> polled_at;  // none: the next poll asks about all partitions
   };
   // The keys that this node lacks, from the segment that was asked for to before `end`.
   struct Page {
-    std::vector<std::string> missing;  // ascending by segment
+    std::vector<std::string> missing;        // ascending by segment
+    std::set<std::string> of_majority = {};  // those of them that a majority of the owners lists
     uint32_t end = 0;
   };
 
   // Returns null once there is nothing to do for the cache.
   const Bucket* FindCache(BucketId id) const;
+  // Runs for as long as the cache exists.
   Task<void> Refill(BucketId id);
+  // Compares and copies the partitions that are due.
+  Task<void> RunPass(BucketId id);
+  // Makes the partitions due in which this node has missed writes, or has had to skip an owner that is back.
+  Task<void> Poll(BucketId id);
+  Completion<CacheAnswers> Ask(const CacheQuestion& question) const;
   // Copies the keys from `segment` on, as far as one page goes. Returns the first segment behind the page.
   Task<absl::StatusOr<uint32_t>> CopyPage(BucketId id, uint32_t segment);
   Task<absl::StatusOr<Page>> ListMissing(BucketId id, uint32_t segment);
-  absl::Status CheckOwnersAnswered(PartitionId partition, const CacheAnswers& answers) const;
+  absl::Status CheckOwnersAnswered(PartitionId partition, const CacheAnswers& answers, Progress* progress) const;
   // Returns the keys that exist.
   Task<absl::StatusOr<std::vector<std::string>>> Resend(BucketId id, std::vector<std::string> keys);
 

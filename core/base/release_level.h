@@ -92,6 +92,8 @@ inline constexpr ReleaseLevel kLevelOfSentinelPorts{6};
 inline constexpr ReleaseLevel kLevelOfUnevenSplits{6};
 // From this level on, a job says what its WATCH commands are for.
 inline constexpr ReleaseLevel kLevelOfWatchUses{6};
+// From this level on, a cache's batch names the one before it, and holders compare how far they have got.
+inline constexpr ReleaseLevel kLevelOfCacheGaps{6};
 // From this level on, members tell each other how many keys expire, and the exact counts of their tablets.
 inline constexpr ReleaseLevel kLevelOfDetailedCounts{6};
 // From this level on, a stream's consumer records both when it last polled and when it last got an entry.

@@ -117,6 +117,8 @@ bool ReadStreamStart(CommandCall& call, std::string_view key, std::string_view w
 
 std::vector<StreamEntry> DeliverNewEntries(const ConsumerGroup& group, const StreamRead& read) {
   std::vector<StreamEntry> entries = TakeNewEntries(group, read.most);
+  // The end of a wait is no new poll.
+  if (entries.empty() && group.stream().call().has_waited) return entries;
   group.SeeConsumer(read.consumer, /*is_active=*/!entries.empty() && !read.no_ack);
   const int64_t now_ms = group.stream().call().keys.now_ms();
   for (const StreamEntry& entry : entries) {

@@ -160,6 +160,8 @@ void CacheHolder::Touch(const CacheKeys& used) {
 CacheContents CacheHolder::Answer(const CacheQuestion& question) {
   const HeldCache* const cache = Of(question.bucket);
   CacheContents contents = cache == nullptr ? CacheContents() : cache->table.Answer(question);
+  if (cache != nullptr && question.recent_s > 0)
+    contents.recent = cache->table.RecentProgress(question.recent_s, now().tick);
   contents.version = ring_->version();
   return contents;
 }

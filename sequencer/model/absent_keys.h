@@ -16,10 +16,9 @@ namespace henge {
 struct AbsentVersion {
   uint32_t tombstone = 0;  // of the stamp of the key's delete; 0 without one. In a cache it is unique instead
   uint16_t floor = 0;      // of the partition's floor. While that stays, no later tombstone is erased
-  uint16_t bucket = 0;     // of the bucket's id
+  uint16_t bucket = 0;     // of the bucket's id and of its last SWAPDB
 
-  static AbsentVersion Of(uint64_t tombstone_stamp, const RecordKey& key, uint64_t floor);
-  static uint16_t HashOf(BucketId bucket) { return static_cast<uint16_t>(bucket.value()); }
+  static AbsentVersion Of(uint64_t tombstone_stamp, const RecordKey& key, uint64_t floor, uint64_t exchange);
   // Returns an even, negative number. No other version is negative.
   int64_t Encode() const;
   static std::optional<AbsentVersion> Decode(int64_t version);

@@ -67,7 +67,8 @@ void BatchLog::NoteTaken(PartitionId partition, Term term, RecordBatch batch, st
   LastBatch& last = place != of_terms.end() && place->term == term ? *place : *of_terms.insert(place, LastBatch());
   if (batch.number < last.number) return;
   key_bytes_ -= last.bytes;
-  last = {.term = term, .number = batch.number, .keys = std::move(keys), .noted = now};
+  last = {
+      .term = term, .number = batch.number, .cache_ballot = batch.caches.ballot, .keys = std::move(keys), .noted = now};
   for (const RecordKey& key : last.keys) last.bytes += sizeof(key) + key.key.size();
   key_bytes_ += last.bytes;
 }
@@ -116,6 +117,16 @@ std::vector<RecordKey> BatchLog::InDoubt(PartitionId partition, Term term) const
     if (last.term < term) keys.insert(keys.end(), last.keys.begin(), last.keys.end());
   }
   return keys;
+}
+
+std::vector<uint64_t> BatchLog::CacheBallotsInDoubt(PartitionId partition, Term term) const {
+  std::vector<uint64_t> ballots;
+  const auto* const of_terms = last_.Find(partition);
+  if (of_terms == nullptr) return ballots;
+  for (const LastBatch& last : *of_terms) {
+    if (last.term < term) ballots.insert(ballots.end(), last.keys.size(), last.cache_ballot);
+  }
+  return ballots;
 }
 
 // A batch of a term is on no disk before two holders know of it: its sequencer, and one that takes it (T30).

@@ -52,6 +52,8 @@ class BatchLog {
   const Job* Find(OpId id) const;
   // The keys of the last batch of each term before `term`. A batch is sent only once a majority has the one before.
   std::vector<RecordKey> InDoubt(PartitionId partition, Term term) const;
+  // Returns the ballot of the caches in the batch of each of those keys; 0 if it has changed no cache.
+  std::vector<uint64_t> CacheBallotsInDoubt(PartitionId partition, Term term) const;
   // From this time on, nothing was forgotten.
   MonotonicTime complete_since() const { return since_; }
 
@@ -59,6 +61,7 @@ class BatchLog {
   struct LastBatch {
     Term term;
     uint64_t number = 0;
+    uint64_t cache_ballot = 0;
     std::vector<RecordKey> keys;
     size_t bytes = 0;
     MonotonicTime noted;

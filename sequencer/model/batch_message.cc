@@ -111,6 +111,7 @@ std::string RecallReply::Encode() const {
   out.String(result);
   out.Varint(in_doubt.size());
   for (const RecordKey& key : in_doubt) WriteBatchKey(key, &out);
+  for (const uint64_t ballot : cache_ballots) out.Varint(ballot);
   return bytes;
 }
 
@@ -124,6 +125,8 @@ absl::StatusOr<RecallReply> RecallReply::Decode(std::string_view bytes, Partitio
   for (size_t left = in.Count(kBatchKeyBytesMin); left > 0 && in.ok(); --left) {
     reply.in_doubt.push_back(ReadBatchKey(partition, &in));
   }
+  if (in.remaining() > 0) reply.cache_ballots.resize(reply.in_doubt.size());
+  for (uint64_t& ballot : reply.cache_ballots) ballot = in.Varint();
   return IfReadWhole(in, std::move(reply));
 }
 

@@ -73,6 +73,8 @@ struct RecallReply {
   Term former = {};                      // the last one before the caller's that has recalled anything here
   std::string result = {};               // with kTaken or kCommitted, as in RecordBatch
   std::vector<RecordKey> in_doubt = {};  // were written by batches that may lack a majority
+  // From kLevelOfCacheGaps on, at a holder of caches: for each of those, the ballot of its batch's caches, or 0.
+  std::vector<uint64_t> cache_ballots = {};
 
   std::string Encode() const;
   static absl::StatusOr<RecallReply> Decode(std::string_view bytes, PartitionId partition);

@@ -1,4 +1,4 @@
-// Counts the jobs and commands that one shard's sequencer has run in each typed bucket, for the node's metrics.
+// Counts the commands that one shard's sequencer has run in each typed bucket, for the node's metrics.
 //
 // A pure value of the shard's loop.
 #pragma once
@@ -14,30 +14,18 @@ namespace henge {
 
 class BucketWork {
  public:
-  void Note(BucketId bucket, uint64_t jobs, uint64_t commands) {
-    Counts& counts = counts_[bucket];
-    counts.jobs += jobs;
-    counts.commands += commands;
-  }
+  void Note(BucketId bucket, uint64_t commands) { commands_[bucket] += commands; }
   // Also forgets the buckets that `state` lacks.
   void AddMetrics(const ClusterState& state, FigureList* sum);
 
  private:
-  struct Counts {
-    uint64_t jobs = 0;
-    uint64_t commands = 0;
-  };
-
-  std::map<BucketId, Counts> counts_;
+  std::map<BucketId, uint64_t> commands_;
 };
 
 struct BucketWorkMetrics : FigureSet {
   explicit BucketWorkMetrics(const std::string& name) : bucket{"bucket", name} {}
 
   FigureLabel bucket;
-  Counter jobs{this, "henge_typed_bucket_requests_total",
-               "Requests in a typed bucket that this node has run as their sequencer. One may have many commands.",
-               bucket};
   Counter commands{this, "henge_typed_bucket_commands_total",
                    "Commands, transactions and scripts in a typed bucket that this node has run.", bucket};
 };

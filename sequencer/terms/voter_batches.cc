@@ -130,6 +130,8 @@ void Voter::Recall(Vote&& vote) {
   Partition& known = partitions_[place.partition];
   if (vote.request.term > known.recalled) known.recalled_before = std::exchange(known.recalled, vote.request.term);
   RecallReply reply{.former = known.recalled_before, .in_doubt = batches_.InDoubt(place.partition, vote.request.term)};
+  if (caches_.process() != 0 && ring_->state().level >= kLevelOfCacheGaps)
+    reply.cache_ballots = batches_.CacheBallotsInDoubt(place.partition, vote.request.term);
   const BatchLog::Job* const job = vote.request.recall.empty() ? nullptr : batches_.Find(vote.request.recall[0]);
   if (job != nullptr && job->trace != JobTrace::kRunPending) {
     reply.trace = job->trace;

@@ -272,7 +272,7 @@ LoadedKey& JobKeyspace::UseNamedKey() {
     return stand_ins_[name_];
   }
   if (std::exchange(key.used_in, run_) != run_) {
-    if (is_cache()) tenure_.caches.Open(found);
+    if (is_cache()) tenure_.caches.Open(found, /*doubts_miss=*/job_.watch_use == WatchUse::kRefill);
     used_.push_back({found, database_});
     counted_keys_ += 1 + name_.key.size() / kNameBytesOfKey;
     if (flushes_) DeleteFlushed(key);

@@ -1,5 +1,4 @@
 // The part of a job's keyspace that serves WATCH: the versions of keys, and whether they still hold.
-#include <algorithm>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -18,10 +17,11 @@ int64_t JobKeyspace::VersionOf(std::string_view key) {
   if (lacks_keys_ || aborted()) return version.Encode();
   AbsentKeys& absent = tenure_.keys.absent();
   const std::optional<AbsentVersion> known = absent.Find(name_, tenure_.id());
-  if (known.has_value() && (version.tombstone == 0 || version.tombstone == known->tombstone)) {
+  if (known.has_value() && known->bucket == version.bucket &&
+      (version.tombstone == 0 || version.tombstone == known->tombstone)) {
     version = *known;
   } else if (is_cache()) {
-    version = AbsentVersion::Of(tenure_.id() + tenure_.keys.NewMark(), name_, /*floor=*/0);
+    version = AbsentVersion::Of(tenure_.id() + tenure_.keys.NewMark(), name_, /*floor=*/0, bucket_->exchange);
   }
   absent.Note(name_, tenure_.id(), version);
   return version.Encode();
@@ -46,7 +46,7 @@ int64_t JobKeyspace::PlainVersionOf(std::string_view key) {
 
 AbsentVersion JobKeyspace::AbsentVersionOf(std::string_view key) {
   const uint64_t stamp = Held(key).head.created.first;
-  return AbsentVersion::Of(is_cache() ? 0 : stamp, name_, tenure_.FloorOf(bucket_->id).value());
+  return AbsentVersion::Of(is_cache() ? 0 : stamp, name_, tenure_.FloorOf(bucket_->id).value(), bucket_->exchange);
 }
 
 bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
@@ -60,11 +60,8 @@ bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
 // Without a proof that the key has stayed absent, the transaction fails and its client tries again.
 bool JobKeyspace::MayHaveExisted(std::string_view key, const AbsentVersion& watched) {
   const AbsentVersion present = AbsentVersionOf(key);
-  if (present.bucket != watched.bucket) {
-    // After SWAPDB the watched bucket is still there. A flush or a conversion has dropped it with its tombstones.
-    const auto is_watched = [&watched](const Bucket& one) { return AbsentVersion::HashOf(one.id) == watched.bucket; };
-    return present.tombstone != 0 || std::ranges::none_of(ring_->state().buckets, is_watched);
-  }
+  // After a flush, a conversion or a SWAPDB, the records that could tell are elsewhere or gone.
+  if (present.bucket != watched.bucket) return true;
   if (present.tombstone != 0) return present.tombstone != watched.tombstone;
   const std::optional<AbsentVersion> known = tenure_.keys.absent().Find(name_, tenure_.id());
   if (known.has_value() && known->Encode() == watched.Encode()) return false;

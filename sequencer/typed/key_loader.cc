@@ -292,7 +292,7 @@ void KeyLoader::DoubtOwnCopy() {
   own_roots_.clear();
 }
 
-Task<absl::Status> KeyLoader::ShareCached(std::vector<RecordKey> keys, std::vector<MemberId> witnesses) {
+Task<absl::Status> KeyLoader::ShareCached(std::vector<RecordKey> keys, CacheDoubts doubts) {
   while (tenure_->Check().ok() && !keys.empty()) {
     std::vector<LoadedKeyPtr> page;
     for (; !keys.empty() && page.size() < kLoadKeysMax; keys.pop_back()) {
@@ -301,7 +301,7 @@ Task<absl::Status> KeyLoader::ShareCached(std::vector<RecordKey> keys, std::vect
       tenure_->caches.Open(key);
       if (!key->ready) page.push_back(key);
     }
-    Task<absl::Status> fetching = tenure_->caches.Fetch(std::move(page), witnesses);
+    Task<absl::Status> fetching = tenure_->caches.Fetch(std::move(page), doubts);
     if (absl::Status fetched = co_await fetching; !fetched.ok()) co_return fetched;
   }
   co_return tenure_->Check();
@@ -321,7 +321,7 @@ Task<absl::Status> KeyLoader::Share(std::vector<RecordKey> keys, Witnesses witne
   std::vector<RecordKey> cached;
   std::ranges::copy_if(keys, std::back_inserter(cached), is_cached);
   if (std::erase_if(keys, is_cached) > 0) {
-    Task<absl::Status> sharing = ShareCached(std::move(cached), witnesses.members);
+    Task<absl::Status> sharing = ShareCached(std::move(cached), std::move(witnesses.of_caches));
     status = co_await sharing;
   }
   while (status.ok() && !keys.empty()) {

@@ -52,6 +52,7 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   struct Witnesses {
     std::vector<MemberId> members;
     std::optional<MonotonicTime> since;
+    CacheDoubts of_caches = {};
   };
   // Ends once a majority has all that the witnesses have of these records.
   Task<absl::Status> Share(std::vector<RecordKey> keys, Witnesses witnesses);
@@ -77,7 +78,7 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   // `self` keeps this object.
   Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<RecordLoad> heads, Endings waiting);
-  Task<absl::Status> ShareCached(std::vector<RecordKey> keys, std::vector<MemberId> witnesses);
+  Task<absl::Status> ShareCached(std::vector<RecordKey> keys, CacheDoubts doubts);
   Task<void> RunLane(std::shared_ptr<KeyLoader> self, LoadedKeyPtr key, PageLoad* load);
   Task<absl::StatusOr<Era>> AskHolders(std::span<RecordLoad> records, Witnesses witnesses);
   // Returns for how many records all have answered.

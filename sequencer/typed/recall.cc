@@ -43,6 +43,16 @@ absl::StatusOr<RecallReply> ReadRecallAnswer(const Tenure& tenure, const Votes::
   return RecallReply::Decode(report.recall, tenure.partition());
 }
 
+void NoteWitness(MemberId member, const RecallReply& reply, KeyLoader::Witnesses* witnesses) {
+  witnesses->members.push_back(member);
+  if (reply.cache_ballots.empty()) witnesses->of_caches.witnesses.push_back(member);
+  for (size_t i = 0; i < reply.cache_ballots.size(); ++i) {
+    if (reply.cache_ballots[i] == 0) continue;
+    uint64_t& greatest = witnesses->of_caches.ballots[reply.in_doubt[i]];
+    greatest = std::max(greatest, reply.cache_ballots[i]);
+  }
+}
+
 Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTime first_sent) {
   Tenure& tenure = loader->tenure();
   if (absl::Status holds = tenure.Check(); !holds.ok()) co_return holds;
@@ -80,7 +90,7 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
       recalled.term = reply->term;
       recalled.takers.push_back(member);
     }
-    if (!reply->in_doubt.empty()) recalled.witnesses.members.push_back(member);
+    if (!reply->in_doubt.empty()) NoteWitness(member, *reply, &recalled.witnesses);
     recalled.in_doubt.insert(recalled.in_doubt.end(), reply->in_doubt.begin(), reply->in_doubt.end());
   }
   loader->CompareRoots(votes, roots);

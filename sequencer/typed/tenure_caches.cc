@@ -94,16 +94,16 @@ void TenureCaches::Fill(LoadedKey& key, std::string_view item, int64_t expires_a
 }
 
 // A key with a write in flight stays loaded and ready, so it is never read from a table.
-void TenureCaches::Open(const LoadedKeyPtr& key) {
+void TenureCaches::Open(const LoadedKeyPtr& key, bool doubts_miss) {
   if (loads_.contains(key->key)) return;
   const OfCache& state = StateOf(key->key.bucket);
   const CacheEntry* const entry = OwnCopy(key->key);
-  const bool evicted = entry == nullptr && key.use_count() == 1 && key->type() != KeyType::kNone;
+  const bool evicted = entry == nullptr && key.use_count() == 1 && (doubts_miss || key->type() != KeyType::kNone);
   if (std::exchange(key->flushed_at, state.flushed_at) != state.flushed_at || evicted) ForgetValue(*key);
   key->in_cache = true;
   key->may_use_pages = key->may_use_pages || knows_pages();
   if (key->ready) return;
-  if (entry == nullptr && !state.fetches) return Fill(*key, "", 0);
+  if (entry == nullptr && !state.fetches && !doubts_miss) return Fill(*key, "", 0);
   if (entry == nullptr || TermOf(entry->ballot) != tenure_.term()) return tenure_.keys.Recount(*key);
   key->ballot = entry->ballot;
   if (entry->pages() == nullptr) return Fill(*key, entry->item(), entry->expires_at_ms);
@@ -117,7 +117,7 @@ void TenureCaches::Open(const LoadedKeyPtr& key) {
   tenure_.keys.Recount(*key);
 }
 
-Task<absl::Status> TenureCaches::Fetch(std::vector<LoadedKeyPtr> keys, std::vector<MemberId> witnesses) {
+Task<absl::Status> TenureCaches::Fetch(std::vector<LoadedKeyPtr> keys, CacheDoubts doubts) {
   for (std::span<const LoadedKeyPtr> rest = keys; !rest.empty();) {
     if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
     CacheKeys asked;
@@ -145,7 +145,7 @@ Task<absl::Status> TenureCaches::Fetch(std::vector<LoadedKeyPtr> keys, std::vect
     for (size_t i = 0; i < count; ++i) {
       for (size_t a = 0; a < answers.size(); ++a) of_key[a] = &answers[a].copies[i];
       if (rest[i]->ready) continue;
-      Task<absl::Status> installing = Install(rest[i], Choose(*rest[i], votes, of_key, witnesses), !witnesses.empty());
+      Task<absl::Status> installing = Install(rest[i], Choose(*rest[i], votes, of_key, doubts), !doubts.empty());
       if (absl::Status installed = co_await installing; !installed.ok()) co_return installed;
     }
     rest = rest.subspan(count);
@@ -154,8 +154,7 @@ Task<absl::Status> TenureCaches::Fetch(std::vector<LoadedKeyPtr> keys, std::vect
 }
 
 TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& votes,
-                                          std::span<const CacheCopy* const> copies,
-                                          std::span<const MemberId> witnesses) {
+                                          std::span<const CacheCopy* const> copies, const CacheDoubts& doubts) {
   if (const CacheEntry* const own = OwnCopy(key.key); own != nullptr && TermOf(own->ballot) == tenure_.term())
     return {tenure_.core.self, {own->ballot, own->expires_at_ms, std::string(own->item())}, /*is_written=*/true};
   OfCache& state = StateOf(key.key.bucket);
@@ -172,15 +171,17 @@ TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& vot
     if (member != tenure_.core.self && copies[i]->has_older) ++with_older;
     if (copies[i]->ballot == 0) continue;
     ++holding;
-    witnessing += std::ranges::count(witnesses, member);
+    witnessing += std::ranges::count(doubts.witnesses, member);
   }
   // An owner that was only slow may have them, too.
   const auto is_late = [&](MemberId owner) {
     return std::ranges::count(votes.answers, owner, &Votes::Answer::member) == 0 &&
            !tenure_.core.reach.IsSilent(owner, PeerReach::kSilence, tenure_.core.env.clock.Now());
   };
-  if (witnesses.empty() && with_older + std::ranges::count_if(owners, is_late) < quorum) state.fetches = false;
-  if (holding < quorum || witnessing != witnesses.size() || copies[newest]->ballot < state.flushed_at) return {};
+  if (doubts.empty() && with_older + std::ranges::count_if(owners, is_late) < quorum) state.fetches = false;
+  const auto doubted = doubts.ballots.find(key.key);
+  const uint64_t ballot_min = std::max(state.flushed_at, doubted == doubts.ballots.end() ? 0 : doubted->second);
+  if (holding < quorum || witnessing != doubts.witnesses.size() || copies[newest]->ballot < ballot_min) return {};
   return {votes.answers[newest].member, *copies[newest]};
 }
 
@@ -342,8 +343,10 @@ void TenureCaches::Close(const LoadedKeyPtr& key, Usage usage) {
 }
 
 uint64_t TenureCaches::Flush(BucketId bucket) {
-  StateOf(bucket) = {.bucket = bucket, .fetches = false, .flushes = true, .flushed_at = NextBallot()};
-  return StateOf(bucket).flushed_at;
+  OfCache& state = StateOf(bucket);
+  state.fetches = false;
+  state.flushes = true;
+  return state.flushed_at = NextBallot();
 }
 
 CacheBatch TenureCaches::TakeBatch(std::span<const LoadedKeyPtr> keys) {
@@ -362,7 +365,10 @@ CacheBatch TenureCaches::TakeBatch(std::span<const LoadedKeyPtr> keys) {
       key->head.pages = 0;
       tenure_.keys.Recount(*key);
     }
-    if (writes.flushes || !writes.changes.empty()) batch.writes.push_back(std::move(writes));
+    if (!writes.flushes && writes.changes.empty()) continue;
+    const uint64_t previous = std::exchange(state.written_at, batch.ballot);
+    if (tenure_.core.ring->state().level >= kLevelOfCacheGaps) writes.previous = previous;
+    batch.writes.push_back(std::move(writes));
   }
   SequencerCore& core = tenure_.core;
   for (const MemberId owner : core.ring->Owners(tenure_.partition())) {

@@ -22,6 +22,17 @@ namespace henge {
 
 class Tenure;
 
+// What holders know of the batches that may lack a majority. A key of such a batch is deleted unless a copy shows what
+// the batch has made of it (T8).
+struct CacheDoubts {
+  // That is a copy with at least this ballot.
+  std::map<RecordKey, uint64_t> ballots = {};
+  // These holders have named no ballots, as before kLevelOfCacheGaps. So each of them must hold the key.
+  std::vector<MemberId> witnesses = {};
+
+  bool empty() const { return ballots.empty() && witnesses.empty(); }
+};
+
 class TenureCaches {
  public:
   explicit TenureCaches(Tenure& tenure) : tenure_(tenure) {}
@@ -29,10 +40,10 @@ class TenureCaches {
   bool knows_pages() const;
 
   // Before a run uses the key. Makes it ready, unless it is large or the other holders have to be asked.
-  void Open(const LoadedKeyPtr& key);
-  // Loads at most kLoadKeysMax such keys. `witnesses` have taken a batch that may lack a majority: a key
-  // that one of them lacks is deleted (T8). The caller keeps the tenure.
-  Task<absl::Status> Fetch(std::vector<LoadedKeyPtr> keys, std::vector<MemberId> witnesses);
+  // With `doubts_miss`, they are asked even if the key has looked absent: one that was away may be back with its copy.
+  void Open(const LoadedKeyPtr& key, bool doubts_miss = false);
+  // Loads at most kLoadKeysMax such keys. The caller keeps the tenure.
+  Task<absl::Status> Fetch(std::vector<LoadedKeyPtr> keys, CacheDoubts doubts);
 
   // After a run that counts.
   struct Usage {
@@ -63,6 +74,7 @@ class TenureCaches {
     bool fetches = true;      // the other holders alone may be a majority that holds a key of an earlier term
     bool flushes = false;     // in the open batch
     uint64_t flushed_at = 0;  // the ballot below which all copies are void
+    uint64_t written_at = 0;  // the ballot of its last batch
   };
 
   // The copy that a key is loaded from. Without an item it is a miss.
@@ -79,7 +91,7 @@ class TenureCaches {
   void Fill(LoadedKey& key, std::string_view item, int64_t expires_at_ms);
   // `copies` are those of the votes' answers.
   Source Choose(const LoadedKey& key, const Votes& votes, std::span<const CacheCopy* const> copies,
-                std::span<const MemberId> witnesses);
+                const CacheDoubts& doubts);
   Task<absl::Status> Install(LoadedKeyPtr key, Source source, bool in_doubt);
   // False if the source has lost its copy meanwhile.
   Task<absl::StatusOr<bool>> LoadPages(LoadedKeyPtr key, Source source);

@@ -339,7 +339,7 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
       !needs_batch && !job->mutates() && core_.ring->state().FindBucket(call.key.bucket)->read_quorum == 1;
   result.exclusive = !tenure.alone() && !asks_nobody;
   (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
-  work_.Note(call.key.bucket, call.readers, call.readers * result.replies.size());
+  work_.Note(call.key.bucket, call.readers * result.replies.size());
   if (keys.flushes()) {
     // A later term completes only the keys of a batch in doubt, so a retry must not hear that the flush has succeeded.
     tenure.AddResult(call.write_id, "", keys.is_cache());

@@ -4,8 +4,6 @@
 
 #include "coordinator/channels/channel_call.h"
 #include "coordinator/channels/member_summary.h"
-#include "coordinator/channels/sentinel_board.h"
-#include "coordinator/channels/slot_roster.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/key_state.h"
@@ -16,6 +14,7 @@
 #include "sequencer/entries/holder/entry_message.h"
 #include "sequencer/model/batch_message.h"
 #include "sequencer/model/swaps/swap_message.h"
+#include "tests/golden/channel_samples.h"
 #include "tests/golden/golden_format.h"
 #include "tests/unit/node/wire_bytes.h"
 
@@ -83,6 +82,7 @@ std::string LoadAnswer() {
   return LoadReply{.root = 9, .floor = Era(2), .objects = {Record(), std::nullopt, ""}}.Encode();
 }
 
+std::string RecallAnswerWithBallots() { return RecallReply{.in_doubt = {Key()}, .cache_ballots = {300}}.Encode(); }
 std::string RecallAnswer() {
   return RecallReply{
       .root = 9, .trace = JobTrace::kTaken, .term = Term(3), .former = Term(2), .result = Result(), .in_doubt = {Key()}}
@@ -160,6 +160,12 @@ CachePatch PatchOfHash() {
   return {.base = 6, .count = 2, .pages = {{0, PackPage(*key.collection, 0)}}};
 }
 
+std::string BatchWithPrevious() {
+  RecordBatch batch = *RecordBatch::Decode(BatchOfCaches(), Key().partition);
+  batch.caches.writes.front().previous = 299;
+  return batch.Encode();
+}
+
 std::string Patch() { return PatchOfHash().Encode(); }
 std::string PageQuestion() { return CachePageQuestion{MemberId(3), Key(), 7, 300}.Encode(); }
 std::string BatchWithPatch() {
@@ -186,43 +192,6 @@ std::string Contents() {
       .Encode();
 }
 
-// ---- channels
-
-std::string Publication() {
-  const ChannelMessage message{.channel = "channel", .payload = "text", .sharded = true, .database = 3};
-  return ChannelCall{.session = 9, .sequence = 300, .messages = {std::make_shared<ChannelMessage>(message)}}
-      .Encode()
-      .body;
-}
-std::string ChannelList() {
-  return ChannelCall{.op = ChannelCall::Op::kList, .kind = ChannelKind::kSharded, .names = {"c*"}}.Encode().body;
-}
-std::string Subscribers() { return ChannelAnswer{.quiet = true, .counts = {300}, .names = {"channel"}}.Encode(); }
-
-std::string NoteOfRoster() {
-  const SlotRoster::Entry entry{MemberId(2), 9, 1, SlotSet(0b110), SlotSet(0b111)};
-  const SlotRoster::Audience audience{"a", true, {MemberId(1), MemberId(2)}, {MemberId(2)}};
-  return RosterNote{9, true, {300, 7}, SlotRoster{{entry}, true, {audience}}}.Encode();
-}
-
-std::string NoteOfSentinel() {
-  return EncodeMessage(SentinelNote{{300, MemberId(2), "b:1"}, true, "a:1", true, "c d"});
-}
-
-std::string NoteOfSentinelWithPort() {
-  return EncodeMessage(SentinelNote{{300, MemberId(2), "b:1"}, true, "a:1", true, "", "a:2"});
-}
-
-absl::StatusOr<std::string> SentinelNoteAgain(const std::string& bytes) {
-  HENGE_ASSIGN_OR_RETURN(const SentinelNote note, DecodeMessage<SentinelNote>(bytes, "a note"));
-  return EncodeMessage(note);
-}
-
-std::string NewsOfSubscribers() {
-  const SubscriberNews news{.base = 299, .counts = {{ChannelKind::kPattern, "c*", 2}}};
-  return ChannelCall{.op = ChannelCall::Op::kSubscribers, .session = 9, .sequence = 300, .news = news}.Encode().body;
-}
-std::string SummaryOfMember() { return EncodeMessage(MemberSummary{3, 300, 1, 0, 2, {{BucketId(5), 57}}}); }
 std::string NoTouchJob() {
   return CommandJob{
       .databases = {{0, BucketId(2), Role::kRead}}, .commands = {CommandWords{"get", "k"}}, .no_touch = true}
@@ -439,6 +408,15 @@ constexpr GoldenFormat kFormats[] = {
     {"cache-keys", Keys, BodyAgain<CacheKeys>},
     {"cache-copies", Copies, DecodeAndEncode<CacheCopies>},
     {"cache-question", Question, DecodeAndEncode<CacheQuestion>},
+    {"recall-answer-ballots", RecallAnswerWithBallots, BodyAgain<RecallReply>},
+    {"batch-caches-previous", BatchWithPrevious, BodyAgain<RecordBatch>},
+    {"cache-question-recent", [] { return CacheQuestion{.bucket = BucketId(2), .recent_s = 4}.Encode(); },
+     DecodeAndEncode<CacheQuestion>},
+    {"cache-contents-recent",
+     [] {
+       return CacheContents{.recent = {{PartitionId(7), 300, 2}}}.Encode();
+     },
+     DecodeAndEncode<CacheContents>},
     {"cache-contents", Contents, DecodeAndEncode<CacheContents>},
     {"channel-call", Publication, ChannelCallAgain},
     {"channel-list", ChannelList, ChannelCallAgain},

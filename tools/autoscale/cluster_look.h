@@ -34,8 +34,8 @@ struct NodeTotals {
   };
   std::map<std::string, Together> together = {};  // by the name of the bucket
   uint64_t records = 0;
-  uint64_t typed_requests = 0;  // those that it has run as a sequencer
-  uint64_t typed_commands = 0;  // in these requests
+  uint64_t typed_requests = 0;  // of `requests`: those with commands, also if it has only forwarded them
+  uint64_t typed_commands = 0;  // that it has run as a sequencer
 };
 
 // The weight of a member until an operator changes it.

@@ -23,6 +23,7 @@ struct VitalFigures : FigureSet {
   Gauge stalled{this, "henge_disk_stalled", "1: the disk of the data doesn't finish writes, or refuses them."};
   Gauge may_fail{this, "henge_members_may_fail",
                  "Further members that may fail, judged by this node's links and disk. The least of all nodes counts."};
+  Gauge copies_caches{this, "henge_cache_copying", "1: this node is getting keys of a cache that it owns and lacks."};
   Counter lines_lost{this, "henge_log_lines_lost_total", "Lines of the log, audit lines too, that were not written."};
 };
 
@@ -122,6 +123,7 @@ void Vitals::AddFigures(FigureList* sum) {
   vital.ready = ready().ok() ? 1 : 0;
   vital.stalled = disk_stalled() ? 1 : 0;
   vital.may_fail = static_cast<uint64_t>(CountMayFail(*ring));
+  vital.copies_caches = parts_.node.IsCopyingCaches() ? 1 : 0;
   vital.lines_lost += parts_.log.dropped();
   sum->Add(vital);
   for (const Member& member : state.members) {

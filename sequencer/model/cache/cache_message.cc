@@ -11,6 +11,9 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kCacheQuestionVersion = 1;
+constexpr uint8_t kRecentQuestionVersion = 2;
+constexpr uint8_t kFlushFlag = 1;
+constexpr uint8_t kPreviousFlag = 2;
 constexpr uint8_t kNewChangeFlag = 1;
 constexpr uint8_t kPatchFlag = 2;
 
@@ -64,7 +67,8 @@ void CacheBatch::Write(ByteWriter* out) const {
   out->Varint(writes.size());
   for (const CacheWrites& of_cache : writes) {
     out->Varint(of_cache.bucket.value());
-    out->Byte(of_cache.flushes ? 1 : 0);
+    out->Byte((of_cache.flushes ? kFlushFlag : 0) | (of_cache.previous.has_value() ? kPreviousFlag : 0));
+    if (of_cache.previous.has_value()) out->Fixed64(*of_cache.previous);
     out->Varint(of_cache.changes.size());
     for (const CacheChange& change : of_cache.changes) {
       out->String(change.key);
@@ -84,7 +88,10 @@ CacheBatch CacheBatch::Read(PartitionId partition, ByteReader* in) {
   batch.writes.resize(in->VarintUpTo(kBucketsMax));
   if (batch.writes.empty()) in->Fail();
   for (CacheWrites& of_cache : batch.writes) {
-    of_cache = {BucketId(ReadCacheNumber(in)), in->VarintUpTo(1) == 1};
+    of_cache.bucket = BucketId(ReadCacheNumber(in));
+    const uint64_t flags = in->VarintUpTo(kFlushFlag | kPreviousFlag);
+    of_cache.flushes = (flags & kFlushFlag) != 0;
+    if ((flags & kPreviousFlag) != 0) of_cache.previous = in->Fixed64();
     for (size_t left = in->Count(1); left > 0 && in->ok(); --left) {
       of_cache.changes.push_back(ReadCacheChange(partition, in));
     }
@@ -120,10 +127,19 @@ absl::StatusOr<CacheCopies> CacheCopies::Decode(std::string_view bytes) {
   return DecodeMessage<CacheCopies>(bytes, "a message about a cache");
 }
 
-std::string CacheQuestion::Encode() const { return EncodeMessage(kCacheQuestionVersion, *this); }
+std::string CacheQuestion::Encode() const {
+  if (recent_s == 0) return EncodeMessage(kCacheQuestionVersion, *this);
+  return EncodeMessage(kRecentQuestionVersion, bucket, recent_s);
+}
 
 absl::StatusOr<CacheQuestion> CacheQuestion::Decode(std::string_view bytes) {
-  return DecodeMessage<CacheQuestion>(bytes, kCacheQuestionVersion, "a message about a cache");
+  if (!bytes.starts_with(char{kRecentQuestionVersion}))
+    return DecodeMessage<CacheQuestion>(bytes, kCacheQuestionVersion, "a message about a cache");
+  ByteReader in(bytes.substr(1));
+  CacheQuestion question;
+  ReadFields(&in, question.bucket, question.recent_s);
+  if (!in.AtEnd() || question.recent_s == 0) return CorruptMessage("a message about a cache");
+  return question;
 }
 
 void CacheContents::Add(CacheContents other) {
@@ -131,13 +147,24 @@ void CacheContents::Add(CacheContents other) {
   end = std::min(end, other.end);
   std::ranges::move(other.keys, std::back_inserter(keys));
   std::ranges::copy(other.partitions, std::back_inserter(partitions));
+  std::ranges::copy(other.recent, std::back_inserter(recent));
   if (version != other.version) version = StateVersion();
 }
 
-std::string CacheContents::Encode() const { return EncodeMessage(*this); }
+std::string CacheContents::Encode() const {
+  return recent.empty() ? EncodeMessage(*this) : EncodeMessage(*this, recent);
+}
 
 absl::StatusOr<CacheContents> CacheContents::Decode(std::string_view bytes) {
-  return DecodeMessage<CacheContents>(bytes, "a message about a cache");
+  ByteReader in(bytes);
+  CacheContents contents;
+  ReadFields(&in, contents);
+  if (in.remaining() > 0) {
+    ReadFields(&in, contents.recent);
+    if (contents.recent.empty()) in.Fail();
+  }
+  if (!in.AtEnd()) return CorruptMessage("a message about a cache");
+  return contents;
 }
 
 }  // namespace henge

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -64,6 +65,8 @@ struct CacheWrites {
   BucketId bucket;
   bool flushes = false;  // all keys of the partition go first
   std::vector<CacheChange> changes = {};
+  // From kLevelOfCacheGaps on: the ballot of the last batch of this cache, partition and term; 0 if there was none.
+  std::optional<uint64_t> previous = {};
 };
 
 // The part of a batch that is about caches.
@@ -116,6 +119,8 @@ struct CacheQuestion {
   uint32_t from = 0;  // a segment of the ring
   uint32_t keys = 0;  // about so many are listed
   bool asks_partitions = false;
+  // From kLevelOfCacheGaps on. If it is not 0, the answer has the partitions with a batch in so many last seconds.
+  uint32_t recent_s = 0;
 
   std::string Encode() const;
   static absl::StatusOr<CacheQuestion> Decode(std::string_view bytes);
@@ -124,13 +129,23 @@ struct CacheQuestion {
   }
 };
 
+// How far a holder has followed the batches of one partition.
+struct CacheProgress {
+  PartitionId partition;
+  uint64_t ballot = 0;  // the greatest that it has taken
+  uint64_t gaps = 0;    // grows with each batch that it has not stored, or before which it may have missed one
+
+  static auto Fields(auto& m) { return std::tie(m.partition, m.ballot, m.gaps); }
+};
+
 struct CacheContents {
   uint64_t count = 0;                  // of all its keys
   uint32_t end = UINT32_MAX;           // `keys` has all from the question's segment to before this one
   std::vector<std::string> keys = {};  // as stored
   // Since its last flush, the member has held or fetched keys in these partitions only.
   std::vector<PartitionId> partitions = {};
-  StateVersion version = {};  // of its cluster state; none if the parts of a sum differ
+  StateVersion version = {};               // of its cluster state; none if the parts of a sum differ
+  std::vector<CacheProgress> recent = {};  // it follows the other fields unless it is empty
 
   // Of another shard or member.
   void Add(CacheContents other);

@@ -104,6 +104,10 @@ void CacheTable::Take(PartitionId partition, uint64_t ballot, const CacheWrites&
                       CacheTime now) {
   Partition& known = partitions_[partition];
   const bool is_newest = ballot > known.top;
+  // The first batch of a term doesn't say how the one before has ended.
+  const bool follows = !writes.previous.has_value() || (known.top != 0 && writes.previous == known.top);
+  if (ballot != known.top && !(may_store && is_newest && follows)) ++known.gaps;
+  known.taken_at = now.tick;
   if (TermOf(ballot) > TermOf(known.top)) known.older = known.entries;
   known.top = std::max(known.top, ballot);
   if (writes.flushes) {
@@ -309,6 +313,17 @@ bool CacheTable::EvictOne(CacheTime now) {
   }
   Erase(victim);
   return true;
+}
+
+std::vector<CacheProgress> CacheTable::RecentProgress(uint32_t seconds, CacheTick now) const {
+  std::vector<CacheProgress> recent;
+  // order-free: sorted below
+  for (const auto& [partition, known] : partitions_) {
+    if (known.top != 0 && (now - known.taken_at) / kCacheTicksPerSecond < seconds)
+      recent.push_back({partition, known.top, known.gaps});
+  }
+  std::ranges::sort(recent, {}, &CacheProgress::partition);
+  return recent;
 }
 
 ExpiringKeys CacheTable::CountExpiring(CacheTime now) const {

@@ -14,6 +14,7 @@
 #include <memory>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
@@ -84,6 +85,8 @@ class CacheTable {
   bool Tidy(CacheTime now);
 
   CacheContents Answer(const CacheQuestion& question) const;
+  // Returns the partitions that have had a batch in the last `seconds`, ascending.
+  std::vector<CacheProgress> RecentProgress(uint32_t seconds, CacheTick now) const;
   // Takes the time that is left from a sample of the keys.
   ExpiringKeys CountExpiring(CacheTime now) const;
 
@@ -98,7 +101,9 @@ class CacheTable {
     Entries::iterator at;
   };
   struct Partition {
-    uint64_t top = 0;  // the greatest ballot that was taken
+    uint64_t top = 0;        // the greatest ballot that was taken
+    uint64_t gaps = 0;       // as in CacheProgress
+    CacheTick taken_at = 0;  // of the last batch
     uint32_t entries = 0;
     uint32_t older = 0;  // than the term of `top`
     bool in_use = false;

@@ -50,7 +50,9 @@ for _, key in ipairs(redis.call('keys', '*')) do
   if kind == 'string' then add(read('get')) end
   if kind == 'hash' then for _, name in ipairs(read('hkeys')) do add(name, read('hget', name)) end end
   if kind == 'set' then for _, name in ipairs(read('smembers')) do add(name) end end
-  if kind == 'zset' then add(read('zrange', 0, -1, 'withscores')) end
+  if kind == 'zset' then
+    for _, name in ipairs(read('zrange', 0, -1)) do add(name, tonumber(read('zscore', name))) end
+  end
   if kind == 'list' then add(read('lrange', 0, -1)) end
   if kind == 'stream' then add(read('xrange', '-', '+'), read('xpending', 'g'), redis.call('xinfo', 'groups', key)) end
 end

@@ -54,7 +54,7 @@ class SwapDbTest(PortTest):
         tracking.send(encode("GET", "none"))
         self.until("the reply", lambda: tracking.read() is None)
         self.assertEqual([present("WATCH", "k"), absent("WATCH", "none"), client("SWAPDB", 5, 6)], ["+OK"] * 3)
-        self.assertEqual([one.lines("MULTI", "GET k", "EXEC")[-1] for one in (present, absent)], [None, ["six"]])
+        self.assertEqual([one.lines("MULTI", "GET k", "EXEC")[-1] for one in (present, absent)], [None, None])
         self.assertEqual(tracking.read(), ("invalidate", None))
 
     def test_in_a_transaction_the_keys_move(self) -> None:

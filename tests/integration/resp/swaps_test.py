@@ -42,10 +42,10 @@ class SwapTest(PortTest):
         self.run_henge("bucket convert db2 --placement spread")
         self.assert_all_get_the_next_entry(client, readers)
 
-    def test_a_flush_breaks_only_the_watch_of_a_key_that_existed(self):
+    def test_a_flush_breaks_each_watch(self):
         client, present, absent = self.filled(3), self.select(3, 1), self.select(3, 2)
         self.assertEqual([present("WATCH", "key:1"), absent("WATCH", "none"), client("FLUSHDB")], ["+OK"] * 3)
-        self.assertEqual([one.lines("MULTI", "SET a b", "EXEC")[-1] for one in (present, absent)], [None, ["+OK"]])
+        self.assertEqual([one.lines("MULTI", "SET a b", "EXEC")[-1] for one in (present, absent)], [None, None])
 
     def test_a_flushed_bucket_is_restored_after_a_reaping(self):
         def reaped():

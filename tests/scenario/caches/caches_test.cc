@@ -63,6 +63,35 @@ TEST_F(CacheScenario, ARollingRestartKeepsTheKeysThatNobodyReads) {
   EXPECT_EQ(Do(other_, {"HLEN", key_}), absl::StrCat(":", kKeys, "\r\n"));
 }
 
+TEST_F(CacheScenario, AnOwnerGetsTheKeysWhoseWritesItHasMissed) {
+  for (const bool writes_on : {false, true}) {
+    const std::string missed = absl::StrCat(key_, writes_on);
+    Do(other_, {"SET", key_, "before"});
+    scene_.Run(seconds(5));
+    scene_.Isolate(owners_[2]);
+    ASSERT_EQ(Do(other_, {"SET", missed, "v"}), "+OK\r\n");
+    scene_.Run(seconds(15));
+    scene_.Heal();
+    for (int i = 0; i < 30; ++i) {
+      if (writes_on) Do(other_, {"SET", key_, "after"});
+      scene_.Run(milliseconds(500));
+    }
+    Restart(owners_[0]);
+    EXPECT_EQ(Do(other_, {"GET", missed}), "$1\r\nv\r\n") << writes_on;
+  }
+}
+
+TEST_F(CacheScenario, ACopyThatHadToSkipAnOwnerGoesOnOnceThatIsBack) {
+  Do(other_, {"SET", key_, "v"});
+  scene_.Run(seconds(100));
+  scene_.Isolate(owners_[1]);
+  Restart(owners_[0]);
+  EXPECT_EQ(Do(other_, {"GET", key_}), kMiss);
+  scene_.Heal();
+  scene_.Run(seconds(15));
+  EXPECT_EQ(Do(other_, {"GET", key_}), "$1\r\nv\r\n");
+}
+
 TEST_F(CacheScenario, T25TheOnlyCopyThatIsLeftIsNoHit) {
   Do(other_, {"SET", key_, "old"});
   scene_.Run(milliseconds(100));

@@ -64,6 +64,14 @@ TEST_F(AbsentWatchScenario, AFlushThatSwapsTheBucketHidesNoWrite) {
   EXPECT_TRUE(Stands(Watch()));
 }
 
+TEST_F(AbsentWatchScenario, AnExchangeOfDatabasesHidesNoWrite) {
+  const int64_t version = Watch();
+  for (const CommandWords& words : {CommandWords{"SWAPDB", "0", "1"}, {"SET", "k", "v"}, {"SWAPDB", "0", "1"}})
+    ASSERT_EQ(Do(other_, words), "+OK\r\n");
+  EXPECT_FALSE(Stands(version));
+  EXPECT_TRUE(Stands(Watch()));
+}
+
 TEST_F(AbsentWatchScenario, ACacheNoticesThoughItHasNoTombstones) {
   Order({.name = "cache", .kind = "cache", .redis_db = 0, .max_memory_bytes = 1 << 20});
   const int64_t before = Watch();

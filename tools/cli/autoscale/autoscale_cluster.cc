@@ -48,7 +48,8 @@ void AddTogetherBuckets(const NodeStatus& status, const ClusterState& state, Nod
   for (const BucketKeysView& keys : status.keys) {
     if (state.FindBucket(BucketId(keys.bucket)) != nullptr) totals->records += records[keys.bucket] = keys.records;
   }
-  totals->typed_requests = status.figure("henge_typed_bucket_requests_total");
+  totals->typed_requests =
+      status.figure("henge_requests_total", "command") + status.figure("henge_requests_total", "query");
   totals->typed_commands = status.figure("henge_typed_bucket_commands_total");
   for (const Bucket& bucket : state.buckets) {
     if (!bucket.tablets.is_together() || bucket.name.empty()) continue;

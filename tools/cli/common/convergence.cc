@@ -74,6 +74,10 @@ std::string FindObstacle(const ClusterState& state, const std::vector<MemberAnsw
     if (answer.member->status == MemberStatus::kRemoved || answer.status->not_ready.empty()) continue;
     return absl::StrCat(answer.member->name, " is not ready: ", answer.status->not_ready);
   }
+  for (const MemberAnswer& answer : answers) {
+    if (answer.status->figure("henge_cache_copying") > 0)
+      return absl::StrCat(answer.member->name, " is copying the keys that its caches lack");
+  }
   // If a member stopped now, the others could create no bucket, not even the first Redis database (P31).
   for (const MemberAnswer& answer : answers) {
     if (answers.size() == 1 || !answer.status.ok() || answer.status->state_version != 1) continue;
