@@ -83,7 +83,8 @@ TEST_F(CacheScenario, AnOwnerGetsTheKeysWhoseWritesItHasMissed) {
 
 TEST_F(CacheScenario, ACopyThatHadToSkipAnOwnerGoesOnOnceThatIsBack) {
   Do(other_, {"SET", key_, "v"});
-  scene_.Run(seconds(100));
+  Do(other_, {"SET", tag_ + "last batch", "v"});
+  scene_.Run(seconds(5));
   scene_.Isolate(owners_[1]);
   Restart(owners_[0]);
   EXPECT_EQ(Do(other_, {"GET", key_}), kMiss);

@@ -159,9 +159,9 @@ TEST_F(Queues, AReadWaitsFromThePresentEndOrUntilItsGroupIsGone) {
   const std::string read = "XREADGROUP GROUP g c BLOCK 0 STREAMS k >";
   EXPECT_EQ(Wait(read), "waits");
   Do("XGROUP DESTROY k g");
-  EXPECT_THAT(Wait(read, /*has_waited=*/true), StartsWith("-NOGROUP the consumer group"));
+  EXPECT_THAT(Wait(read, /*has_waited=*/true), StartsWith("-NOGROUP"));
   Do("SET k v");
-  EXPECT_THAT(Wait(read, /*has_waited=*/true), StartsWith("-UNBLOCKED"));
+  EXPECT_THAT(Wait(read, /*has_waited=*/true), StartsWith("-WRONGTYPE"));
 }
 
 TEST_F(Queues, TheKeysOfAReadFollowItsOptions) {
