@@ -67,7 +67,7 @@ def described(requests, owners):
         yield " ".join(words + [flag for flag in flags if getattr(request, flag, False)])
 
 
-class BehaviourTest(SdkTest):
+class TableTest(SdkTest):
     Nodes = RelayedNodes
 
     def await_connections(self, call):
@@ -99,6 +99,8 @@ class BehaviourTest(SdkTest):
                 self.check_row(call, direct, f"{row.get('key', '')}{self.id()}:{number}", row)
         self.nodes.former = False
 
+
+class BehaviourTest(TableTest):
     def test_a_write_that_waits_for_sites_stays_at_its_node(self):
         client = self.new_client(failover_timeout=0.05, sites=1)
         self.assertEqual(client.put("sites", b"1", timeout=2).sites, 0, "the bucket is local")
