@@ -22,7 +22,8 @@ class CountsTest(PortTest):
 
     def test_what_dashboards_read(self) -> None:
         client = self.connect()
-        self.until("a rate", lambda: client.lines(*["PING"] * 100) and client.info()["instantaneous_ops_per_sec"] != "0")
+        self.until("a rate",
+                   lambda: client.lines(*["PING"] * 100) and client.info()["instantaneous_ops_per_sec"] != "0")
         info = client.info()
         sizes = [int(info[name]) for name in ("used_memory", "used_memory_peak", "total_system_memory")]
         self.assertEqual(sizes, sorted(sizes))

@@ -84,7 +84,7 @@ class SplitsTest(PortTest):
             client.send(encode("SET", f"{{big\x1b}}{key}", VALUES[key]))
         self.assertEqual({client.read() for _ in range(2000)}, {"+OK"})
         self.run_henge("cluster resume --splits")
-        self.nodes.await_that("the tag's name", lambda: "hash tag {big\\x1b}" in self.said("doctor"), 2 * TIMEOUT_S, 0.2)
+        self.nodes.await_that("the tag", lambda: "hash tag {big\\x1b}" in self.said("doctor"), 2 * TIMEOUT_S, 0.2)
         self.assertIn(int(self.run_henge("bucket show db0")["tablets"]), (2, 3))
         self.assertEqual(client("DBSIZE"), 2800)
 
