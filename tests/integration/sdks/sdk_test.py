@@ -20,8 +20,9 @@ from pathlib import Path
 from callers import order, started
 
 import behaviours_test  # isort: skip
-from fixture import TIMEOUT_S, TOP, RedisNodes, SdkTest, processes  # isort: skip
+from fixture import TIMEOUT_S, TOP, SdkTest, processes  # isort: skip
 from links import Link, LinkedNodes  # isort: skip
+from wire import Nodes  # isort: skip
 
 LANGUAGE = sys.argv.pop(1)
 FENCES = {"go": "go", "java": "java", "node": "ts"}
@@ -100,11 +101,7 @@ class AccessTest(unittest.TestCase):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="henge-sdk-")))
         digest = hashlib.sha256(b"secret").hexdigest()
         (folder / "access.toml").write_text(f'[app]\ntokens = ["sha256:{digest}"]\nbuckets = {{ "*" = "admin" }}\n')
-        (folder / "token").touch(0o600)
-        (folder / "token").write_text("secret")
-        nodes = RedisNodes(folder, ("--access-file", str(folder / "access.toml")), size=1, tls=True)
-        nodes._client_flags = [*nodes._client_flags, f"--token-file={folder / 'token'}"]
-        self.enterContext(nodes)
+        nodes = self.enterContext(Nodes(folder, ("--access-file", str(folder / "access.toml")), size=1, tls=True))
         authority = f"ca={next(Path(nodes.folder, 'pki').glob('client*ca.crt'))}"
         with connected(nodes.endpoints, FAILOVER_MS, authority, "token=secret") as call:
             self.assertEqual(call("put", "default", "k", CALL_MS), "ok")
