@@ -1,0 +1,83 @@
+package henge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+)
+
+const batchCallsMax = 256
+
+// A BatchError has the error of each key of a batch that has failed. The others have their results.
+type BatchError struct {
+	Failed map[string]error
+	first  error
+}
+
+func (e *BatchError) Error() string {
+	return fmt.Sprintf("%v; %d keys of the batch have failed, see BatchError.Failed", e.first, len(e.Failed))
+}
+
+// Is matches the first error, and [ErrOutcomeUnknown] of any key. It never matches [ErrNotApplied], because other keys
+// may have been written.
+func (e *BatchError) Is(target error) bool {
+	for _, err := range e.Failed {
+		if target == ErrOutcomeUnknown && errors.Is(err, target) {
+			return true
+		}
+	}
+	return target != ErrNotApplied && errors.Is(e.first, target)
+}
+
+// GetMany reads many keys at once, each by itself. The first failure ends the batch with a [*BatchError].
+func (c *Client) GetMany(ctx context.Context, keys []string, options ...Option) (map[string]Read, error) {
+	return batch(keys, func(key string) (Read, error) { return c.Get(ctx, key, options...) })
+}
+
+// PutMany is like [Client.GetMany], for puts.
+func (c *Client) PutMany(ctx context.Context, values map[string][]byte, options ...Option) (map[string]Receipt, error) {
+	return batch(slices.Collect(maps.Keys(values)), func(key string) (Receipt, error) { return c.Put(ctx, key, values[key], options...) })
+}
+
+// DeleteMany is like [Client.GetMany], for deletes.
+func (c *Client) DeleteMany(ctx context.Context, keys []string, options ...Option) (map[string]Receipt, error) {
+	return batch(keys, func(key string) (Receipt, error) { return c.Delete(ctx, key, options...) })
+}
+
+func batch[T any](keys []string, call func(key string) (T, error)) (map[string]T, error) {
+	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
+	results, failures := make(map[string]T, len(keys)), &BatchError{Failed: map[string]error{}}
+	var mutex sync.Mutex
+	var workers sync.WaitGroup
+	for range min(len(keys), batchCallsMax) {
+		workers.Go(func() {
+			mutex.Lock()
+			defer mutex.Unlock()
+			// After a failure no further key is sent, or each would wait for a whole timeout.
+			for len(keys) > 0 && failures.first == nil {
+				key := keys[0]
+				keys = keys[1:]
+				mutex.Unlock()
+				result, err := call(key)
+				mutex.Lock()
+				if err == nil {
+					results[key] = result
+				} else if failures.Failed[key] = err; failures.first == nil {
+					failures.first = err
+				}
+			}
+		})
+	}
+	if workers.Wait(); failures.first == nil {
+		return results, nil
+	}
+	for _, key := range keys {
+		failures.Failed[key] = notApplied(codes.Unavailable, "the key was not sent, because another one has failed: send it again")
+	}
+	return results, failures
+}

@@ -1,0 +1,134 @@
+// Package henge is the Go SDK of Henge, a key-value cluster in the style of Dynamo.
+//
+// A [Client] sends each call to an owner of its key, and tries other nodes until the call's time is over. A write
+// counts once, however often it is sent. If it fails, its error is either [ErrNotApplied] or [ErrOutcomeUnknown].
+package henge
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+const (
+	keyBytesMax    = 4096
+	valueBytesMax  = 1 << 20
+	bucketBytesMax = 64
+	replicasMax    = 255
+	otherSitesMax  = 4
+
+	defaultBucket          = "default"
+	defaultTimeout         = 5 * time.Second
+	defaultConnectTimeout  = 3 * time.Second
+	defaultFailoverTimeout = 500 * time.Millisecond
+)
+
+// A Client has a connection to each node. Any number of goroutines may share it.
+type Client struct {
+	cluster *cluster
+	settings
+}
+
+// Connect returns once the nodes have answered. The endpoints are host:port of any nodes, separated by commas.
+// The context bounds only this wait; the client lives until [Client.Close].
+func Connect(ctx context.Context, endpoints string, options ...ConnectOption) (*Client, error) {
+	how := dialing{connectTimeout: defaultConnectTimeout, failoverTimeout: defaultFailoverTimeout}
+	for _, option := range options {
+		option.configure(&how)
+	}
+	for address := range strings.SplitSeq(endpoints, ",") {
+		address = strings.TrimSpace(address)
+		host, port, _ := net.SplitHostPort(address)
+		if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 || host == "" {
+			return nil, invalid("%q is not an endpoint: write host:port, such as 127.0.0.1:7400", address)
+		}
+		how.endpoints = append(how.endpoints, address)
+	}
+	if how.connectTimeout <= 0 || how.failoverTimeout <= 0 {
+		return nil, invalid("ConnectTimeout or FailoverTimeout leaves no time: give one above 0")
+	}
+	_, _, unreadable := how.secrets()
+	if err := cmp.Or(unreadable, how.defaults.check()); err != nil {
+		return nil, err
+	}
+	client := &Client{newCluster(how), how.defaults}
+	if err := client.cluster.settle(ctx); err != nil {
+		client.cluster.close()
+		return nil, err
+	}
+	return client, nil
+}
+
+// Close ends all calls, watches and renewals of locks, also those of its views, and waits for the end of its
+// connections. The error is always nil.
+func (c *Client) Close() error {
+	c.cluster.close()
+	return nil
+}
+
+// With returns a view whose calls have these options. It shares the connections.
+func (c *Client) With(options ...Option) *Client {
+	if len(options) == 0 {
+		return c
+	}
+	view := *c
+	for _, option := range options {
+		option(&view.settings)
+	}
+	return &view
+}
+
+// Owners returns the addresses of the nodes that own a key, the best to ask first.
+func (c *Client) Owners(key string, options ...Option) []string {
+	return slices.Clone(c.cluster.ring.Load().owners(c.With(options...).bucket, key))
+}
+
+// check refuses what the protocol can't carry. The node checks the rest.
+func (s *settings) check() error {
+	switch {
+	case len(s.bucket) > bucketBytesMax || !utf8.ValidString(s.bucket):
+		return invalid("%.80q can't name a bucket: give 1 to %d letters, digits, '-', '_' and '.'", s.bucket, bucketBytesMax)
+	case s.quorum < 0 || s.quorum > replicasMax:
+		return invalid("the quorum is %d: give 1 to %d, or 0 for that of the bucket", s.quorum, replicasMax)
+	case s.sites < 0 || s.sites > otherSitesMax:
+		return invalid("the write can't wait for %d other sites: give 0 to %d", s.sites, otherSitesMax)
+	case s.timeout < 0 || s.ttl < 0:
+		return invalid("the timeout is %v and the TTL %v: give no negative time", s.timeout, s.ttl)
+	}
+	return nil
+}
+
+func checkKey(key string, bytesMin int) error {
+	if len(key) < bytesMin || len(key) > keyBytesMax {
+		return invalid("the key has %d bytes: give %d to %d", len(key), bytesMin, keyBytesMax)
+	}
+	return nil
+}
+
+// checkValues keeps a request from ending the stream that it shares with others.
+func checkValues(values ...[]byte) error {
+	for _, value := range values {
+		if len(value) > valueBytesMax {
+			return invalid("a value or context has %d bytes: give at most %d", len(value), valueBytesMax)
+		}
+	}
+	return nil
+}
+
+// deadline is the end of a call that begins now.
+func (s *settings) deadline(ctx context.Context) time.Time {
+	own := time.Now().Add(cmp.Or(s.timeout, defaultTimeout))
+	if given, ok := ctx.Deadline(); ok && (s.timeout == 0 || given.Before(own)) {
+		return given
+	}
+	return own
+}
+
+func (c *Client) isStrict() bool {
+	return c.strict || c.cluster.ring.Load().bucket(c.bucket).GetMode() == "strict"
+}

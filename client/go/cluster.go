@@ -1,0 +1,232 @@
+package henge
+
+import (
+	"context"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"henge/internal/pb"
+)
+
+const (
+	settleTime        = 250 * time.Millisecond // The other nodes get so long once the first is connected.
+	reconnectPauseMin = 50 * time.Millisecond
+	reconnectPauseMax = time.Second
+)
+
+// A cluster has the connections that a client and its views share.
+type cluster struct {
+	dialing
+	life          context.Context
+	end           context.CancelFunc
+	goroutines    sync.WaitGroup
+	ring          atomic.Pointer[ring]
+	newestVersion atomic.Uint64 // It is the newest that any node has named.
+	changed       chan struct{} // It wakes settle.
+	quota         retryQuota
+
+	mutex     sync.Mutex
+	nodes     map[string]*node
+	addresses []string         // They are the keys of nodes, sorted.
+	links     map[string]*link // They take requests.
+}
+
+// A node is an address that a goroutine keeps connected.
+type node struct {
+	stop    context.CancelFunc
+	failure *failure // It says why the node has no link.
+}
+
+func newCluster(how dialing) *cluster {
+	c := &cluster{dialing: how, changed: make(chan struct{}, 1), nodes: map[string]*node{}, links: map[string]*link{}}
+	c.life, c.end = context.WithCancel(context.Background())
+	c.ring.Store(newRing(&pb.RingReply{Cluster: how.clusterID}))
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.keep(how.endpoints)
+	return c
+}
+
+func (c *cluster) close() {
+	// Goroutines start under the mutex and only while the client lives, so none starts during the wait.
+	c.mutex.Lock()
+	c.end()
+	c.mutex.Unlock()
+	c.goroutines.Wait()
+}
+
+// settle waits for the first connections. Calls would otherwise begin at nodes that don't own their keys.
+func (c *cluster) settle(ctx context.Context) error {
+	all, cancel := context.WithTimeout(ctx, c.connectTimeout)
+	defer cancel()
+	var rest <-chan time.Time
+	for over := false; ; {
+		ready, pending, err := c.survey()
+		if ready && rest == nil {
+			rest = time.After(settleTime)
+		}
+		if over || !pending {
+			if err != nil && ctx.Err() == context.Canceled {
+				return c.interruption(ctx)
+			}
+			return err
+		}
+		select {
+		case <-c.changed:
+		case <-rest:
+			over = true
+		case <-all.Done():
+			over = true
+		}
+	}
+}
+
+// survey says whether a node is connected, whether one is worth waiting for, and why Connect would fail now.
+func (c *cluster) survey() (ready, pending bool, err error) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	ready, code := len(c.links) > 0, codes.Unavailable
+	for address, n := range c.nodes {
+		switch {
+		case c.links[address] != nil:
+		case n.failure == nil || isTransient(n.failure.code):
+			pending = pending || n.failure == nil || !ready
+		case n.failure.cause == foreign && c.clusterID == "" && slices.Contains(c.endpoints, address):
+			return ready, false, notApplied(n.failure.code, "%s", n.failure.message)
+		default:
+			code = n.failure.code
+		}
+	}
+	if !ready {
+		err = notApplied(code, "%s", c.whyNone().message)
+	}
+	return ready, pending, err
+}
+
+// keep dials these addresses and no others. The caller has the mutex.
+func (c *cluster) keep(addresses []string) {
+	for address, n := range c.nodes {
+		if !slices.Contains(addresses, address) {
+			n.stop()
+			delete(c.nodes, address)
+			delete(c.links, address)
+		}
+	}
+	for _, address := range addresses {
+		if c.nodes[address] == nil {
+			ctx, stop := context.WithCancel(c.life)
+			n := &node{stop: stop}
+			c.nodes[address] = n
+			c.goroutines.Go(func() { c.stayConnected(ctx, address, n) })
+		}
+	}
+	c.addresses = slices.Sorted(maps.Keys(c.nodes))
+}
+
+// stayConnected makes a new connection each time. That has the present certificates, and none of gRPC's backoff.
+func (c *cluster) stayConnected(ctx context.Context, address string, n *node) {
+	publish := func(l *link, why *failure) {
+		c.mutex.Lock()
+		defer c.mutex.Unlock()
+		if n.failure = why; c.nodes[address] != n {
+			return
+		}
+		if c.links[address] = l; l == nil {
+			delete(c.links, address)
+		}
+		signal(c.changed)
+	}
+	for pause := reconnectPauseMin; ctx.Err() == nil; pause = min(2*pause, reconnectPauseMax) {
+		l := &link{cluster: c, address: address}
+		why := l.run(ctx, func() {
+			pause = reconnectPauseMin
+			publish(l, nil)
+		})
+		publish(nil, why)
+		l.end(why)
+		c.sleep(ctx, pause/2+rand.N(pause/2))
+	}
+}
+
+// install takes a ring if it is newer, and returns the id of the client's cluster.
+func (c *cluster) install(reply *pb.RingReply) string {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	known := c.ring.Load()
+	if (known.Cluster == "" || known.Cluster == reply.Cluster) && reply.Version > known.Version && c.life.Err() == nil {
+		c.ring.Store(newRing(reply))
+		raise(&c.newestVersion, reply.Version)
+		if !c.endpointsOnly {
+			addresses := slices.Clone(c.endpoints)
+			for _, member := range reply.Nodes {
+				addresses = append(addresses, member.Address)
+			}
+			c.keep(addresses)
+		}
+	}
+	return c.ring.Load().Cluster
+}
+
+// whyNone explains why no node is connected. The caller has the mutex.
+func (c *cluster) whyNone() *failure {
+	var parts []string
+	for _, address := range c.addresses {
+		if why := c.nodes[address].failure; why != nil {
+			parts = append(parts, why.message)
+		} else {
+			parts = append(parts, address+": no answer yet")
+		}
+	}
+	return &failure{cause: unsent, code: codes.Unavailable, message: "no node is connected: " + strings.Join(parts, "; ")}
+}
+
+// codeOfRefusal sends a call on if a node with an older state has refused it, as it may one to a new bucket.
+func (c *cluster) codeOfRefusal(code codes.Code, version uint64) codes.Code {
+	byState := code == codes.NotFound || code == codes.InvalidArgument || code == codes.FailedPrecondition
+	if byState && version > 0 && version < c.newestVersion.Load() {
+		return codes.Unavailable
+	}
+	return code
+}
+
+// interruption returns the error of a call that was cancelled, or whose client is closed.
+func (c *cluster) interruption(ctx context.Context) *Error {
+	if c.life.Err() != nil {
+		return &Error{Code: codes.Canceled, Message: ErrClosed.Error(), cause: ErrClosed}
+	}
+	if ctx.Err() == context.Canceled {
+		return notApplied(codes.Canceled, "the call was cancelled").because(context.Cause(ctx))
+	}
+	return nil
+}
+
+// sleep ends early with the context or the client.
+func (c *cluster) sleep(ctx context.Context, pause time.Duration) {
+	if pause > 0 {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+		case <-c.life.Done():
+		}
+	}
+}
+
+func signal(wake chan<- struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default:
+	}
+}
+
+func raise(number *atomic.Uint64, to uint64) {
+	for now := number.Load(); now < to && !number.CompareAndSwap(now, to); {
+		now = number.Load()
+	}
+}

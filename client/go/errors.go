@@ -1,0 +1,102 @@
+package henge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/grpc/codes"
+)
+
+// Each [*Error] is exactly one of these two for [errors.Is].
+var (
+	ErrNotApplied     = errors.New("henge: the call has changed nothing, and never will")
+	ErrOutcomeUnknown = errors.New("henge: the write may have taken effect, or may yet")
+)
+
+// These tell [errors.Is] why a call was not applied.
+var (
+	ErrUnavailable     = errors.New("henge: the cluster could not serve the call in time, or has no room")
+	ErrInvalidArgument = errors.New("henge: an argument is out of range, or doesn't fit the bucket")
+	ErrNotFound        = errors.New("henge: there is no such bucket, or no value to touch")
+	ErrAccessDenied    = errors.New("henge: the nodes don't know this client, or it lacks the role")
+	ErrConditionFailed = errors.New("henge: the key has changed")
+	ErrLockHeld        = errors.New("another client has the lock")
+	ErrClosed          = errors.New("the client is closed: make a new one")
+)
+
+var (
+	// ErrConflict says that one value was asked for, and the key has several.
+	ErrConflict = errors.New("henge: the key has concurrent values")
+	// ErrLockLost says that a lock has ended before its release. Another client may have had it meanwhile.
+	ErrLockLost = errors.New("henge: the lock is lost")
+)
+
+// An Error is the failure of a call.
+type Error struct {
+	Code    codes.Code // docs/errors.md explains each one.
+	Message string
+	Unknown bool // The write may have taken effect, or may yet.
+
+	// After a failed condition in a linearizable bucket, these show the key.
+	Value   []byte
+	Version uint64
+
+	cause error
+}
+
+func (e *Error) Error() string { return "henge: " + e.Message }
+
+// Unwrap returns what has ended the call from outside, such as the cause of its context.
+func (e *Error) Unwrap() error { return e.cause }
+
+// Is matches the errors of this package, and those of package context.
+func (e *Error) Is(target error) bool {
+	switch target {
+	case ErrOutcomeUnknown:
+		return e.Unknown
+	case ErrNotApplied:
+		return !e.Unknown
+	case context.DeadlineExceeded:
+		return e.Code == codes.DeadlineExceeded
+	case context.Canceled:
+		return e.Code == codes.Canceled && e.cause != ErrClosed
+	}
+	return !e.Unknown && target == reasons[e.Code]
+}
+
+var reasons = map[codes.Code]error{
+	codes.Unavailable: ErrUnavailable, codes.DeadlineExceeded: ErrUnavailable, codes.ResourceExhausted: ErrUnavailable,
+	codes.InvalidArgument: ErrInvalidArgument, codes.OutOfRange: ErrInvalidArgument, codes.NotFound: ErrNotFound,
+	codes.PermissionDenied: ErrAccessDenied, codes.Unauthenticated: ErrAccessDenied, codes.Aborted: ErrConditionFailed,
+}
+
+// isTransient says whether the same call may succeed a moment later.
+func isTransient(code codes.Code) bool { return reasons[code] == ErrUnavailable }
+
+func (e *Error) because(cause error) *Error {
+	if e.cause = cause; cause != nil {
+		e.Message += fmt.Sprintf(" (%v)", cause)
+	}
+	return e
+}
+
+func notApplied(code codes.Code, format string, values ...any) *Error {
+	return &Error{Code: code, Message: fmt.Sprintf(format, values...)}
+}
+
+func unknown(code codes.Code, format string, values ...any) *Error {
+	return &Error{Code: code, Message: fmt.Sprintf(format, values...), Unknown: true}
+}
+
+func invalid(format string, values ...any) *Error {
+	return notApplied(codes.InvalidArgument, format, values...)
+}
+
+// refusalOf returns the code of a call that was not applied, and OK after any other end.
+func refusalOf(err error) codes.Code {
+	if failed, ok := err.(*Error); ok && !failed.Unknown {
+		return failed.Code
+	}
+	return codes.OK
+}

@@ -1,0 +1,182 @@
+package henge
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"henge/internal/pb"
+)
+
+const coversNothing = "this Seen covers no value: read the key, and pass the Seen of that read"
+
+// Get reads a key. An absent one is no error: it has no values, but a Seen.
+func (c *Client) Get(ctx context.Context, key string, options ...Option) (Read, error) {
+	c = c.With(options...)
+	reply, err := c.newRequest(ctx, c.deadline(ctx), key, &pb.Request{Op: pb.Op_OP_GET}).send()
+	if err != nil {
+		return Read{}, err
+	}
+	return readOf(key, reply).resolved(c.resolver)
+}
+
+// Put replaces whatever the key holds.
+func (c *Client) Put(ctx context.Context, key string, value []byte, options ...Option) (Receipt, error) {
+	c = c.With(options...)
+	return c.replace(ctx, key, pb.Op_OP_PUT, value, c.ttlMs())
+}
+
+// Delete deletes whatever the key holds.
+func (c *Client) Delete(ctx context.Context, key string, options ...Option) (Receipt, error) {
+	return c.With(options...).replace(ctx, key, pb.Op_OP_DELETE, nil, nil)
+}
+
+// PutOver replaces only the values that seen covers. Any other stays as a sibling, so with nil it replaces nothing.
+func (c *Client) PutOver(ctx context.Context, key string, value []byte, seen Seen, options ...Option) (Receipt, error) {
+	c = c.With(options...)
+	return c.write(ctx, key, &pb.Request{Op: pb.Op_OP_PUT, Value: value, Context: seen, TtlMs: c.ttlMs()})
+}
+
+// DeleteSeen deletes only the values that seen covers.
+func (c *Client) DeleteSeen(ctx context.Context, key string, seen Seen, options ...Option) (Receipt, error) {
+	if len(seen) == 0 {
+		return Receipt{}, invalid(coversNothing)
+	}
+	return c.With(options...).write(ctx, key, &pb.Request{Op: pb.Op_OP_DELETE, Context: seen})
+}
+
+// Touch lets the values of a key last for the [TTL] from now, or for that of the bucket.
+func (c *Client) Touch(ctx context.Context, key string, options ...Option) (Receipt, error) {
+	c = c.With(options...)
+	return c.write(ctx, key, &pb.Request{Op: pb.Op_OP_TOUCH, TtlMs: c.ttlMs()})
+}
+
+// Persist lets the values of a key last forever.
+func (c *Client) Persist(ctx context.Context, key string, options ...Option) (Receipt, error) {
+	return c.With(options...).write(ctx, key, &pb.Request{Op: pb.Op_OP_PERSIST})
+}
+
+// A Condition must hold for [Client.PutIf] and [Client.DeleteIf].
+type Condition struct {
+	kind    pb.Condition
+	version uint64
+	value   []byte
+	seen    Seen
+}
+
+// Unchanged holds if nobody has written the key since the call that returned seen. It works in any bucket.
+func Unchanged(seen Seen) Condition { return Condition{seen: seen} }
+
+// Absent holds if the key has no value. It needs a linearizable bucket.
+func Absent() Condition { return Condition{kind: pb.Condition_CONDITION_ABSENT} }
+
+// HasValue holds if the key has this value. It needs a linearizable bucket.
+func HasValue(value []byte) Condition {
+	return Condition{kind: pb.Condition_CONDITION_VALUE, value: value}
+}
+
+// HasVersion holds if the key has this version, which is 0 for an absent one. It needs a linearizable bucket.
+func HasVersion(version uint64) Condition {
+	if version == 0 {
+		return Absent()
+	}
+	return Condition{kind: pb.Condition_CONDITION_VERSION, version: version}
+}
+
+// PutIf writes the value if the condition holds. Otherwise the error is [ErrConditionFailed].
+func (c *Client) PutIf(ctx context.Context, key string, value []byte, when Condition, options ...Option) (Receipt, error) {
+	c = c.With(options...)
+	return c.writeIf(ctx, key, when, pb.Op_OP_PUT, &pb.Request{Op: pb.Op_OP_SET, Value: value, TtlMs: c.ttlMs()})
+}
+
+// DeleteIf deletes the key if the condition holds. Otherwise the error is [ErrConditionFailed].
+func (c *Client) DeleteIf(ctx context.Context, key string, when Condition, options ...Option) (Receipt, error) {
+	return c.With(options...).writeIf(ctx, key, when, pb.Op_OP_DELETE, &pb.Request{Op: pb.Op_OP_DELETE_IF})
+}
+
+func (c *Client) writeIf(ctx context.Context, key string, when Condition, withSeen pb.Op, m *pb.Request) (Receipt, error) {
+	m.Condition, m.Version, m.Expected = when.kind, when.version, when.value
+	if when.kind == pb.Condition_CONDITION_NONE {
+		if len(when.seen) == 0 {
+			return Receipt{}, invalid(coversNothing)
+		}
+		m.Op, m.Context, m.IfUnchanged = withSeen, when.seen, true
+	}
+	return c.write(ctx, key, m)
+}
+
+// Increment adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new one gets the [TTL].
+func (c *Client) Increment(ctx context.Context, key string, by int64, options ...Option) (int64, error) {
+	if c = c.With(options...); c.sites != 0 {
+		return 0, invalid("Increment can't tell how many sites have it: give it Sites(0), or use WAITSITES on a Redis port")
+	}
+	reply, err := c.newRequest(ctx, c.deadline(ctx), key, &pb.Request{Op: pb.Op_OP_INCREMENT, Delta: by, TtlMs: c.ttlMs()}).send()
+	return reply.GetNumber(), err
+}
+
+func (c *Client) write(ctx context.Context, key string, m *pb.Request) (Receipt, error) {
+	return c.newRequest(ctx, c.deadline(ctx), key, m).write()
+}
+
+func (c *Client) replace(ctx context.Context, key string, op pb.Op, value []byte, ttlMs *uint64) (Receipt, error) {
+	deadline, known := c.deadline(ctx), c.cluster.ring.Load()
+	write := func(op pb.Op, replace bool, seen Seen) (Receipt, error) {
+		m := &pb.Request{Op: op, Value: value, TtlMs: ttlMs, Replace: replace, Context: seen}
+		return c.newRequest(ctx, deadline, key, m).write()
+	}
+	bucket := known.bucket(c.bucket)
+	mayBeVersioned := bucket == nil || bucket.Kind == "versioned"
+	if mayBeVersioned && known.ReplacingWrites {
+		return write(op, true, nil)
+	}
+	// Before cluster version 0.6 the client reads what it replaces.
+	for rounds := (attempts{ctx: ctx, cluster: c.cluster, deadline: deadline}); mayBeVersioned; {
+		read, err := c.readBefore(ctx, deadline, key, op == pb.Op_OP_PUT)
+		if err != nil {
+			return Receipt{}, err
+		}
+		if facts := read.GetFacts(); facts.GetLinearizable() || facts.GetTyped() {
+			break
+		} else if facts.GetWithoutOwner() && op == pb.Op_OP_DELETE {
+			return Receipt{}, notApplied(codes.Unavailable,
+				"no owner of the key answers, and their values would come back after a delete: try again")
+		}
+		receipt, err := write(op, false, read.GetContext())
+		if refusalOf(err) != codes.FailedPrecondition || op != pb.Op_OP_PUT {
+			receipt.Blind = err == nil && read == nil
+			return receipt, err
+		}
+		// Other writers have filled the record with versions since the read.
+		if err := rounds.pause(refusal(codes.Unavailable, err.(*Error).Message)); err != nil {
+			return Receipt{}, err
+		}
+	}
+	if op == pb.Op_OP_PUT {
+		op = pb.Op_OP_SET
+	}
+	return write(op, false, nil)
+}
+
+// readBefore returns nil if a put should go on without the read, because a sloppy one is always taken.
+func (c *Client) readBefore(ctx context.Context, deadline time.Time, key string, forPut bool) (*pb.Reply, error) {
+	mayBeBlind := forPut && !c.isStrict()
+	read := func(quorum int, limit time.Duration) (*pb.Reply, bool, error) {
+		r := c.With(Quorum(quorum)).newRequest(ctx, time.Now().Add(limit), key, &pb.Request{Op: pb.Op_OP_GET})
+		r.givesWay = mayBeBlind
+		reply, err := r.send()
+		return reply, refusalOf(err) == codes.Unavailable || refusalOf(err) == codes.DeadlineExceeded, err
+	}
+	quorum := 0
+	if c.quorum == 1 && !c.isStrict() { // The bucket's quorum sees more, but one replica must be enough.
+		if reply, isOutOfReach, err := read(0, min(time.Until(deadline)/2, c.cluster.failoverTimeout)); !isOutOfReach {
+			return reply, err
+		}
+		quorum = 1
+	}
+	reply, isOutOfReach, err := read(quorum, time.Until(deadline)/time.Duration(1+oneIf(mayBeBlind)))
+	if isOutOfReach && mayBeBlind {
+		return nil, nil
+	}
+	return reply, err
+}

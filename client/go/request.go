@@ -1,0 +1,230 @@
+package henge
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"henge/internal/pb"
+)
+
+// A node may begin the first attempt of a replacing write only for a short time, because after a lost connection the
+// retry has to wait that long.
+const (
+	validityMin          = 20 * time.Millisecond
+	validityMax          = 500 * time.Millisecond
+	validityAnswers      = 4
+	validityPerCallAhead = 200 * time.Microsecond
+	validityPerByte      = time.Microsecond
+)
+
+// A request is one message for one key, through all its attempts.
+type request struct {
+	attempts
+	client   *Client
+	route    route
+	message  *pb.Request
+	reply    *pb.Reply
+	begun    time.Time
+	givesWay bool // The read ends at once if no owner is in reach.
+}
+
+func (c *Client) newRequest(ctx context.Context, deadline time.Time, key string, m *pb.Request) *request {
+	m.Key, m.Bucket, m.Quorum, m.Mode = []byte(key), c.bucket, c.quorumField(), c.mode()
+	way := route{c.bucket, key, reads}
+	if m.Op != pb.Op_OP_GET {
+		// The system seeds this generator, and a program can't.
+		m.OpIdHigh, m.OpIdLow, way.traffic = rand.Uint64(), rand.Uint64(), writes
+		if m.Holder == 0 { // A lock stays in one site.
+			m.Sites = uint32(c.sites)
+		}
+		if m.IfUnchanged || m.Sites > 0 || m.Holder != 0 {
+			way.traffic = pinned
+		}
+	}
+	return &request{attempts: attempts{ctx: ctx, cluster: c.cluster, deadline: deadline}, client: c, route: way, message: m}
+}
+
+func (r *request) send() (*pb.Reply, error) {
+	m := r.message
+	if err := cmp.Or(r.client.check(), checkKey(r.route.key, 1), checkValues(m.Value, m.Context, m.Expected)); err != nil {
+		return nil, err
+	}
+	err := r.run(r.route, func(to choice, now time.Time) (*failure, error) {
+		why, err := r.ask(to, now)
+		if why != nil && why.mayHaveRun() && r.writes() {
+			r.doubt = cmp.Or(why.message, why.code.String())
+		}
+		return why, err
+	})
+	return r.reply, err
+}
+
+func (r *request) write() (Receipt, error) {
+	reply, err := r.send()
+	if err != nil {
+		return Receipt{}, err
+	}
+	return Receipt{reply.Context, int(reply.Siblings), reply.Version, reply.Facts, r.retries + 1,
+		r.message.Replace && reply.Facts.GetWithoutOwner()}, nil
+}
+
+func (r *request) writes() bool { return r.message.Op != pb.Op_OP_GET }
+
+func (r *request) ask(to choice, now time.Time) (*failure, error) {
+	m, left := r.message, r.deadline.Sub(now)
+	timeout := r.stretched(to.patience(r.cluster.failoverTimeout))
+	wait := min(timeout, left)
+	if m.Sites > 0 { // A node that waits for other sites is not slow, and another one would have to wait, too.
+		wait = left
+	}
+	due := now.Add(wait)
+	if m.Replace {
+		due = now.Add(min(wait, r.validity(to)))
+	}
+	m.BudgetUs, m.AsksOthers = budgetUs(left, to.roundTrip), to.hasOthers
+	if r.begun.IsZero() {
+		r.begun = now
+	}
+	if r.writes() {
+		m.ValidUntilUs = to.nodeTimeUs(due)
+	}
+	if r.doubt != "" {
+		m.Retry, m.RetryAgeUs = true, uint64(due.Sub(r.begun).Microseconds())+1
+	}
+	p, err := to.send(m)
+	if err != nil {
+		return nil, err
+	}
+	reply := r.await(to, p, wait, timeout)
+	hasLeft, ended := to.forget(p, reply != nil)
+	if reply != nil {
+		return r.judge(to, reply, now)
+	}
+	why := &failure{cause: silent, code: codes.DeadlineExceeded, message: "no answer from " + to.address + " in time"}
+	switch {
+	case ended != nil:
+		why = &failure{cause: lost, code: codes.Unavailable, message: ended.message}
+	case r.ctx.Err() == context.Canceled:
+		why.message = "no answer from " + to.address + " yet"
+	case left < 2*to.roundTrip:
+		why.message += fmt.Sprintf(", whose answers take %v: give the call a longer timeout", to.roundTrip)
+	default:
+		r.cluster.note(to.link, func(h *health, now time.Time) { h.noteSilence(now, timeout) })
+	}
+	if !hasLeft {
+		why.cause = unsent
+	} else if r.mayUndoLaterWrites() {
+		why.validFor = time.Until(due)
+	}
+	return why, nil
+}
+
+func (r *request) await(to choice, p *pending, wait, timeout time.Duration) *pb.Reply {
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	for {
+		select {
+		case reply := <-p.reply:
+			return reply
+		case <-r.ctx.Done():
+			return nil
+		case <-timer.C:
+		}
+		// While other calls succeed there, this one is slow, not the node.
+		r.cluster.note(to.link, func(h *health, now time.Time) {
+			if wait = timeout; len(r.cluster.links) > 1 {
+				wait = h.servedAt.Add(timeout).Sub(now)
+			}
+			wait = min(wait, r.deadline.Sub(now))
+		})
+		if wait <= 0 && len(p.reply) == 0 {
+			return nil
+		}
+		timer.Reset(wait)
+	}
+}
+
+func (r *request) validity(to choice) time.Duration {
+	if r.retries > 0 || to.replaceTook == 0 {
+		return r.stretched(validityMax)
+	}
+	waiting := max(validityMin, validityAnswers*to.replaceTook, validityPerCallAhead*time.Duration(to.inFlight.Load()))
+	return min(waiting+validityPerByte*time.Duration(len(r.message.Value)), validityMax)
+}
+
+func (r *request) mayUndoLaterWrites() bool {
+	m := r.message
+	if !r.writes() || m.Holder != 0 {
+		return false
+	}
+	return m.Replace || m.Op == pb.Op_OP_TOUCH || m.Op == pb.Op_OP_PERSIST ||
+		r.cluster.ring.Load().bucket(m.Bucket).GetConflict() != "siblings"
+}
+
+// judge keeps a good reply. Of any other it says whether it ends the attempt or the call.
+func (r *request) judge(to choice, reply *pb.Reply, sent time.Time) (*failure, error) {
+	m, code, facts := r.message, codes.Code(reply.Code), reply.Facts
+	isNotApplied := reply.Outcome == pb.Outcome_OUTCOME_NOT_APPLIED
+	isGood := code == codes.OK || (code == codes.NotFound && !r.writes() && !isNotApplied)
+	bySequencer := r.writes() && facts.GetNeeded() > 0 && (facts.GetLinearizable() || facts.GetTyped())
+	r.cluster.note(to.link, func(h *health, now time.Time) {
+		took := now.Sub(sent)
+		if m.Replace && m.Sites == 0 {
+			h.usualReplace = cmp.Or(h.usualReplace, took)
+			h.usualReplace += (took - h.usualReplace) / usualParts
+		}
+		if isGood || bySequencer {
+			h.noteServed(now)
+		}
+		if isGood && r.route.traffic != pinned {
+			h.latencies[r.route.traffic].note(took, now)
+		}
+	})
+	switch {
+	case isGood:
+		r.reply = reply
+		return nil, nil
+	case bySequencer || (code == codes.Aborted && isNotApplied):
+		// A sequencer speaks for all attempts, and so does a node that finds the key changed.
+		err := &Error{Code: code, Message: reply.Message, Unknown: !isNotApplied, Version: reply.Version}
+		if len(reply.Values) > 0 {
+			err.Value = reply.Values[0]
+		}
+		return nil, err
+	case r.givesWay && facts.GetWithoutOwner():
+		return nil, notApplied(code, "%s", reply.Message)
+	}
+	return r.failureOf(to, reply), nil
+}
+
+func (r *request) failureOf(to choice, reply *pb.Reply) *failure {
+	m := r.message
+	why := &failure{cause: failed, code: codes.Code(reply.Code), message: reply.Message,
+		retryAfter: time.Duration(reply.RetryAfterMs) * time.Millisecond}
+	// A node that has sought no quorum calls a retry unknown only because of the earlier attempt.
+	isRefused := reply.Facts.GetNeeded() == 0
+	if r.writes() {
+		isRefused = reply.Outcome == pb.Outcome_OUTCOME_NOT_APPLIED || (m.Retry && isRefused)
+	}
+	if isRefused {
+		why.cause, why.code = refused, r.cluster.codeOfRefusal(why.code, reply.Facts.GetStateVersion())
+	}
+	switch {
+	case isRefused && reply.BusyKey:
+		r.tried = nil // Another node would wait for the same lease.
+	case isRefused && why.code == codes.DataLoss:
+		why.code = codes.Unavailable // Only this node's copy is damaged.
+	case !isTransient(why.code):
+	case !isRefused:
+		r.cluster.note(to.link, func(h *health, now time.Time) { h.noteFailure(now, r.cluster.failoverTimeout) })
+	case !m.Replace || r.retries > 0 || why.code != codes.DeadlineExceeded:
+		// The first attempt of a replacing write has so little time that a healthy node may miss it.
+		r.cluster.note(to.link, (*health).noteRefusal)
+	}
+	return why
+}

@@ -1,0 +1,96 @@
+package henge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"henge/internal/pb"
+)
+
+// Seen is the context of a read or a write: opaque bytes that say which values the caller has seen. It never expires,
+// and fits only its key.
+type Seen []byte
+
+// Facts tell how the cluster has served a call. docs/api.md explains the fields.
+type Facts = pb.Facts
+
+// A State is what a key holds.
+type State struct {
+	Key     string
+	Values  [][]byte // There are several after concurrent writes, the newest first, and none if the key is absent.
+	Version uint64   // In a linearizable bucket, each write to the key makes a greater one.
+}
+
+// Exists says whether the key has a value.
+func (s State) Exists() bool { return len(s.Values) > 0 }
+
+// Value returns the only value, or nil for an absent key. It returns [ErrConflict] rather than drop one of several.
+func (s State) Value() ([]byte, error) {
+	switch len(s.Values) {
+	case 0:
+		return nil, nil
+	case 1:
+		return s.Values[0], nil
+	}
+	return nil, fmt.Errorf("%w: %q has %d, so merge its Values, or give the call a Resolver", ErrConflict, s.Key, len(s.Values))
+}
+
+// A Read is the result of a get.
+type Read struct {
+	State
+	Seen  Seen // A write with it replaces these values.
+	Facts *Facts
+
+	expiriesMs []int64
+	nowMs      int64
+}
+
+// TTL returns the time that the key had left when it was read, by the cluster's clock, and whether it expires at all.
+func (r Read) TTL() (left time.Duration, expires bool) {
+	if r.lastExpiryMs() == 0 {
+		return 0, false
+	}
+	return time.Duration(r.lastExpiryMs()-r.nowMs) * time.Millisecond, true
+}
+
+func (r Read) lastExpiryMs() int64 {
+	if len(r.expiriesMs) == 0 || slices.Contains(r.expiriesMs, 0) {
+		return 0
+	}
+	return slices.Max(r.expiriesMs)
+}
+
+func (r Read) only(index int) Read {
+	r.Values = r.Values[index : index+1]
+	if index < len(r.expiriesMs) {
+		r.expiriesMs = r.expiriesMs[index : index+1]
+	}
+	return r
+}
+
+func (r Read) resolved(merge func([][]byte) ([]byte, error)) (Read, error) {
+	if merge == nil || len(r.Values) < 2 {
+		return r, nil
+	}
+	merged, err := merge(r.Values)
+	if err != nil {
+		return Read{}, err
+	}
+	r.Values, r.expiriesMs = [][]byte{merged}, []int64{r.lastExpiryMs()}
+	return r, nil
+}
+
+func readOf(key string, reply *pb.Reply) Read {
+	return Read{State{key, reply.Values, reply.Version}, reply.Context, reply.Facts, reply.ExpiresAtMs, reply.NowMs}
+}
+
+// A Receipt is the result of a write that the quorum has on disk.
+type Receipt struct {
+	Seen     Seen // It covers this write, and no value that the caller has not read.
+	Siblings int  // The key has so many values now.
+	Version  uint64
+	Facts    *Facts
+	Attempts int  // It is 0 if an update had nothing to write.
+	Blind    bool // No owner was in reach, so the value has replaced only what their stand-ins hold.
+}

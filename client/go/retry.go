@@ -1,0 +1,195 @@
+package henge
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+)
+
+const (
+	backoffFirst        = 25 * time.Millisecond
+	attemptMin          = 20 * time.Millisecond // With less time, an attempt would only leave a write in doubt.
+	returnMax           = 50 * time.Millisecond // The node leaves so long for the way of its answer.
+	busyPause           = 20 * time.Millisecond
+	refusalsBeforePause = 3
+	fullDisksMax        = 3
+	doublingsMax        = 10
+	newBucketAttempts   = 6
+
+	retryInterval = 56 * time.Millisecond // While no call succeeds, a client makes one costly retry in each.
+	retryBurst    = 36 * retryInterval
+	successRefund = 4 * time.Millisecond
+)
+
+// A cause says how an attempt has ended.
+type cause int
+
+const (
+	unsent  cause = iota // The request has not left.
+	foreign              // The node is of another cluster.
+	refused              // The node did nothing.
+	failed               // The node tried.
+	lost                 // The connection broke.
+	silent               // No answer came in time.
+)
+
+var backoffMax = [...]time.Duration{unsent: 100 * time.Millisecond, refused: 250 * time.Millisecond,
+	failed: time.Second, lost: time.Second, silent: 0}
+
+// A failure is the end of one attempt.
+type failure struct {
+	cause      cause
+	code       codes.Code
+	message    string
+	retryAfter time.Duration
+	validFor   time.Duration // The node may still begin the write for so long, and would undo later ones.
+}
+
+func (f *failure) mayHaveRun() bool { return f.cause >= failed }
+
+// refusal stands for a reply that can't say how long to wait.
+func refusal(code codes.Code, message string) *failure {
+	return &failure{cause: refused, code: code, message: message, retryAfter: busyPause * time.Duration(oneIf(code == codes.ResourceExhausted))}
+}
+
+// budgetUs is the node's part of the time. The rest is for the ways there and back.
+func budgetUs(left, roundTrip time.Duration) uint64 {
+	left -= min(roundTrip, left/2)
+	return uint64(max((left - min(left/10, returnMax)).Microseconds(), 1))
+}
+
+// A retryQuota keeps retries from feeding an overload. Each puts the client in debt, which time and successes pay off.
+type retryQuota struct {
+	mutex  sync.Mutex
+	paidAt time.Time
+}
+
+func (q *retryQuota) take(now time.Time) bool {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	debt := max(q.paidAt.Sub(now), 0) + retryInterval
+	if debt <= retryBurst {
+		q.paidAt = now.Add(debt)
+	}
+	return debt <= retryBurst
+}
+
+func (q *retryQuota) refund(amount time.Duration) {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	q.paidAt = q.paidAt.Add(-amount)
+}
+
+// attempts is the history of one call. It decides whether and when the call tries again.
+type attempts struct {
+	ctx           context.Context
+	cluster       *cluster
+	deadline      time.Time
+	tried         []string
+	retries, slow int
+	cost          time.Duration // The last attempt has taken so much of the quota.
+	roundTrip     time.Duration
+	doubt         string // It says why a write may have been applied.
+	answer        string // It is that of the last node that gave one.
+}
+
+// run calls ask with one node after another, until it names no failure or the call must end.
+func (a *attempts) run(way route, ask func(to choice, now time.Time) (*failure, error)) error {
+	for {
+		if err := a.cluster.interruption(a.ctx); err != nil {
+			return a.conclude(err)
+		}
+		now := time.Now()
+		if !now.Before(a.deadline) {
+			return a.conclude(notApplied(codes.DeadlineExceeded, "no time is left for the call: give it a longer timeout"))
+		}
+		to, why := a.cluster.choose(way, &a.tried, now)
+		if why == nil {
+			var err error
+			a.roundTrip = to.roundTrip
+			if why, err = ask(to, now); err != nil {
+				return err
+			} else if why == nil {
+				a.cluster.quota.refund(successRefund + 2*a.cost)
+				return nil
+			}
+		}
+		if err := a.pause(why); err != nil {
+			return err
+		}
+	}
+}
+
+// stretched doubles a timeout for each attempt that took too long.
+func (a *attempts) stretched(timeout time.Duration) time.Duration {
+	return max(timeout, timeout<<min(a.slow, doublingsMax))
+}
+
+// pause waits for the next attempt, or returns the error of the call.
+func (a *attempts) pause(why *failure) error {
+	deadline := a.deadline
+	if why.cause == refused || why.cause == failed {
+		// An attempt whose answer may come too late would only hide this one.
+		deadline, a.answer = deadline.Add(-2*a.roundTrip), why.message
+	}
+	left, backoff := time.Until(deadline), min(backoffFirst<<min(a.retries, doublingsMax), backoffMax[why.cause])
+	isFailover := a.retries == 0 && why.cause >= lost
+	if isFailover || (why.cause == refused && a.retries+1 < refusalsBeforePause) {
+		backoff = 0
+	}
+	pause := max(min(max(rand.N(backoff+1), why.retryAfter), left/2), why.validFor)
+	disksAreFull := why.code == codes.ResourceExhausted && why.retryAfter == 0 && a.retries+1 >= fullDisksMax
+	if !isTransient(why.code) || disksAreFull || left-pause < attemptMin || (why.code == codes.DeadlineExceeded && left < returnMax) {
+		return a.giveUp(why)
+	}
+	a.cluster.sleep(a.ctx, pause)
+	// Only an attempt that made the cluster work has a cost, and the first move to another node has none.
+	if a.cost = 0; why.mayHaveRun() && !isFailover && why.code != codes.ResourceExhausted {
+		for a.cost = retryInterval; !a.cluster.quota.take(time.Now()); a.cluster.sleep(a.ctx, pause) {
+			pause = retryInterval/2 + rand.N(retryInterval)
+			if time.Until(deadline) < pause+attemptMin || a.cluster.interruption(a.ctx) != nil {
+				return a.giveUp(why)
+			}
+		}
+	}
+	a.retries++
+	a.slow += oneIf(why.code == codes.DeadlineExceeded)
+	return nil
+}
+
+func (a *attempts) giveUp(why *failure) error {
+	if err := a.cluster.interruption(a.ctx); err != nil {
+		return a.conclude(err)
+	}
+	err := &Error{Code: why.code, Message: why.message}
+	if why.cause == silent && a.answer != "" && a.answer != a.doubt {
+		err.Message += "; before that: " + a.answer
+	}
+	return a.conclude(err)
+}
+
+// conclude adds what the earlier attempts have left open.
+func (a *attempts) conclude(err *Error) error {
+	if a.doubt != "" {
+		if a.doubt != err.Message {
+			err.Message = a.doubt + "; then: " + err.Message
+		}
+		err.Message, err.Unknown = "the write may have been applied: "+err.Message, true
+	}
+	if a.retries > 0 {
+		err.Message += fmt.Sprintf(" (tried %d times)", a.retries+1)
+	}
+	return err
+}
+
+// codeWithoutVersion is codeOfRefusal for replies that don't tell whether their node is behind.
+func (c *Client) codeWithoutVersion(code codes.Code, retries int) codes.Code {
+	if code == codes.NotFound && retries+1 < newBucketAttempts && c.cluster.ring.Load().bucket(c.bucket) != nil {
+		return codes.Unavailable
+	}
+	return code
+}

@@ -1,0 +1,69 @@
+package henge
+
+import (
+	"cmp"
+	"sort"
+	"strings"
+
+	"henge/internal/pb"
+)
+
+const (
+	slotCount     = 16384
+	crcPolynomial = 0x1021 // It is that of CRC-16/XMODEM, which Redis Cluster uses too.
+)
+
+// A ring is one version of the cluster's layout. It never changes, so goroutines share it.
+type ring struct {
+	*pb.RingReply
+	buckets   map[string]*pb.RingBucket
+	addresses [][]string // They are those of the owners of each range.
+}
+
+func newRing(reply *pb.RingReply) *ring {
+	r := &ring{reply, map[string]*pb.RingBucket{}, make([][]string, len(reply.Ranges))}
+	for _, bucket := range reply.Buckets {
+		r.buckets[bucket.Name] = bucket
+	}
+	members := map[uint32]string{}
+	for _, node := range reply.Nodes {
+		members[node.Id] = node.Address
+	}
+	for i, part := range reply.Ranges {
+		for _, id := range part.Owners {
+			r.addresses[i] = append(r.addresses[i], members[id])
+		}
+	}
+	return r
+}
+
+func (r *ring) bucket(name string) *pb.RingBucket { return r.buckets[cmp.Or(name, defaultBucket)] }
+
+func (r *ring) owners(bucketName, key string) []string {
+	bucket, partition := r.bucket(bucketName), slotOf(key)
+	tablets := bucket.GetTablets()
+	if bucket != nil && bucket.Home != nil {
+		partition = *bucket.Home
+	} else if i := sort.Search(len(tablets), func(i int) bool { return tablets[i].LastSlot >= partition }); i < len(tablets) {
+		partition = tablets[i].Partition
+	}
+	if i := sort.Search(len(r.Ranges), func(i int) bool { return r.Ranges[i].Last >= partition }); i < len(r.Ranges) {
+		return r.addresses[i]
+	}
+	return nil
+}
+
+func slotOf(key string) uint32 {
+	_, rest, _ := strings.Cut(key, "{")
+	if tag, _, closed := strings.Cut(rest, "}"); closed && tag != "" {
+		key = tag
+	}
+	var crc uint16
+	for i := range len(key) {
+		crc ^= uint16(key[i]) << 8
+		for range 8 {
+			crc = crc<<1 ^ crc>>15*crcPolynomial
+		}
+	}
+	return uint32(crc % slotCount)
+}

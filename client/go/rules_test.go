@@ -1,0 +1,157 @@
+package henge
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"henge/internal/pb"
+)
+
+func TestKeysLieInTheirPartitions(t *testing.T) {
+	home := uint32(0)
+	r := newRing(&pb.RingReply{
+		Nodes:  []*pb.RingNode{{Id: 1, Address: "low"}, {Id: 2, Address: "high"}},
+		Ranges: []*pb.RingRange{{Last: 12738, Owners: []uint32{1}}, {Last: slotCount - 1, Owners: []uint32{2}}},
+		Buckets: []*pb.RingBucket{{Name: "together", Home: &home},
+			{Name: "tablets", Tablets: []*pb.RingTablet{{LastSlot: 12739, Partition: 5}, {LastSlot: slotCount - 1, Partition: 16000}}}},
+	})
+	// 12739 is the check value of CRC-16/XMODEM.
+	if slotOf("123456789") != 12739 || slotOf("a{123456789}{b}") != 12739 || slotOf("{}123456789") == slotOf("{}") {
+		t.Error("a key has the wrong slot")
+	}
+	for bucket, want := range map[string]string{"": "high", "together": "low", "tablets": "low"} {
+		if got := r.owners(bucket, "123456789"); !slices.Equal(got, []string{want}) {
+			t.Errorf("in the bucket %q the owners are %v, want %s", bucket, got, want)
+		}
+	}
+}
+
+func TestASlowOwnerGetsOnlyTrialsAndPinnedCalls(t *testing.T) {
+	now := time.Now()
+	c := &cluster{addresses: []string{"a", "b"}, nodes: map[string]*node{"a": {}, "b": {}},
+		links: map[string]*link{"a": {address: "a"}, "b": {address: "b"}}}
+	c.ring.Store(newRing(&pb.RingReply{Nodes: []*pb.RingNode{{Id: 1, Address: "a"}, {Id: 2, Address: "b"}},
+		Ranges: []*pb.RingRange{{Last: slotCount - 1, Owners: []uint32{1, 2}}}}))
+	answer := func(address string, took time.Duration, count int) {
+		for range count {
+			now = now.Add(latencyWindow / 4)
+			c.links[address].health.latencies[reads].note(took, now)
+		}
+	}
+	expect := func(kind traffic, want int) {
+		t.Helper()
+		got := 0
+		for range 100 {
+			to, _ := c.choose(route{key: "k", traffic: kind}, new([]string), now)
+			got += oneIf(to.address == "a")
+		}
+		if got != want {
+			t.Errorf("the first owner got %d of 100 calls, want %d", got, want)
+		}
+	}
+	answer("b", 10*time.Millisecond, 10)
+	answer("a", 24*time.Millisecond, 10)
+	expect(reads, 100)
+	answer("a", 26*time.Millisecond, 10)
+	expect(reads, 1)
+	expect(writes, 100)
+	expect(pinned, 100)
+	answer("a", time.Millisecond, 1)
+	expect(reads, 100)
+	c.links["a"].health.noteSilence(now, time.Second)
+	expect(pinned, 0)
+	now = now.Add(trialInterval)
+	expect(pinned, 1)
+}
+
+func TestRetriesRunOutAndComeBack(t *testing.T) {
+	var quota retryQuota
+	now := time.Now()
+	left := func() (count int) {
+		for quota.take(now) {
+			count++
+		}
+		return count
+	}
+	first := left()
+	now = now.Add(2 * retryInterval)
+	later := left()
+	quota.refund(retryInterval)
+	if refunded := left(); first != 36 || later != 2 || refunded != 1 {
+		t.Errorf("got %d, %d and %d retries, want 36, 2 and 1", first, later, refunded)
+	}
+}
+
+// Real nodes seldom leave the write of an update beside another one, so these cases feed the plan itself.
+func TestAnUpdateSettlesConcurrentVersions(t *testing.T) {
+	for name, c := range map[string]struct {
+		strict, leased, merges bool
+		values                 string
+		own                    int
+		after                  time.Duration
+		want                   string
+	}{
+		"the older writer builds on the newer value":  {values: "b a+", own: 2, want: "write b+"},
+		"the newer writer waits":                      {values: "a+ b", own: 1, want: "read"},
+		"the newer writer goes on after the wait":     {values: "a+ b", own: 1, after: rivalWait, want: "write b+"},
+		"a resolver doesn't repeat the change":        {merges: true, values: "b a+", own: 2, want: "write b,a+"},
+		"a version that is soon replaced counts":      {values: "c", want: "done"},
+		"one that is replaced late is in doubt":       {values: "c", after: bystanderWait, want: "unknown"},
+		"three versions are in doubt":                 {values: "c b a+", own: 3, want: "unknown"},
+		"the newest stays under a sloppy lease":       {leased: true, values: "a+ b", own: 1, want: "done"},
+		"the newest waits under a strict lease first": {strict: true, leased: true, values: "a+ b", own: 1, want: "read"},
+	} {
+		p := &updatePlan{settings: &settings{}, isStrict: c.strict, isLeased: c.leased,
+			change: func(now Read) ([]byte, error) { return fmt.Appendf(nil, "%s+", now.Values[0]), nil }}
+		if c.merges {
+			p.resolver = func(values [][]byte) ([]byte, error) { return fmt.Appendf(nil, "%s,%s", values[0], values[1]), nil }
+		}
+		now := time.Now()
+		write, _, _ := p.onRead(readWith("a"), 0, now)
+		p.onWritten(write, Receipt{Siblings: 2, Facts: &Facts{Leased: c.leased}}, nil, false, now)
+		if got := stepOf(p.onRead(readWith(c.values), c.own, now.Add(c.after))); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestARefusedRetryOfAnUpdateMayStillComeToLight(t *testing.T) {
+	p, now := &updatePlan{settings: &settings{}}, time.Now()
+	p.onWritten(&pb.Request{OpIdHigh: 1, OpIdLow: 2}, Receipt{}, notApplied(codes.Aborted, "changed"), true, now)
+	for _, end := range []error{notApplied(codes.Unavailable, "no quorum"), errors.New("of the function")} {
+		if _, err := p.onError(end); !errors.Is(err, ErrOutcomeUnknown) || errors.Is(err, ErrNotApplied) {
+			t.Errorf("got %v, want an unknown outcome", err)
+		}
+	}
+	if got := stepOf(p.onRead(readWith("a+"), 1, now)); got != "done" || p.sought != [2]uint64{1, 2} {
+		t.Errorf("got %q after looking for %v, want the end of the update", got, p.sought)
+	}
+}
+
+func readWith(values string) Read {
+	read := Read{Seen: Seen(values)}
+	for value := range strings.FieldsSeq(values) {
+		read.Values = append(read.Values, []byte(value))
+	}
+	return read
+}
+
+func stepOf(write *pb.Request, done *Receipt, err error) string {
+	switch {
+	case errors.Is(err, ErrOutcomeUnknown):
+		return "unknown"
+	case err != nil:
+		return err.Error()
+	case write != nil:
+		return "write " + string(write.Value)
+	case done != nil:
+		return "done"
+	}
+	return "read"
+}

@@ -1,0 +1,202 @@
+package henge
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"henge/internal/pb"
+)
+
+const (
+	rivalWait     = 250 * time.Millisecond // The writer of the newer version waits so long for that of the older one.
+	bystanderWait = time.Second            // A third writer waits so long for both.
+	roundPause    = time.Millisecond
+	roundPauseMax = 20 * time.Millisecond
+)
+
+// The function of [Client.Update] returns one of these in the place of an error if it has no new value.
+var (
+	//lint:ignore ST1012 It is a result, as fs.SkipDir is.
+	KeepKey = errors.New("henge: leave the key as it is")
+	//lint:ignore ST1012 It is a result, as fs.SkipDir is.
+	DeleteKey = errors.New("henge: delete the key")
+)
+
+// Update reads the key, and writes what change returns for it. If somebody writes in between, it starts again, so
+// change may run several times. Its error ends the update, unless that is [KeepKey] or [DeleteKey].
+//
+// A [Resolver] first merges concurrent values. The value keeps its expiry, unless a [TTL] is given.
+func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]byte, error), options ...Option) (Receipt, error) {
+	c = c.With(options...)
+	deadline, known := c.deadline(ctx), c.cluster.ring.Load()
+	p := &updatePlan{settings: &c.settings, change: change, isStrict: c.isStrict(), isLeased: known.ReplacingWrites}
+	if p.isStrict {
+		p.isLeased = known.Leases
+	}
+	for round := 1; ; round++ {
+		reply, err := c.newRequest(ctx, deadline, key, &pb.Request{Op: pb.Op_OP_GET, OpIdHigh: p.sought[0], OpIdLow: p.sought[1]}).send()
+		if err != nil {
+			return p.onError(err)
+		}
+		write, done, err := p.onRead(readOf(key, reply), int(reply.Own), time.Now())
+		if write != nil {
+			r := c.newRequest(ctx, deadline, key, write)
+			receipt, failure := r.write()
+			done, err = p.onWritten(write, receipt, failure, r.retries > 0, time.Now())
+		}
+		if err != nil {
+			return p.onError(err)
+		} else if done != nil {
+			return *done, nil
+		}
+		// Writers that have collided would do so again if they all came back at once.
+		c.cluster.sleep(ctx, rand.N(min(time.Duration(round)*roundPause, roundPauseMax)))
+		if time.Until(deadline) < attemptMin {
+			return p.onError(notApplied(codes.DeadlineExceeded, "other writers came between %d times: give the update a longer timeout", round))
+		}
+	}
+}
+
+// An updatePlan has the decisions of Update, without I/O. All SDKs share its rules, because the writers of a key settle
+// their concurrent versions by them. client/src/calls/update_plan.h explains them.
+//
+// A step returns a write to send, or the receipt of the update. With neither, the key must be read again.
+type updatePlan struct {
+	*settings
+	change             func(Read) ([]byte, error)
+	isStrict, isLeased bool
+	sought             [2]uint64 // It is the op id of written, or of a refused write that may still come to light.
+	written            *Receipt  // It is of a write that stood beside other versions.
+	lastSeen           Seen      // The last write had it.
+	awaited            Seen      // It covers versions that their writers may resolve.
+
+	settledBy, leftOutAfter, unseenAt, lastStepAt time.Time
+}
+
+// onRead gets the place of the sought write's value as own, counted from 1.
+func (p *updatePlan) onRead(read Read, own int, now time.Time) (*pb.Request, *Receipt, error) {
+	if own == 0 {
+		p.unseenAt = p.lastStepAt
+	} else if p.written == nil {
+		p.noteWritten(Receipt{Seen: p.lastSeen, Facts: read.Facts, Attempts: 1}, p.unseenAt, now)
+	}
+	p.lastStepAt = now
+	conflict, merges := len(read.Values) > 1, p.resolver != nil
+	replaced := p.written != nil && !merges && own == 0
+	isNewest := !merges && own == 1 && p.isSloppyLease()
+	switch {
+	case replaced && !now.Before(p.leftOutAfter):
+		return nil, nil, unknown(codes.Aborted,
+			"others have replaced the concurrent versions of the key, maybe without the change: read the key")
+	case p.written != nil && (replaced || isNewest || !conflict):
+		receipt := *p.written
+		if receipt.Siblings = len(read.Values); own == 1 && !conflict {
+			receipt.Seen = read.Seen // Otherwise it would cover a value that the function has never seen.
+		}
+		return nil, &receipt, nil
+	case conflict && merges:
+		merged, err := read.resolved(p.resolver)
+		if err != nil {
+			return nil, nil, err
+		}
+		return p.decide(merged, p.written != nil)
+	case conflict && p.awaits(read, own, now):
+		return nil, nil, nil
+	case p.written == nil:
+		return p.decide(read, false)
+	case p.isLeased && own == 1:
+		return p.decide(read.only(0), true)
+	case len(read.Values) > 2:
+		return nil, nil, unknown(codes.Aborted, "the change is in one of %d concurrent versions: read the key and write "+
+			"what replaces them, or give a Resolver", len(read.Values))
+	}
+	return p.decide(read.only(2-own), false)
+}
+
+// isSloppyLease says whether the last write had a lease, although others may write the key without one.
+func (p *updatePlan) isSloppyLease() bool { return p.isLeased && !p.isStrict }
+
+func (p *updatePlan) awaits(read Read, own int, now time.Time) bool {
+	if p.written != nil && (own != 1 || !p.isLeased) {
+		return own == 1 && now.Before(p.settledBy)
+	}
+	if p.awaited == nil || !bytes.Equal(read.Seen, p.awaited) {
+		p.awaited, p.settledBy = read.Seen, now.Add(bystanderWait)
+	}
+	return p.isStrict && now.Before(p.settledBy)
+}
+
+func (p *updatePlan) decide(read Read, hasChange bool) (*pb.Request, *Receipt, error) {
+	write := &pb.Request{Op: pb.Op_OP_PUT, Context: read.Seen, IfUnchanged: true}
+	var err error
+	if hasChange {
+		write.Value = read.Values[0]
+	} else {
+		write.Value, err = p.change(read)
+	}
+	switch {
+	case errors.Is(err, KeepKey) && p.written != nil:
+		return nil, p.written, nil
+	case errors.Is(err, KeepKey):
+		return nil, &Receipt{Seen: read.Seen, Siblings: len(read.Values), Version: read.Version, Facts: read.Facts}, nil
+	case errors.Is(err, DeleteKey):
+		write.Op, write.Value = pb.Op_OP_DELETE, nil
+	case err != nil:
+		return nil, nil, err
+	case !read.Exists() || (p.hasTTL && !hasChange):
+		write.TtlMs = p.ttlMs()
+	case read.lastExpiryMs() == 0:
+		write.TtlMs = milliseconds(0)
+	default:
+		write.ExpiresAtMs = read.lastExpiryMs()
+	}
+	return write, nil, nil
+}
+
+func (p *updatePlan) noteWritten(receipt Receipt, since, now time.Time) {
+	p.written, p.awaited, p.settledBy, p.leftOutAfter = &receipt, nil, now.Add(rivalWait), since
+	if !p.isSloppyLease() {
+		p.leftOutAfter = since.Add(bystanderWait)
+	}
+}
+
+func (p *updatePlan) onWritten(write *pb.Request, receipt Receipt, err error, retried bool, now time.Time) (*Receipt, error) {
+	begun, id := p.lastStepAt, [2]uint64{write.OpIdHigh, write.OpIdLow}
+	p.lastStepAt, p.lastSeen = now, write.Context
+	switch {
+	case err == nil:
+		if !p.isStrict {
+			p.isLeased = receipt.Facts.GetLeased()
+		}
+		if receipt.Siblings <= oneIf(write.Op == pb.Op_OP_PUT) {
+			return &receipt, nil
+		}
+		p.sought = id
+		p.noteWritten(receipt, begun, now)
+	case refusalOf(err) == codes.Aborted:
+		if retried && p.written == nil {
+			p.sought, p.unseenAt = id, begun
+		}
+	case refusalOf(err) != codes.OutOfRange || write.ExpiresAtMs == 0: // A value that has just expired is read again.
+		return nil, err
+	}
+	return nil, nil
+}
+
+func (p *updatePlan) onError(err error) (Receipt, error) {
+	if p.written != nil && p.resolver != nil {
+		return *p.written, nil // The next reader merges the versions.
+	}
+	if p.sought == [2]uint64{} || errors.Is(err, ErrOutcomeUnknown) {
+		return Receipt{}, err
+	}
+	if own := (*Error)(nil); errors.As(err, &own) {
+		return Receipt{}, &Error{Code: own.Code, Message: "the change may have been made: " + own.Message, Unknown: true, cause: own.cause}
+	}
+	return Receipt{}, unknown(codes.Aborted, "the change may have been made before its function failed: read the key").because(err)
+}
