@@ -128,7 +128,7 @@ class Shoppers:
 
 class FaultTest(SdkTest):
     @staticmethod
-    def Nodes(folder, size):  # noqa: N802
+    def Nodes(folder, size):
         return LinkedNodes(folder, ("--shards=1",), size, 0)
 
     def disturb(self, shoppers):
