@@ -31,7 +31,7 @@ CALL_MS = 20_000
 
 
 def setUpModule():
-    global DIRECTORY  # noqa: PLW0603
+    global DIRECTORY
     DIRECTORY = Path(os.environ.get("SDK_DIRECTORY")
                      or unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="henge-sdk-")))
     order(LANGUAGE, "build", DIRECTORY)
