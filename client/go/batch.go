@@ -41,7 +41,9 @@ func (c *Client) GetMany(ctx context.Context, keys []string, options ...Option) 
 
 // PutMany is like [Client.GetMany], for puts.
 func (c *Client) PutMany(ctx context.Context, values map[string][]byte, options ...Option) (map[string]Receipt, error) {
-	return batch(slices.Collect(maps.Keys(values)), func(key string) (Receipt, error) { return c.Put(ctx, key, values[key], options...) })
+	return batch(slices.Collect(maps.Keys(values)), func(key string) (Receipt, error) {
+		return c.Put(ctx, key, values[key], options...)
+	})
 }
 
 // DeleteMany is like [Client.GetMany], for deletes.
@@ -77,7 +79,8 @@ func batch[T any](keys []string, call func(key string) (T, error)) (map[string]T
 		return results, nil
 	}
 	for _, key := range keys {
-		failures.Failed[key] = notApplied(codes.Unavailable, "the key was not sent, because another one has failed: send it again")
+		failures.Failed[key] = notApplied(codes.Unavailable,
+			"the key was not sent, because another one has failed: send it again")
 	}
 	return results, failures
 }

@@ -3,10 +3,15 @@ package henge_test
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
+	"log"
 	"maps"
+	"net/http/httptest"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,7 +39,8 @@ func TestSiblingsAreShownOrResolved(t *testing.T) {
 	must(client.DeleteSeen(ctx, key, first.Seen))
 	equal(t, held(t, client, key), "b")
 	must(client.PutOver(ctx, key, []byte("c"), nil))
-	must(client.Update(ctx, key, func(now henge.Read) ([]byte, error) { return append(now.Values[0], '!'), nil }, henge.Resolver(joined)))
+	must(client.Update(ctx, key, func(now henge.Read) ([]byte, error) { return append(now.Values[0], '!'), nil },
+		henge.Resolver(joined)))
 	equal(t, held(t, client, key), "b+c!")
 }
 
@@ -76,7 +82,9 @@ func TestConcurrentUpdatesCountOnce(t *testing.T) {
 		var writers sync.WaitGroup
 		for range 20 {
 			writers.Go(func() {
-				must(view.Update(t.Context(), key, func(now henge.Read) ([]byte, error) { return []byte(text(now.State) + "x"), nil }))
+				must(view.Update(t.Context(), key, func(now henge.Read) ([]byte, error) {
+					return []byte(text(now.State) + "x"), nil
+				}))
 			})
 		}
 		writers.Wait()
@@ -239,7 +247,20 @@ func TestBadArgumentsAreExplained(t *testing.T) {
 	fails(t, errorOf(client.Lock(ctx, key, time.Minute)), "linearizable", henge.ErrNotApplied)
 	fails(t, errorOf(client.Lock(ctx, key, time.Nanosecond, linearizable)), "", henge.ErrInvalidArgument)
 	fails(t, errorOf(henge.Connect(ctx, address, henge.ClusterID("other"))), "belongs to cluster")
-	fails(t, errorOf(henge.Connect(ctx, address, henge.TLS(nil), henge.ConnectTimeout(time.Second))), "does the node use TLS")
+	fails(t, errorOf(henge.Connect(ctx, address, henge.TLS(nil), henge.ConnectTimeout(time.Second))),
+		"does the node use TLS")
+}
+
+func TestACertificateOfAnotherAuthorityIsRefused(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewUnstartedServer(nil)
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.EnableHTTP2 = true
+	server.StartTLS()
+	defer server.Close()
+	_, err := henge.Connect(t.Context(), server.Listener.Addr().String(),
+		henge.TLS(&tls.Config{RootCAs: x509.NewCertPool()}), henge.ConnectTimeout(2*time.Second))
+	fails(t, err, "check the authority: certificate signed by unknown authority", henge.ErrUnavailable)
 }
 
 func TestAnInterruptedWriteTellsWhetherItHasLeft(t *testing.T) {
@@ -274,7 +295,8 @@ func TestTheEarlierOfDeadlineAndTimeoutEndsACall(t *testing.T) {
 	for _, times := range [][2]time.Duration{{100 * time.Millisecond, time.Hour}, {time.Hour, 100 * time.Millisecond}} {
 		ctx, cancel := context.WithTimeout(t.Context(), times[0])
 		defer cancel()
-		fails(t, errorOf(client.Get(ctx, key, henge.Timeout(times[1]))), "time", context.DeadlineExceeded, henge.ErrUnavailable)
+		fails(t, errorOf(client.Get(ctx, key, henge.Timeout(times[1]))), "time",
+			context.DeadlineExceeded, henge.ErrUnavailable)
 	}
 }
 
@@ -287,9 +309,12 @@ func TestCallsGoToTheFirstOwnerOfEachKey(t *testing.T) {
 			key := key + strconv.Itoa(i)
 			owner := view.Owners(key)[0]
 			if coordinators[owner] == 0 {
-				coordinators[owner] = must(connectTo(t, []string{owner}, henge.EndpointsOnly()).Get(t.Context(), key)).Facts.Coordinator
+				alone := connectTo(t, []string{owner}, henge.EndpointsOnly())
+				coordinators[owner] = must(alone.Get(t.Context(), key)).Facts.Coordinator
 			}
-			until(t, "an answer of "+owner, func() bool { return must(view.Get(t.Context(), key)).Facts.Coordinator == coordinators[owner] })
+			until(t, "an answer of "+owner, func() bool {
+				return must(view.Get(t.Context(), key)).Facts.Coordinator == coordinators[owner]
+			})
 		}
 	}
 }
@@ -298,7 +323,8 @@ func TestCallsAvoidASlowEndpointUntilItIsQuickAgain(t *testing.T) {
 	_, key := begin(t)
 	slow := newRelay(t, endpoints(t)[0])
 	slowID := must(connectTo(t, endpoints(t)[:1], henge.EndpointsOnly()).Get(t.Context(), key)).Facts.Coordinator
-	client := connectTo(t, []string{slow.address, newRelay(t, endpoints(t)[1]).address}, henge.EndpointsOnly(), henge.FailoverTimeout(patience))
+	client := connectTo(t, []string{slow.address, newRelay(t, endpoints(t)[1]).address},
+		henge.EndpointsOnly(), henge.FailoverTimeout(patience))
 	share := func() (calls int) {
 		for range 40 {
 			if must(client.Get(t.Context(), key)).Facts.Coordinator == slowID {

@@ -122,5 +122,6 @@ func TestAWatchThatCannotBeginSaysWhy(t *testing.T) {
 	_, key := begin(t)
 	client, relay := relayed(t)
 	relay.cut()
-	fails(t, firstError(client.Watch(t.Context(), key, henge.Timeout(200*time.Millisecond))), relay.address, henge.ErrUnavailable)
+	fails(t, firstError(client.Watch(t.Context(), key, henge.Timeout(200*time.Millisecond))),
+		relay.address, henge.ErrUnavailable)
 }

@@ -30,9 +30,10 @@ func (c *Client) Execute(ctx context.Context, words []string, options ...Option)
 	if err := c.check(); err != nil {
 		return nil, err
 	} else if len(words) == 0 || size > commandBytesMax {
-		return nil, invalid("the command has %d words of %d bytes: give a name, and at most %d bytes", len(words), size, commandBytesMax)
+		return nil, invalid("the command has %d words of %d bytes: give a name, and at most %d bytes",
+			len(words), size, commandBytesMax)
 	} else if c.sites != 0 {
-		return nil, invalid("Execute can't tell how many sites have a write: give it Sites(0), or use WAITSITES on a Redis port")
+		return nil, invalid("Execute can't wait for other sites: give it Sites(0), or use WAITSITES on a Redis port")
 	} else if len(words) > 1 {
 		way.key = words[1] // Most commands name their key first, and a wrong guess costs one hop.
 	}

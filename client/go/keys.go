@@ -85,7 +85,8 @@ func HasVersion(version uint64) Condition {
 }
 
 // PutIf writes the value if the condition holds. Otherwise the error is [ErrConditionFailed].
-func (c *Client) PutIf(ctx context.Context, key string, value []byte, when Condition, options ...Option) (Receipt, error) {
+func (c *Client) PutIf(ctx context.Context, key string, value []byte, when Condition,
+	options ...Option) (Receipt, error) {
 	c = c.With(options...)
 	return c.writeIf(ctx, key, when, pb.Op_OP_PUT, &pb.Request{Op: pb.Op_OP_SET, Value: value, TtlMs: c.ttlMs()})
 }
@@ -95,7 +96,8 @@ func (c *Client) DeleteIf(ctx context.Context, key string, when Condition, optio
 	return c.With(options...).writeIf(ctx, key, when, pb.Op_OP_DELETE, &pb.Request{Op: pb.Op_OP_DELETE_IF})
 }
 
-func (c *Client) writeIf(ctx context.Context, key string, when Condition, withSeen pb.Op, m *pb.Request) (Receipt, error) {
+func (c *Client) writeIf(ctx context.Context, key string, when Condition, withSeen pb.Op,
+	m *pb.Request) (Receipt, error) {
 	m.Condition, m.Version, m.Expected = when.kind, when.version, when.value
 	if when.kind == pb.Condition_CONDITION_NONE {
 		if len(when.seen) == 0 {
@@ -111,7 +113,8 @@ func (c *Client) Increment(ctx context.Context, key string, by int64, options ..
 	if c = c.With(options...); c.sites != 0 {
 		return 0, invalid("Increment can't tell how many sites have it: give it Sites(0), or use WAITSITES on a Redis port")
 	}
-	reply, err := c.newRequest(ctx, c.deadline(ctx), key, &pb.Request{Op: pb.Op_OP_INCREMENT, Delta: by, TtlMs: c.ttlMs()}).send()
+	m := &pb.Request{Op: pb.Op_OP_INCREMENT, Delta: by, TtlMs: c.ttlMs()}
+	reply, err := c.newRequest(ctx, c.deadline(ctx), key, m).send()
 	return reply.GetNumber(), err
 }
 

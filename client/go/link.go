@@ -25,6 +25,7 @@ const (
 	frameRequestsMax = 1024
 	frameBytes       = 1 << 20 // A frame ends with the request that passes this.
 	messageBytesMax  = 64 << 20
+	windowBytes      = 4 << 20 // gRPC would find a size by itself, but with a ping after nearly each frame.
 	pingInterval     = 20 * time.Second
 	ringTimeout      = 2 * time.Second
 	clockDriftParts  = 2000 // The node's clock may be slower by one part in so many.
@@ -63,7 +64,9 @@ func (l *link) run(ctx context.Context, ready func()) *failure {
 	transport, pairs, err := l.cluster.secrets()
 	if err == nil {
 		l.connection, err = grpc.NewClient("passthrough:///"+l.address, grpc.WithTransportCredentials(transport),
-			grpc.WithNoProxy(), grpc.WithDisableRetry(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(messageBytesMax)),
+			grpc.WithNoProxy(), grpc.WithDisableRetry(),
+			grpc.WithStaticStreamWindowSize(windowBytes), grpc.WithStaticConnWindowSize(windowBytes),
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(messageBytesMax)),
 			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingInterval, Timeout: pingInterval}))
 	}
 	if err != nil {
@@ -89,7 +92,8 @@ func (l *link) run(ctx context.Context, ready func()) *failure {
 	}
 	// A stream without the node's clock has failed, and Recv says why.
 	greeting, _ := stream.Header()
-	if clock, err := strconv.ParseInt(strings.Join(greeting.Get("henge-time-us"), ""), 10, 64); err == nil && patience.Stop() {
+	clock, err := strconv.ParseInt(strings.Join(greeting.Get("henge-time-us"), ""), 10, 64)
+	if err == nil && patience.Stop() {
 		l.health.greeting = time.Since(l.opened)
 		l.clockBase.Store(clock - l.elapsedUs(time.Now()))
 		helpers.Go(func() { l.write(ctx, stream) })
@@ -254,7 +258,8 @@ var meanings = []struct {
 	{regexp.MustCompile(`(?i)deadline exceeded`), "no answer in time"},
 	{regexp.MustCompile(`dial tcp: lookup`), "the name of the host is not known: check the endpoints"},
 	{regexp.MustCompile(`.*x509: (.*?)"?$`), "TLS doesn't trust its certificate, so check the authority: $1"},
-	{regexp.MustCompile(`handshake failed`), "the TLS handshake has failed: does the node use TLS, and trust this client?"},
+	{regexp.MustCompile(`handshake failed`),
+		"the TLS handshake has failed: does the node use TLS, and trust this client?"},
 	{regexp.MustCompile(`server preface|failed to write (client preface|initial)`),
 		"it closed the connection at once: is this its client port, and does it need TLS with a certificate?"},
 }

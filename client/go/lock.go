@@ -50,7 +50,8 @@ func (c *Client) TryLock(ctx context.Context, name string, ttl time.Duration, op
 }
 
 // Campaign is like [Client.Lock], for an election: reads and watches of the name show the value of the winner.
-func (c *Client) Campaign(ctx context.Context, name string, value []byte, ttl time.Duration, options ...Option) (*Lock, error) {
+func (c *Client) Campaign(ctx context.Context, name string, value []byte, ttl time.Duration,
+	options ...Option) (*Lock, error) {
 	return c.With(options...).lock(ctx, name, value, ttl, true)
 }
 
@@ -80,7 +81,8 @@ func (l *Lock) Unlock(ctx context.Context) error {
 	} else if !wasHeld {
 		return nil // It was released before.
 	}
-	if err := l.release(ctx, min(cmp.Or(l.client.timeout, defaultTimeout), l.ttl)); refusalOf(err) == codes.FailedPrecondition {
+	err := l.release(ctx, min(cmp.Or(l.client.timeout, defaultTimeout), l.ttl))
+	if refusalOf(err) == codes.FailedPrecondition {
 		return fmt.Errorf("%w: %q: %v", ErrLockLost, l.name, err)
 	}
 	return nil

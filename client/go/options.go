@@ -138,7 +138,8 @@ func TLSFiles(ca, certificate, key string) ConnectOption {
 		if certificate != "" || key != "" {
 			pair, err := tls.LoadX509KeyPair(certificate, key)
 			if err != nil {
-				return nil, invalid("%q and %q are no certificate and its key: name both, or neither", certificate, key).because(err)
+				return nil, invalid("%q and %q are no certificate and its key: name both, or neither",
+					certificate, key).because(err)
 			}
 			config.Certificates = []tls.Certificate{pair}
 		}

@@ -67,11 +67,12 @@ func (c *Client) Range(ctx context.Context, query RangeQuery, options ...Option)
 	if query.Limit < 0 {
 		wrong = invalid("the limit is %d: give a number of keys, or 0 for all", query.Limit)
 	}
-	return c.pages(ctx, wrong, query.Prefix, query.Cursor, query.Limit, func(ctx context.Context, to choice, ask pageRequest) (page, error) {
+	call := func(ctx context.Context, to choice, ask pageRequest) (page, error) {
 		return to.kv.Range(ctx, &pb.RangeRequest{Bucket: c.bucket, Prefix: []byte(query.Prefix), Start: []byte(query.Start),
 			End: []byte(query.End), Reverse: query.Reverse, Limit: uint32(min(ask.missing, pageKeys)), Cursor: ask.cursor,
 			Quorum: c.quorumField(), Mode: c.mode(), BudgetUs: ask.budgetUs, AsksOthers: to.hasOthers})
-	})
+	}
+	return c.pages(ctx, wrong, query.Prefix, query.Cursor, query.Limit, call)
 }
 
 // A page is the reply to a scan or a range.
@@ -92,7 +93,8 @@ type pageRequest struct {
 
 type pageCall func(context.Context, choice, pageRequest) (page, error)
 
-func (c *Client) pages(ctx context.Context, wrong error, key string, cursor []byte, limit int, call pageCall) iter.Seq2[Item, error] {
+func (c *Client) pages(ctx context.Context, wrong error, key string, cursor []byte, limit int,
+	call pageCall) iter.Seq2[Item, error] {
 	return func(yield func(Item, error) bool) {
 		if err := cmp.Or(wrong, c.check(), checkValues(cursor)); err != nil {
 			yield(Item{}, err)

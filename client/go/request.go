@@ -46,7 +46,8 @@ func (c *Client) newRequest(ctx context.Context, deadline time.Time, key string,
 			way.traffic = pinned
 		}
 	}
-	return &request{attempts: attempts{ctx: ctx, cluster: c.cluster, deadline: deadline}, client: c, route: way, message: m}
+	return &request{attempts: attempts{ctx: ctx, cluster: c.cluster, deadline: deadline},
+		client: c, route: way, message: m}
 }
 
 func (r *request) send() (*pb.Reply, error) {

@@ -33,7 +33,8 @@ func (s State) Value() ([]byte, error) {
 	case 1:
 		return s.Values[0], nil
 	}
-	return nil, fmt.Errorf("%w: %q has %d, so merge its Values, or give the call a Resolver", ErrConflict, s.Key, len(s.Values))
+	return nil, fmt.Errorf("%w: %q has %d, so merge its Values, or give the call a Resolver",
+		ErrConflict, s.Key, len(s.Values))
 }
 
 // A Read is the result of a get.

@@ -53,7 +53,8 @@ func (f *failure) mayHaveRun() bool { return f.cause >= failed }
 
 // refusal stands for a reply that can't say how long to wait.
 func refusal(code codes.Code, message string) *failure {
-	return &failure{cause: refused, code: code, message: message, retryAfter: busyPause * time.Duration(oneIf(code == codes.ResourceExhausted))}
+	return &failure{cause: refused, code: code, message: message,
+		retryAfter: busyPause * time.Duration(oneIf(code == codes.ResourceExhausted))}
 }
 
 // budgetUs is the node's part of the time. The rest is for the ways there and back.
@@ -143,7 +144,8 @@ func (a *attempts) pause(why *failure) error {
 	}
 	pause := max(min(max(rand.N(backoff+1), why.retryAfter), left/2), why.validFor)
 	disksAreFull := why.code == codes.ResourceExhausted && why.retryAfter == 0 && a.retries+1 >= fullDisksMax
-	if !isTransient(why.code) || disksAreFull || left-pause < attemptMin || (why.code == codes.DeadlineExceeded && left < returnMax) {
+	if !isTransient(why.code) || disksAreFull || left-pause < attemptMin ||
+		(why.code == codes.DeadlineExceeded && left < returnMax) {
 		return a.giveUp(why)
 	}
 	a.cluster.sleep(a.ctx, pause)

@@ -42,10 +42,11 @@ func (r *ring) bucket(name string) *pb.RingBucket { return r.buckets[cmp.Or(name
 func (r *ring) owners(bucketName, key string) []string {
 	bucket, partition := r.bucket(bucketName), slotOf(key)
 	tablets := bucket.GetTablets()
+	tablet := sort.Search(len(tablets), func(i int) bool { return tablets[i].LastSlot >= partition })
 	if bucket != nil && bucket.Home != nil {
 		partition = *bucket.Home
-	} else if i := sort.Search(len(tablets), func(i int) bool { return tablets[i].LastSlot >= partition }); i < len(tablets) {
-		partition = tablets[i].Partition
+	} else if tablet < len(tablets) {
+		partition = tablets[tablet].Partition
 	}
 	if i := sort.Search(len(r.Ranges), func(i int) bool { return r.Ranges[i].Last >= partition }); i < len(r.Ranges) {
 		return r.addresses[i]

@@ -19,7 +19,8 @@ func TestKeysLieInTheirPartitions(t *testing.T) {
 		Nodes:  []*pb.RingNode{{Id: 1, Address: "low"}, {Id: 2, Address: "high"}},
 		Ranges: []*pb.RingRange{{Last: 12738, Owners: []uint32{1}}, {Last: slotCount - 1, Owners: []uint32{2}}},
 		Buckets: []*pb.RingBucket{{Name: "together", Home: &home},
-			{Name: "tablets", Tablets: []*pb.RingTablet{{LastSlot: 12739, Partition: 5}, {LastSlot: slotCount - 1, Partition: 16000}}}},
+			{Name: "tablets", Tablets: []*pb.RingTablet{{LastSlot: 12739, Partition: 5},
+				{LastSlot: slotCount - 1, Partition: 16000}}}},
 	})
 	// 12739 is the check value of CRC-16/XMODEM.
 	if slotOf("123456789") != 12739 || slotOf("a{123456789}{b}") != 12739 || slotOf("{}123456789") == slotOf("{}") {

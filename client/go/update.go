@@ -31,7 +31,8 @@ var (
 // change may run several times. Its error ends the update, unless that is [KeepKey] or [DeleteKey].
 //
 // A [Resolver] first merges concurrent values. The value keeps its expiry, unless a [TTL] is given.
-func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]byte, error), options ...Option) (Receipt, error) {
+func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]byte, error),
+	options ...Option) (Receipt, error) {
 	c = c.With(options...)
 	deadline, known := c.deadline(ctx), c.cluster.ring.Load()
 	p := &updatePlan{settings: &c.settings, change: change, isStrict: c.isStrict(), isLeased: known.ReplacingWrites}
@@ -39,7 +40,8 @@ func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]by
 		p.isLeased = known.Leases
 	}
 	for round := 1; ; round++ {
-		reply, err := c.newRequest(ctx, deadline, key, &pb.Request{Op: pb.Op_OP_GET, OpIdHigh: p.sought[0], OpIdLow: p.sought[1]}).send()
+		get := &pb.Request{Op: pb.Op_OP_GET, OpIdHigh: p.sought[0], OpIdLow: p.sought[1]}
+		reply, err := c.newRequest(ctx, deadline, key, get).send()
 		if err != nil {
 			return p.onError(err)
 		}
@@ -57,7 +59,8 @@ func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]by
 		// Writers that have collided would do so again if they all came back at once.
 		c.cluster.sleep(ctx, rand.N(min(time.Duration(round)*roundPause, roundPauseMax)))
 		if time.Until(deadline) < attemptMin {
-			return p.onError(notApplied(codes.DeadlineExceeded, "other writers came between %d times: give the update a longer timeout", round))
+			return p.onError(notApplied(codes.DeadlineExceeded,
+				"other writers came between %d times: give the update a longer timeout", round))
 		}
 	}
 }
@@ -165,7 +168,8 @@ func (p *updatePlan) noteWritten(receipt Receipt, since, now time.Time) {
 	}
 }
 
-func (p *updatePlan) onWritten(write *pb.Request, receipt Receipt, err error, retried bool, now time.Time) (*Receipt, error) {
+func (p *updatePlan) onWritten(write *pb.Request, receipt Receipt, err error, retried bool,
+	now time.Time) (*Receipt, error) {
 	begun, id := p.lastStepAt, [2]uint64{write.OpIdHigh, write.OpIdLow}
 	p.lastStepAt, p.lastSeen = now, write.Context
 	switch {
@@ -196,7 +200,9 @@ func (p *updatePlan) onError(err error) (Receipt, error) {
 		return Receipt{}, err
 	}
 	if own := (*Error)(nil); errors.As(err, &own) {
-		return Receipt{}, &Error{Code: own.Code, Message: "the change may have been made: " + own.Message, Unknown: true, cause: own.cause}
+		return Receipt{}, &Error{Code: own.Code, Message: "the change may have been made: " + own.Message,
+			Unknown: true, cause: own.cause}
 	}
-	return Receipt{}, unknown(codes.Aborted, "the change may have been made before its function failed: read the key").because(err)
+	return Receipt{}, unknown(codes.Aborted,
+		"the change may have been made before its function failed: read the key").because(err)
 }

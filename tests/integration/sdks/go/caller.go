@@ -36,7 +36,8 @@ func main() {
 		panic("give the endpoints as an argument, and the failover timeout as the first line")
 	}
 	goroutines := runtime.NumGoroutine()
-	client, err := henge.Connect(context.Background(), os.Args[1], append(settings(), henge.FailoverTimeout(ms*time.Millisecond))...)
+	client, err := henge.Connect(context.Background(), os.Args[1],
+		append(settings(), henge.FailoverTimeout(ms*time.Millisecond))...)
 	if err != nil {
 		fmt.Println(codeOf(err), err)
 		os.Exit(1)
