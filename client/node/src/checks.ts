@@ -1,0 +1,77 @@
+// Checks and conversions of arguments. They don't trust the types, because JavaScript has none.
+import { invalid } from "./errors.js";
+
+/** A string stands for its UTF-8. Leave an array unchanged until the call has ended. */
+export type Bytes = string | Uint8Array;
+
+const KEY_BYTES_MAX = 4096;
+const VALUE_BYTES_MAX = 1 << 20;
+const TTL_MAX_MS = 100 * 365 * 86_400_000;
+export const TIMER_MAX_MS = 2 ** 31 - 1; // Node.js fires a longer timer at once.
+const ENDPOINT = /^(?:\[[\w:.%]+\]|[\w.-]+):(\d{1,5})$/;
+const BUCKET = /^[A-Za-z0-9][\w.-]{0,63}$/;
+
+export function bytes(given: unknown, name: string, least = 0, most = VALUE_BYTES_MAX): Buffer {
+  let raw: Buffer;
+  if (typeof given === "string") raw = Buffer.from(given);
+  else if (Buffer.isBuffer(given)) raw = given;
+  else if (given instanceof Uint8Array) raw = Buffer.from(given.buffer, given.byteOffset, given.length);
+  else throw invalid(`the ${name} is of type ${typeof given}: give a string or a Uint8Array`);
+  if (raw.length < least || raw.length > most) throw invalid(`the ${name} has ${raw.length} bytes: give ${least} to ${most}`);
+  return raw;
+}
+
+export const key = (given: unknown): Buffer => bytes(given, "key", 1, KEY_BYTES_MAX);
+export const keyPart = (given: unknown, name: string): Buffer => bytes(given, name, 0, KEY_BYTES_MAX);
+
+export function integer(given: unknown, name: string, least: number, most: number): number {
+  if (typeof given === "number" && Number.isInteger(given) && given >= least && given <= most) return given;
+  throw invalid(`${name} is the ${typeof given} ${String(given)}: give a whole number from ${least} to ${most}`);
+}
+
+export function big(given: unknown, name: string, least: bigint, most: bigint): bigint {
+  const number = Number.isSafeInteger(given) ? BigInt(given as number) : given;
+  if (typeof number === "bigint" && number >= least && number <= most) return number;
+  throw invalid(`${name} is the ${typeof given} ${String(given)}: give a bigint from ${least} to ${most}`);
+}
+
+/** It rounds up, because 0 has a meaning of its own. */
+export const milliseconds = (given: unknown, name: string, least = 1, most = TIMER_MAX_MS): number =>
+  integer(typeof given === "number" && given > 0 ? Math.ceil(given) : given, name, least, most);
+
+export const ttl = (given: unknown): number | undefined =>
+  given === undefined ? undefined : milliseconds(given, "ttlMs", 0, TTL_MAX_MS);
+
+export function bucket(given: unknown): string {
+  if (typeof given === "string" && BUCKET.test(given)) return given;
+  throw invalid(`"${String(given).slice(0, 80)}" can't name a bucket: give 1 to 64 letters, digits, '-', '_' and '.'`);
+}
+
+export function callable(given: unknown, name: string): void {
+  if (typeof given !== "function") throw invalid(`${name} is of type ${typeof given}: give a function`);
+}
+
+/** It refuses a string, which would pass as a list of its characters. */
+export function list<T>(given: Iterable<T>, name: string): T[] {
+  if (typeof given !== "string" && !ArrayBuffer.isView(given) && Symbol.iterator in Object(given)) return [...given];
+  throw invalid(`${name} is no list: give an array`);
+}
+
+/** A misspelt option would otherwise go unnoticed, such as a TTL that is never set. */
+export function names(given: unknown, known: readonly string[], more: readonly string[] = []): void {
+  if (typeof given !== "object" || given === null) throw invalid("the options are no object: write { name: value }");
+  for (const name in given) {
+    if (known.includes(name) || more.includes(name)) continue;
+    throw invalid(`there is no option "${name}" here: choose among ${[...more, ...known].join(", ")}`);
+  }
+}
+
+export function endpoints(given: string | readonly string[]): string[] {
+  const parts: unknown[] = typeof given === "string" ? given.split(",") : list(given, "endpoints");
+  const addresses = [...new Set(parts.map((part) => String(part).trim()).filter(Boolean))];
+  for (const address of addresses.length > 0 ? addresses : [""]) {
+    const port = Number(ENDPOINT.exec(address)?.[1]);
+    if (!(port > 0 && port < 1 << 16)) throw invalid(`"${address}" is no endpoint: write host:port, such as 127.0.0.1:7400`);
+  }
+  return addresses;
+}

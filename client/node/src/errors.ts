@@ -1,0 +1,56 @@
+// The errors. A write that fails rejects with NotAppliedError or OutcomeUnknownError.
+
+const CODES = ["OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND", "ALREADY_EXISTS",
+  "PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE", "UNIMPLEMENTED",
+  "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED"] as const;
+
+/** The name of a google.rpc.Code, as docs/errors.md explains it. */
+export type Code = (typeof CODES)[number];
+
+export const codeOf = (number: number): Code => CODES[number] ?? "UNKNOWN";
+
+/** Whether the same call may succeed a moment later. */
+export const isTransient = (code: Code): boolean =>
+  code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED" || code === "RESOURCE_EXHAUSTED";
+
+/** The base of all errors of Henge. */
+export class HengeError extends Error {
+  constructor(readonly code: Code, message: string, options?: { cause?: unknown }) {
+    super(message, options);
+    this.name = new.target.name;
+  }
+}
+
+/** The call has changed nothing, and never will. */
+export class NotAppliedError extends HengeError {}
+
+/** The write may have taken effect, or may yet. Read the key to find out. */
+export class OutcomeUnknownError extends HengeError {}
+
+/** The key has changed, or another client has the lock. In a linearizable bucket, `value` and `version` show it. */
+export class ConditionFailedError extends NotAppliedError {
+  constructor(message: string, readonly value?: Buffer, readonly version = 0n) {
+    super("ABORTED", message);
+  }
+}
+
+/** Some keys of a batch have failed. `results` has the result or the error of each, in the order of the keys. */
+export class BatchError extends HengeError {
+  constructor(first: HengeError, readonly results: PromiseSettledResult<unknown>[]) {
+    super(first.code, `the batch has failed in whole or in part, see .results: ${first.message}`, { cause: first });
+  }
+}
+
+/** One value was asked for, and the key has several. */
+export class ConflictError extends HengeError {}
+
+/** The lock ended before its release. Another client may have had it meanwhile. */
+export class LockLostError extends HengeError {}
+
+/** A Redis command has answered with an error, such as WRONGTYPE. */
+export class CommandError extends HengeError {}
+
+export const invalid = (message: string): NotAppliedError => new NotAppliedError("INVALID_ARGUMENT", message);
+
+export const isRefusal = (error: unknown, code: Code): error is NotAppliedError =>
+  error instanceof NotAppliedError && error.code === code;

@@ -1,0 +1,114 @@
+// What the client knows about the speed and the failures of one node. The rules are those of the C++ SDK.
+import { Op, type Request } from "./messages.js";
+import { now } from "./time.js";
+
+const WINDOW_MS = 400, WINDOW_ANSWERS_MIN = 2; // A window ends once it has both.
+const MARGIN_MS = 5;
+const USUAL_PARTS = 8, OUTLIER_FACTOR = 4; // An answer is one part of the usual time, and at most so many times that.
+const MEMORY_MS = 60_000; // A node that has not answered for so long may have become quick.
+const CALLS_PER_TRIAL = 32, LATENCIES_PER_TRIAL = 10, TRIAL_PAUSE_MAX_MS = 2000;
+const AVOID_MS = 100, FAILURES_TO_SUSPECT = 3;
+const ROUND_TRIP_MAX_MS = 500; // Answers that take longer are late because of the node's work, not its distance.
+const VALID_MIN_MS = 20, VALID_ANSWERS = 4, VALID_MS_PER_CALL = 0.25, VALID_MS_PER_BYTE = 0.001;
+export const VALID_MAX_MS = 500;
+export const SUSPECT_INTERVAL_MS = 1000;
+export const SUSPECT_PATIENCE_MS = 100;
+
+/** The shortest answer of the last one or two windows, so a slow key doesn't count, and one quick answer clears a node. */
+export class Latency {
+  /** It is 0 until the first window has ended. */
+  shortest = 0;
+  #usual = 0;
+  #previousMin = 0;
+  #window = { min: 0, began: 0, answers: 0 };
+  #answeredAt = -Infinity;
+  #triedAt = -Infinity;
+  #avoided = 0;
+
+  note(took: number, at: number): void {
+    const usual = this.#usual, window = this.#window;
+    this.#usual = usual ? usual + (Math.min(took, OUTLIER_FACTOR * usual + MARGIN_MS) - usual) / USUAL_PARTS : took;
+    if (window.answers++ === 0) [window.began, window.min] = [at - took, took];
+    window.min = Math.min(window.min, took);
+    if (window.answers >= WINDOW_ANSWERS_MIN && at - window.began >= WINDOW_MS) {
+      [this.#previousMin, window.answers] = [window.min, 0];
+    }
+    this.shortest = Math.min(this.#previousMin, window.min);
+    this.#answeredAt = at;
+  }
+
+  /** Whether no node can be much quicker. */
+  get isQuick(): boolean {
+    return this.shortest <= MARGIN_MS;
+  }
+
+  /** A node of which nothing recent is known counts as quick, so that calls find out. */
+  isMuchSlowerThan(other: Latency, at: number): boolean {
+    const usual = at - other.#answeredAt < MEMORY_MS ? Math.max(other.#usual, other.shortest) : 0;
+    return this.shortest > 2 * usual + MARGIN_MS;
+  }
+
+  /** Counts a call that would avoid this node, and tells whether it should try the node all the same. */
+  takeTrial(at: number): boolean {
+    const pause = Math.min(LATENCIES_PER_TRIAL * this.shortest, TRIAL_PAUSE_MAX_MS);
+    if (++this.#avoided < CALLS_PER_TRIAL || at - this.#triedAt < pause) return false;
+    [this.#avoided, this.#triedAt] = [0, at];
+    return true;
+  }
+}
+
+export type Routed = Pick<Request, "op" | "key" | "ifUnchanged" | "sites">;
+
+export class Health {
+  servedAt = -Infinity;
+  avoidUntil = 0;
+  /** A suspect node gets one call in each interval. */
+  isSuspect = false;
+  greetingTook = 0;
+  readonly reads = new Latency();
+  readonly #writes = new Latency();
+  #failures = 0;
+  #usualReplace = 0;
+
+  /** There is none if the request keeps to its first owner, however slow that is. */
+  latencyOf({ op, ifUnchanged, sites }: Routed): Latency | undefined {
+    if (op === Op.GET) return this.reads;
+    // Conditional writes at two owners would compete for the key's lease. Locks and other sites make a node wait.
+    return ifUnchanged || sites > 0 || op === Op.RENEW || op === Op.UNLOCK ? undefined : this.#writes;
+  }
+
+  get roundTrip(): number {
+    const reads = this.reads.shortest, writes = this.#writes.shortest;
+    return Math.min(Math.min(reads, writes) || reads || writes || this.greetingTook, ROUND_TRIP_MAX_MS);
+  }
+
+  /** How long the node may begin the first attempt of a replacing write. A retry may have to wait that long. */
+  replaceValidity(bytes: number, callsAhead: number): number {
+    if (!this.#usualReplace) return VALID_MAX_MS;
+    const waiting = Math.max(VALID_MIN_MS, VALID_ANSWERS * this.#usualReplace, VALID_MS_PER_CALL * callsAhead);
+    return Math.min(waiting + VALID_MS_PER_BYTE * bytes, VALID_MAX_MS);
+  }
+
+  noteReplace(took: number): void {
+    this.#usualReplace += this.#usualReplace ? (took - this.#usualReplace) / USUAL_PARTS : took;
+  }
+
+  noteServed(at = now()): void {
+    this.servedAt = at;
+    this.#failures = 0;
+    if (this.isSuspect) [this.isSuspect, this.avoidUntil] = [false, 0];
+  }
+
+  noteRefusal(): void {
+    this.avoidUntil = Math.max(this.avoidUntil, now() + AVOID_MS);
+  }
+
+  /** One call may fail because of its own key. */
+  noteFailure(patience: number): void {
+    if (++this.#failures >= FAILURES_TO_SUSPECT) this.noteSilence(patience);
+  }
+
+  noteSilence(patience: number): void {
+    if (this.servedAt + patience <= now()) [this.isSuspect, this.avoidUntil] = [true, now() + SUSPECT_INTERVAL_MS];
+  }
+}

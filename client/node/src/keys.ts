@@ -1,0 +1,106 @@
+// Puts, deletes and their conditions, and batches.
+import * as checks from "./checks.js";
+import { BatchError, HengeError, invalid, isRefusal, NotAppliedError } from "./errors.js";
+import { Condition as Kind, Op, type Reply, type Request } from "./messages.js";
+import type { Condition, PutOptions } from "./options.js";
+import { Call, COVERS_NOTHING, factsOf } from "./request.js";
+import type { Receipt } from "./results.js";
+import { Attempts, refused } from "./retry.js";
+import { isStrict, type Scope } from "./scope.js";
+import { now } from "./time.js";
+import { EMPTY } from "./wire.js";
+
+const BATCH_WINDOW = 256;
+const COVERS_NO_VALUE = "this context covers no value: read the key, and pass that context";
+
+/** Makes a put or a delete. */
+export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, options?: PutOptions): Promise<Receipt> {
+  const context = options?.context === undefined ? EMPTY : checks.bytes(options.context, "context");
+  if (context.length > 0 || options?.blind) {
+    if (!context.equals(COVERS_NOTHING)) fields.context = context;
+    else if (op !== Op.PUT) throw invalid(COVERS_NO_VALUE);
+    return new Call(scope, op, key, fields).write();
+  }
+  const { ring } = scope.cluster;
+  if ((ring.bucket(scope.bucket)?.kind ?? "versioned") !== "versioned") {
+    return new Call(scope, op === Op.PUT ? Op.SET : op, key, fields).write();
+  }
+  if (!ring.reply.replacingWrites) return readAndReplace(scope, op, key, fields);
+  fields.replace = true;
+  return new Call(scope, op, key, fields).write();
+}
+
+/** Before cluster version 0.6 the client reads what it replaces. */
+async function readAndReplace(scope: Scope, op: number, key: Buffer, fields: Partial<Request>): Promise<Receipt> {
+  const deadline = now() + scope.timeoutMs, rounds = new Attempts(scope, deadline), isPut = op === Op.PUT;
+  for (;;) {
+    const seen = await readBefore(scope, key, deadline, isPut && !isStrict(scope)), facts = seen && factsOf(seen);
+    // With a context, it would be a compare-and-set in these buckets.
+    if (facts?.linearizable || facts?.typed) return new Call(scope, isPut ? Op.SET : op, key, fields, deadline).write();
+    if (facts?.withoutOwner && !isPut) {
+      throw new NotAppliedError("UNAVAILABLE", "no owner of the key answers, and their values would come back after a delete: try again");
+    }
+    try {
+      return await new Call(scope, op, key, { ...fields, context: seen?.context ?? EMPTY }, deadline).write();
+    } catch (error) {
+      if (!isPut || !isRefusal(error, "FAILED_PRECONDITION")) throw error;
+      await rounds.retry(refused("UNAVAILABLE", error.message)); // Others have filled the record with versions since the read.
+    }
+  }
+}
+
+/** Returns nothing if a put should go on without it, because a sloppy put is always taken. */
+async function readBefore(scope: Scope, key: Buffer, deadline: number, mayBeBlind: boolean): Promise<Reply | undefined> {
+  const quorums = scope.quorum === 1 && !isStrict(scope) ? [undefined, 1] : [undefined];
+  for (const quorum of quorums) {
+    const left = deadline - now(), isLast = quorum === quorums.at(-1);
+    const time = isLast ? left / (mayBeBlind ? 2 : 1) : Math.min(left / 2, scope.cluster.failoverMs);
+    const call = new Call({ ...scope, quorum }, Op.GET, key, {}, now() + time);
+    call.givesWay = mayBeBlind;
+    try {
+      return await call.send();
+    } catch (error) {
+      const isOutOfReach = isRefusal(error, "UNAVAILABLE") || isRefusal(error, "DEADLINE_EXCEEDED");
+      if (!isOutOfReach || (isLast && !mayBeBlind)) throw error;
+    }
+  }
+  return undefined;
+}
+
+/** Makes a put or a delete with a condition. */
+export function mutateIf(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, condition: Condition): Promise<Receipt> {
+  checks.names(condition, ["context", "version", "equals"]);
+  if (Object.keys(condition).length !== 1) throw invalid("give the condition one of context, version and equals");
+  if ("context" in condition) {
+    const context = checks.bytes(condition.context, "context");
+    if (context.length === 0 || context.equals(COVERS_NOTHING)) throw invalid(COVERS_NO_VALUE);
+    return new Call(scope, op, key, { ...fields, context, ifUnchanged: true }).write();
+  }
+  if ("equals" in condition) {
+    [fields.condition, fields.expected] = [Kind.VALUE, checks.bytes(condition.equals, "expected value")];
+  } else {
+    fields.version = checks.big(condition.version, "version", 0n, 2n ** 64n - 1n);
+    fields.condition = fields.version ? Kind.VERSION : Kind.ABSENT;
+  }
+  return new Call(scope, op === Op.PUT ? Op.SET : Op.DELETE_IF, key, fields).write();
+}
+
+/** After a failure it starts no further call, or each window would wait for a whole timeout. */
+export async function batch<T, R>(items: T[], call: (item: T) => Promise<R>): Promise<R[]> {
+  const results: PromiseSettledResult<R>[] = [], queue = items.entries();
+  let first: HengeError | undefined, unsent: HengeError | undefined;
+  const work = async (): Promise<void> => {
+    for (const [place, item] of queue) {
+      try {
+        results[place] = unsent ? { status: "rejected", reason: unsent } : { status: "fulfilled", value: await call(item) };
+      } catch (reason) {
+        results[place] = { status: "rejected", reason };
+        first ??= reason instanceof HengeError ? reason : new HengeError("UNKNOWN", String(reason), { cause: reason });
+        unsent ??= new NotAppliedError("UNAVAILABLE", `not sent, because an earlier key of the batch has failed: ${first.message}`);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(items.length, BATCH_WINDOW) }, work));
+  if (first) throw new BatchError(first, results);
+  return results.flatMap((result) => result.status === "fulfilled" ? [result.value] : []);
+}

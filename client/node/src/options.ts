@@ -1,0 +1,90 @@
+// The options of the client and of its calls.
+import type { Bytes } from "./checks.js";
+
+/** Each call takes these. `connect` and `with` set their defaults. */
+export interface CallOptions {
+  bucket?: string;
+  /** It covers all retries. The default is 5,000. */
+  timeoutMs?: number;
+  /** How many replicas must take part. The default is that of the bucket. */
+  quorum?: number;
+  /** Only owners of the key count towards the quorum. */
+  strict?: boolean;
+  /** How many other sites a write waits for. `facts.sites` of its receipt tells how many have it. */
+  sites?: number;
+  /** It ends the call with the code CANCELLED. A write that was sent already then has an unknown outcome. */
+  signal?: AbortSignal;
+}
+
+export interface ConnectOptions extends CallOptions {
+  /** The paths of PEM files, as `henge pki` makes them. A client with a token needs only `caFile`. */
+  tls?: { caFile: string; certFile?: string; keyFile?: string };
+  token?: string;
+  tokenFile?: string;
+  /** The id of the cluster. By default the client stays with the first one that answers. */
+  cluster?: string;
+  /** It dials only the endpoints, as it must behind a load balancer or a tunnel. */
+  endpointsOnly?: boolean;
+  /** How long `connect` waits for the first node. The default is 3,000. */
+  connectTimeoutMs?: number;
+  /** How long a call waits for a silent node before it asks another one. The default is 500. */
+  failoverTimeoutMs?: number;
+}
+
+/** It merges concurrent values, the newest first, and must keep the changes of all. */
+export type Resolver = (values: Buffer[]) => Bytes;
+
+export interface GetOptions extends CallOptions {
+  resolver?: Resolver;
+}
+
+export interface TtlOptions extends CallOptions {
+  /** How long the value lasts, or 0 for ever. The default is that of the bucket. */
+  ttlMs?: number;
+}
+
+export interface DeleteOptions extends CallOptions {
+  /** The write replaces only the values that this context of a read or a receipt covers. */
+  context?: Uint8Array;
+}
+
+export interface PutOptions extends TtlOptions, DeleteOptions {
+  /** The put replaces nothing, so its value becomes a sibling. */
+  blind?: boolean;
+}
+
+/** `context` works in any bucket. The others need a linearizable one, in which an absent key has version 0. */
+export type Condition = { context: Uint8Array } | { version: bigint } | { equals: Bytes };
+
+export interface ScanOptions extends CallOptions {
+  prefix?: Bytes;
+  /** The cursor of an item. The scan begins again with the page of that item. */
+  cursor?: Uint8Array;
+  /** Which of the `parts` of a parallel scan to read, counted from 0. */
+  part?: number;
+  parts?: number;
+}
+
+export interface RangeOptions extends CallOptions {
+  /** The lower bound, which is included. */
+  start?: Bytes;
+  /** The upper bound, which is not. */
+  end?: Bytes;
+  reverse?: boolean;
+  limit?: number;
+  cursor?: Uint8Array;
+}
+
+export interface WatchOptions extends CallOptions {
+  /** It watches all keys that begin with the given one. */
+  prefix?: boolean;
+}
+
+export interface LockOptions extends CallOptions {
+  /** How long the lock outlives a holder that has died. The default is 10,000. */
+  ttlMs?: number;
+  /** How long to wait for another holder, or 0 to take only a free lock. By default there is no limit. */
+  waitMs?: number;
+  /** What reads and watches of the key show, such as the name of a candidate in an election. */
+  value?: Bytes;
+}

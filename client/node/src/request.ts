@@ -1,0 +1,168 @@
+// One request for one key on the stream, through all its attempts.
+import { codeOf, ConditionFailedError, type HengeError, isTransient, NotAppliedError, OutcomeUnknownError } from "./errors.js";
+import { SUSPECT_PATIENCE_MS, VALID_MAX_MS } from "./health.js";
+import { type Link, sizeOf } from "./link.js";
+import { Facts, Op, Outcome, QuorumMode, type Reply, Request } from "./messages.js";
+import type { Receipt } from "./results.js";
+import { Attempts, budgetUs, Failure } from "./retry.js";
+import type { Scope } from "./scope.js";
+import { now, onAbort } from "./time.js";
+import { randomBits } from "./wire.js";
+
+/** It stands in where a node returns an empty context, which a put would take for the wish to replace all values. */
+export const COVERS_NOTHING = Buffer.from([0]);
+
+export const factsOf = (reply: { facts: Facts | undefined }): Facts => reply.facts ?? Facts.empty();
+
+function verdict(reply: Reply): HengeError {
+  const code = codeOf(reply.code);
+  if (reply.outcome !== Outcome.NOT_APPLIED) return new OutcomeUnknownError(code, reply.message);
+  if (code === "ABORTED") return new ConditionFailedError(reply.message, reply.values[0], reply.version);
+  return new NotAppliedError(code, reply.message);
+}
+
+export class Call {
+  readonly message: Request;
+  readonly attempts: Attempts;
+  /** The read ends at once if no owner is in reach. */
+  givesWay = false;
+  readonly #writes: boolean;
+  readonly #begun = now();
+
+  constructor(private readonly scope: Scope, op: number, key: Buffer, fields?: Partial<Request>, deadline?: number) {
+    const message = this.message = Object.assign(Request.empty(), fields);
+    this.attempts = new Attempts(scope, deadline ?? this.#begun + scope.timeoutMs);
+    this.#writes = op !== Op.GET;
+    message.op = op;
+    message.key = key;
+    message.bucket = scope.bucket;
+    message.quorum = scope.quorum;
+    message.mode = scope.strict ? QuorumMode.STRICT : QuorumMode.SLOPPY;
+    if (!this.#writes) return;
+    message.opIdHigh = randomBits();
+    message.opIdLow = randomBits();
+    message.sites = scope.sites;
+  }
+
+  async write(): Promise<Receipt> {
+    const reply = await this.send(), facts = factsOf(reply);
+    const context = reply.context.length > 0 || facts.linearizable || facts.typed ? reply.context : Buffer.from(COVERS_NOTHING);
+    return { context, siblings: reply.siblings, version: reply.version, facts, written: true };
+  }
+
+  async send(): Promise<Reply> {
+    const { attempts, message } = this, { cluster } = this.scope;
+    for (;;) {
+      attempts.throwIfEnded();
+      const link = cluster.choose(cluster.ring.owners(message.bucket, message.key), attempts.tried, message);
+      const answer = link ? await this.#ask(link) : cluster.whyNone();
+      if (!(answer instanceof Failure)) {
+        attempts.succeed();
+        return answer;
+      }
+      if (this.#writes && answer.mayHaveRun) attempts.doubt = answer.message;
+      await attempts.retry(answer);
+    }
+  }
+
+  async #ask(link: Link): Promise<Reply | Failure> {
+    const { attempts, message } = this, { cluster } = this.scope, { health } = link, { deadline } = attempts, sent = now();
+    if (sent >= deadline) return new Failure("unsent", "DEADLINE_EXCEEDED", "no time is left for the call: give a longer timeoutMs");
+    const roundTrip = attempts.roundTrip = health.roundTrip;
+    const patience = attempts.stretched(Math.min(cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity));
+    // A node that waits for other sites is not slow, and another one would have to wait for them, too.
+    const until = message.sites ? deadline : Math.min(sent + patience, deadline);
+    let due = until;
+    if (message.replace) {
+      due = Math.min(due, sent + (attempts.count > 1 ? attempts.stretched(VALID_MAX_MS) :
+        health.replaceValidity(sizeOf(message), link.callsInFlight)));
+    }
+    message.budgetUs = budgetUs(deadline - sent, roundTrip);
+    message.asksOthers = cluster.hasOther(link);
+    if (this.#writes) message.validUntilUs = Math.max(Math.floor(link.nodeTime(due) * 1000), 1);
+    if (attempts.doubt !== undefined) [message.retry, message.retryAgeUs] = [true, Math.ceil((due - this.#begun) * 1000)];
+    const answer = await this.#await(link, sent, until, patience), at = now();
+    if (answer === undefined) return this.#judgeSilence(link, patience, deadline - sent);
+    if (answer instanceof Failure) {
+      const waits = answer.mayHaveRun && this.#mayUndoLaterWrites();
+      return waits ? new Failure(answer.cause, answer.code, answer.message, 0, due - at) : answer;
+    }
+    if (message.replace && !message.sites) health.noteReplace(at - sent);
+    const isAbsent = !this.#writes && codeOf(answer.code) === "NOT_FOUND" && answer.outcome !== Outcome.NOT_APPLIED;
+    if (answer.code !== 0 && !isAbsent) return this.#judge(link, answer);
+    health.noteServed(at);
+    health.latencyOf(message)?.note(at - sent, at);
+    return answer;
+  }
+
+  /** Sends the request, and returns nothing if the node stays silent. */
+  #await(link: Link, sent: number, until: number, patience: number): Promise<Reply | Failure | undefined> {
+    const { cluster, signal } = this.scope;
+    return new Promise((resolve) => {
+      let timer: NodeJS.Timeout | undefined;
+      const finish = (answer?: Reply | Failure): void => {
+        clearTimeout(timer);
+        timer = undefined;
+        unlisten?.();
+        link.forget(id);
+        resolve(answer);
+      };
+      const look = (): void => {
+        if (!timer) return;
+        // While other calls succeed there, this one is slow, not the node.
+        const next = Math.max(until, cluster.hasOther(link) ? link.health.servedAt + patience : now() + patience);
+        const left = Math.min(next, this.attempts.deadline) - now();
+        if (left > 0) timer = setTimeout(afterInput, Math.ceil(left));
+        else finish();
+      };
+      // After a busy turn of the event loop, timers fire before the replies that have come meanwhile are read.
+      const afterInput = (): void => { setImmediate(look); };
+      timer = setTimeout(afterInput, Math.round(until - sent));
+      link.send(this.message, finish);
+      const { id } = this.message, unlisten = signal && onAbort(signal, () => {
+        finish(new Failure(link.isUnsent(id) ? "unsent" : "lost", "CANCELLED", `${link.address} had not answered yet`));
+      });
+    });
+  }
+
+  #judgeSilence({ address, health }: Link, patience: number, timeGiven: number): Failure {
+    const { roundTrip } = this.attempts;
+    if (timeGiven < 2 * roundTrip) {
+      return new Failure("silent", "DEADLINE_EXCEEDED", `too little time was left for ${address}, whose answers take ` +
+        `${Math.ceil(roundTrip)} ms: give the call a longer timeoutMs`);
+    }
+    health.noteSilence(patience);
+    return new Failure("silent", "DEADLINE_EXCEEDED", `no answer from ${address} in time`);
+  }
+
+  #mayUndoLaterWrites(): boolean {
+    const { op, replace, bucket } = this.message;
+    if (op === Op.GET || op === Op.RENEW || op === Op.UNLOCK) return false;
+    return replace || op === Op.TOUCH || op === Op.PERSIST || this.scope.cluster.ring.bucket(bucket)?.conflict !== "siblings";
+  }
+
+  #judge({ health }: Link, reply: Reply): Failure {
+    const { attempts, message } = this, { cluster } = this.scope, facts = factsOf(reply);
+    const isNotApplied = reply.outcome === Outcome.NOT_APPLIED;
+    let code = codeOf(reply.code);
+    // A sequencer speaks for all attempts, and so does a node that finds the key changed.
+    if ((this.#writes && facts.needed && (facts.linearizable || facts.typed)) || (code === "ABORTED" && isNotApplied)) {
+      health.noteServed();
+      throw verdict(reply);
+    }
+    if (this.givesWay && facts.withoutOwner) throw new NotAppliedError(code, reply.message);
+    // A node that has sought no quorum calls a retry unknown only because of the earlier attempt.
+    const isRefused = this.#writes ? isNotApplied || (message.retry && !facts.needed) : !facts.needed;
+    if (isRefused) code = cluster.codeOfRefusal(code, facts.stateVersion);
+    if (isRefused && reply.busyKey) {
+      attempts.tried = []; // Another node would wait for the same lease.
+    } else if (isRefused && isTransient(code)) {
+      // The first attempt of a replacing write has so little time that a healthy node may miss it.
+      if (!(message.replace && attempts.count === 1 && code === "DEADLINE_EXCEEDED")) health.noteRefusal();
+    } else if (isTransient(code)) {
+      health.noteFailure(cluster.failoverMs);
+    }
+    if (isRefused && code === "DATA_LOSS") code = "UNAVAILABLE"; // Only this node's copy is damaged.
+    return new Failure(isRefused ? "refused" : "failed", code, reply.message, reply.retryAfterMs);
+  }
+}

@@ -1,0 +1,139 @@
+// Whether and when a call tries again. The rules are those of docs/other-languages.md.
+import { type Code, type HengeError, isTransient, NotAppliedError, OutcomeUnknownError } from "./errors.js";
+import { now, sleep } from "./time.js";
+
+export const ATTEMPT_MIN_MS = 20; // With less time, an attempt would only leave a write in doubt.
+const BACKOFF_FIRST_MS = 25, BACKOFF_MAX_MS = 1000, UNSENT_BACKOFF_MAX_MS = 100, REFUSED_BACKOFF_MAX_MS = 250;
+const RETURN_MAX_MS = 50, BUSY_PAUSE_MS = 20, QUOTA_PAUSE_MS = 50;
+const REFUSALS_BEFORE_PAUSE = 3, FULL_DISKS_MAX = 3, DOUBLINGS_MAX = 10;
+const TOKENS_MAX = 500, RETRY_TOKENS = 14, TOKENS_PER_MS = 0.25;
+
+/** No node got the request; it did nothing; it tried; the connection broke; or no answer came in time. */
+type Cause = "unsent" | "refused" | "failed" | "lost" | "silent";
+
+/** The end of one attempt. */
+export class Failure {
+  /** `validForMs` is how long the node may still begin the write, and undo later ones. */
+  constructor(readonly cause: Cause, readonly code: Code, readonly message: string, readonly retryAfterMs = 0,
+    readonly validForMs = 0) {}
+
+  get mayHaveRun(): boolean {
+    return this.cause !== "unsent" && this.cause !== "refused";
+  }
+}
+
+/** It stands for a reply that can't say how long to wait. */
+export const refused = (code: Code, message: string): Failure =>
+  new Failure("refused", code, message, code === "RESOURCE_EXHAUSTED" ? BUSY_PAUSE_MS : 0);
+
+/** The node's part of the time. The rest is for the ways there and back. */
+export function budgetUs(leftMs: number, roundTripMs: number): number {
+  const left = leftMs - Math.min(roundTripMs, leftMs / 2);
+  return Math.max(Math.floor((left - Math.min(left / 10, RETURN_MAX_MS)) * 1000), 1);
+}
+
+/** When most calls fail, the tokens run out. Retries then wait for new ones, and don't feed an overload. */
+export class RetryQuota {
+  #tokens = TOKENS_MAX;
+  #countedAt = now();
+
+  take(): boolean {
+    this.refund((now() - this.#countedAt) * TOKENS_PER_MS);
+    this.#countedAt = now();
+    if (this.#tokens < RETRY_TOKENS) return false;
+    this.#tokens -= RETRY_TOKENS;
+    return true;
+  }
+
+  refund(tokens: number): void {
+    this.#tokens = Math.min(this.#tokens + tokens, TOKENS_MAX);
+  }
+}
+
+interface Caller {
+  cluster: { quota: RetryQuota; closing: AbortSignal };
+  signal: AbortSignal | undefined;
+}
+
+/** The history of one call. */
+export class Attempts {
+  count = 1;
+  /** The addresses that it has asked, in order. */
+  tried: string[] = [];
+  /** Why a write may have been applied. */
+  doubt: string | undefined;
+  /** To the node of the last attempt. */
+  roundTrip = 0;
+  #slow = 0;
+  #cost = 0;
+  #lastAnswer = "";
+
+  constructor(private readonly caller: Caller, readonly deadline: number) {}
+
+  /** Each attempt that took too long doubles the patience. */
+  stretched(ms: number): number {
+    return ms * (1 << Math.min(this.#slow, DOUBLINGS_MAX));
+  }
+
+  throwIfEnded(): void {
+    const { cluster, signal } = this.caller;
+    if (signal?.aborted) {
+      throw this.error(new Failure("unsent", "CANCELLED", "the call was aborted by its signal"), { cause: signal.reason });
+    }
+    if (cluster.closing.aborted) throw this.error(new Failure("unsent", "CANCELLED", "the client is closed: make a new one"));
+  }
+
+  async pause(ms: number): Promise<void> {
+    await sleep(ms, this.caller.signal, this.caller.cluster.closing);
+    this.throwIfEnded();
+  }
+
+  /** Pauses before the next attempt, or throws the error of the call. */
+  async retry(failure: Failure): Promise<void> {
+    this.throwIfEnded();
+    let deadline = this.deadline;
+    if (failure.cause === "refused" || failure.cause === "failed") {
+      deadline -= 2 * this.roundTrip; // An attempt whose answer comes too late would only hide this one.
+      this.#lastAnswer = failure.message;
+    }
+    const pause = this.#pauseAfter(failure, deadline - now());
+    if (pause === undefined) throw this.error(failure);
+    await this.pause(pause);
+    // Only an attempt that made the cluster work costs tokens. The first move to another node is free.
+    const isFree = !failure.mayHaveRun || failure.code === "RESOURCE_EXHAUSTED" ||
+      (this.count === 1 && failure.cause !== "failed");
+    while (!isFree && !this.caller.cluster.quota.take()) {
+      const wait = QUOTA_PAUSE_MS * (0.5 + Math.random());
+      if (now() + wait + ATTEMPT_MIN_MS >= deadline) throw this.error(failure);
+      await this.pause(wait);
+    }
+    this.#cost = isFree ? 0 : RETRY_TOKENS;
+    this.count++;
+    if (failure.code === "DEADLINE_EXCEEDED") this.#slow++;
+  }
+
+  #pauseAfter({ cause, code, retryAfterMs, validForMs }: Failure, left: number): number | undefined {
+    const isDiskFull = code === "RESOURCE_EXHAUSTED" && retryAfterMs === 0;
+    if (!isTransient(code) || (isDiskFull && this.count >= FULL_DISKS_MAX)) return undefined;
+    if (code === "DEADLINE_EXCEEDED" && left < RETURN_MAX_MS) return undefined;
+    const longest = { unsent: UNSENT_BACKOFF_MAX_MS, failed: BACKOFF_MAX_MS, lost: this.count === 1 ? 0 : BACKOFF_MAX_MS,
+      refused: this.count < REFUSALS_BEFORE_PAUSE ? 0 : REFUSED_BACKOFF_MAX_MS, silent: 0 }[cause];
+    const backoff = Math.random() * Math.min(BACKOFF_FIRST_MS << Math.min(this.count - 1, DOUBLINGS_MAX), longest);
+    const pause = Math.max(Math.min(Math.max(backoff, retryAfterMs), left / 2), validForMs);
+    return left - pause >= ATTEMPT_MIN_MS ? pause : undefined;
+  }
+
+  succeed(): void {
+    this.caller.cluster.quota.refund(1 + 2 * this.#cost);
+  }
+
+  error(failure: Failure, options?: { cause: unknown }): HengeError {
+    let message = failure.message;
+    const answer = this.#lastAnswer;
+    if (failure.cause === "silent" && answer && answer !== this.doubt) message += `; before that: ${answer}`;
+    if (this.count > 1) message += ` (tried ${this.count} times)`;
+    if (this.doubt === undefined) return new NotAppliedError(failure.code, message, options);
+    const before = this.doubt === failure.message ? "" : `${this.doubt}; then: `;
+    return new OutcomeUnknownError(failure.code, `the write may have been applied: ${before}${message}`, options);
+  }
+}

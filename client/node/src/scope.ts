@@ -1,0 +1,49 @@
+// The cluster, bucket, quorum and timeout of a call.
+import * as checks from "./checks.js";
+import type { Cluster } from "./cluster.js";
+import { type Code, invalid } from "./errors.js";
+import type { CallOptions } from "./options.js";
+
+const TIMEOUT_MS = 5000, REPLICAS_MAX = 255, OTHER_SITES_MAX = 4, NEW_BUCKET_ATTEMPTS = 6;
+export const CALL_OPTIONS = ["bucket", "timeoutMs", "quorum", "strict", "sites", "signal"];
+
+export interface Scope {
+  readonly cluster: Cluster;
+  readonly bucket: string;
+  readonly timeoutMs: number;
+  readonly quorum: number | undefined;
+  readonly strict: boolean;
+  readonly sites: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+export const scopeOf = (cluster: Cluster): Scope =>
+  ({ cluster, bucket: "", timeoutMs: TIMEOUT_MS, quorum: undefined, strict: false, sites: 0, signal: undefined });
+
+/** `more` names the options that the call takes besides the common ones. */
+export function narrowed(scope: Scope, options: CallOptions | undefined, more?: readonly string[]): Scope {
+  if (options === undefined) return scope;
+  checks.names(options, CALL_OPTIONS, more);
+  const { bucket, timeoutMs, quorum, strict, sites, signal } = options;
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid("signal is no AbortSignal: give controller.signal");
+  return {
+    cluster: scope.cluster,
+    bucket: bucket === undefined ? scope.bucket : checks.bucket(bucket),
+    timeoutMs: timeoutMs === undefined ? scope.timeoutMs : checks.milliseconds(timeoutMs, "timeoutMs"),
+    quorum: quorum === undefined ? scope.quorum : checks.integer(quorum, "quorum", 1, REPLICAS_MAX),
+    strict: strict ?? scope.strict,
+    sites: sites === undefined ? scope.sites : checks.integer(sites, "sites", 0, OTHER_SITES_MAX),
+    signal: signal ?? scope.signal,
+  };
+}
+
+export const isStrict = (scope: Scope): boolean => scope.strict || scope.cluster.ring.bucket(scope.bucket)?.mode === "strict";
+
+/** Without a receipt, the caller could not tell that too few sites have the write. */
+export function refuseSites(scope: Scope, call: string): void {
+  if (scope.sites) throw invalid(`${call} can't wait for other sites: give sites: 0, or use WAITSITES on a Redis port`);
+}
+
+/** As Cluster.codeOfRefusal, for replies that don't tell whether their node is behind. */
+export const codeWithoutVersion = (scope: Scope, code: Code, attempts: number): Code =>
+  code === "NOT_FOUND" && scope.cluster.ring.bucket(scope.bucket) && attempts < NEW_BUCKET_ATTEMPTS ? "UNAVAILABLE" : code;
