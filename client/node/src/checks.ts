@@ -17,7 +17,9 @@ export function bytes(given: unknown, name: string, least = 0, most = VALUE_BYTE
   else if (Buffer.isBuffer(given)) raw = given;
   else if (given instanceof Uint8Array) raw = Buffer.from(given.buffer, given.byteOffset, given.length);
   else throw invalid(`the ${name} is of type ${typeof given}: give a string or a Uint8Array`);
-  if (raw.length < least || raw.length > most) throw invalid(`the ${name} has ${raw.length} bytes: give ${least} to ${most}`);
+  if (raw.length < least || raw.length > most) {
+    throw invalid(`the ${name} has ${raw.length} bytes: give ${least} to ${most}`);
+  }
   return raw;
 }
 
@@ -71,7 +73,9 @@ export function endpoints(given: string | readonly string[]): string[] {
   const addresses = [...new Set(parts.map((part) => String(part).trim()).filter(Boolean))];
   for (const address of addresses.length > 0 ? addresses : [""]) {
     const port = Number(ENDPOINT.exec(address)?.[1]);
-    if (!(port > 0 && port < 1 << 16)) throw invalid(`"${address}" is no endpoint: write host:port, such as 127.0.0.1:7400`);
+    if (!(port > 0 && port < 1 << 16)) {
+      throw invalid(`"${address}" is no endpoint: write host:port, such as 127.0.0.1:7400`);
+    }
   }
   return addresses;
 }

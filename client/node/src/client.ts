@@ -14,13 +14,15 @@ import { CALL_OPTIONS, narrowed, refuseSites, type Scope, scopeOf } from "./scop
 import { resolved, update, type Updater } from "./update.js";
 import { watch } from "./watch.js";
 
-const CONNECT = ["tls", "token", "tokenFile", "cluster", "endpointsOnly", "connectTimeoutMs", "failoverTimeoutMs"];
+const CONNECT = ["tls", "token", "tokenFile", "cluster", "endpointsOnly", "connectTimeoutMs", "failoverTimeoutMs",
+  "inFlightMax"];
 const GET = ["resolver"], PUT = ["context", "ttlMs", "blind"], TTL = ["ttlMs"];
 
 /** Connects to any nodes of a cluster: an array of host:port, or a string with commas. `signal` ends only this call. */
 export async function connect(endpoints: string | readonly string[], options: o.ConnectOptions = {}): Promise<Client> {
   checks.names(options, CALL_OPTIONS, CONNECT);
-  const cluster = new Cluster(checks.endpoints(endpoints), { ...options }), scope = narrowed(scopeOf(cluster), options, CONNECT);
+  const cluster = new Cluster(checks.endpoints(endpoints), { ...options });
+  const scope = narrowed(scopeOf(cluster), options, CONNECT);
   try {
     await cluster.connect();
   } catch (error) {
@@ -62,7 +64,8 @@ export class Client implements AsyncDisposable {
     const scope = narrowed(this.#scope, options, GET), raw = checks.key(key), resolver = options?.resolver;
     if (resolver !== undefined) checks.callable(resolver, "resolver");
     const reply = await new Call(scope, Op.GET, raw).send();
-    return new Read(raw, resolver && reply.values.length > 1 ? resolved(reply, resolver) : reply, reply.nowMs, factsOf(reply));
+    return new Read(raw, resolver && reply.values.length > 1 ? resolved(reply, resolver) : reply, reply.nowMs,
+      factsOf(reply));
   }
 
   /** Replaces the values that `context` covers, or without one those that the key has now. */
@@ -100,7 +103,8 @@ export class Client implements AsyncDisposable {
 
   /** Lets the values last for `ttlMs` from now, or for the bucket's TTL. Without a value the code is NOT_FOUND. */
   async touch(key: Bytes, options?: o.TtlOptions): Promise<Receipt> {
-    return await new Call(narrowed(this.#scope, options, TTL), Op.TOUCH, checks.key(key), { ttlMs: checks.ttl(options?.ttlMs) }).write();
+    return await new Call(narrowed(this.#scope, options, TTL), Op.TOUCH, checks.key(key),
+      { ttlMs: checks.ttl(options?.ttlMs) }).write();
   }
 
   /** Lets the values last forever. Without a value the code is NOT_FOUND. */
@@ -110,9 +114,11 @@ export class Client implements AsyncDisposable {
 
   /** Adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new counter gets `ttlMs`. */
   async increment(key: Bytes, by: bigint | number = 1n, options?: o.TtlOptions): Promise<bigint> {
-    const scope = narrowed(this.#scope, options, TTL), delta = checks.big(by, "the increment", -(2n ** 63n), 2n ** 63n - 1n);
+    const scope = narrowed(this.#scope, options, TTL);
+    const delta = checks.big(by, "the increment", -(2n ** 63n), 2n ** 63n - 1n);
     refuseSites(scope, "increment");
-    return (await new Call(scope, Op.INCREMENT, checks.key(key), { delta, ttlMs: checks.ttl(options?.ttlMs) }).send()).number;
+    return (await new Call(scope, Op.INCREMENT, checks.key(key),
+      { delta, ttlMs: checks.ttl(options?.ttlMs) }).send()).number;
   }
 
   /** Reads each key by itself, with a timeout of its own. It may reject with BatchError. */
@@ -122,7 +128,8 @@ export class Client implements AsyncDisposable {
   }
 
   /** As getMany, for puts. */
-  async putMany(entries: Iterable<readonly [Bytes, Bytes]>, options?: Omit<o.PutOptions, "context">): Promise<Receipt[]> {
+  async putMany(entries: Iterable<readonly [Bytes, Bytes]>, options?: Omit<o.PutOptions, "context">):
+    Promise<Receipt[]> {
     narrowed(this.#scope, options, [...TTL, "blind"]);
     const pairs = checks.list(entries, "entries").map((entry) => checks.list(entry, "an entry"))
       .map(([key, value]) => [checks.key(key), checks.bytes(value, "value")] as const);
@@ -142,7 +149,8 @@ export class Client implements AsyncDisposable {
 
   /** The keys with a prefix that has a whole hash tag, such as "{ada}:order:", in the order of their bytes. */
   async *range(prefix: Bytes, options: o.RangeOptions = {}): AsyncGenerator<Item, void> {
-    yield* range(narrowed(this.#scope, options, ["start", "end", "reverse", "limit", "cursor"]), checks.keyPart(prefix, "prefix"), options);
+    yield* range(narrowed(this.#scope, options, ["start", "end", "reverse", "limit", "cursor"]),
+      checks.keyPart(prefix, "prefix"), options);
   }
 
   /**
@@ -151,7 +159,8 @@ export class Client implements AsyncDisposable {
    */
   async *watch(key: Bytes, options: o.WatchOptions = {}): AsyncGenerator<Entry, void> {
     const scope = narrowed(this.#scope, options, ["prefix"]), { prefix = false } = options;
-    yield* watch(scope, { bucket: scope.bucket, key: prefix ? checks.keyPart(key, "prefix") : checks.key(key), prefix });
+    yield* watch(scope,
+      { bucket: scope.bucket, key: prefix ? checks.keyPart(key, "prefix") : checks.key(key), prefix });
   }
 
   /** Takes a lock in a linearizable bucket. It rejects with ConditionFailedError once `waitMs` is over. */

@@ -3,6 +3,7 @@ import * as checks from "./checks.js";
 import { Dialer } from "./dialer.js";
 import { type Code, isTransient, NotAppliedError } from "./errors.js";
 import { type Latency, type Routed, SUSPECT_INTERVAL_MS } from "./health.js";
+import { IN_FLIGHT_MAX, InFlight } from "./in-flight.js";
 import { Link } from "./link.js";
 import { RingReply, RingRequest } from "./messages.js";
 import type { ConnectOptions } from "./options.js";
@@ -30,6 +31,7 @@ export class Cluster {
   readonly #closer = new AbortController();
   readonly closing: AbortSignal = this.#closer.signal;
   readonly quota = new RetryQuota();
+  readonly inFlight: InFlight;
   readonly failoverMs: number;
   ring: Ring;
   watches = 0;
@@ -42,6 +44,7 @@ export class Cluster {
   constructor(private readonly endpoints: string[], private readonly options: ConnectOptions) {
     this.failoverMs = checks.milliseconds(options.failoverTimeoutMs ?? FAILOVER_TIMEOUT_MS, "failoverTimeoutMs");
     this.#connectMs = checks.milliseconds(options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, "connectTimeoutMs");
+    this.inFlight = new InFlight(checks.integer(options.inFlightMax ?? IN_FLIGHT_MAX, "inFlightMax", 1, 1 << 16));
     this.#dialer = new Dialer(options);
     this.ring = new Ring({ ...RingReply.empty(), cluster: options.cluster ?? "" });
   }
@@ -55,9 +58,12 @@ export class Cluster {
       members = [...this.#members.values()];
       isReady = members.some((member) => member.link);
       if (isReady) until = Math.min(until, now() + SETTLE_MS);
-    } while (now() < until && members.some(({ link, failure }) => !link && (!failure || (!isReady && isTransient(failure.code)))));
+    } while (now() < until &&
+      members.some(({ link, failure }) => !link && (!failure || (!isReady && isTransient(failure.code)))));
     const foreign = members.find((member) => member.isForeign && this.endpoints.includes(member.address))?.failure;
-    if (foreign && !(isReady && this.options.cluster)) throw new NotAppliedError(foreign.code, `${foreign.message}: check the endpoints`);
+    if (foreign && !(isReady && this.options.cluster)) {
+      throw new NotAppliedError(foreign.code, `${foreign.message}: check the endpoints`);
+    }
     if (isReady) return;
     const lasting = members.find(({ failure }) => failure && !isTransient(failure.code))?.failure;
     throw new NotAppliedError(lasting?.code ?? "UNAVAILABLE", this.whyNone().message);
@@ -87,7 +93,7 @@ export class Cluster {
 
   /** Each new channel looks the name up again, has the present certificates, and none of gRPC's backoff. */
   async #stayConnected(member: Member): Promise<void> {
-    for (let pause = RECONNECT_FIRST_MS; !member.dropped.signal.aborted; pause = Math.min(2 * pause, RECONNECT_MAX_MS)) {
+    for (let pause = RECONNECT_FIRST_MS; !member.dropped.signal.aborted;) {
       try {
         const link = member.dialed = new Link(member.address, this.#dialer);
         member.failure = await this.#fetchRing(member, link, this.#connectMs) ??
@@ -100,6 +106,7 @@ export class Cluster {
       member.link = undefined;
       member.dialed?.close(member.failure.message);
       await sleep(pause * (1 + Math.random()) / 2, member.dropped.signal);
+      pause = Math.min(2 * pause, RECONNECT_MAX_MS);
     }
   }
 
@@ -151,17 +158,21 @@ export class Cluster {
   #candidates(owners: readonly string[], request?: Routed): Link[] {
     const others = [...this.#members.keys()].filter((address) => !owners.includes(address)).sort();
     // An endpoint may be an owner under another name, so the conditional writes of a key keep to one here, too.
-    const first = request?.ifUnchanged ? slotOf(request.key) % others.length : Math.floor(Math.random() * others.length);
-    return [...owners, ...others.slice(first), ...others.slice(0, first)].flatMap((one) => this.#members.get(one)?.link ?? []);
+    const first = request?.ifUnchanged ? slotOf(request.key) % others.length :
+      Math.floor(Math.random() * others.length);
+    return [...owners, ...others.slice(first), ...others.slice(0, first)]
+      .flatMap((one) => this.#members.get(one)?.link ?? []);
   }
 
   #nextBest(owners: readonly string[], tried: string[], request: Routed | undefined, at: number): Link | undefined {
-    const penalty = ({ address, health }: Link): number => address === tried.at(-1) ? 2 : health.avoidUntil > at ? 1 : 0;
+    const penalty = ({ address, health }: Link): number =>
+      address === tried.at(-1) ? 2 : health.avoidUntil > at ? 1 : 0;
     return this.#candidates(owners, request).sort((a, b) =>
       penalty(a) - penalty(b) || tried.lastIndexOf(a.address) - tried.lastIndexOf(b.address))[0];
   }
 
-  #quickerThan(latency: Latency, owners: readonly string[], tried: string[], request: Routed, at: number): Link | undefined {
+  #quickerThan(latency: Latency, owners: readonly string[], tried: string[], request: Routed, at: number):
+    Link | undefined {
     // With endpointsOnly, another endpoint may forward the call to an owner that this client can't ask.
     const knowsOwners = owners.every((address) => this.#members.has(address));
     let quicker: Link | undefined;

@@ -32,19 +32,23 @@ export async function execute(scope: Scope, command: readonly Word[]): Promise<C
   const words = checks.list(command, "the command").map((word) =>
     checks.bytes(typeof word === "number" || typeof word === "bigint" ? String(word) : word, "word of a command"));
   if (words.length === 0) throw invalid("the command is empty: give its name and its arguments");
-  if (words.reduce((sum, word) => sum + word.length, 0) > COMMAND_BYTES_MAX) throw invalid("the command is too large: send less than 8 MiB");
+  if (words.reduce((sum, word) => sum + word.length, 0) > COMMAND_BYTES_MAX) {
+    throw invalid("the command is too large: send less than 8 MiB");
+  }
   const { cluster, bucket } = scope, attempts = new Attempts(scope, now() + scope.timeoutMs);
   const routedBucket = bucket || (cluster.ring.reply.buckets.find((one) => one.redisDb === 0)?.name ?? "");
   let lost: Failure | undefined;
   for (;;) {
     attempts.throwIfEnded();
     // Most commands name their key first. A wrong guess costs one hop.
-    const link = cluster.choose(cluster.ring.owners(routedBucket, words[1] ?? EMPTY), attempts.tried), time = attempts.deadline - now();
+    const link = cluster.choose(cluster.ring.owners(routedBucket, words[1] ?? EMPTY), attempts.tried);
+    const time = attempts.deadline - now();
     if (!link) {
       await attempts.retry(cluster.whyNone());
       continue;
     }
-    const request = { bucket, commands: [{ words }], retry: lost !== undefined, budgetUs: budgetUs(time, link.health.roundTrip) };
+    const request =
+      { bucket, commands: [{ words }], retry: lost !== undefined, budgetUs: budgetUs(time, link.health.roundTrip) };
     const reply = await link.ask(EXECUTE, request, time, scope.signal);
     if (reply instanceof Failure) {
       if (reply.cause === "silent") link.health.noteSilence(time);
@@ -56,7 +60,9 @@ export async function execute(scope: Scope, command: readonly Word[]): Promise<C
     cluster.noteVersion(link, reply.stateVersion);
     const code = codeOf(reply.code), [result] = reply.results;
     if (code === "OK" && result) return resultOf(result);
-    if (code === "OK") throw new OutcomeUnknownError("INTERNAL", `${link.address} has answered without a result: read the key`);
+    if (code === "OK") {
+      throw new OutcomeUnknownError("INTERNAL", `${link.address} has answered without a result: read the key`);
+    }
     if (reply.outcome !== Outcome.NOT_APPLIED) throw new OutcomeUnknownError(code, reply.message);
     if (code === "ABORTED" && lost) throw attempts.error(lost);
     await attempts.retry(refused(cluster.codeOfRefusal(code, reply.stateVersion), reply.message));

@@ -14,7 +14,7 @@ export const VALID_MAX_MS = 500;
 export const SUSPECT_INTERVAL_MS = 1000;
 export const SUSPECT_PATIENCE_MS = 100;
 
-/** The shortest answer of the last one or two windows, so a slow key doesn't count, and one quick answer clears a node. */
+/** The shortest answer of the last windows counts. So a slow key doesn't, and one quick answer clears a node. */
 export class Latency {
   /** It is 0 until the first window has ended. */
   shortest = 0;

@@ -14,7 +14,8 @@ const BATCH_WINDOW = 256;
 const COVERS_NO_VALUE = "this context covers no value: read the key, and pass that context";
 
 /** Makes a put or a delete. */
-export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, options?: PutOptions): Promise<Receipt> {
+export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, options?: PutOptions):
+  Promise<Receipt> {
   const context = options?.context === undefined ? EMPTY : checks.bytes(options.context, "context");
   if (context.length > 0 || options?.blind) {
     if (!context.equals(COVERS_NOTHING)) fields.context = context;
@@ -38,19 +39,22 @@ async function readAndReplace(scope: Scope, op: number, key: Buffer, fields: Par
     // With a context, it would be a compare-and-set in these buckets.
     if (facts?.linearizable || facts?.typed) return new Call(scope, isPut ? Op.SET : op, key, fields, deadline).write();
     if (facts?.withoutOwner && !isPut) {
-      throw new NotAppliedError("UNAVAILABLE", "no owner of the key answers, and their values would come back after a delete: try again");
+      throw new NotAppliedError("UNAVAILABLE",
+        "no owner of the key answers, and their values would come back after a delete: try again");
     }
     try {
       return await new Call(scope, op, key, { ...fields, context: seen?.context ?? EMPTY }, deadline).write();
     } catch (error) {
       if (!isPut || !isRefusal(error, "FAILED_PRECONDITION")) throw error;
-      await rounds.retry(refused("UNAVAILABLE", error.message)); // Others have filled the record with versions since the read.
+      // Others have filled the record with versions since the read.
+      await rounds.retry(refused("UNAVAILABLE", error.message));
     }
   }
 }
 
 /** Returns nothing if a put should go on without it, because a sloppy put is always taken. */
-async function readBefore(scope: Scope, key: Buffer, deadline: number, mayBeBlind: boolean): Promise<Reply | undefined> {
+async function readBefore(scope: Scope, key: Buffer, deadline: number, mayBeBlind: boolean):
+  Promise<Reply | undefined> {
   const quorums = scope.quorum === 1 && !isStrict(scope) ? [undefined, 1] : [undefined];
   for (const quorum of quorums) {
     const left = deadline - now(), isLast = quorum === quorums.at(-1);
@@ -68,7 +72,8 @@ async function readBefore(scope: Scope, key: Buffer, deadline: number, mayBeBlin
 }
 
 /** Makes a put or a delete with a condition. */
-export function mutateIf(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, condition: Condition): Promise<Receipt> {
+export function mutateIf(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, condition: Condition):
+  Promise<Receipt> {
   checks.names(condition, ["context", "version", "equals"]);
   if (Object.keys(condition).length !== 1) throw invalid("give the condition one of context, version and equals");
   if ("context" in condition) {
@@ -92,11 +97,13 @@ export async function batch<T, R>(items: T[], call: (item: T) => Promise<R>): Pr
   const work = async (): Promise<void> => {
     for (const [place, item] of queue) {
       try {
-        results[place] = unsent ? { status: "rejected", reason: unsent } : { status: "fulfilled", value: await call(item) };
+        results[place] = unsent ? { status: "rejected", reason: unsent } :
+          { status: "fulfilled", value: await call(item) };
       } catch (reason) {
         results[place] = { status: "rejected", reason };
         first ??= reason instanceof HengeError ? reason : new HengeError("UNKNOWN", String(reason), { cause: reason });
-        unsent ??= new NotAppliedError("UNAVAILABLE", `not sent, because an earlier key of the batch has failed: ${first.message}`);
+        unsent ??= new NotAppliedError("UNAVAILABLE",
+          `not sent, because an earlier key of the batch has failed: ${first.message}`);
       }
     }
   };

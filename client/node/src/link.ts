@@ -19,22 +19,26 @@ export class Link {
   readonly health = new Health();
   readonly #channel: Client;
   readonly #metadata: Metadata;
+  readonly #hangUp = new AbortController();
   readonly #calls = new Set<{ cancel(): void }>();
   readonly #unsent = new Map<number, Request>();
   readonly #waiting = new Map<number, (answer: Reply | Failure) => void>();
   #stream: ClientDuplexStream<ClientFrame, ServerFrame> | undefined;
   #isWriting = false;
-  #isClosed = false;
   #lastId = 0;
   #clockLead = -Infinity;
   #clockHeardAt = 0;
 
   constructor(readonly address: string, dialer: Dialer) {
-    ({ channel: this.#channel, metadata: this.#metadata } = dialer.dial(address));
+    ({ channel: this.#channel, metadata: this.#metadata } = dialer.dial(address, this.#hangUp.signal));
   }
 
   get callsInFlight(): number {
     return this.#waiting.size;
+  }
+
+  get #isClosed(): boolean {
+    return this.#hangUp.signal.aborted;
   }
 
   get #gone(): Failure {
@@ -55,9 +59,10 @@ export class Link {
   /** Makes a single call. */
   ask<Q, R>(method: Method<Q, R>, request: Partial<Q>, timeoutMs: number, signal?: AbortSignal): Promise<R | Failure> {
     if (this.#isClosed) return Promise.resolve(this.#gone);
+    const deadline = Date.now() + Math.ceil(timeoutMs);
     return new Promise((resolve) => {
       const call = this.#channel.makeUnaryRequest(`/henge.v1.${method.name}`, encoder(method.request),
-        decoder(method.reply), request, this.#metadata, { deadline: Date.now() + Math.ceil(timeoutMs) }, (error, reply) => {
+        decoder(method.reply), request, this.#metadata, { deadline }, (error, reply) => {
           this.#calls.delete(call);
           unlisten?.();
           resolve(error ? failureOf(this.address, error) : reply as R);
@@ -76,7 +81,8 @@ export class Link {
   }
 
   /** Hands out replies until the stream ends. A node that doesn't greet within `timeoutMs` is given up. */
-  serve(cluster: string, timeoutMs: number, onReady: () => void, onVersion: (version: number) => void): Promise<Failure> {
+  serve(cluster: string, timeoutMs: number, onReady: () => void, onVersion: (version: number) => void):
+    Promise<Failure> {
     if (this.#isClosed) return Promise.resolve(this.#gone);
     this.#metadata.set("henge-cluster", cluster);
     const opened = now(), stream = this.#channel.makeBidiStreamRequest<ClientFrame, ServerFrame>("/henge.v1.Kv/Session",
@@ -138,10 +144,10 @@ export class Link {
 
   close(why = this.#gone.message): void {
     if (this.#isClosed) return;
-    this.#isClosed = true;
     const lost = new Failure("lost", "UNAVAILABLE", why);
     for (const [id, onAnswer] of this.#waiting) onAnswer(this.#unsent.has(id) ? this.#gone : lost);
     for (const call of this.#calls) call.cancel();
     this.#channel.close();
+    this.#hangUp.abort();
   }
 }

@@ -73,7 +73,9 @@ export class Lock implements AsyncDisposable {
         if (!failure) break;
         const { code, message } = failure;
         if (code === "ABORTED" && now() >= waitUntil) throw new ConditionFailedError(message);
-        if (code !== "ABORTED" && (!isTransient(code) || now() >= attempts.deadline)) throw new NotAppliedError(code, message);
+        if (code !== "ABORTED" && (!isTransient(code) || now() >= attempts.deadline)) {
+          throw new NotAppliedError(code, message);
+        }
         if (code !== "ABORTED") await attempts.pause(pause);
         pause = code === "ABORTED" ? 0 : Math.min(pause + PAUSE_MS, PAUSE_MAX_MS);
       }
@@ -86,22 +88,26 @@ export class Lock implements AsyncDisposable {
   }
 
   async #ask(value: Buffer, waitUntil: number, tried: string[], signal?: AbortSignal): Promise<Failure | undefined> {
-    const { cluster, bucket } = this.#scope, key = this.#key, ttlMs = this.#ttlMs, asked = now(), left = waitUntil - asked;
+    const { cluster, bucket } = this.#scope, key = this.#key, ttlMs = this.#ttlMs, asked = now();
+    const left = waitUntil - asked;
     const link = cluster.choose(cluster.ring.owners(bucket, key), tried), wasListed = this.#mayBeListed;
     if (!link) return cluster.whyNone();
     const wait = Math.max(Math.min(left, ttlMs / 3, NODE_WAIT_MAX_MS), 0);
     // The node waits for nearly all of the budget, if that ends first.
-    const budget = left > 0 && left <= wait ? Math.floor((wait + GRANT_MS) * 1000) : budgetUs(wait + ANSWER_MS, link.health.roundTrip);
+    const budget = left > 0 && left <= wait ? Math.floor((wait + GRANT_MS) * 1000) :
+      budgetUs(wait + ANSWER_MS, link.health.roundTrip);
     this.#mayBeListed = true;
-    const reply = await link.ask(LOCK, { bucket, key, value, ttlMs, wait: wait > 0, budgetUs: budget, holder: this.#holder,
-      asksOthers: cluster.hasOther(link) }, wait + ANSWER_MS, signal);
+    const reply = await link.ask(LOCK, { bucket, key, value, ttlMs, wait: wait > 0, budgetUs: budget,
+      holder: this.#holder, asksOthers: cluster.hasOther(link) }, wait + ANSWER_MS, signal);
     if (reply instanceof Failure) return reply;
     const { needed, stateVersion } = factsOf(reply);
     cluster.noteVersion(link, stateVersion);
     if (needed) tried.pop();
     if (reply.outcome === Outcome.NOT_APPLIED && !(needed && wait > 0)) this.#mayBeListed = wasListed;
     if (reply.code) return refused(cluster.codeOfRefusal(codeOf(reply.code), stateVersion), reply.message);
-    if (now() - asked >= ttlMs * 2 / 3) return refused("DEADLINE_EXCEEDED", "the lock was granted too late for its TTL: give a longer ttlMs");
+    if (now() - asked >= ttlMs * 2 / 3) {
+      return refused("DEADLINE_EXCEEDED", "the lock was granted too late for its TTL: give a longer ttlMs");
+    }
     [this.#token, this.#confirmedAt] = [reply.version, asked];
     return undefined;
   }
@@ -114,7 +120,8 @@ export class Lock implements AsyncDisposable {
       if (!this.held) break;
       const asked = now();
       try {
-        await new Call(scope, Op.RENEW, this.#key, { version: this.#token, holder: this.#holder, ttlMs }, asked + this.#timeLeft()).send();
+        await new Call(scope, Op.RENEW, this.#key, { version: this.#token, holder: this.#holder, ttlMs },
+          asked + this.#timeLeft()).send();
         // A lock that has once counted as lost stays so.
         if (this.#timeLeft() > 0) [this.#confirmedAt, due] = [asked, asked + ttlMs / 3];
       } catch (error) {
@@ -128,8 +135,10 @@ export class Lock implements AsyncDisposable {
 
   /** Returns the node's reason if this holder doesn't have the lock. After another error the lock ends with its TTL. */
   async #unlock(timeoutMs: number): Promise<string | undefined> {
-    const call = new Call(this.#scope, Op.UNLOCK, this.#key, { version: this.#token, holder: this.#holder }, now() + timeoutMs);
-    return call.send().then(() => undefined, (error: unknown) => isRefusal(error, "FAILED_PRECONDITION") ? error.message : undefined);
+    const call = new Call(this.#scope, Op.UNLOCK, this.#key, { version: this.#token, holder: this.#holder },
+      now() + timeoutMs);
+    return call.send().then(() => undefined, (error: unknown) =>
+      isRefusal(error, "FAILED_PRECONDITION") ? error.message : undefined);
   }
 
   /** Gives up the place in the queue, or a lock whose grant has not arrived. */

@@ -29,6 +29,8 @@ export interface ConnectOptions extends CallOptions {
   connectTimeoutMs?: number;
   /** How long a call waits for a silent node before it asks another one. The default is 500. */
   failoverTimeoutMs?: number;
+  /** How many calls on keys are sent at once. Further ones wait within their timeout. The default is 1,024. */
+  inFlightMax?: number;
 }
 
 /** It merges concurrent values, the newest first, and must keep the changes of all. */

@@ -21,12 +21,14 @@ type Page = ScanPageReply | RangeReply;
 export async function* scan(scope: Scope, options: ScanOptions): AsyncGenerator<Item, void> {
   const parts = checks.integer(options.parts ?? 1, "parts", 1, PARTS_MAX);
   const request = { prefix: checks.keyPart(options.prefix ?? EMPTY, "prefix"), strict: scope.strict, parts,
-    cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"), part: checks.integer(options.part ?? 0, "part", 0, parts - 1),
+    cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
+    part: checks.integer(options.part ?? 0, "part", 0, parts - 1),
     knowsTypes: true, knowsCollections: true, knowsTablets: true };
   for (;;) {
     const page = await fetchPage(scope, SCAN, request);
     if (parts > 1 && page.parts !== parts) {
-      throw new NotAppliedError("UNIMPLEMENTED", "this node is of a release without parallel scans: upgrade the cluster to 0.6, or scan in one part");
+      throw new NotAppliedError("UNIMPLEMENTED",
+        "this node is of a release without parallel scans: upgrade the cluster to 0.6, or scan in one part");
     }
     for (const entry of page.entries) yield new Item(entry, page.nowMs, request.cursor);
     if (page.done) return;
@@ -36,8 +38,8 @@ export async function* scan(scope: Scope, options: ScanOptions): AsyncGenerator<
 
 export async function* range(scope: Scope, prefix: Buffer, options: RangeOptions): AsyncGenerator<Item, void> {
   let left = checks.integer(options.limit ?? Number.MAX_SAFE_INTEGER, "limit", 1, Number.MAX_SAFE_INTEGER);
-  const request = { prefix, start: checks.keyPart(options.start ?? EMPTY, "start"), end: checks.keyPart(options.end ?? EMPTY, "end"),
-    reverse: options.reverse, cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
+  const request = { prefix, reverse: options.reverse, start: checks.keyPart(options.start ?? EMPTY, "start"),
+    end: checks.keyPart(options.end ?? EMPTY, "end"), cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
     mode: scope.strict ? QuorumMode.STRICT : QuorumMode.SLOPPY };
   while (left > 0) {
     const page = await fetchPage(scope, RANGE, { ...request, limit: Math.min(left, PAGE_KEYS) }, prefix);
@@ -48,14 +50,17 @@ export async function* range(scope: Scope, prefix: Buffer, options: RangeOptions
 }
 
 /** Asks one node after another. With a `key`, it chooses them as a get of that key would. */
-async function fetchPage<Q, R extends Page>(scope: Scope, method: Method<Q, R>, request: Partial<Q>, key?: Buffer): Promise<R> {
+async function fetchPage<Q, R extends Page>(scope: Scope, method: Method<Q, R>, request: Partial<Q>, key?: Buffer):
+  Promise<R> {
   const { cluster, bucket, quorum } = scope, attempts = new Attempts(scope, now() + scope.timeoutMs);
   const ask = async (link: Link): Promise<R | Failure> => {
-    const { health } = link, sent = now(), asksOthers = cluster.hasOther(link), roundTrip = attempts.roundTrip = health.roundTrip;
+    const { health } = link, sent = now(), asksOthers = cluster.hasOther(link);
+    const roundTrip = attempts.roundTrip = health.roundTrip;
     // The node returns what it has when its budget ends, so a short one loses no work.
     const patience = Math.min(2 * cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity);
     const time = Math.min(attempts.deadline - sent, asksOthers ? attempts.stretched(patience) : Infinity);
-    const page = await link.ask(method, { ...request, bucket, quorum, asksOthers, budgetUs: budgetUs(time, roundTrip) }, time, scope.signal);
+    const page = await link.ask(method, { ...request, bucket, quorum, asksOthers, budgetUs: budgetUs(time, roundTrip) },
+      time, scope.signal);
     if (page instanceof Failure) {
       if (page.cause === "silent") health.noteSilence(time);
       return page;

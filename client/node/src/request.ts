@@ -1,5 +1,6 @@
 // One request for one key on the stream, through all its attempts.
-import { codeOf, ConditionFailedError, type HengeError, isTransient, NotAppliedError, OutcomeUnknownError } from "./errors.js";
+import { codeOf, ConditionFailedError, type HengeError, isTransient, NotAppliedError,
+  OutcomeUnknownError } from "./errors.js";
 import { SUSPECT_PATIENCE_MS, VALID_MAX_MS } from "./health.js";
 import { type Link, sizeOf } from "./link.js";
 import { Facts, Op, Outcome, QuorumMode, type Reply, Request } from "./messages.js";
@@ -46,30 +47,47 @@ export class Call {
 
   async write(): Promise<Receipt> {
     const reply = await this.send(), facts = factsOf(reply);
-    const context = reply.context.length > 0 || facts.linearizable || facts.typed ? reply.context : Buffer.from(COVERS_NOTHING);
+    const context = reply.context.length > 0 || facts.linearizable || facts.typed ? reply.context :
+      Buffer.from(COVERS_NOTHING);
     return { context, siblings: reply.siblings, version: reply.version, facts, written: true };
   }
 
   async send(): Promise<Reply> {
-    const { attempts, message } = this, { cluster } = this.scope;
-    for (;;) {
+    const { attempts, message } = this, { cluster, signal } = this.scope;
+    // A lock must not end behind other calls.
+    const inFlight = message.holder ? undefined : cluster.inFlight, bytes = sizeOf(message);
+    attempts.throwIfEnded();
+    if (inFlight && !inFlight.enter(bytes) && !await inFlight.awaitTurn(bytes, attempts.deadline, signal)) {
       attempts.throwIfEnded();
-      const link = cluster.choose(cluster.ring.owners(message.bucket, message.key), attempts.tried, message);
-      const answer = link ? await this.#ask(link) : cluster.whyNone();
-      if (!(answer instanceof Failure)) {
-        attempts.succeed();
-        return answer;
+      throw new NotAppliedError("RESOURCE_EXHAUSTED", "the call has waited for its turn until its timeout: start " +
+        "fewer at once, or raise timeoutMs or inFlightMax");
+    }
+    try {
+      for (;;) {
+        attempts.throwIfEnded();
+        const link = cluster.choose(cluster.ring.owners(message.bucket, message.key), attempts.tried, message);
+        const answer = link ? await this.#ask(link) : cluster.whyNone();
+        if (!(answer instanceof Failure)) {
+          attempts.succeed();
+          return answer;
+        }
+        if (this.#writes && answer.mayHaveRun) attempts.doubt = answer.message;
+        await attempts.retry(answer);
       }
-      if (this.#writes && answer.mayHaveRun) attempts.doubt = answer.message;
-      await attempts.retry(answer);
+    } finally {
+      inFlight?.leave(bytes);
     }
   }
 
   async #ask(link: Link): Promise<Reply | Failure> {
-    const { attempts, message } = this, { cluster } = this.scope, { health } = link, { deadline } = attempts, sent = now();
-    if (sent >= deadline) return new Failure("unsent", "DEADLINE_EXCEEDED", "no time is left for the call: give a longer timeoutMs");
+    const { attempts, message } = this, { cluster } = this.scope, { health } = link, { deadline } = attempts;
+    const sent = now();
+    if (sent >= deadline) {
+      return new Failure("unsent", "DEADLINE_EXCEEDED", "no time is left for the call: give a longer timeoutMs");
+    }
     const roundTrip = attempts.roundTrip = health.roundTrip;
-    const patience = attempts.stretched(Math.min(cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity));
+    const patience =
+      attempts.stretched(Math.min(cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity));
     // A node that waits for other sites is not slow, and another one would have to wait for them, too.
     const until = message.sites ? deadline : Math.min(sent + patience, deadline);
     let due = until;
@@ -80,7 +98,10 @@ export class Call {
     message.budgetUs = budgetUs(deadline - sent, roundTrip);
     message.asksOthers = cluster.hasOther(link);
     if (this.#writes) message.validUntilUs = Math.max(Math.floor(link.nodeTime(due) * 1000), 1);
-    if (attempts.doubt !== undefined) [message.retry, message.retryAgeUs] = [true, Math.ceil((due - this.#begun) * 1000)];
+    if (attempts.doubt !== undefined) {
+      message.retry = true;
+      message.retryAgeUs = Math.ceil((due - this.#begun) * 1000);
+    }
     const answer = await this.#await(link, sent, until, patience), at = now();
     if (answer === undefined) return this.#judgeSilence(link, patience, deadline - sent);
     if (answer instanceof Failure) {
@@ -138,7 +159,8 @@ export class Call {
   #mayUndoLaterWrites(): boolean {
     const { op, replace, bucket } = this.message;
     if (op === Op.GET || op === Op.RENEW || op === Op.UNLOCK) return false;
-    return replace || op === Op.TOUCH || op === Op.PERSIST || this.scope.cluster.ring.bucket(bucket)?.conflict !== "siblings";
+    return replace || op === Op.TOUCH || op === Op.PERSIST ||
+      this.scope.cluster.ring.bucket(bucket)?.conflict !== "siblings";
   }
 
   #judge({ health }: Link, reply: Reply): Failure {

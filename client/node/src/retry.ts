@@ -78,9 +78,12 @@ export class Attempts {
   throwIfEnded(): void {
     const { cluster, signal } = this.caller;
     if (signal?.aborted) {
-      throw this.error(new Failure("unsent", "CANCELLED", "the call was aborted by its signal"), { cause: signal.reason });
+      throw this.error(new Failure("unsent", "CANCELLED", "the call was aborted by its signal"),
+        { cause: signal.reason });
     }
-    if (cluster.closing.aborted) throw this.error(new Failure("unsent", "CANCELLED", "the client is closed: make a new one"));
+    if (cluster.closing.aborted) {
+      throw this.error(new Failure("unsent", "CANCELLED", "the client is closed: make a new one"));
+    }
   }
 
   async pause(ms: number): Promise<void> {
@@ -116,8 +119,9 @@ export class Attempts {
     const isDiskFull = code === "RESOURCE_EXHAUSTED" && retryAfterMs === 0;
     if (!isTransient(code) || (isDiskFull && this.count >= FULL_DISKS_MAX)) return undefined;
     if (code === "DEADLINE_EXCEEDED" && left < RETURN_MAX_MS) return undefined;
-    const longest = { unsent: UNSENT_BACKOFF_MAX_MS, failed: BACKOFF_MAX_MS, lost: this.count === 1 ? 0 : BACKOFF_MAX_MS,
-      refused: this.count < REFUSALS_BEFORE_PAUSE ? 0 : REFUSED_BACKOFF_MAX_MS, silent: 0 }[cause];
+    const longest = { unsent: UNSENT_BACKOFF_MAX_MS, failed: BACKOFF_MAX_MS, silent: 0,
+      lost: this.count === 1 ? 0 : BACKOFF_MAX_MS,
+      refused: this.count < REFUSALS_BEFORE_PAUSE ? 0 : REFUSED_BACKOFF_MAX_MS }[cause];
     const backoff = Math.random() * Math.min(BACKOFF_FIRST_MS << Math.min(this.count - 1, DOUBLINGS_MAX), longest);
     const pause = Math.max(Math.min(Math.max(backoff, retryAfterMs), left / 2), validForMs);
     return left - pause >= ATTEMPT_MIN_MS ? pause : undefined;

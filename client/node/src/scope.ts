@@ -25,7 +25,9 @@ export function narrowed(scope: Scope, options: CallOptions | undefined, more?: 
   if (options === undefined) return scope;
   checks.names(options, CALL_OPTIONS, more);
   const { bucket, timeoutMs, quorum, strict, sites, signal } = options;
-  if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid("signal is no AbortSignal: give controller.signal");
+  if (signal !== undefined && !(signal instanceof AbortSignal)) {
+    throw invalid("signal is no AbortSignal: give controller.signal");
+  }
   return {
     cluster: scope.cluster,
     bucket: bucket === undefined ? scope.bucket : checks.bucket(bucket),
@@ -37,7 +39,8 @@ export function narrowed(scope: Scope, options: CallOptions | undefined, more?: 
   };
 }
 
-export const isStrict = (scope: Scope): boolean => scope.strict || scope.cluster.ring.bucket(scope.bucket)?.mode === "strict";
+export const isStrict = (scope: Scope): boolean =>
+  scope.strict || scope.cluster.ring.bucket(scope.bucket)?.mode === "strict";
 
 /** Without a receipt, the caller could not tell that too few sites have the write. */
 export function refuseSites(scope: Scope, call: string): void {
@@ -46,4 +49,5 @@ export function refuseSites(scope: Scope, call: string): void {
 
 /** As Cluster.codeOfRefusal, for replies that don't tell whether their node is behind. */
 export const codeWithoutVersion = (scope: Scope, code: Code, attempts: number): Code =>
-  code === "NOT_FOUND" && scope.cluster.ring.bucket(scope.bucket) && attempts < NEW_BUCKET_ATTEMPTS ? "UNAVAILABLE" : code;
+  code === "NOT_FOUND" && scope.cluster.ring.bucket(scope.bucket) && attempts < NEW_BUCKET_ATTEMPTS ?
+    "UNAVAILABLE" : code;

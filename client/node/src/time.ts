@@ -6,7 +6,7 @@ const listeners = new WeakMap<AbortSignal, Set<() => void>>();
 
 export const now = (): number => performance.now();
 
-/** Returns a function that removes the listener. Calls share one event listener, since Node.js warns of more than ten. */
+/** Returns a function that removes the listener. Calls share a real one, since Node.js warns of more than ten. */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): (() => void) | undefined {
   if (!signal) return undefined;
   const all = listeners.get(signal) ?? new Set();

@@ -27,13 +27,15 @@ type OpId = Pick<Request, "opIdHigh" | "opIdLow">;
 
 /** The reply as if it had one value. Its context still covers all. */
 export const resolved = (read: Reply, resolver: Resolver): Reply =>
-  ({ ...read, values: [checks.bytes(resolver([...read.values]), "resolver's result")], expiresAtMs: [lastExpiry(read)] });
+  ({ ...read, values: [checks.bytes(resolver([...read.values]), "resolver's result")],
+    expiresAtMs: [lastExpiry(read)] });
 
 const only = (read: Reply, place: number): Reply =>
   ({ ...read, values: read.values.slice(place, place + 1), expiresAtMs: read.expiresAtMs.slice(place, place + 1) });
 
 const unwritten = (read: Reply): Receipt =>
-  ({ context: read.context, siblings: read.values.length, version: read.version, facts: factsOf(read), written: false });
+  ({ context: read.context, siblings: read.values.length, version: read.version, facts: factsOf(read),
+    written: false });
 
 /** The decisions, without I/O. Each step returns the receipt if the update is over, and nothing to read again. */
 export class UpdatePlan {
@@ -49,7 +51,8 @@ export class UpdatePlan {
   #unseenAt = 0;
   #lastStepAt = 0;
 
-  constructor(private readonly change: (read: Reply) => ReturnType<Updater>, private readonly resolver: Resolver | undefined,
+  constructor(private readonly change: (read: Reply) => ReturnType<Updater>,
+    private readonly resolver: Resolver | undefined,
     private readonly ttlMs: number | undefined, private readonly strict: boolean, private leased: boolean) {}
 
   /** Whether the last write had a lease, although others may write the key without one. */
@@ -60,23 +63,27 @@ export class UpdatePlan {
   async onRead(read: Reply, at: number): Promise<Write | Receipt | undefined> {
     const { own, values } = read, { resolver } = this, isConflict = values.length > 1;
     if (!own) this.#unseenAt = this.#lastStepAt;
-    else if (!this.#written) this.#noteWritten({ ...unwritten(read), context: this.#lastContext, written: true }, this.#unseenAt, at);
+    if (own && !this.#written) {
+      this.#noteWritten({ ...unwritten(read), context: this.#lastContext, written: true }, this.#unseenAt, at);
+    }
     this.#lastStepAt = at;
     const written = this.#written, isReplaced = written !== undefined && !resolver && !own;
     if (isReplaced && at >= this.#leftOutAfter) {
-      throw new OutcomeUnknownError("ABORTED", "others have replaced the concurrent versions of the key, maybe without the change: read the key");
+      throw new OutcomeUnknownError("ABORTED",
+        "others have replaced the concurrent versions of the key, maybe without the change: read the key");
     }
     if (written && (isReplaced || !isConflict || (!resolver && own === 1 && this.#isSloppyLease))) {
       // The read's context must not cover a value that the function has never seen.
-      return { ...written, context: own === 1 && !isConflict ? read.context : written.context, siblings: values.length };
+      return { ...written, context: own === 1 && !isConflict ? read.context : written.context,
+        siblings: values.length };
     }
     if (isConflict && resolver) return this.#decide(resolved(read, resolver), written !== undefined);
     if (isConflict && this.#awaits(read, at)) return undefined;
     if (!written) return this.#decide(read, false);
     if (this.leased && own === 1) return this.#decide(only(read, 0), true);
     if (values.length > 2) {
-      throw new OutcomeUnknownError("ABORTED", `the change is in one of ${values.length} concurrent versions: read the ` +
-        "key and write what replaces them, or give a resolver");
+      throw new OutcomeUnknownError("ABORTED", `the change is in one of ${values.length} concurrent versions: ` +
+        "read the key and write what replaces them, or give a resolver");
     }
     return this.#decide(only(read, 2 - own), false);
   }
@@ -102,7 +109,8 @@ export class UpdatePlan {
     this.#leftOutAfter = this.#isSloppyLease ? since : since + BYSTANDER_WAIT_MS;
   }
 
-  onWritten(write: Write, op: OpId, result: Receipt | HengeError, wasRetried: boolean, at: number): Receipt | undefined {
+  onWritten(write: Write, op: OpId, result: Receipt | HengeError, wasRetried: boolean, at: number):
+    Receipt | undefined {
     const begun = this.#lastStepAt;
     [this.#lastStepAt, this.#lastContext] = [at, write.context];
     if (!(result instanceof HengeError)) {
@@ -114,18 +122,22 @@ export class UpdatePlan {
     }
     const refusal = result instanceof NotAppliedError ? result.code : undefined;
     if (refusal === "ABORTED" && wasRetried && !this.#written) [this.sought, this.#unseenAt] = [op, begun];
-    return refusal === "ABORTED" || (refusal === "OUT_OF_RANGE" && write.expiresAtMs) ? undefined : this.onError(result);
+    return refusal === "ABORTED" || (refusal === "OUT_OF_RANGE" && write.expiresAtMs) ? undefined :
+      this.onError(result);
   }
 
   onError(error: unknown): Receipt {
-    if (this.#written && this.resolver && error instanceof HengeError) return this.#written; // The next reader merges them.
+    // With a resolver, the next reader merges the versions.
+    if (this.#written && this.resolver && error instanceof HengeError) return this.#written;
     if (!this.sought || !(error instanceof NotAppliedError)) throw error;
     throw new OutcomeUnknownError(error.code, `the change may have been made: ${error.message}`, { cause: error });
   }
 }
 
-export async function update(scope: Scope, key: Buffer, change: Updater, resolver?: Resolver, ttlMs?: number): Promise<Receipt> {
-  const deadline = now() + scope.timeoutMs, strict = isStrict(scope), { leases, replacingWrites } = scope.cluster.ring.reply;
+export async function update(scope: Scope, key: Buffer, change: Updater, resolver?: Resolver, ttlMs?: number):
+  Promise<Receipt> {
+  const deadline = now() + scope.timeoutMs, strict = isStrict(scope);
+  const { leases, replacingWrites } = scope.cluster.ring.reply;
   const plan = new UpdatePlan((read) => change(new Read(key, read, read.nowMs, factsOf(read))), resolver, ttlMs, strict,
     strict ? leases : replacingWrites);
   try {
@@ -133,7 +145,8 @@ export async function update(scope: Scope, key: Buffer, change: Updater, resolve
       const step = await plan.onRead(await new Call(scope, Op.GET, key, plan.sought, deadline).send(), now());
       if (step && "written" in step) return step;
       if (step) {
-        const call = new Call(scope, step.op, key, { ...step, ifUnchanged: true }, deadline), { opIdHigh, opIdLow } = call.message;
+        const call = new Call(scope, step.op, key, { ...step, ifUnchanged: true }, deadline);
+        const { opIdHigh, opIdLow } = call.message;
         const result = await call.write().catch((error: unknown) => {
           if (error instanceof HengeError) return error;
           throw error;
@@ -143,7 +156,8 @@ export async function update(scope: Scope, key: Buffer, change: Updater, resolve
       }
       await sleep(Math.random() * Math.min(rounds, ROUND_PAUSE_MAX_MS), scope.signal, scope.cluster.closing);
       if (deadline - now() < ATTEMPT_MIN_MS) {
-        throw new NotAppliedError("DEADLINE_EXCEEDED", `other writers came between ${rounds} times: give the update a longer timeoutMs`);
+        throw new NotAppliedError("DEADLINE_EXCEEDED",
+          `other writers came between ${rounds} times: give the update a longer timeoutMs`);
       }
     }
   } catch (error) {

@@ -13,7 +13,8 @@ const SILENCE_MAX_MS = 6000, PAUSE_MS = 50, PAUSE_MAX_MS = 1000;
 const WATCHES_MAX = 512; // Each is one of the 1,024 calls that a node takes on a connection.
 
 const isSame = (a: WatchChange | undefined, b: WatchChange): boolean => a === undefined ? b.values.length === 0 :
-  a.version === b.version && a.values.length === b.values.length && a.values.every((value, i) => b.values[i]?.equals(value));
+  a.version === b.version && a.values.length === b.values.length &&
+    a.values.every((value, i) => b.values[i]?.equals(value));
 
 /** A copy of the watched keys, by which the snapshot after a reconnection yields only what has changed. */
 class Mirror {
@@ -66,14 +67,17 @@ async function* repliesOf(link: Link, request: WatchRequest, patience: () => num
 }
 
 export async function* watch(scope: Scope, request: WatchRequest): AsyncGenerator<Entry, void> {
-  const { cluster, signal, timeoutMs } = scope, mirror = new Mirror(), attempts = new Attempts({ cluster, signal: undefined }, Infinity);
+  const { cluster, signal, timeoutMs } = scope, mirror = new Mirror();
+  const attempts = new Attempts({ cluster, signal: undefined }, Infinity);
   const isOver = (): boolean => cluster.closing.aborted || signal?.aborted === true;
   // Until the first snapshot is whole, the timeout is for each of its parts.
   let deadline = now() + timeoutMs, failures = 0;
-  const patience = (): number => mirror.hasSnapshot ? SILENCE_MAX_MS : Math.max(Math.min(deadline - now(), SILENCE_MAX_MS), 1);
+  const patience = (): number => mirror.hasSnapshot ? SILENCE_MAX_MS :
+    Math.max(Math.min(deadline - now(), SILENCE_MAX_MS), 1);
   attempts.throwIfEnded();
   if (cluster.watches >= WATCHES_MAX) {
-    throw new NotAppliedError("RESOURCE_EXHAUSTED", `this client has ${WATCHES_MAX} watches: watch a prefix, or make another client`);
+    throw new NotAppliedError("RESOURCE_EXHAUSTED",
+      `this client has ${WATCHES_MAX} watches: watch a prefix, or make another client`);
   }
   cluster.watches++;
   try {
@@ -83,7 +87,9 @@ export async function* watch(scope: Scope, request: WatchRequest): AsyncGenerato
         if (isOver()) return;
         if (answer instanceof Failure) {
           const code = codeWithoutVersion(scope, answer.code, ++failures);
-          if (!isTransient(code) || (!mirror.hasSnapshot && now() >= deadline)) throw new NotAppliedError(code, answer.message);
+          if (!isTransient(code) || (!mirror.hasSnapshot && now() >= deadline)) {
+            throw new NotAppliedError(code, answer.message);
+          }
           await sleep(Math.min((failures - 1) * PAUSE_MS, PAUSE_MAX_MS), signal, cluster.closing);
           break;
         }

@@ -17,7 +17,8 @@ let wordsUsed = RANDOM_WORDS;
 
 export const long = (bits: Bits): Long => bits as Long;
 export const toNumber = (of: Long): number => (of.unsigned ? of.high >>> 0 : of.high) * 2 ** 32 + (of.low >>> 0);
-export const toBigInt = (of: Long): bigint => (BigInt(of.unsigned ? of.high >>> 0 : of.high) << 32n) + BigInt(of.low >>> 0);
+export const toBigInt = (of: Long): bigint =>
+  (BigInt(of.unsigned ? of.high >>> 0 : of.high) << 32n) + BigInt(of.low >>> 0);
 export const fromBigInt = (of: bigint): Long =>
   long({ low: Number(BigInt.asIntN(32, of)), high: Number(BigInt.asIntN(32, of >> 32n)) });
 

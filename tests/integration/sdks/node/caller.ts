@@ -1,12 +1,13 @@
 // Makes calls for sdk_test.py. ../README.md has its protocol.
 import { createInterface } from "node:readline";
-import { setTimeout } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { type CallOptions, type Client, connect, HengeError, NotAppliedError, OutcomeUnknownError } from "henge-client";
 
 const BENCH_CALLS = 64, BENCH_KEYS = 10_000, BENCH_BYTES = 256, POLL_MS = 10;
-const STANDARD_STREAMS = /^(Pipe|TTY)Wrap$/;
+const OWN_RESOURCES = /^(PipeWrap|TTYWrap|Immediate)$/; // They are the standard streams, and the wait for the end.
 
-const union = (lists: (Buffer | string)[]): string => [...new Set(lists.flatMap((list) => list.toString().split(",")))].join(",");
+const union = (lists: (Buffer | string)[]): string =>
+  [...new Set(lists.flatMap((list) => list.toString().split(",")))].join(",");
 
 async function call(client: Client, name: string, key: string, options: CallOptions): Promise<unknown> {
   switch (name) {
@@ -16,7 +17,8 @@ async function call(client: Client, name: string, key: string, options: CallOpti
     case "delete": return client.delete(key, options);
     case "increment": return client.increment(key, 1, options);
     case "put-if-absent": return client.putIf(key, "2", { version: 0n }, options);
-    case "put-if-unchanged": return client.putIf(key, "2", { context: (await client.get(key, options)).context }, options);
+    case "put-if-unchanged":
+      return client.putIf(key, "2", { context: (await client.get(key, options)).context }, options);
     case "append": return client.update(key, ({ text = "" }) => `${text}+`, options);
     case "put-twice": {
       const { context } = await client.put(key, "2", { ...options, blind: true });
@@ -51,9 +53,10 @@ async function bench(client: Client, puts: boolean, prefix: string, ms: number):
 
 async function close(client: Client, ms: number): Promise<string> {
   await client.close();
-  for (const end = performance.now() + ms; ; await setTimeout(POLL_MS)) {
-    await new Promise((resolve) => setImmediate(resolve)); // A timer counts as active until its callback is over.
-    const left = process.getActiveResourcesInfo().filter((name) => !STANDARD_STREAMS.test(name) && name !== "Immediate");
+  for (const end = performance.now() + ms; ;) {
+    await setTimeout(POLL_MS);
+    await setImmediate(); // A timer counts as active until its callback is over.
+    const left = process.getActiveResourcesInfo().filter((name) => !OWN_RESOURCES.test(name));
     if (left.length === 0) return "ok";
     if (performance.now() > end) return left.join(" ");
   }

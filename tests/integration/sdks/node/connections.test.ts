@@ -1,9 +1,13 @@
 // Signals, the end of a client, and the choice of a node.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
+import { rootCertificates } from "node:tls";
 import { promisify } from "node:util";
-import { connect } from "henge-client";
+import { connect, NotAppliedError, OutcomeUnknownError } from "henge-client";
 import { ENDPOINTS, fresh, LONG_MS, open, proxied, Proxy, until } from "./fixture.js";
 
 test("an aborted write is unknown only once it was sent", async (t) => {
@@ -41,18 +45,43 @@ test("a process ends after close, although its node is frozen and calls are unde
     running.child.stdin?.end();
   });
   const [refused, unknown] = ["NotAppliedError CANCELLED", "OutcomeUnknownError CANCELLED"];
-  assert.deepEqual(await running, { stdout: `connected\n${[refused, unknown, refused, unknown].join()}\n`, stderr: "" });
+  assert.deepEqual(await running,
+    { stdout: `connected\n${[refused, unknown, refused, unknown].join()}\n`, stderr: "" });
 });
 
-test("a client that gives up a mute node leaves no connection to it", async (t) => {
-  const proxy = await Proxy.before(t, ENDPOINTS[0]);
+test("a client that gives up a mute node leaves no connection to it, also amid a TLS handshake", async (t) => {
+  const proxy = await Proxy.before(t, ENDPOINTS[0]), caFile = join(tmpdir(), fresh());
+  await writeFile(caFile, rootCertificates[0]);
+  t.after(() => rm(caFile));
   proxy.isStalled = true;
-  await assert.rejects(connect(proxy.address, { connectTimeoutMs: 200 }), { code: "UNAVAILABLE", message: /no answer/ });
-  await until("the end of its connections", () => proxy.sockets.size === 0);
+  for (const tls of [undefined, { caFile }]) {
+    const stop = new AbortController(), before = proxy.bytesFromClients;
+    const connecting = connect(proxy.address, { tls, signal: stop.signal, connectTimeoutMs: LONG_MS });
+    await until("its greeting", () => proxy.bytesFromClients > before);
+    stop.abort();
+    await assert.rejects(connecting, { code: "CANCELLED" });
+    await until("the end of its connections", () => proxy.sockets.size === 0);
+  }
+});
+
+test("a call beyond the bound waits for its turn, and is not applied if that never comes", async (t) => {
+  const [client, proxy] = await proxied(t, { inFlightMax: 1 }), stop = new AbortController(), key = fresh();
+  assert.equal((await client.getMany([key, key, key])).length, 3);
+  proxy.isStalled = true;
+  const [sent, waiting] = ["a", "b"].map((value) => client.put(key, value, { signal: stop.signal }));
+  await assert.rejects(client.put(key, "c", { timeoutMs: 50 }),
+    { name: "NotAppliedError", code: "RESOURCE_EXHAUSTED" });
+  stop.abort();
+  await Promise.all([assert.rejects(sent, OutcomeUnknownError), assert.rejects(waiting, NotAppliedError)]);
+  proxy.isStalled = false;
+  proxy.setBroken(true);
+  proxy.setBroken(false);
+  assert.equal((await client.get(key)).value, undefined);
 });
 
 test("a client refuses the nodes of another cluster", async () => {
-  await assert.rejects(connect(ENDPOINTS, { cluster: "another" }), { code: "FAILED_PRECONDITION", message: /belongs to cluster/ });
+  await assert.rejects(connect(ENDPOINTS, { cluster: "another" }),
+    { code: "FAILED_PRECONDITION", message: /belongs to cluster/ });
 });
 
 test("calls pass over a slow node, and return once it is quick again", async (t) => {
@@ -72,7 +101,7 @@ test("calls pass over a slow node, and return once it is quick again", async (t)
 
 test("a burst of calls with one signal raises no warning, and all count once", async (t) => {
   const client = await open(t, { bucket: "linearizable" }), key = fresh(), { signal } = new AbortController();
-  const warnings: Error[] = [], calls = 2000;
+  const warnings: Error[] = [], calls = 10_000;
   process.on("warning", (warning) => warnings.push(warning));
   const sums = await Promise.all(Array.from({ length: calls }, () => client.increment(key, 1, { signal })));
   assert.deepEqual([new Set(sums).size, (await client.get(key)).text, warnings], [calls, String(calls), []]);

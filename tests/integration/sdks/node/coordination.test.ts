@@ -32,7 +32,8 @@ test("a lock is renewed beyond its TTL, and its next holder has a greater token"
 
 test("a waiter that is aborted leaves the queue", async (t) => {
   const client = await open(t, LOCKS), name = fresh(), lock = await client.lock(name);
-  await assert.rejects(client.lock(name, { signal: AbortSignal.timeout(200) }), { name: "NotAppliedError", code: "CANCELLED" });
+  await assert.rejects(client.lock(name, { signal: AbortSignal.timeout(200) }),
+    { name: "NotAppliedError", code: "CANCELLED" });
   await lock.release();
   assert((await client.lock(name, { waitMs: 0 })).held);
 });

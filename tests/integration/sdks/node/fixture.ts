@@ -22,8 +22,9 @@ export async function open(t: TestContext, options: ConnectOptions = {}, endpoin
 }
 
 export async function until(what: string, isReady: () => boolean | Promise<boolean>): Promise<void> {
-  for (const end = performance.now() + LONG_MS; !await isReady(); await pause(POLL_MS)) {
+  for (const end = performance.now() + LONG_MS; !await isReady();) {
     assert(performance.now() < end, `it has waited in vain for ${what}`);
+    await pause(POLL_MS);
   }
 }
 

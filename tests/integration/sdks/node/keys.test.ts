@@ -78,7 +78,8 @@ test("batches keep their order, and scans and ranges go through several pages", 
   const parts = await Promise.all([0, 1].map((part) => all(client.scan({ prefix, part, parts: 2 }))));
   assert.deepEqual(keysOf(parts.flat()).sort(), keys);
   assert.deepEqual(keysOf(await all(client.range(prefix, { limit: 1100 }))), keys.slice(0, 1100));
-  assert.deepEqual(keysOf(await all(client.range(prefix, { start: keys[3], end: keys[5], reverse: true }))), [keys[4], keys[3]]);
+  assert.deepEqual(keysOf(await all(client.range(prefix, { start: keys[3], end: keys[5], reverse: true }))),
+    [keys[4], keys[3]]);
   await client.deleteMany(keys.slice(1));
   assert.deepEqual(keysOf(await all(client.range(prefix))), [keys[0]]);
 });
@@ -115,6 +116,7 @@ test("wrong arguments reject with a message that names them", async (t) => {
     [all(client.scan({ part: 2, parts: 2 })), /part is/],
     [all(client.range("no tag")), /hash tag/],
     [connect(""), /host:port/],
+    [connect(ENDPOINTS, { inFlightMax: 0 }), /inFlightMax/],
     [connect(ENDPOINTS, { token: "two words" }), /token/],
     [connect(ENDPOINTS, { tls: { caFile: fresh() } }), /can't read a certificate/],
   ];

@@ -1,17 +1,20 @@
 // An update whose write has met a concurrent one, step by step. Real nodes seldom get there.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ConditionFailedError, type HengeError, NotAppliedError, OutcomeUnknownError, type Receipt, type Resolver } from "henge-client";
+import { ConditionFailedError, type HengeError, NotAppliedError, OutcomeUnknownError, type Receipt,
+  type Resolver } from "henge-client";
 import type * as Messages from "./node_modules/henge-client/dist/messages.js";
 import type * as Update from "./node_modules/henge-client/dist/update.js";
 
 const inner = (name: string): Promise<unknown> => import(new URL(name, import.meta.resolve("henge-client")).href);
-const { Facts, Reply } = await inner("messages.js") as typeof Messages, { UpdatePlan } = await inner("update.js") as typeof Update;
+const { Facts, Reply } = await inner("messages.js") as typeof Messages;
+const { UpdatePlan } = await inner("update.js") as typeof Update;
 const OP = { opIdHigh: { low: 1, high: 0 }, opIdLow: { low: 2, high: 0 } };
 const LATE = new NotAppliedError("UNAVAILABLE", "late");
 
 const read = (values: string[], own: number): Messages.Reply =>
-  ({ ...Reply.empty(), values: values.map((value) => Buffer.from(value)), context: Buffer.from(values.join("|")), own });
+  ({ ...Reply.empty(), values: values.map((value) => Buffer.from(value)), context: Buffer.from(values.join("|")),
+    own });
 const receipt = (leased = false): Receipt =>
   ({ context: Buffer.from("mine"), siblings: 2, version: 0n, facts: { ...Facts.empty(), leased }, written: true });
 
