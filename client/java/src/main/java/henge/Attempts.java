@@ -1,0 +1,134 @@
+package henge;
+
+import com.google.protobuf.ByteString;
+import henge.Failure.Cause;
+import henge.Health.Pace;
+import io.grpc.Status.Code;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** One request through all its attempts, on the I/O thread. The rules are those of docs/other-languages.md. */
+abstract class Attempts<T> {
+  static final double ATTEMPT_MIN_S = 0.02;
+  private static final double BACKOFF_FIRST_S = 0.025;
+  private static final double BACKOFF_UNSENT_MAX_S = 0.1;
+  private static final double BACKOFF_REFUSED_MAX_S = 0.25;
+  private static final double BACKOFF_MAX_S = 1;
+  private static final double RETURN_MAX_S = 0.05;
+  private static final double QUOTA_PAUSE_S = 0.05;
+  private static final int REFUSALS_BEFORE_PAUSE = 3;
+  private static final int FULL_DISKS_MAX = 3;
+  private static final int DOUBLINGS_MAX = 10;
+
+  final Call call;
+  final Cluster cluster;
+  final CompletableFuture<T> result = new CompletableFuture<>();
+  final List<String> tried = new ArrayList<>();
+  final Pace pace;
+  int count = 1;
+  int spread = ThreadLocalRandom.current().nextInt();
+  double roundTrip;
+  /** Why a write may have been applied, or null. */
+  Failure doubt;
+  private final ByteString key;
+  private int slow;
+  private boolean paid;
+  private String lastAnswer;
+
+  /** Without a key, any node will do. */
+  Attempts(Call call, ByteString key, Pace pace) {
+    this.call = call;
+    this.cluster = call.cluster();
+    this.key = key;
+    this.pace = pace;
+  }
+
+  /** Makes one attempt, which must lead to succeed(), retry() or an error in the result. */
+  abstract void ask(Link link);
+
+  final CompletableFuture<T> start() {
+    cluster.loop.run(this::next);
+    return result;
+  }
+
+  final void next() {
+    if (cluster.loop.closed || call.future().isDone()) {
+      giveUp(cluster.loop.closed ? Failure.CLOSED : new Failure(Cause.UNSENT, Code.CANCELLED, "it was cancelled"));
+      return;
+    }
+    Link link = cluster.choose(key == null ? List.of() : cluster.ring.owners(call.options().bucket(), key), tried, pace,
+        spread);
+    if (link == null) {
+      retry(cluster.whyNone());
+    } else if (call.left() <= 0) {
+      giveUp(new Failure(Cause.UNSENT, Code.DEADLINE_EXCEEDED, "no time is left for the call: give a longer timeout"));
+    } else {
+      roundTrip = link.health.roundTrip();
+      ask(link);
+    }
+  }
+
+  /** The node's part of the time. The rest is for the ways there and back. */
+  final long budgetUs(double time) {
+    double left = time - Math.min(roundTrip, time / 2);
+    return Math.max((long) ((left - Math.min(left / 10, RETURN_MAX_S)) * 1e6), 1);
+  }
+
+  /** Each attempt that took too long doubles the time of the next. */
+  final double stretched(double timeout) {
+    return timeout * (1 << Math.min(slow, DOUBLINGS_MAX));
+  }
+
+  final void succeed(T value) {
+    cluster.refund(paid);
+    result.complete(value);
+  }
+
+  final void retry(Failure failure) {
+    boolean answered = failure.cause() == Cause.REFUSED || failure.cause() == Cause.FAILED;
+    lastAnswer = answered ? failure.message() : lastAnswer;
+    // An attempt whose answer may come too late would only hide this one.
+    double left = call.left() - (answered ? 2 * roundTrip : 0);
+    double longest = switch (failure.cause()) {
+      case UNSENT -> BACKOFF_UNSENT_MAX_S;
+      case REFUSED -> count < REFUSALS_BEFORE_PAUSE ? 0 : BACKOFF_REFUSED_MAX_S;
+      case FAILED -> BACKOFF_MAX_S;
+      case LOST -> count == 1 ? 0 : BACKOFF_MAX_S;
+      case SILENT -> 0;
+    };
+    double backoff = Math.random() * Math.min(BACKOFF_FIRST_S * (1 << Math.min(count - 1, DOUBLINGS_MAX)), longest);
+    double pause = Math.max(Math.min(Math.max(backoff, failure.retryAfter()), left / 2), failure.validFor());
+    boolean diskFull = failure.code() == Code.RESOURCE_EXHAUSTED && failure.retryAfter() == 0;
+    if (!Failure.isTransient(failure.code()) || (diskFull && count >= FULL_DISKS_MAX) || left - pause < ATTEMPT_MIN_S
+        || (failure.code() == Code.DEADLINE_EXCEEDED && left < RETURN_MAX_S)) {
+      giveUp(failure);
+    } else {
+      cluster.loop.sleep(pause).thenRun(() -> pay(failure));
+    }
+  }
+
+  /** Only an attempt that made the cluster work costs tokens. The first move to another node is free. */
+  private void pay(Failure failure) {
+    paid = failure.mayHaveRun() && failure.code() != Code.RESOURCE_EXHAUSTED
+        && (count > 1 || failure.cause() == Cause.FAILED);
+    if (!paid || cluster.loop.closed || cluster.takeRetry()) {
+      count++;
+      slow += failure.code() == Code.DEADLINE_EXCEEDED ? 1 : 0;
+      next();
+    } else if (call.left() < 2 * QUOTA_PAUSE_S) {
+      giveUp(failure);
+    } else {
+      cluster.loop.sleep(QUOTA_PAUSE_S * (0.5 + Math.random())).thenRun(() -> pay(failure));
+    }
+  }
+
+  final void giveUp(Failure failure) {
+    String before = failure.cause() == Cause.SILENT && lastAnswer != null ? "; before that: " + lastAnswer : "";
+    String message = failure.message() + before + (count > 1 ? " (tried " + count + " times)" : "");
+    result.completeExceptionally(doubt == null ? new HengeException.NotApplied(failure.code(), message)
+        : new HengeException.OutcomeUnknown(failure.code(), "the write may have been applied: "
+            + (doubt.message().equals(failure.message()) ? "" : doubt.message() + "; then: ") + message));
+  }
+}

@@ -1,0 +1,69 @@
+package henge;
+
+import io.grpc.Status.Code;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** The same call for many keys, a window of them at a time. */
+final class Batch<K, T> {
+  private static final int WINDOW = 256;
+
+  private final CompletableFuture<Map<K, T>> future = new CompletableFuture<>();
+  private final Map<K, T> results = new LinkedHashMap<>();
+  private final Map<K, Throwable> failures = new LinkedHashMap<>();
+  private final Loop loop;
+  private final Set<K> keys;
+  private final Iterator<K> unsent;
+  private final Function<K, CompletableFuture<T>> call;
+  private int inFlight;
+
+  Batch(Loop loop, Collection<K> keys, Function<K, CompletableFuture<T>> call) {
+    this.loop = loop;
+    this.keys = new LinkedHashSet<>(keys);
+    this.unsent = this.keys.iterator();
+    this.call = call;
+    // This fixes the order of the results, which come in any.
+    this.keys.forEach(key -> results.put(key, null));
+  }
+
+  CompletableFuture<Map<K, T>> start() {
+    advance(null, null, null);
+    return future;
+  }
+
+  private void advance(K ended, T result, Throwable error) {
+    synchronized (this) {
+      if (error != null) {
+        failures.put(ended, Call.cause(error));
+      } else if (ended != null) {
+        results.put(ended, result);
+      }
+      inFlight -= ended == null ? 0 : 1;
+      // Nothing more is sent after a failure, or each window would wait for a whole timeout.
+      while (inFlight < WINDOW && unsent.hasNext() && failures.isEmpty() && !future.isDone()) {
+        K key = unsent.next();
+        inFlight++;
+        CompletableFuture.completedFuture(key).thenCompose(call)
+            .whenComplete((value, failure) -> loop.callBack(() -> advance(key, value, failure)));
+      }
+      if (inFlight > 0) {
+        return;
+      }
+    }
+    if (failures.isEmpty()) {
+      future.complete(Collections.unmodifiableMap(results));
+      return;
+    }
+    var skipped = new HengeException.NotApplied(Code.CANCELLED, "not sent, because another key of the batch has failed");
+    keys.stream().filter(key -> results.get(key) == null).forEach(key -> failures.putIfAbsent(key, skipped));
+    results.keySet().removeAll(failures.keySet());
+    future.completeExceptionally(new HengeException.BatchFailed(failures.values().iterator().next(), results, failures));
+  }
+}

@@ -1,0 +1,286 @@
+package henge;
+
+import static henge.Checks.utf8;
+
+import com.google.protobuf.ByteString;
+import henge.v1.Client.CommandValue;
+import henge.v1.Client.Op;
+import henge.v1.Client.Reply;
+import henge.v1.Client.Request;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The calls on the keys of one bucket. It is immutable and cheap, so a setting for one call is made on the way:
+ * {@code bucket.withQuorum(3).get("k")}. Strings stand for their UTF-8. A future fails with a {@link HengeException}.
+ * Its cancellation ends the retries, and leaves the outcome of a write unknown.
+ */
+public final class Bucket {
+  private static final int OTHER_SITES_MAX = 4;
+
+  private final Cluster cluster;
+  private final Options of;
+
+  Bucket(Cluster cluster, Options options) {
+    this.cluster = cluster;
+    this.of = options;
+  }
+
+  /** The time of a call with all its retries, or of one page or one key of a batch. */
+  public Bucket withTimeout(Duration timeout) {
+    return with(Checks.seconds(timeout, "the timeout"), of.quorum(), of.strict(), of.ttlMs(), of.sites());
+  }
+
+  /** How many replicas must take part. */
+  public Bucket withQuorum(int quorum) {
+    return with(of.timeout(), Options.quorum(quorum), of.strict(), of.ttlMs(), of.sites());
+  }
+
+  /** Whether only the owners of a key count towards the quorum. */
+  public Bucket withStrict(boolean strict) {
+    return with(of.timeout(), of.quorum(), strict, of.ttlMs(), of.sites());
+  }
+
+  /** How long written values last, instead of the bucket's TTL. Zero is forever. */
+  public Bucket withTtl(Duration ttl) {
+    return with(of.timeout(), of.quorum(), of.strict(), Checks.millis(ttl, true, "the TTL"), of.sites());
+  }
+
+  /** Writes wait for so many other sites, and succeed with fewer at their timeout: see the facts of the receipt. */
+  public Bucket withSites(int sites) {
+    Checks.between(sites, 0, OTHER_SITES_MAX, "the number of sites");
+    return with(of.timeout(), of.quorum(), of.strict(), of.ttlMs(), sites);
+  }
+
+  /** Gets and updates merge concurrent values with it. */
+  public Bucket withResolver(Resolver resolver) {
+    return new Bucket(cluster, new Options(of.bucket(), of.timeout(), of.quorum(), of.strict(), of.ttlMs(), of.sites(),
+        resolver));
+  }
+
+  private Bucket with(double timeout, int quorum, boolean strict, Long ttlMs, int sites) {
+    return new Bucket(cluster, new Options(of.bucket(), timeout, quorum, strict, ttlMs, sites, of.resolver()));
+  }
+
+  /** Reads a key. An absent one has no values, but a context. */
+  public CompletableFuture<Read> get(ByteString key) {
+    return run(call -> {
+      var read = call.send(call.request(Op.OP_GET, key)).thenApply(reply -> Read.of(key, reply));
+      return of.resolver() == null ? read
+          : read.thenApplyAsync(found -> found.resolvedBy(of.resolver()), cluster.loop::callBack);
+    });
+  }
+
+  public CompletableFuture<Read> get(String key) {
+    return get(utf8(key));
+  }
+
+  /** Replaces whatever the key holds. */
+  public CompletableFuture<Receipt> put(ByteString key, ByteString value) {
+    return write(call -> Writes.replace(call, call.expiring(Op.OP_PUT, key).setValue(value)));
+  }
+
+  public CompletableFuture<Receipt> put(String key, ByteString value) {
+    return put(utf8(key), value);
+  }
+
+  public CompletableFuture<Receipt> put(String key, String value) {
+    return put(utf8(key), utf8(value));
+  }
+
+  /** Replaces only the values that the context covers. An empty one covers none, so the value becomes a sibling. */
+  public CompletableFuture<Receipt> put(ByteString key, ByteString value, ByteString context) {
+    return write(call -> call.send(call.expiring(Op.OP_PUT, key).setValue(value).setContext(context)));
+  }
+
+  public CompletableFuture<Receipt> put(String key, ByteString value, ByteString context) {
+    return put(utf8(key), value, context);
+  }
+
+  /** Writes only if the condition holds, and otherwise fails with {@link HengeException.ConditionFailed}. */
+  public CompletableFuture<Receipt> putIf(ByteString key, ByteString value, Condition condition) {
+    Op op = condition.fields.getIfUnchanged() ? Op.OP_PUT : Op.OP_SET;
+    return write(call -> call.send(conditional(call.expiring(op, key).setValue(value), condition)));
+  }
+
+  public CompletableFuture<Receipt> putIf(String key, ByteString value, Condition condition) {
+    return putIf(utf8(key), value, condition);
+  }
+
+  /** Deletes whatever the key holds. */
+  public CompletableFuture<Receipt> delete(ByteString key) {
+    return write(call -> Writes.replace(call, call.request(Op.OP_DELETE, key)));
+  }
+
+  public CompletableFuture<Receipt> delete(String key) {
+    return delete(utf8(key));
+  }
+
+  /** Deletes only the values that the context covers. */
+  public CompletableFuture<Receipt> delete(ByteString key, ByteString context) {
+    return write(call -> call.send(call.request(Op.OP_DELETE, key).setContext(covering(context))));
+  }
+
+  public CompletableFuture<Receipt> delete(String key, ByteString context) {
+    return delete(utf8(key), context);
+  }
+
+  /** As {@link #putIf}, for a delete. */
+  public CompletableFuture<Receipt> deleteIf(ByteString key, Condition condition) {
+    Op op = condition.fields.getIfUnchanged() ? Op.OP_DELETE : Op.OP_DELETE_IF;
+    return write(call -> call.send(conditional(call.request(op, key), condition)));
+  }
+
+  public CompletableFuture<Receipt> deleteIf(String key, Condition condition) {
+    return deleteIf(utf8(key), condition);
+  }
+
+  /**
+   * Reads the key, and writes what the function returns for it. If somebody writes in between, it starts again, so the
+   * function may run several times. The value keeps its expiry, unless {@link #withTtl} gives another.
+   */
+  public CompletableFuture<Receipt> update(ByteString key, Function<Read, Edit> function) {
+    return run(call -> new Update(call, key, function).read());
+  }
+
+  public CompletableFuture<Receipt> update(String key, Function<Read, Edit> function) {
+    return update(utf8(key), function);
+  }
+
+  /** Lets the values last for the TTL from now, and forever if it is zero. It fails with NOT_FOUND if there is none. */
+  public CompletableFuture<Receipt> touch(ByteString key, Duration ttl) {
+    return write(call -> call.send(ttl.isZero() ? call.request(Op.OP_PERSIST, key)
+        : call.request(Op.OP_TOUCH, key).setTtlMs(Checks.millis(ttl, true, "the TTL"))));
+  }
+
+  public CompletableFuture<Receipt> touch(String key, Duration ttl) {
+    return touch(utf8(key), ttl);
+  }
+
+  /** Adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new counter gets the TTL. */
+  public CompletableFuture<Long> increment(ByteString key, long delta) {
+    return run(call -> {
+      call.refuseSites("an increment");
+      return call.send(call.expiring(Op.OP_INCREMENT, key).setDelta(delta)).thenApply(Reply::getNumber);
+    });
+  }
+
+  public CompletableFuture<Long> increment(String key, long delta) {
+    return increment(utf8(key), delta);
+  }
+
+  /** Makes a call for each key, 256 at a time. The first failure ends it with {@link HengeException.BatchFailed}. */
+  public <K, T> CompletableFuture<Map<K, T>> batch(Collection<K> keys, Function<K, CompletableFuture<T>> call) {
+    keys.forEach(key -> Objects.requireNonNull(key, "key"));
+    return new Batch<>(cluster.loop, keys, call).start();
+  }
+
+  public CompletableFuture<Map<String, Read>> getMany(Collection<String> keys) {
+    return batch(keys, this::get);
+  }
+
+  public CompletableFuture<Map<String, Receipt>> putMany(Map<String, ByteString> items) {
+    Map<String, ByteString> values = Map.copyOf(items);
+    return batch(items.keySet(), key -> put(key, values.get(key)));
+  }
+
+  public CompletableFuture<Map<String, Receipt>> deleteMany(Collection<String> keys) {
+    return batch(keys, this::delete);
+  }
+
+  public CompletableFuture<Page> page(Scan scan) {
+    return run(call -> new Pages(call, scan).start());
+  }
+
+  public CompletableFuture<Page> page(Range range) {
+    return run(call -> new Pages(call, range).start());
+  }
+
+  /** The stream blocks for each page as it needs it, and throws if one fails. */
+  public Stream<Read> scan(Scan scan) {
+    return items(scan.request.getCursor(), cursor -> Call.await(page(scan.after(cursor))));
+  }
+
+  /** As {@link #scan}, for a range. */
+  public Stream<Read> range(Range range) {
+    var missing = new AtomicInteger(range.request.getLimit());
+    return items(range.request.getCursor(), cursor -> {
+      Page page = Call.await(page((missing.get() > 0 ? range.limit(missing.get()) : range).after(cursor)));
+      boolean full = missing.get() > 0 && missing.addAndGet(-page.items().size()) <= 0;
+      return new Page(page.items(), page.cursor(), page.done() || full);
+    });
+  }
+
+  /**
+   * Takes a lock in a linearizable bucket. Once the wait is over, it fails with {@link HengeException.ConditionFailed}.
+   *
+   * @param value what gets and watches of the key show, such as the winner of an election
+   * @param ttl how long the lock outlives a holder that has died
+   */
+  public CompletableFuture<Lock> lock(ByteString key, ByteString value, Duration ttl, Duration wait) {
+    return run(call -> Lock.acquire(call, key, value, Checks.seconds(ttl, "the TTL"),
+        Checks.millis(wait, true, "the wait") / 1e3));
+  }
+
+  public CompletableFuture<Lock> lock(String key, Duration ttl, Duration wait) {
+    return lock(utf8(key), ByteString.EMPTY, ttl, wait);
+  }
+
+  /** Watches a key. The future completes once the listener has seen its present state, if it has a value. */
+  public CompletableFuture<Watch> watch(ByteString key, Consumer<Watch.Change> listener) {
+    return run(call -> new Watch(call, key, false, listener).open());
+  }
+
+  public CompletableFuture<Watch> watch(String key, Consumer<Watch.Change> listener) {
+    return watch(utf8(key), listener);
+  }
+
+  /** As {@link #watch}, for all keys that begin with the prefix. */
+  public CompletableFuture<Watch> watchPrefix(ByteString prefix, Consumer<Watch.Change> listener) {
+    return run(call -> new Watch(call, prefix, true, listener).open());
+  }
+
+  public CompletableFuture<Watch> watchPrefix(String prefix, Consumer<Watch.Change> listener) {
+    return watchPrefix(utf8(prefix), listener);
+  }
+
+  /** Runs one Redis command that doesn't block. For more than that, use a Redis client. */
+  public CompletableFuture<CommandValue> execute(String... words) {
+    return run(call -> new Command(call, Arrays.stream(words).map(Checks::utf8).toList()).start());
+  }
+
+  private <T> CompletableFuture<T> run(Function<Call, CompletableFuture<T>> body) {
+    return Call.run(cluster, of, body);
+  }
+
+  private CompletableFuture<Receipt> write(Function<Call, CompletableFuture<Reply>> body) {
+    return run(call -> body.apply(call).thenApply(Receipt::of));
+  }
+
+  private static Request.Builder conditional(Request.Builder write, Condition condition) {
+    write.mergeFrom(condition.fields);
+    return write.getIfUnchanged() ? write.setContext(covering(write.getContext())) : write;
+  }
+
+  /** A node would take an empty context for the wish to delete all values. */
+  private static ByteString covering(ByteString context) {
+    if (context.isEmpty()) {
+      throw Checks.invalid("this context covers no value: read the key, and pass that context");
+    }
+    return context;
+  }
+
+  private static Stream<Read> items(ByteString cursor, Function<ByteString, Page> fetch) {
+    return Stream.iterate(new Page(List.of(), cursor, false), Objects::nonNull,
+        page -> page.done() ? null : fetch.apply(page.cursor())).flatMap(page -> page.items().stream());
+  }
+}

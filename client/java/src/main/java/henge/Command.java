@@ -1,0 +1,55 @@
+package henge;
+
+import com.google.protobuf.ByteString;
+import henge.Failure.Cause;
+import henge.Health.Pace;
+import henge.v1.Client.CommandValue;
+import henge.v1.Client.ExecuteReply;
+import henge.v1.Client.ExecuteRequest;
+import henge.v1.Client.Outcome;
+import henge.v1.KvGrpc;
+import io.grpc.Status.Code;
+import java.util.List;
+
+/** One Redis command. It has no op id, so after a lost reply it is marked as a retry, which only runs if it reads. */
+final class Command extends Attempts<CommandValue> {
+  private final ExecuteRequest.Builder request;
+
+  /** Most commands name their key first, and a wrong guess costs one hop. */
+  Command(Call call, List<ByteString> words) {
+    super(call, words.size() > 1 ? words.get(1) : null, Pace.FIXED);
+    call.refuseSites("a Redis command");
+    request = ExecuteRequest.newBuilder().setBucket(call.options().bucket())
+        .addCommands(ExecuteRequest.Command.newBuilder().addAllWords(words));
+  }
+
+  @Override
+  void ask(Link link) {
+    double time = call.left();
+    request.setRetry(doubt != null).setBudgetUs(budgetUs(time));
+    link.ask(KvGrpc.getExecuteMethod(), request.build(), time, reply -> onReply(link, reply), failure -> {
+      if (failure.cause() == Cause.SILENT) {
+        link.health.noteSilence(Math.min(time, cluster.settings.failoverTimeout()));
+      }
+      doubt = failure;
+      retry(failure);
+    });
+  }
+
+  private void onReply(Link link, ExecuteReply reply) {
+    link.health.noteServed();
+    link.noteVersion(reply.getStateVersion());
+    Code code = Failure.code(reply.getCode());
+    if (code == Code.OK && reply.getResults(0).getKind() == CommandValue.Kind.KIND_ERROR) {
+      result.completeExceptionally(new HengeException.CommandFailed(reply.getResults(0).getText().toStringUtf8()));
+    } else if (code == Code.OK) {
+      succeed(reply.getResults(0));
+    } else if (reply.getOutcome() != Outcome.OUTCOME_NOT_APPLIED) {
+      result.completeExceptionally(new HengeException.OutcomeUnknown(code, reply.getMessage()));
+    } else if (code == Code.ABORTED && doubt != null) {
+      giveUp(doubt);
+    } else {
+      retry(Failure.refused(cluster.codeOfRefusal(code, reply.getStateVersion()), reply.getMessage()));
+    }
+  }
+}

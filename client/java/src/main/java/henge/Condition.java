@@ -1,0 +1,36 @@
+package henge;
+
+import static henge.v1.Client.Condition.CONDITION_ABSENT;
+import static henge.v1.Client.Condition.CONDITION_VALUE;
+import static henge.v1.Client.Condition.CONDITION_VERSION;
+
+import com.google.protobuf.ByteString;
+import henge.v1.Client.Request;
+
+/** What must hold for a conditional write. All but {@link #unchanged} need a linearizable bucket. */
+public final class Condition {
+  final Request fields;
+
+  private Condition(Request.Builder fields) {
+    this.fields = fields.build();
+  }
+
+  /** Nobody has written the key since the read that returned this context. */
+  public static Condition unchanged(ByteString context) {
+    return new Condition(Request.newBuilder().setContext(context).setIfUnchanged(true));
+  }
+
+  public static Condition absent() {
+    return version(0);
+  }
+
+  /** The key has this version. That of an absent key is 0. */
+  public static Condition version(long version) {
+    return new Condition(Request.newBuilder().setCondition(version == 0 ? CONDITION_ABSENT : CONDITION_VERSION)
+        .setVersion(version));
+  }
+
+  public static Condition value(ByteString value) {
+    return new Condition(Request.newBuilder().setCondition(CONDITION_VALUE).setExpected(value));
+  }
+}

@@ -1,0 +1,24 @@
+package henge;
+
+import com.google.protobuf.ByteString;
+import java.util.Objects;
+
+/** What the function of an update wants done with the key. */
+public final class Edit {
+  public static final Edit DELETE = new Edit(null);
+  public static final Edit KEEP = new Edit(null);
+
+  final ByteString value;
+
+  private Edit(ByteString value) {
+    this.value = value;
+  }
+
+  public static Edit put(ByteString value) {
+    return new Edit(Objects.requireNonNull(value, "value"));
+  }
+
+  public static Edit put(String value) {
+    return put(Checks.utf8(value));
+  }
+}

@@ -1,0 +1,62 @@
+package henge;
+
+/** What the calls on one connection have learned about its node. */
+final class Health {
+  /** The kind of latency by which a call may pass over a slow node. FIXED keeps to the first owner. */
+  enum Pace { READ, WRITE, FIXED }
+
+  static final double TRIAL_INTERVAL_S = 1;
+  private static final double TRIAL_S = 0.1;
+  private static final double AVOID_S = 0.1;
+  private static final int FAILURES_TO_SUSPECT = 3;
+  private static final double ROUND_TRIP_MAX_S = 0.5;
+
+  double servedAt = Double.NEGATIVE_INFINITY;
+  double avoidUntil;
+  boolean suspect;
+  double greetingTook;
+  private final Latency reads = new Latency();
+  private final Latency writes = new Latency();
+  private int failures;
+
+  Latency latency(Pace pace) {
+    return pace == Pace.READ ? reads : writes;
+  }
+
+  /** Answers beyond the bound are late because of the node's work, not its distance. */
+  double roundTrip() {
+    double known = Math.min(reads.shortest, writes.shortest);
+    known = known > 0 ? known : Math.max(reads.shortest, writes.shortest);
+    return Math.min(known > 0 ? known : greetingTook, ROUND_TRIP_MAX_S);
+  }
+
+  /** A suspect node gets little time, since the call only finds out whether it is back. */
+  double patience(double usual) {
+    return suspect ? Math.min(usual, TRIAL_S + roundTrip()) : usual;
+  }
+
+  void noteServed() {
+    servedAt = Loop.now();
+    failures = 0;
+    avoidUntil = suspect ? 0 : avoidUntil;
+    suspect = false;
+  }
+
+  void noteRefusal() {
+    avoidUntil = Math.max(avoidUntil, Loop.now() + AVOID_S);
+  }
+
+  /** One call may fail because of its own key, so only several count. */
+  void noteFailure(double timeout) {
+    if (++failures >= FAILURES_TO_SUSPECT) {
+      noteSilence(timeout);
+    }
+  }
+
+  void noteSilence(double timeout) {
+    if (servedAt + timeout <= Loop.now()) {
+      suspect = true;
+      avoidUntil = Loop.now() + TRIAL_INTERVAL_S;
+    }
+  }
+}

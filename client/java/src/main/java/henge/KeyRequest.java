@@ -1,0 +1,178 @@
+package henge;
+
+import henge.Failure.Cause;
+import henge.Health.Pace;
+import henge.HengeException.ConditionFailed;
+import henge.HengeException.NotApplied;
+import henge.HengeException.OutcomeUnknown;
+import henge.v1.AdminOuterClass.RingBucket;
+import henge.v1.Client.Facts;
+import henge.v1.Client.Op;
+import henge.v1.Client.Outcome;
+import henge.v1.Client.Reply;
+import henge.v1.Client.Request;
+import io.grpc.Status.Code;
+import java.security.SecureRandom;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** A request for one key on the Session stream. */
+final class KeyRequest extends Attempts<Reply> {
+  /** ThreadLocalRandom is seeded by the clock, so by itself it might repeat the op ids of another process. */
+  private static final long PROCESS_ID = new SecureRandom().nextLong();
+  private static final int IN_FLIGHT_MAX = 65_536;
+  private static final int SMOOTHING = 8;
+  private static final int VALID_USUAL_ANSWERS = 4;
+  private static final double VALID_MIN_S = 0.02;
+  private static final double VALID_MAX_S = 0.5;
+  private static final double VALID_PER_CALL_AHEAD_S = 0.001;
+  private static final double VALID_PER_BYTE_S = 1e-6;
+
+  private final Request.Builder request;
+  private final boolean writes;
+  private final boolean ofLock;
+  private final boolean givesWay;
+  private final double begun = Loop.now();
+  private Link link;
+  private Future<?> timer;
+  private double sent;
+  private double due;
+  private double patience;
+
+  /** A read that gives way ends at once if no owner is in reach. */
+  KeyRequest(Call call, Request.Builder request, boolean givesWay) {
+    super(call, request.getKey(), request.getOp() == Op.OP_GET ? Pace.READ
+        : request.getIfUnchanged() || call.options().sites() > 0 || request.getHolder() != 0 ? Pace.FIXED : Pace.WRITE);
+    Checks.sizes(request.getKey(), request.getValue(), request.getContext(), request.getExpected());
+    this.request = request;
+    this.givesWay = givesWay;
+    writes = request.getOp() != Op.OP_GET;
+    ofLock = request.getHolder() != 0;
+    if (writes) {
+      var random = ThreadLocalRandom.current();
+      request.setOpIdHigh(PROCESS_ID ^ random.nextLong()).setOpIdLow(random.nextLong())
+          .setSites(ofLock ? 0 : call.options().sites());
+    }
+    // An endpoint may be an owner under another name, so the conditional writes of a key keep to one there, too.
+    spread = request.getIfUnchanged() ? request.getKey().hashCode() : spread;
+  }
+
+  @Override
+  void ask(Link chosen) {
+    link = chosen;
+    if (link.waiting.size() >= IN_FLIGHT_MAX && !ofLock) {
+      giveUp(new Failure(Cause.UNSENT, Code.RESOURCE_EXHAUSTED, IN_FLIGHT_MAX + " calls are in flight at "
+          + link.address + ": start fewer at once, or use a batch"));
+      return;
+    }
+    sent = Loop.now();
+    patience = stretched(link.health.patience(cluster.settings.failoverTimeout()));
+    // A node that waits for other sites is not slow, and another one would have to wait for them, too.
+    double until = request.getSites() > 0 ? call.deadline() : Math.min(sent + patience, call.deadline());
+    due = request.getReplace() ? Math.min(until, sent + validity()) : until;
+    request.setBudgetUs(budgetUs(call.deadline() - sent)).setAsksOthers(cluster.hasOther(link));
+    if (writes) {
+      request.setValidUntilUs(Math.max((long) (link.nodeTime(due) * 1e6), 1));
+    }
+    if (doubt != null) {
+      request.setRetry(true).setRetryAgeUs((long) ((due - begun) * 1e6) + 1);
+    }
+    timer = cluster.loop.schedule(until - sent, this::onTimer);
+    link.send(request, this);
+  }
+
+  /** For how long the node may begin a replacing write. A retry after a lost connection waits that long. */
+  private double validity() {
+    if (count > 1 || link.usualReplace == 0) {
+      return stretched(VALID_MAX_S);
+    }
+    double waiting = Math.max(VALID_USUAL_ANSWERS * link.usualReplace, VALID_PER_CALL_AHEAD_S * link.waiting.size());
+    return Math.min(Math.max(waiting, VALID_MIN_S) + VALID_PER_BYTE_S * request.getValue().size(), VALID_MAX_S);
+  }
+
+  private void onTimer() {
+    double now = Loop.now();
+    // While other calls succeed there, this one is slow, not the node.
+    double until = Math.min((cluster.hasOther(link) ? link.health.servedAt : now) + patience, call.deadline());
+    if (until > now) {
+      timer = cluster.loop.schedule(until - now, this::onTimer);
+      return;
+    }
+    link.forget(request.getId());
+    boolean hadTime = call.deadline() - sent >= 2 * roundTrip;
+    if (hadTime) {
+      link.health.noteSilence(patience);
+    }
+    fail(new Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, "no answer from " + link.address + " in time"
+        + (hadTime ? "" : ", since its answers take longer: give the call a longer timeout")));
+  }
+
+  void onLost(Failure failure) {
+    timer.cancel(false);
+    RingBucket bucket = call.bucket();
+    boolean mayUndoLaterWrites = writes && !ofLock && failure.mayHaveRun() && (request.getReplace()
+        || request.getOp() == Op.OP_TOUCH || request.getOp() == Op.OP_PERSIST || bucket == null
+        || !bucket.getConflict().equals("siblings"));
+    fail(new Failure(failure.cause(), failure.code(), failure.message(), 0,
+        mayUndoLaterWrites ? Math.max(due - Loop.now(), 0) : 0));
+  }
+
+  void onReply(Reply reply) {
+    timer.cancel(false);
+    double now = Loop.now();
+    if (request.getReplace() && request.getSites() == 0) {
+      link.usualReplace += (now - sent - link.usualReplace) / (link.usualReplace == 0 ? 1 : SMOOTHING);
+    }
+    Code code = Failure.code(reply.getCode());
+    Facts facts = reply.getFacts();
+    boolean notApplied = reply.getOutcome() == Outcome.OUTCOME_NOT_APPLIED;
+    if (code == Code.OK || (code == Code.NOT_FOUND && !writes && !notApplied)) {
+      link.health.noteServed();
+      if (pace != Pace.FIXED) {
+        link.health.latency(pace).noteAnswer(now - sent, now);
+      }
+      succeed(reply);
+    } else if ((writes && facts.getNeeded() > 0 && (facts.getLinearizable() || facts.getTyped()))
+        || (code == Code.ABORTED && notApplied)) {
+      // A sequencer speaks for all attempts, and so does a node that finds the key changed.
+      link.health.noteServed();
+      result.completeExceptionally(verdict(reply));
+    } else if (givesWay && facts.getWithoutOwner()) {
+      giveUp(Failure.refused(code, reply.getMessage()));
+    } else {
+      // A node that has sought no quorum calls a retry unknown only because of the earlier attempt.
+      judge(reply, writes ? notApplied || (request.getRetry() && facts.getNeeded() == 0) : facts.getNeeded() == 0);
+    }
+  }
+
+  static HengeException verdict(Reply reply) {
+    Code code = Failure.code(reply.getCode());
+    if (reply.getOutcome() != Outcome.OUTCOME_NOT_APPLIED) {
+      return new OutcomeUnknown(code, reply.getMessage());
+    }
+    return code != Code.ABORTED ? new NotApplied(code, reply.getMessage()) : new ConditionFailed(reply.getMessage(),
+        reply.getValuesCount() == 0 ? null : reply.getValues(0), reply.getVersion());
+  }
+
+  private void judge(Reply reply, boolean refused) {
+    Code code = Failure.code(reply.getCode());
+    code = refused ? cluster.codeOfRefusal(code, reply.getFacts().getStateVersion()) : code;
+    // The first attempt of a replacing write has so little time that a healthy node may miss it.
+    boolean hurried = request.getReplace() && count == 1 && code == Code.DEADLINE_EXCEEDED;
+    if (refused && reply.getBusyKey()) {
+      tried.clear(); // Another node would wait for the same lease.
+    } else if (refused && Failure.isTransient(code) && !hurried) {
+      link.health.noteRefusal();
+    } else if (!refused && Failure.isTransient(code)) {
+      link.health.noteFailure(cluster.settings.failoverTimeout());
+    }
+    // A refusal for lost data means that only this node's copy is damaged.
+    fail(new Failure(refused ? Cause.REFUSED : Cause.FAILED, refused && code == Code.DATA_LOSS ? Code.UNAVAILABLE
+        : code, reply.getMessage(), reply.getRetryAfterMs() / 1e3, 0));
+  }
+
+  private void fail(Failure failure) {
+    doubt = writes && failure.mayHaveRun() ? failure : doubt;
+    retry(failure);
+  }
+}

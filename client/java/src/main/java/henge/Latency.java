@@ -1,0 +1,62 @@
+package henge;
+
+/**
+ * The recent latency of one kind of call at one node, by the rules of all SDKs. It is the shortest of the last one or
+ * two windows, so a slow key doesn't count, and one quick answer clears a node.
+ */
+final class Latency {
+  private static final double WINDOW_S = 0.4;
+  private static final int WINDOW_ANSWERS_MIN = 2;
+  private static final double MARGIN_S = 0.005;
+  private static final int USUAL_PARTS = 8;
+  private static final int OUTLIER_FACTOR = 4;
+  private static final double MEMORY_S = 60;
+  private static final int CALLS_PER_TRIAL = 32;
+  private static final int LATENCIES_PER_TRIAL = 10;
+  private static final double TRIAL_PAUSE_MAX_S = 2;
+
+  double shortest;
+  private double usual;
+  private double previousMin;
+  private double windowMin;
+  private double windowBegan;
+  private int windowAnswers;
+  private double answeredAt = Double.NEGATIVE_INFINITY;
+  private double triedAt = Double.NEGATIVE_INFINITY;
+  private int avoided;
+
+  void noteAnswer(double took, double now) {
+    usual = usual == 0 ? took : usual + (Math.min(took, OUTLIER_FACTOR * usual + MARGIN_S) - usual) / USUAL_PARTS;
+    if (windowAnswers++ == 0) {
+      windowBegan = now - took;
+      windowMin = took;
+    }
+    windowMin = Math.min(windowMin, took);
+    if (windowAnswers >= WINDOW_ANSWERS_MIN && now - windowBegan >= WINDOW_S) {
+      previousMin = windowMin;
+      windowAnswers = 0;
+    }
+    shortest = Math.min(previousMin, windowMin);
+    answeredAt = now;
+  }
+
+  /** Whether no node can be much quicker. */
+  boolean isQuick() {
+    return shortest <= MARGIN_S;
+  }
+
+  /** A node of which nothing recent is known counts as quick, so that calls find out. */
+  boolean isMuchSlowerThan(Latency other, double now) {
+    return shortest > 2 * (now - other.answeredAt < MEMORY_S ? Math.max(other.usual, other.shortest) : 0) + MARGIN_S;
+  }
+
+  /** Counts a call that would avoid this node. If true, it goes here to find out whether the node is quick again. */
+  boolean takeTrial(double now) {
+    if (++avoided < CALLS_PER_TRIAL || now - triedAt < Math.min(LATENCIES_PER_TRIAL * shortest, TRIAL_PAUSE_MAX_S)) {
+      return false;
+    }
+    avoided = 0;
+    triedAt = now;
+    return true;
+  }
+}

@@ -1,0 +1,86 @@
+package henge;
+
+import com.google.protobuf.ByteString;
+import henge.Failure.Cause;
+import henge.Health.Pace;
+import henge.v1.Client.Facts;
+import henge.v1.Client.RangeRequest;
+import henge.v1.Client.ScanEntry;
+import henge.v1.Client.ScanPageRequest;
+import henge.v1.KvGrpc;
+import io.grpc.Status.Code;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The request for one page of a scan or a range. Both only read, so any failure may go to the next node. */
+final class Pages extends Attempts<Page> {
+  private final ScanPageRequest.Builder scan;
+  private final RangeRequest.Builder range;
+
+  Pages(Call call, Scan wanted) {
+    super(call, null, Pace.FIXED);
+    range = null;
+    scan = wanted.request.toBuilder().setBucket(call.options().bucket()).setStrict(call.options().strict());
+    if (call.options().quorum() > 0) {
+      scan.setQuorum(call.options().quorum());
+    }
+  }
+
+  Pages(Call call, Range wanted) {
+    super(call, wanted.request.getPrefix(), Pace.READ);
+    scan = null;
+    range = wanted.request.toBuilder().setBucket(call.options().bucket()).setMode(call.options().mode());
+    if (call.options().quorum() > 0) {
+      range.setQuorum(call.options().quorum());
+    }
+  }
+
+  @Override
+  void ask(Link link) {
+    boolean others = cluster.hasOther(link);
+    double sent = Loop.now();
+    // The node returns what it has by the end of its budget, so a short one loses no work.
+    double time = !others ? call.left()
+        : Math.min(call.left(), stretched(link.health.patience(2 * cluster.settings.failoverTimeout())));
+    Consumer<Failure> onFailure = failure -> {
+      if (failure.cause() == Cause.SILENT) {
+        link.health.noteSilence(time);
+      }
+      retry(failure.code() == Code.UNIMPLEMENTED ? tooOld("ranges") : failure);
+    };
+    if (scan != null) {
+      link.ask(KvGrpc.getScanMethod(), scan.setAsksOthers(others).setBudgetUs(budgetUs(time)).build(), time, page -> {
+        if (page.getCode() == 0 && scan.getParts() > 1 && page.getParts() != scan.getParts()) {
+          giveUp(tooOld("parallel scans"));
+        } else if (isServed(link, page.getCode(), page.getMessage())) {
+          take(page.getEntriesList(), page.getNowMs(), Facts.getDefaultInstance(), page.getCursor(), page.getDone());
+        }
+      }, onFailure);
+      return;
+    }
+    link.ask(KvGrpc.getRangeMethod(), range.setAsksOthers(others).setBudgetUs(budgetUs(time)).build(), time, page -> {
+      link.noteVersion(page.getFacts().getStateVersion());
+      if (isServed(link, page.getCode(), page.getMessage())) {
+        link.health.latency(pace).noteAnswer(Loop.now() - sent, Loop.now());
+        take(page.getEntriesList(), page.getNowMs(), page.getFacts(), page.getCursor(), page.getDone());
+      }
+    }, onFailure);
+  }
+
+  private static Failure tooOld(String feature) {
+    return Failure.refused(Code.UNIMPLEMENTED, "a node is of a release without " + feature + ": upgrade to 0.6");
+  }
+
+  private boolean isServed(Link link, int code, String message) {
+    link.health.noteServed();
+    if (code != 0) {
+      retry(Failure.refused(call.codeWithoutVersion(Failure.code(code), count), message));
+    }
+    return code == 0;
+  }
+
+  private void take(List<ScanEntry> entries, long nowMs, Facts facts, ByteString cursor, boolean done) {
+    succeed(new Page(entries.stream().map(one -> new Read(one.getKey(), one.getValuesList(), one.getContext(),
+        one.getVersion(), one.getExpiresAtMsList(), nowMs, one.getType(), facts)).toList(), cursor, done));
+  }
+}

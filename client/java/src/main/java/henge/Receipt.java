@@ -1,0 +1,19 @@
+package henge;
+
+import com.google.protobuf.ByteString;
+import henge.v1.Client.Facts;
+import henge.v1.Client.Reply;
+
+/**
+ * The result of a write that the quorum has on disk.
+ *
+ * @param context for the next write: it covers this one, and no value that was not read
+ * @param siblings how many values the key has now
+ * @param facts which nodes and how many other sites have the write
+ * @param written false if the function of an update has returned {@link Edit#KEEP}
+ */
+public record Receipt(ByteString context, int siblings, long version, Facts facts, boolean written) {
+  static Receipt of(Reply reply) {
+    return new Receipt(reply.getContext(), reply.getSiblings(), reply.getVersion(), reply.getFacts(), true);
+  }
+}

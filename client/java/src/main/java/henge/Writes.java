@@ -1,0 +1,67 @@
+package henge;
+
+import henge.HengeException.NotApplied;
+import henge.v1.AdminOuterClass.RingBucket;
+import henge.v1.Client.Op;
+import henge.v1.Client.Reply;
+import henge.v1.Client.Request;
+import io.grpc.Status.Code;
+import java.util.concurrent.CompletableFuture;
+
+/** A put or a delete that replaces whatever the key holds. */
+final class Writes {
+  private static final double REREAD_PAUSE_MAX_S = 0.025;
+
+  private Writes() {}
+
+  static CompletableFuture<Reply> replace(Call call, Request.Builder write) {
+    RingBucket bucket = call.bucket();
+    if (bucket != null && !bucket.getKind().equals("versioned")) {
+      return set(call, write);
+    }
+    return call.cluster().ring.reply.getReplacingWrites() ? call.send(write.setReplace(true)) : readFirst(call, write);
+  }
+
+  /** With a context, it would be a compare-and-set in these buckets. */
+  private static CompletableFuture<Reply> set(Call call, Request.Builder write) {
+    return call.send(write.getOp() == Op.OP_PUT ? write.setOp(Op.OP_SET) : write);
+  }
+
+  /** Before cluster version 0.6 the client reads what it replaces. */
+  private static CompletableFuture<Reply> readFirst(Call call, Request.Builder write) {
+    boolean puts = write.getOp() == Op.OP_PUT;
+    return read(call, write, !call.isStrict() && call.options().quorum() == 1).thenCompose(seen -> {
+      if (seen.getFacts().getLinearizable() || seen.getFacts().getTyped()) {
+        return set(call, write);
+      }
+      if (seen.getFacts().getWithoutOwner() && !puts) {
+        throw new NotApplied(Code.UNAVAILABLE,
+            "no owner of the key answers, and their values would come back after a delete: try again");
+      }
+      return call.send(write.clone().setContext(seen.getContext())).exceptionallyCompose(error -> {
+        // Other writers may have filled the record with versions since the read.
+        boolean again = puts && Call.refusal(error) == Code.FAILED_PRECONDITION && call.left() > 2 * REREAD_PAUSE_MAX_S;
+        return !again ? CompletableFuture.failedFuture(error)
+            : call.cluster().loop.sleep(Math.random() * REREAD_PAUSE_MAX_S).thenCompose(woken -> readFirst(call, write));
+      });
+    });
+  }
+
+  /** Reads with the bucket's quorum, and then with 1 if that may follow. A sloppy put goes on without any reply. */
+  private static CompletableFuture<Reply> read(Call call, Request.Builder write, boolean oneMayFollow) {
+    boolean mayBeBlind = write.getOp() == Op.OP_PUT && !call.isStrict();
+    Request.Builder get = call.request(Op.OP_GET, write.getKey());
+    if (oneMayFollow || call.isStrict() || call.options().quorum() != 1) {
+      get.clearQuorum();
+    }
+    double time = oneMayFollow ? Math.min(call.left() / 2, call.cluster().settings.failoverTimeout())
+        : call.left() / (mayBeBlind ? 2 : 1);
+    return new KeyRequest(call.within(time), get, mayBeBlind).start().exceptionallyCompose(error -> {
+      Code code = Call.refusal(error);
+      if ((code != Code.UNAVAILABLE && code != Code.DEADLINE_EXCEEDED) || !(oneMayFollow || mayBeBlind)) {
+        return CompletableFuture.failedFuture(error);
+      }
+      return oneMayFollow ? read(call, write, false) : CompletableFuture.completedFuture(Reply.getDefaultInstance());
+    });
+  }
+}
