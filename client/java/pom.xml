@@ -125,6 +125,7 @@
       <id>cluster</id>
       <properties>
         <skipTests>false</skipTests>
+        <failIfNoTests>true</failIfNoTests>
       </properties>
     </profile>
   </profiles>

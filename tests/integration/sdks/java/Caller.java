@@ -96,8 +96,8 @@ public final class Caller {
       case "put-if-unchanged" -> bucket.get(key)
           .thenCompose(read -> bucket.putIf(key, TWO, Condition.unchanged(read.context())));
       case "append" -> bucket.update(key, read -> Edit.put(read.text().orElseThrow() + "+"));
-      case "add" -> bucket.withResolver(carts -> union(carts.stream())).update(key.split("=")[0], cart ->
-          Edit.put(union(Stream.concat(cart.values().stream(), Stream.of(ByteString.copyFromUtf8(key.split("=")[1]))))));
+      case "add" -> bucket.withResolver(carts -> union(carts.stream())).update(key.split("=")[0], cart -> Edit.put(
+          union(Stream.concat(cart.values().stream(), Stream.of(ByteString.copyFromUtf8(key.split("=")[1]))))));
       default -> bucket.execute(name, key);
     };
   }
@@ -110,8 +110,9 @@ public final class Caller {
   private String close(Duration time) throws InterruptedException {
     client.close();
     long deadline = System.nanoTime() + time.toNanos();
-    for (Thread thread : newThreads()) {
-      thread.join(Math.max(Duration.ofNanos(deadline - System.nanoTime()).toMillis(), 1));
+    // Netty starts a last thread as its event loop ends, so one list of them is not enough.
+    for (var left = newThreads(); !left.isEmpty() && deadline - System.nanoTime() > 0; left = newThreads()) {
+      left.get(0).join(Math.max(Duration.ofNanos(deadline - System.nanoTime()).toMillis(), 1));
     }
     return newThreads().isEmpty() ? "ok" : newThreads().toString();
   }
@@ -122,7 +123,8 @@ public final class Caller {
 
   private static String bench(Bucket bucket, boolean puts, String prefix, Duration time) throws InterruptedException {
     ByteString value = ByteString.copyFrom(new byte[BENCH_VALUE_BYTES]);
-    List<ByteString> keys = IntStream.range(0, BENCH_KEYS).mapToObj(at -> ByteString.copyFromUtf8(prefix + at)).toList();
+    List<ByteString> keys = IntStream.range(0, BENCH_KEYS).mapToObj(at -> ByteString.copyFromUtf8(prefix + at))
+        .toList();
     var bench = new Bench(keys, key -> puts ? bucket.put(key, value) : bucket.get(key),
         System.nanoTime() + time.toNanos(), new LongAdder(), new CountDownLatch(BENCH_CALLS));
     for (int lane = 0; lane < BENCH_CALLS; lane++) {

@@ -61,9 +61,10 @@ final class Batch<K, T> {
       future.complete(Collections.unmodifiableMap(results));
       return;
     }
-    var skipped = new HengeException.NotApplied(Code.CANCELLED, "not sent, because another key of the batch has failed");
+    var skipped = new HengeException.NotApplied(Code.CANCELLED, "not sent, because another key has failed");
     keys.stream().filter(key -> results.get(key) == null).forEach(key -> failures.putIfAbsent(key, skipped));
     results.keySet().removeAll(failures.keySet());
-    future.completeExceptionally(new HengeException.BatchFailed(failures.values().iterator().next(), results, failures));
+    Throwable first = failures.values().iterator().next();
+    future.completeExceptionally(new HengeException.BatchFailed(first, results, failures));
   }
 }

@@ -182,10 +182,11 @@ public final class Lock implements AutoCloseable {
         token = reply.getVersion();
         confirmed = asked;
         renewAt(asked + ttl / 3);
-        succeed(Lock.this);
+        // After succeed(), a future that is done would no longer mean that the application has given up.
         if (call.future().isDone()) {
           leave();
         }
+        succeed(Lock.this);
       }
     }
 
@@ -205,8 +206,8 @@ public final class Lock implements AutoCloseable {
       }
       // The first try may overtake the call of Lock.
       return unlock(ANSWER_S).exceptionallyCompose(error -> Call.refusal(error) != Code.FAILED_PRECONDITION
-          ? CompletableFuture.completedFuture(null) : cluster.loop.sleep(GRANT_S).thenCompose(woken -> unlock(ANSWER_S)))
-          .exceptionally(error -> null);
+          ? CompletableFuture.completedFuture(null)
+          : cluster.loop.sleep(GRANT_S).thenCompose(woken -> unlock(ANSWER_S))).exceptionally(error -> null);
     }
   }
 }

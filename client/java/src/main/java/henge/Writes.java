@@ -42,7 +42,8 @@ final class Writes {
         // Other writers may have filled the record with versions since the read.
         boolean again = puts && Call.refusal(error) == Code.FAILED_PRECONDITION && call.left() > 2 * REREAD_PAUSE_MAX_S;
         return !again ? CompletableFuture.failedFuture(error)
-            : call.cluster().loop.sleep(Math.random() * REREAD_PAUSE_MAX_S).thenCompose(woken -> readFirst(call, write));
+            : call.cluster().loop.sleep(Math.random() * REREAD_PAUSE_MAX_S)
+                .thenCompose(woken -> readFirst(call, write));
       });
     });
   }
