@@ -11,7 +11,11 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-const batchCallsMax = 256
+const (
+	batchCallsMax = 256
+	// More bytes in flight would only delay the other calls of the client, such as the renewals of its locks.
+	batchBytesMax = 32 << 20
+)
 
 // A BatchError has the error of each key of a batch that has failed. The others have their results.
 type BatchError struct {
@@ -36,27 +40,31 @@ func (e *BatchError) Is(target error) bool {
 
 // GetMany reads many keys at once, each by itself. The first failure ends the batch with a [*BatchError].
 func (c *Client) GetMany(ctx context.Context, keys []string, options ...Option) (map[string]Read, error) {
-	return batch(keys, func(key string) (Read, error) { return c.Get(ctx, key, options...) })
+	return batch(keys, batchCallsMax, func(key string) (Read, error) { return c.Get(ctx, key, options...) })
 }
 
 // PutMany is like [Client.GetMany], for puts.
 func (c *Client) PutMany(ctx context.Context, values map[string][]byte, options ...Option) (map[string]Receipt, error) {
-	return batch(slices.Collect(maps.Keys(values)), func(key string) (Receipt, error) {
+	calls := batchCallsMax
+	for _, value := range values {
+		calls = min(calls, batchBytesMax/max(len(value), 1))
+	}
+	return batch(slices.Collect(maps.Keys(values)), max(calls, 1), func(key string) (Receipt, error) {
 		return c.Put(ctx, key, values[key], options...)
 	})
 }
 
 // DeleteMany is like [Client.GetMany], for deletes.
 func (c *Client) DeleteMany(ctx context.Context, keys []string, options ...Option) (map[string]Receipt, error) {
-	return batch(keys, func(key string) (Receipt, error) { return c.Delete(ctx, key, options...) })
+	return batch(keys, batchCallsMax, func(key string) (Receipt, error) { return c.Delete(ctx, key, options...) })
 }
 
-func batch[T any](keys []string, call func(key string) (T, error)) (map[string]T, error) {
+func batch[T any](keys []string, callsMax int, call func(key string) (T, error)) (map[string]T, error) {
 	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
 	results, failures := make(map[string]T, len(keys)), &BatchError{Failed: map[string]error{}}
 	var mutex sync.Mutex
 	var workers sync.WaitGroup
-	for range min(len(keys), batchCallsMax) {
+	for range min(len(keys), callsMax) {
 		workers.Go(func() {
 			mutex.Lock()
 			defer mutex.Unlock()

@@ -338,3 +338,13 @@ func TestCallsAvoidASlowEndpointUntilItIsQuickAgain(t *testing.T) {
 	slow.delay.Store(0)
 	until(t, "the return to it", func() bool { return share() >= 10 })
 }
+
+func TestAnOldContextSparesANewerValueOfATypedBucket(t *testing.T) {
+	client, key := begin(t, henge.Bucket("typed"))
+	must(client.Put(t.Context(), key, []byte("old")))
+	seen := must(client.Get(t.Context(), key)).Seen
+	must(client.PutOver(t.Context(), key, []byte("newer"), seen))
+	fails(t, errorOf(client.PutOver(t.Context(), key, []byte("late"), seen)), "", henge.ErrConditionFailed)
+	fails(t, errorOf(client.DeleteSeen(t.Context(), key, seen)), "", henge.ErrConditionFailed)
+	equal(t, held(t, client, key), "newer")
+}

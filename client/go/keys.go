@@ -33,17 +33,24 @@ func (c *Client) Delete(ctx context.Context, key string, options ...Option) (Rec
 }
 
 // PutOver replaces only the values that seen covers. Any other stays as a sibling, so with nil it replaces nothing.
+// A linearizable or typed bucket keeps no siblings: there the error is [ErrConditionFailed] if the key has changed.
 func (c *Client) PutOver(ctx context.Context, key string, value []byte, seen Seen, options ...Option) (Receipt, error) {
 	c = c.With(options...)
-	return c.write(ctx, key, &pb.Request{Op: pb.Op_OP_PUT, Value: value, Context: seen, TtlMs: c.ttlMs()})
+	return c.writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_PUT, Value: value, Context: seen, TtlMs: c.ttlMs()})
 }
 
-// DeleteSeen deletes only the values that seen covers.
+// DeleteSeen deletes only the values that seen covers, and fails as [Client.PutOver] does.
 func (c *Client) DeleteSeen(ctx context.Context, key string, seen Seen, options ...Option) (Receipt, error) {
 	if len(seen) == 0 {
 		return Receipt{}, invalid(coversNothing)
 	}
-	return c.With(options...).write(ctx, key, &pb.Request{Op: pb.Op_OP_DELETE, Context: seen})
+	return c.With(options...).writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_DELETE, Context: seen})
+}
+
+func (c *Client) writeOver(ctx context.Context, key string, m *pb.Request) (Receipt, error) {
+	// A typed bucket compares the context only on request.
+	m.IfUnchanged = len(m.Context) > 0 && c.cluster.ring.Load().bucket(c.bucket).GetKind() == "typed"
+	return c.write(ctx, key, m)
 }
 
 // Touch lets the values of a key last for the [TTL] from now, or for that of the bucket.

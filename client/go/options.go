@@ -39,6 +39,7 @@ func Strict(strict bool) Option { return func(s *settings) { s.strict = strict }
 func Sites(others int) Option { return func(s *settings) { s.sites = others } }
 
 // Timeout bounds a call with all its retries, as does the deadline of its context. With neither, a call has 5 seconds.
+// Only its context bounds the wait of [Client.Lock] or [Client.Campaign].
 func Timeout(timeout time.Duration) Option { return func(s *settings) { s.timeout = timeout } }
 
 // TTL is how long a written value lasts; 0 is forever. Without it, the bucket decides.

@@ -1,7 +1,7 @@
 // Checks and conversions of arguments. They don't trust the types, because JavaScript has none.
 import { invalid } from "./errors.js";
 
-/** A string stands for its UTF-8. Leave an array unchanged until the call has ended. */
+/** A string stands for its UTF-8. An array is copied, so the caller may reuse it at once. */
 export type Bytes = string | Uint8Array;
 
 const KEY_BYTES_MAX = 4096;
@@ -14,8 +14,7 @@ const BUCKET = /^[A-Za-z0-9][\w.-]{0,63}$/;
 export function bytes(given: unknown, name: string, least = 0, most = VALUE_BYTES_MAX): Buffer {
   let raw: Buffer;
   if (typeof given === "string") raw = Buffer.from(given);
-  else if (Buffer.isBuffer(given)) raw = given;
-  else if (given instanceof Uint8Array) raw = Buffer.from(given.buffer, given.byteOffset, given.length);
+  else if (given instanceof Uint8Array) raw = Buffer.from(given);
   else throw invalid(`the ${name} is of type ${typeof given}: give a string or a Uint8Array`);
   if (raw.length < least || raw.length > most) {
     throw invalid(`the ${name} has ${raw.length} bytes: give ${least} to ${most}`);

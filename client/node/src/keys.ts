@@ -17,13 +17,15 @@ const COVERS_NO_VALUE = "this context covers no value: read the key, and pass th
 export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, options?: PutOptions):
   Promise<Receipt> {
   const context = options?.context === undefined ? EMPTY : checks.bytes(options.context, "context");
+  const { ring } = scope.cluster, kind = ring.bucket(scope.bucket)?.kind ?? "versioned";
+  const coversNothing = context.length === 0 || context.equals(COVERS_NOTHING);
+  if (options?.context !== undefined && coversNothing && op !== Op.PUT) throw invalid(COVERS_NO_VALUE);
   if (context.length > 0 || options?.blind) {
-    if (!context.equals(COVERS_NOTHING)) fields.context = context;
-    else if (op !== Op.PUT) throw invalid(COVERS_NO_VALUE);
+    // A typed bucket keeps no siblings, so there only a condition protects a value that the context doesn't cover.
+    if (!coversNothing) [fields.context, fields.ifUnchanged] = [context, kind === "typed"];
     return new Call(scope, op, key, fields).write();
   }
-  const { ring } = scope.cluster;
-  if ((ring.bucket(scope.bucket)?.kind ?? "versioned") !== "versioned") {
+  if (kind !== "versioned") {
     return new Call(scope, op === Op.PUT ? Op.SET : op, key, fields).write();
   }
   if (!ring.reply.replacingWrites) return readAndReplace(scope, op, key, fields);

@@ -66,10 +66,11 @@ export class Lock implements AsyncDisposable {
     const waitUntil = now() + (waitMs === Infinity ? waitMs : checks.milliseconds(waitMs, "waitMs", 0));
     // A client that doesn't wait for the holder still waits for a node.
     const attempts = new Attempts({ ...this.#scope, signal }, Math.max(now() + this.#scope.timeoutMs, waitUntil));
+    const raw = checks.bytes(value, "value");
     try {
       for (let pause = 0; ;) {
         attempts.throwIfEnded();
-        const failure = await this.#ask(checks.bytes(value, "value"), waitUntil, attempts.tried, signal);
+        const failure = await this.#ask(raw, waitUntil, attempts.tried, signal);
         if (!failure) break;
         const { code, message } = failure;
         if (code === "ABORTED" && now() >= waitUntil) throw new ConditionFailedError(message);

@@ -129,8 +129,9 @@ export class UpdatePlan {
   onError(error: unknown): Receipt {
     // With a resolver, the next reader merges the versions.
     if (this.#written && this.resolver && error instanceof HengeError) return this.#written;
-    if (!this.sought || !(error instanceof NotAppliedError)) throw error;
-    throw new OutcomeUnknownError(error.code, `the change may have been made: ${error.message}`, { cause: error });
+    if (!this.sought || error instanceof OutcomeUnknownError) throw error;
+    throw new OutcomeUnknownError(error instanceof HengeError ? error.code : "UNKNOWN",
+      `the change may have been made: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
   }
 }
 

@@ -36,7 +36,8 @@ class Mirror {
     if (isSame(this.#present.get(name), change)) return;
     if (change.values.length > 0) this.#present.set(name, change);
     else this.#present.delete(name);
-    yield new Entry(change.key, [...change.values], change.version);
+    // The reader gets copies, because it may change them.
+    yield new Entry(Buffer.from(change.key), change.values.map((value) => Buffer.from(value)), change.version);
   }
 }
 
@@ -70,10 +71,11 @@ export async function* watch(scope: Scope, request: WatchRequest): AsyncGenerato
   const { cluster, signal, timeoutMs } = scope, mirror = new Mirror();
   const attempts = new Attempts({ cluster, signal: undefined }, Infinity);
   const isOver = (): boolean => cluster.closing.aborted || signal?.aborted === true;
-  // Until the first snapshot is whole, the timeout is for each of its parts.
+  // Until the first snapshot is whole, the timeout is for each of its parts. One node gets half of it, so that another
+  // one can stand in for a frozen one.
   let deadline = now() + timeoutMs, failures = 0;
   const patience = (): number => mirror.hasSnapshot ? SILENCE_MAX_MS :
-    Math.max(Math.min(deadline - now(), SILENCE_MAX_MS), 1);
+    Math.max(Math.min(Math.max((deadline - now()) / 2, cluster.failoverMs), deadline - now(), SILENCE_MAX_MS), 1);
   attempts.throwIfEnded();
   if (cluster.watches >= WATCHES_MAX) {
     throw new NotAppliedError("RESOURCE_EXHAUSTED",

@@ -122,3 +122,20 @@ test("wrong arguments reject with a message that names them", async (t) => {
   ];
   await Promise.all(calls.map(([call, message]) => assert.rejects(call, { code: "INVALID_ARGUMENT", message })));
 });
+
+test("an old context spares a newer value of a typed bucket", async (t) => {
+  const client = await open(t, { bucket: "typed" }), key = fresh();
+  await client.put(key, "old");
+  const { context } = await client.get(key);
+  const receipt = await client.put(key, "newer", { context });
+  await assert.rejects(client.put(key, "late", { context }), ConditionFailedError);
+  await assert.rejects(client.delete(key, { context }), ConditionFailedError);
+  await assert.rejects(client.delete(key, { context: receipt.context }), { code: "INVALID_ARGUMENT" });
+  assert.equal((await client.get(key)).text, "newer");
+});
+
+test("a buffer may be reused while its put is under way", async (t) => {
+  const client = await open(t), keys = [fresh(), fresh(), fresh()], buffer = Buffer.alloc(1);
+  await Promise.all(keys.map((key, place) => client.put(key, buffer.fill(String(place)))));
+  assert.deepEqual((await client.getMany(keys)).map((read) => read.text), ["0", "1", "2"]);
+});

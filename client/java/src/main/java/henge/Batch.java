@@ -13,24 +13,27 @@ import java.util.function.Function;
 
 /** The same call for many keys, a window of them at a time. */
 final class Batch<K, T> {
-  private static final int WINDOW = 256;
+  private static final int WINDOW_MAX = 256;
+  /** More bytes in flight would only delay the other calls of the client, such as the renewals of its locks. */
+  private static final int BYTES_MAX = 32 << 20;
 
   private final CompletableFuture<Map<K, T>> future = new CompletableFuture<>();
   private final Map<K, T> results = new LinkedHashMap<>();
   private final Map<K, Throwable> failures = new LinkedHashMap<>();
   private final Loop loop;
-  private final Set<K> keys;
+  private final int window;
   private final Iterator<K> unsent;
   private final Function<K, CompletableFuture<T>> call;
   private int inFlight;
 
-  Batch(Loop loop, Collection<K> keys, Function<K, CompletableFuture<T>> call) {
+  Batch(Loop loop, Collection<K> keys, int valueBytesMax, Function<K, CompletableFuture<T>> call) {
     this.loop = loop;
-    this.keys = new LinkedHashSet<>(keys);
-    this.unsent = this.keys.iterator();
+    this.window = Math.max(Math.min(BYTES_MAX / Math.max(valueBytesMax, 1), WINDOW_MAX), 1);
+    Set<K> distinct = new LinkedHashSet<>(keys);
+    this.unsent = distinct.iterator();
     this.call = call;
     // This fixes the order of the results, which come in any.
-    this.keys.forEach(key -> results.put(key, null));
+    distinct.forEach(key -> results.put(key, null));
   }
 
   CompletableFuture<Map<K, T>> start() {
@@ -47,7 +50,7 @@ final class Batch<K, T> {
       }
       inFlight -= ended == null ? 0 : 1;
       // Nothing more is sent after a failure, or each window would wait for a whole timeout.
-      while (inFlight < WINDOW && unsent.hasNext() && failures.isEmpty() && !future.isDone()) {
+      while (inFlight < window && unsent.hasNext() && failures.isEmpty() && !future.isDone()) {
         K key = unsent.next();
         inFlight++;
         CompletableFuture.completedFuture(key).thenCompose(call)
@@ -62,7 +65,7 @@ final class Batch<K, T> {
       return;
     }
     var skipped = new HengeException.NotApplied(Code.CANCELLED, "not sent, because another key has failed");
-    keys.stream().filter(key -> results.get(key) == null).forEach(key -> failures.putIfAbsent(key, skipped));
+    unsent.forEachRemaining(key -> failures.put(key, skipped));
     results.keySet().removeAll(failures.keySet());
     Throwable first = failures.values().iterator().next();
     future.completeExceptionally(new HengeException.BatchFailed(first, results, failures));

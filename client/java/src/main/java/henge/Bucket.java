@@ -99,7 +99,7 @@ public final class Bucket {
 
   /** Replaces only the values that the context covers. An empty one covers none, so the value becomes a sibling. */
   public CompletableFuture<Receipt> put(ByteString key, ByteString value, ByteString context) {
-    return write(call -> call.send(call.expiring(Op.OP_PUT, key).setValue(value).setContext(context)));
+    return write(call -> Writes.over(call, call.expiring(Op.OP_PUT, key).setValue(value), context));
   }
 
   public CompletableFuture<Receipt> put(String key, ByteString value, ByteString context) {
@@ -127,7 +127,7 @@ public final class Bucket {
 
   /** Deletes only the values that the context covers. */
   public CompletableFuture<Receipt> delete(ByteString key, ByteString context) {
-    return write(call -> call.send(call.request(Op.OP_DELETE, key).setContext(covering(context))));
+    return write(call -> Writes.over(call, call.request(Op.OP_DELETE, key), covering(context)));
   }
 
   public CompletableFuture<Receipt> delete(String key, ByteString context) {
@@ -181,7 +181,7 @@ public final class Bucket {
   /** Makes a call for each key, 256 at a time. The first failure ends it with {@link HengeException.BatchFailed}. */
   public <K, T> CompletableFuture<Map<K, T>> batch(Collection<K> keys, Function<K, CompletableFuture<T>> call) {
     keys.forEach(key -> Objects.requireNonNull(key, "key"));
-    return new Batch<>(cluster.loop, keys, call).start();
+    return new Batch<>(cluster.loop, keys, 0, call).start();
   }
 
   public CompletableFuture<Map<String, Read>> getMany(Collection<String> keys) {
@@ -190,7 +190,8 @@ public final class Bucket {
 
   public CompletableFuture<Map<String, Receipt>> putMany(Map<String, ByteString> items) {
     Map<String, ByteString> values = Map.copyOf(items);
-    return batch(items.keySet(), key -> put(key, values.get(key)));
+    int bytesMax = values.values().stream().mapToInt(ByteString::size).max().orElse(0);
+    return new Batch<>(cluster.loop, items.keySet(), bytesMax, key -> put(key, values.get(key))).start();
   }
 
   public CompletableFuture<Map<String, Receipt>> deleteMany(Collection<String> keys) {

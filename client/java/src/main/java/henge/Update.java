@@ -67,7 +67,16 @@ final class Update {
     first.handleAsync((value, error) -> {
       step.accept(value, Call.cause(error));
       return false;
-    }, call.cluster().loop::callBack).exceptionally(result::completeExceptionally);
+    }, call.cluster().loop::callBack).exceptionally(thrown -> result.completeExceptionally(outcomeOf(thrown)));
+  }
+
+  /** The function may throw in a later round, when an earlier write of the update may stand. */
+  private Throwable outcomeOf(Throwable thrown) {
+    Throwable cause = Call.cause(thrown);
+    if (sought == null || cause instanceof OutcomeUnknown) {
+      return cause;
+    }
+    return new OutcomeUnknown(Code.UNKNOWN, "the change may have been made: " + cause).initCause(cause);
   }
 
   private void again() {

@@ -1,5 +1,6 @@
 package henge;
 
+import com.google.protobuf.ByteString;
 import henge.HengeException.NotApplied;
 import henge.v1.AdminOuterClass.RingBucket;
 import henge.v1.Client.Op;
@@ -8,7 +9,7 @@ import henge.v1.Client.Request;
 import io.grpc.Status.Code;
 import java.util.concurrent.CompletableFuture;
 
-/** A put or a delete that replaces whatever the key holds. */
+/** A put or a delete that replaces whatever the key holds, or what a context covers. */
 final class Writes {
   private static final double REREAD_PAUSE_MAX_S = 0.025;
 
@@ -20,6 +21,13 @@ final class Writes {
       return set(call, write);
     }
     return call.cluster().ring.reply.getReplacingWrites() ? call.send(write.setReplace(true)) : readFirst(call, write);
+  }
+
+  /** A typed bucket keeps no siblings, so there only a condition protects a value that the context doesn't cover. */
+  static CompletableFuture<Reply> over(Call call, Request.Builder write, ByteString context) {
+    RingBucket bucket = call.bucket();
+    boolean isTyped = bucket != null && bucket.getKind().equals("typed");
+    return call.send(write.setContext(context).setIfUnchanged(isTyped && !context.isEmpty()));
   }
 
   /** With a context, it would be a compare-and-set in these buckets. */

@@ -46,6 +46,25 @@ class KeysTest extends Nodes {
   }
 
   @Test
+  void anOldContextSparesANewerValueOfATypedBucket() {
+    Bucket typed = client.bucket("typed");
+    typed.put(key, "old").join();
+    ByteString seen = typed.get(key).join().context();
+    typed.put(key, bytes("newer"), seen).join();
+    failure(ConditionFailed.class, typed.put(key, bytes("late"), seen));
+    failure(ConditionFailed.class, typed.delete(key, seen));
+    assertEquals(Optional.of("newer"), typed.get(key).join().text());
+  }
+
+  @Test
+  void aFailedBatchCountsANullResultAsASuccess() {
+    BatchFailed failed = failure(BatchFailed.class,
+        plain.batch(List.of(key, ""), name -> plain.put(name, "v").thenAccept(receipt -> {})));
+    assertEquals(Set.of(key), failed.results().keySet());
+    assertEquals(Set.of(""), failed.failures().keySet());
+  }
+
+  @Test
   void concurrentUpdatesCountOnce() {
     IntStream.range(0, 10).mapToObj(at -> control.update(key, read -> Edit.put(read.text().orElse("") + "+"))).toList()
         .forEach(CompletableFuture::join);
