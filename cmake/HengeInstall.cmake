@@ -13,7 +13,7 @@ install(DIRECTORY ${CMAKE_SOURCE_DIR}/client/include/ DESTINATION ${CMAKE_INSTAL
 install(EXPORT henge_targets NAMESPACE henge:: DESTINATION ${package} COMPONENT henge_sdk)
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/henge-config.cmake.in ${CMAKE_BINARY_DIR}/henge-config.cmake
                               INSTALL_DESTINATION ${package})
-# A program that asks for an earlier release works with this one (docs/upgrade.md).
+# A program that asks for an earlier release works with this one (docs/guide/upgrade.md).
 write_basic_package_version_file(${CMAKE_BINARY_DIR}/henge-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_BINARY_DIR}/henge-config.cmake ${CMAKE_BINARY_DIR}/henge-config-version.cmake
         DESTINATION ${package} COMPONENT henge_sdk)

@@ -1,5 +1,5 @@
 # Code that relies on a library's internals is compiled only for the versions that the tests have run with. Any other
-# version gets the library's own behaviour. docs/dependencies.md says what each part is for, and when it can go.
+# version gets the library's own behaviour. docs/internals/dependencies.md says what each part is for, and when it can go.
 #
 # To add a version: list it here, and run .ci/run --full with it.
 option(HENGE_LIBRARY_INTERNALS "rely on the internals of libraries whose version is tested" ON)

@@ -1,5 +1,5 @@
 # Two sites, east and west, of three nodes each. They share Redis database 0 and the versioned bucket `carts`. Each site
-# has its own authorities for clients and peers; that of the links is the only common one. docs/sites.md says more.
+# has its own authorities for clients and peers; that of the links is the only common one. docs/guide/sites.md says more.
 #
 #   DOCKER_BUILDKIT=1 docker build -f deploy/Dockerfile -t henge .
 #   docker-compose -p sites -f deploy/docker-compose.sites.yml up --detach

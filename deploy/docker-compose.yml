@@ -5,7 +5,7 @@
 #   docker-compose -f deploy/docker-compose.yml run --rm client put greeting hello
 #
 # Profile `monitoring` adds Prometheus on port 9090 and Grafana on port 3000, `autoscale` members that join by themselves,
-# and `chaos` faults. docs/operate.md says how to use them. scripts/ci/compose-test tests this file.
+# and `chaos` faults. docs/guide/operate.md says how to use them. scripts/ci/compose-test tests this file.
 
 x-node: &node
   image: ${HENGE_IMAGE:-henge:latest}

@@ -21,7 +21,7 @@ absl::Status CheckStamp(const StampSource& stamps, uint64_t context_hlc, uint64_
                                                " s ahead of this node's clock, and a write now would lose "
                                                "against it: set the nodes' clocks right. The key takes writes "
                                                "again once they have passed that time, or with lww.future_stamps = "
-                                               "exceed on all nodes (docs/clocks.md)"));
+                                               "exceed on all nodes (docs/reference/clocks.md)"));
   }
   if (HybridClock::TooFarAhead(clock.last(), wall_ms)) {
     return absl::UnavailableError(absl::StrCat("this node's clock was set back by ",

@@ -1,5 +1,5 @@
 // The sequencer of one shard. It puts the commands of linearizable and typed buckets in order, and votes on the terms
-// of other nodes (docs/design/0060-linearizable-keys.md, docs/design/0070-typed-buckets.md).
+// of other nodes (docs/internals/design/0060-linearizable-keys.md, docs/internals/design/0070-typed-buckets.md).
 //
 // Owned by the shard; runs on its loop. It does nothing until such a bucket is used. It must outlive the tasks that
 // await Serve().

@@ -1,5 +1,5 @@
-// The peers that have said that they are shutting down (docs/design/0074-outages.md). They vote for a moment longer,
-// but a write that is under way when a majority goes has an unknown outcome. Safety doesn't depend on it.
+// The peers that have said that they are shutting down (docs/internals/design/0074-outages.md). They vote for a moment
+// longer, but a write that is under way when a majority goes has an unknown outcome. Safety doesn't depend on it.
 //
 // Owned by the CallRouter, on its loop.
 #pragma once

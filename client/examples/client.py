@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Henge from Python, over the stubs that protoc makes of client.proto: see docs/other-languages.md.
+"""Henge from Python, over the stubs that protoc makes of client.proto: see docs/reference/other-languages.md.
 
 Usage: client.py [HOST:PORT]
 """

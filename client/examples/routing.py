@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Which nodes own a key: reads the ring from any node, so that requests can go straight to an owner.
 
-Usage: routing.py HOST:PORT KEY...     over stubs as client.py has them: see docs/other-languages.md
+Usage: routing.py HOST:PORT KEY...     over stubs as client.py has them: see docs/reference/other-languages.md
 """
 import binascii
 import sys

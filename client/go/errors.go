@@ -34,7 +34,7 @@ var (
 
 // An Error is the failure of a call.
 type Error struct {
-	Code    codes.Code // docs/errors.md explains each one.
+	Code    codes.Code // docs/reference/errors.md explains each one.
 	Message string
 	Unknown bool // The write may have taken effect, or may yet.
 

@@ -12,7 +12,7 @@ import (
 // and fits only its key.
 type Seen []byte
 
-// Facts tell how the cluster has served a call. docs/api.md explains the fields.
+// Facts tell how the cluster has served a call. docs/reference/api.md explains the fields.
 type Facts = pb.Facts
 
 // A State is what a key holds.

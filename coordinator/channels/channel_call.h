@@ -1,4 +1,4 @@
-// The bodies of ControlKind::kChannels (docs/FORMAT.md, "Channels"). Plain values.
+// The bodies of ControlKind::kChannels (docs/internals/FORMAT.md, "Channels"). Plain values.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What a member adds to the INFO of another one (docs/FORMAT.md, "Channels"). Plain values.
+// What a member adds to the INFO of another one (docs/internals/FORMAT.md, "Channels"). Plain values.
 #pragma once
 
 #include <cstdint>

@@ -40,7 +40,7 @@ struct MasterAppointment {
   static auto Fields(auto& m) { return std::tie(m.epoch, m.member, m.address); }
 };
 
-// What a member says of itself, in a question and in an answer alike (docs/FORMAT.md, "Channels").
+// What a member says of itself, in a question and in an answer alike (docs/internals/FORMAT.md, "Channels").
 struct SentinelNote {
   MasterAppointment master = {};
   bool reaches_master = false;

@@ -1,4 +1,4 @@
-// Which node lists which slots for clients of Redis Cluster (docs/design/0079-slot-roster.md).
+// Which node lists which slots for clients of Redis Cluster (docs/internals/design/0079-slot-roster.md).
 //
 // Such a client sends KEYS to the nodes of its slot map, however old that is. So the slots stay with the nodes that are
 // in every map which clients have got: the listers.

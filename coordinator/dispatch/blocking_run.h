@@ -1,5 +1,5 @@
 // Runs one blocking command, as a series of jobs: it listens until the sequencer calls it, and then claims its turn
-// (docs/design/0071-blocking-commands.md).
+// (docs/internals/design/0071-blocking-commands.md).
 //
 // Lives in the request's coroutine, on the dispatcher's loop.
 #pragma once

@@ -1,4 +1,4 @@
-// Undoes a blocking command whose reply has reached nobody (docs/design/0071-blocking-commands.md). Pure.
+// Undoes a blocking command whose reply has reached nobody (docs/internals/design/0071-blocking-commands.md). Pure.
 #pragma once
 
 #include <string_view>

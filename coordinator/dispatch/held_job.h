@@ -1,5 +1,5 @@
 // Keeps a job through an outage, for a client that would rather wait than get an error
-// (docs/design/0074-outages.md).
+// (docs/internals/design/0074-outages.md).
 //
 // On the dispatcher's loop. All pointers must last until the task has ended.
 #pragma once

@@ -1,4 +1,4 @@
-// Counts, lists and flushes a cache, which has no records to scan (docs/design/0080-caches.md).
+// Counts, lists and flushes a cache, which has no records to scan (docs/internals/design/0080-caches.md).
 //
 // On the dispatcher's loop. The pointers last until the task has ended.
 #pragma once

@@ -1,6 +1,7 @@
 // The bodies of ControlKind::kSignals: a node with watchers asks a member which of their keys have changed (T28).
 //
-// Values with one encoding (docs/FORMAT.md, "Signals"). The member holds a poll until it has something to tell.
+// Values with one encoding (docs/internals/FORMAT.md, "Signals"). The member holds a poll until it has something to
+// tell.
 #pragma once
 
 #include <chrono>

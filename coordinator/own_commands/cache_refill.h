@@ -1,5 +1,5 @@
 // Gets this node a copy of each key of a cache that it owns and lacks: after its start, after it has gained a
-// partition, and after it has missed writes (docs/design/0080-caches.md).
+// partition, and after it has missed writes (docs/internals/design/0080-caches.md).
 //
 // Owned by the node; runs on the control loop. It compares the members' lists of keys page by page, and has the
 // sequencers write the missing keys again. So the copies come in ordinary batches, and the rules for those hold.

@@ -1,5 +1,5 @@
 // One attempt to copy keys into other partitions while clients change them, and to make the copy count: that of a
-// conversion or of a split (T48, docs/design/0076-swaps.md).
+// conversion or of a split (T48, docs/internals/design/0076-swaps.md).
 //
 // Lives in a coroutine of its driver, on the control loop. A second attempt beside this one does no harm.
 #pragma once

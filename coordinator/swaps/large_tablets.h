@@ -1,4 +1,5 @@
-// Finds this node's tablets that are above the size limit, and where each should split (docs/design/0078-splits.md).
+// Finds this node's tablets that are above the size limit, and where each should split
+// (docs/internals/design/0078-splits.md).
 //
 // Owned by the SplitDriver; runs on the control loop. It reads a sample of such a tablet's records from this node's own
 // store, and keeps the result until the tablet's size has changed.

@@ -1,4 +1,4 @@
-// Begins the splits of tablets, and leads them (docs/design/0078-splits.md).
+// Begins the splits of tablets, and leads them (docs/internals/design/0078-splits.md).
 //
 // Owned by the node; runs on the control loop. The first owner of a tablet watches its size, and leads its split. The
 // first member of the cluster watches whether tablets are too coarse. Without tablets there is no timer.

@@ -1,5 +1,5 @@
 // Makes buckets give way to their successors: to an empty one for a flush, or to a copy with another placement
-// (docs/design/0076-swaps.md). The same pause lets two buckets exchange their numbers.
+// (docs/internals/design/0076-swaps.md). The same pause lets two buckets exchange their numbers.
 //
 // Owned by the node; runs on the control loop. The first owner of a bucket's first tablet leads its conversion.
 #pragma once

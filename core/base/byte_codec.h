@@ -1,4 +1,4 @@
-// ByteReader and ByteWriter: the parts that all formats of Henge share (docs/FORMAT.md). Fixed integers are
+// ByteReader and ByteWriter: the parts that all formats of Henge share (docs/internals/FORMAT.md). Fixed integers are
 // little-endian, counts are varints.
 //
 // A varint holds 7 bits a byte, low bits first. The reader accepts only the shortest form, so equal values have equal

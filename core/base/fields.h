@@ -1,4 +1,4 @@
-// Writes and reads a message that lists its fields once (docs/FORMAT.md). Pure.
+// Writes and reads a message that lists its fields once (docs/internals/FORMAT.md). Pure.
 //
 //   static auto Fields(auto& m) { return field::List(field::Fixed(m.cluster), field::UpTo(m.key, kKeyBytesMax)); }
 //

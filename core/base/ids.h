@@ -48,7 +48,8 @@ using LayoutEpoch = StrongId<struct LayoutEpochTag, uint64_t>;
 // The number of a round of reaping in one partition; stamps what was read or minted since that round (P21).
 using Era = StrongId<struct EraTag, uint32_t>;
 
-// The time in which one owner is the sequencer of a partition, from 1 (docs/design/0060-linearizable-keys.md).
+// The time in which one owner is the sequencer of a partition, from 1
+// (docs/internals/design/0060-linearizable-keys.md).
 using Term = StrongId<struct TermTag, uint32_t>;
 
 // A cluster among those that share buckets: random, drawn when it is added, and never used again (S1).

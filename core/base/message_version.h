@@ -1,4 +1,4 @@
-// The version with which each message between members begins (docs/FORMAT.md).
+// The version with which each message between members begins (docs/internals/FORMAT.md).
 #pragma once
 
 #include <cstdint>

@@ -28,7 +28,7 @@ struct LevelRange {
   bool operator==(const LevelRange&) const = default;
 };
 
-// Those of this release. docs/upgrade.md says what it brings.
+// Those of this release. docs/guide/upgrade.md says what it brings.
 inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(6)};
 
 // From this level on, nodes take a lease on a key before they make a conditional version in a strict bucket (P43).

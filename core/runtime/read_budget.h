@@ -2,7 +2,7 @@
 //
 // The size of a record is unknown until it is read. So a request reads first, and then asks Cover() for room. If there
 // is none, it drops the record, waits, and reads again. It holds no room while it waits. Small records don't count:
-// the limit for the number of requests bounds them. docs/design/0017-read-memory.md gives the reasons.
+// the limit for the number of requests bounds them. docs/internals/design/0017-read-memory.md gives the reasons.
 //
 // Loop-affine. Holders of one budget must never wait for requests that need the same budget, also not on another node.
 #pragma once

@@ -1,4 +1,4 @@
-// The seam to other sites, at the level of messages (docs/design/0090-sites.md).
+// The seam to other sites, at the level of messages (docs/internals/design/0090-sites.md).
 //
 // One for each node; thread-safe. A call may be refused or lost, run twice, lose its reply, or be answered late. Calls
 // keep no order.

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these values.
+# docs/guide/kubernetes.md explains these values.
 
 # A change joins or drains members. With autoscaling it is only the number at the installation.
 nodes: 3
@@ -105,7 +105,7 @@ memcached:
 #   - {name: pages, kind: cache, maxMemory: 128MiB, redisDb: 1}
 buckets: []
 
-# Further settings of docs/configuration.md, such as background.rate: 200MiB.
+# Further settings of docs/reference/configuration.md, such as background.rate: 200MiB.
 settings: {}
 
 monitoring:

@@ -34,7 +34,7 @@ struct StoredState {
 absl::StatusOr<StoredState> LoadState(MetaStore& engine, const ClusterState& configured, MemberId self,
                                       LevelRange levels = kKnownLevels);
 
-// docs/FORMAT.md, "Recovery of a lost majority": the vote on a recovery of `cluster`.
+// docs/internals/FORMAT.md, "Recovery of a lost majority": the vote on a recovery of `cluster`.
 std::string EncodeRecoveryVote(ClusterId cluster, const PaxosAcceptor::Stored& vote);
 
 }  // namespace henge

@@ -1,6 +1,6 @@
 // The report of a member on its part in the moves of partitions, and the moves that may go on by all reports.
 //
-// Values with a canonical encoding, bodies of ControlKind::kMoves (docs/FORMAT.md, "Moves").
+// Values with a canonical encoding, bodies of ControlKind::kMoves (docs/internals/FORMAT.md, "Moves").
 #pragma once
 
 #include <bitset>

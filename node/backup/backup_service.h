@@ -1,4 +1,4 @@
-// A node's part in backups and restores (docs/design/0040-backup.md).
+// A node's part in backups and restores (docs/internals/design/0040-backup.md).
 //
 // Owned by the process; it ends before the node and the stores do. Serve() and Look() may be called on any thread; the
 // rest runs on the control loop, and blocking work on a worker. One piece of work at a time. The caller has to look at

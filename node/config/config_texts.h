@@ -11,7 +11,7 @@ namespace henge {
 
 std::string HelpText();
 std::string SampleConfig();   // a file with every setting, its default and its meaning
-std::string ReferencePage();  // docs/configuration.md
+std::string ReferencePage();  // docs/reference/configuration.md
 // Every setting with the value that `config` has, and where it is from. A secret is left out.
 std::string DescribeSettings(const Settings& settings, const NodeConfig& config);
 std::string HengedManualPage();  // henged(1)

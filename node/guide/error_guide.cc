@@ -48,7 +48,7 @@ constexpr ErrorRow kErrorRows[] = {
     {Code::kAlreadyExists, "There is a bucket of this name, or another live process of this member.",
      "Choose another name, or end one of the processes."},
     {Code::kPermissionDenied, "The node knows the client, and the client lacks the role.",
-     "Give it the role in the access file ([security.md](security.md#who-may-do-what))."},
+     "Give it the role in the access file ([security.md](../guide/security.md#who-may-do-what))."},
     {Code::kResourceExhausted, "The node has too much to do, or its disk is full.",
      "Again after `retry_after_ms`. If that is 0, the disk is full: free space, or add a node."},
     {Code::kFailedPrecondition,
@@ -67,7 +67,7 @@ constexpr ErrorRow kErrorRows[] = {
      "Again after a moment. If it stays: the runbook [HengeRecordsDamaged](runbooks.md#hengerecordsdamaged)."},
     {Code::kUnauthenticated,
      "The node doesn't know the client: it shows no certificate and no token that the node takes.",
-     "Give the client one ([security.md](security.md#tokens))."},
+     "Give the client one ([security.md](../guide/security.md#tokens))."},
 };
 
 }  // namespace

@@ -17,6 +17,6 @@ struct ErrorRow {
 // Each code has a row, in the order of their numbers.
 std::span<const ErrorRow> ErrorRows();
 
-std::string ErrorPage();  // docs/errors.md
+std::string ErrorPage();  // docs/reference/errors.md
 
 }  // namespace henge

@@ -148,12 +148,13 @@ constexpr EventRow kEventRows[] = {
 
     {"Audit", Severity::kWarning,
      "A client asked for something that it may not do. With the level `info`, it was allowed.",
-     "If the client should have the right, change the access file ([security.md](security.md#who-may-do-what))."},
+     "If the client should have the right, change the access file "
+     "([security.md](../guide/security.md#who-may-do-what))."},
     {"AuthoritiesShared", Severity::kWarning,
      "Clients and members have the same certificate authority. So a client could join the cluster as a member, and get "
      "all data.",
      "Make an authority that signs the certificates of members only, and name it in `tls.peer_ca` "
-     "([security.md](security.md#certificates))."},
+     "([security.md](../guide/security.md#certificates))."},
     {"BackupFolderHangs", Severity::kWarning,
      "The directory `backup_dir` did not answer while the node stopped. The process ended without it.",
      "Repair the disk or the mount of that directory."},
@@ -161,7 +162,8 @@ constexpr EventRow kEventRows[] = {
      "A step of a backup or a restore failed on this node. `status` says why. Nothing unfinished stays in the "
      "directory. Or some records are damaged in all parts of the backup: `damaged` says how many. Or too few parts can "
      "be read in some partitions: `unreadable` says in how many.",
-     "Free space or fix the directory `backup_dir`, and repeat the command ([backup.md](backup.md)). An earlier backup "
+     "Free space or fix the directory `backup_dir`, and repeat the command ([backup.md](../guide/backup.md)). An "
+     "earlier backup "
      "may have what is damaged."},
     {"BindingWithout", Severity::kWarning, "An operator lets the new cluster begin without some of its first members.",
      kNothing},
@@ -172,12 +174,12 @@ constexpr EventRow kEventRows[] = {
      "The node has closed an open connection, because its certificate has expired, or its authority is no longer "
      "trusted.",
      "Nothing if `principal` has a new certificate: it connects again. Otherwise issue one "
-     "([security.md](security.md#certificates))."},
+     "([security.md](../guide/security.md#certificates))."},
     {"CertificateRefused", Severity::kWarning,
      "A connection failed because the certificate of a client or a member has expired, or no trusted authority has "
      "signed it.",
      "Find who can't connect: `henge status` shows members, and clients log an error. Issue a new certificate there "
-     "([security.md](security.md#certificates))."},
+     "([security.md](../guide/security.md#certificates))."},
     {"ClockOff", Severity::kWarning, "This machine's clock differs from those of most members by more than a minute.",
      "Set the clock ([clocks.md](clocks.md))."},
     {"CloseTimedOut", Severity::kWarning, "The process ended before the store was closed. The next start recovers it.",
@@ -233,9 +235,10 @@ constexpr EventRow kEventRows[] = {
      "Nothing, unless other events tell of a failure at that time."},
     {"ListensToEverybody", Severity::kWarning,
      "The port is encrypted, but asks clients for nothing. Whoever reaches it can read and write all data.",
-     "Set `tls.ca` or `access_file` ([security.md](security.md#who-may-do-what)), or close the port to others."},
+     "Set `tls.ca` or `access_file` ([security.md](../guide/security.md#who-may-do-what)), or close the port to "
+     "others."},
     {"ListensWithoutEncryption", Severity::kWarning, "Whoever reaches this port can read and write all data.",
-     "Set up certificates ([security.md](security.md#certificates)), or close the port to others."},
+     "Set up certificates ([security.md](../guide/security.md#certificates)), or close the port to others."},
     {"LogLinesDropped", Severity::kWarning,
      "`count` lines are missing: there were too many, or the disk of the log is full.",
      "Free space, or raise `log.level`."},
@@ -339,15 +342,16 @@ constexpr EventRow kEventRows[] = {
     {"UpgradeNotFinalized", Severity::kWarning,
      "This node has got a further release before the last upgrade was finalized, and runs beside an earlier one.",
      "Run `henge cluster upgrade finish` before you upgrade another node. If a member is two releases behind, install "
-     "the release in between on all nodes first ([upgrade.md](upgrade.md))."},
+     "the release in between on all nodes first ([upgrade.md](../guide/upgrade.md))."},
     {"UpgradeReady", Severity::kWarning,
      "All members have the new release. It becomes the cluster version in `in_s` seconds, and then no member can be "
      "downgraded.",
-     "Nothing, or `henge cluster upgrade hold` to keep a rollback possible ([upgrade.md](upgrade.md))."},
+     "Nothing, or `henge cluster upgrade hold` to keep a rollback possible ([upgrade.md](../guide/upgrade.md))."},
     {"WritesThrottled", Severity::kWarning,
      "A bucket's keys are deleted or expire faster than they are erased. A shard limits its writes to "
      "`keys_per_second`.",
-     "Add cores or nodes, or write fewer short-lived keys. The limit ends by itself ([0015](design/0015-reaping.md))."},
+     "Add cores or nodes, or write fewer short-lived keys. The limit ends by itself "
+     "([0015](../internals/design/0015-reaping.md))."},
     {"ZoneSettingIgnored", Severity::kWarning,
      "The setting `zone` differs from the zone that the cluster has for this member. It counts only when a node joins.",
      "Change the zone with `henge cluster zone NAME ZONE`, then plan and commit. Or correct the setting."},

@@ -21,6 +21,6 @@ struct EventRow {
 // The most severe events first, and by name among equals.
 std::span<const EventRow> EventRows();
 
-std::string EventPage();  // docs/events.md
+std::string EventPage();  // docs/reference/events.md
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// The bytes on a socket between two members, inside TLS if their port has it (docs/FORMAT.md). Pure.
+// The bytes on a socket between two members, inside TLS if their port has it (docs/internals/FORMAT.md). Pure.
 //
 //   each direction := greeting (frame | piece | receipt)* last?
 //   greeting       := "henge/1" shard:byte                of the caller; 0 from the callee

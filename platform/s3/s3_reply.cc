@@ -25,7 +25,7 @@ constexpr S3Meaning kS3Meanings[] = {
     {"InvalidAccessKeyId", kPermissionDenied, ": check the credentials of the node"},
     {"SignatureDoesNotMatch", kPermissionDenied, ": check the secret key of the node"},
     {"AccessDenied", kPermissionDenied,
-     ": check the credentials of the node, and the rights that docs/backup.md lists"},
+     ": check the credentials of the node, and the rights that docs/guide/backup.md lists"},
     {"RequestTimeTooSkewed", kFailedPrecondition, ": correct the clock of the node"},
     {"PermanentRedirect", kFailedPrecondition, ": correct s3.region or s3.endpoint"},
     {"AuthorizationHeaderMalformed", kFailedPrecondition, ": correct s3.region"},

@@ -1,4 +1,4 @@
-// Memcached's meta commands, for caches. The Memcached port and the SDKs send them (docs/caches.md).
+// Memcached's meta commands, for caches. The Memcached port and the SDKs send them (docs/guide/caches.md).
 //
 // A reply is an array: the code, the flags with a space before each, and the value if it was asked for.
 #include <algorithm>

@@ -1,4 +1,4 @@
-// The position of a list's item, which is the name of its member (docs/FORMAT.md). Pure.
+// The position of a list's item, which is the name of its member (docs/internals/FORMAT.md). Pure.
 //
 //   position := digit+ writer        each 8 bytes, big-endian; the writer's lowest bit is set
 //

@@ -16,7 +16,7 @@
 
 namespace henge {
 
-// docs/design/0075-long-jobs.md.
+// docs/internals/design/0075-long-jobs.md.
 enum class RunLength : uint8_t {
   kOnly,   // there is no other run
   kShort,  // beyond its bounds a long one follows

@@ -1,4 +1,4 @@
-// The names and values of a stream's members (docs/FORMAT.md). Pure.
+// The names and values of a stream's members (docs/internals/FORMAT.md). Pure.
 //
 //   member     name                                    value
 //   facts      0                                       id(last) number(added) id(greatest deleted)

@@ -1,5 +1,5 @@
 // Tells peers which of this node's copies are whole, and takes an operator's acknowledgement of lost partitions to all
-// members (docs/design/0013-anti-entropy.md).
+// members (docs/internals/design/0013-anti-entropy.md).
 //
 // Owned by the node; control loop only.
 #pragma once

@@ -1,4 +1,5 @@
-// The messages by which a node asks for Merkle leaves of a partition that it doesn't hold (docs/FORMAT.md, "Leaves").
+// The messages by which a node asks for Merkle leaves of a partition that it doesn't hold (docs/internals/FORMAT.md,
+// "Leaves").
 //
 // Values with a canonical encoding, bodies of ControlKind::kLeaves. A node asks because it has dirty marks of the
 // partition, or records of a partition that it has lost. It takes no part in anti-entropy there, and only compares the

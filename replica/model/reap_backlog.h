@@ -1,4 +1,4 @@
-// Sizes the rounds of one partition, so that they stay ahead of its writers (docs/design/0015-reaping.md).
+// Sizes the rounds of one partition, so that they stay ahead of its writers (docs/internals/design/0015-reaping.md).
 //
 // Pure; the leader of the partition keeps one while its rounds are full. Rounds follow each other, and each takes some
 // round trips however few records it has. So they grow with the writers' rate.

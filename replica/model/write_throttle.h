@@ -1,4 +1,5 @@
-// Limits the rate of a bucket's writes if they outrun the reaping (docs/design/0015-reaping.md, "Keeping up").
+// Limits the rate of a bucket's writes if they outrun the reaping (docs/internals/design/0015-reaping.md, "Keeping
+// up").
 //
 // Pure; each shard of an owner keeps one for each bucket with many dead records. It needs only the counts of the node's
 // own store, so it works wherever a write arrives, whoever leads the rounds.

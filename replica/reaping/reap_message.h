@@ -1,4 +1,5 @@
-// The messages of reaping between members, as the bodies of control calls of kind kReap (docs/FORMAT.md, "Reaping").
+// The messages of reaping between members, as the bodies of control calls of kind kReap (docs/internals/FORMAT.md,
+// "Reaping").
 //
 // Pure. A leader asks other members for a step of a round. Any member may ask another one for all its eras. It may also
 // ask a leader what the records of a partition wait for (reap_wait.h).

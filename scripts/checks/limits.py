@@ -1,11 +1,11 @@
-"""Each limit that a node has stands in a row of docs/limits.md, with the value that the code or the settings give it."""
+"""Each limit that a node has stands in a row of docs/reference/limits.md, with the value that the code or the settings give it."""
 
 import re
 
 from .tree import Finding
 
-PAGE = "docs/limits.md"
-SETTINGS = "docs/configuration.md"
+PAGE = "docs/reference/limits.md"
+SETTINGS = "docs/reference/configuration.md"
 # Every limit in these files has its row.
 HEADERS = ("core/base/limits.h", "node/server/listeners/connection_limits.h")
 
@@ -96,7 +96,7 @@ def check(sources, documents):
         problems = list(_check_row(cells, sources, settings))
         for figure in _FIGURE.findall(cells.get("shown by", "")):
             if not any(f'"{figure}"' in source.text for source in sources.values()):
-                problems.append(f"no node has the figure {figure}: name one of docs/metrics.md")
+                problems.append(f"no node has the figure {figure}: name one of docs/reference/metrics.md")
         for problem in problems:
             yield Finding(PAGE, line, "limits", problem)
     wanted = {name for name in settings if name.startswith("limits.")}

@@ -7,8 +7,8 @@ import re
 from .tree import SOURCE_FOLDERS, Finding
 
 INDEX = "docs/README.md"
-COMMANDS = "docs/cli.md"  # has a heading for each command of `henge`, and all its options
-SETTINGS = "docs/configuration.md"  # has a row for each setting of `henged`, which is an option too
+COMMANDS = "docs/reference/cli.md"  # has a heading for each command of `henge`, and all its options
+SETTINGS = "docs/reference/configuration.md"  # has a row for each setting of `henged`, which is an option too
 HISTORY = "CHANGELOG.md"  # may name files that are gone
 
 _FENCE = re.compile(r"^(```).*?^\1", re.M | re.S)
@@ -143,12 +143,12 @@ def check(sources, documents, root):
             found += [*_check_files(page, text, tree), *_check_commands(text, pages)]
         for offset, message in found:
             yield Finding(page, text.count("\n", 0, offset) + 1, "link", message)
-    # The texts of the code name pages too. The tests of the checks name planted ones.
+    # The texts of the code name pages too. The tests of the checks name planted ones, and golden files those of their release.
     others = {path: source.text for path, source in sources.items()}
     others |= {path: text for path, text in documents.items() if not path.endswith(".md")}
     others |= dict(_other_files(root))
     for path, text in others.items():
-        if not path.startswith(("tests/unit/scripts/", "tests/integration/docs/")):
+        if not path.startswith(("tests/unit/scripts/", "tests/integration/docs/", "tests/golden/0.")):
             for offset, message in _check_mentions(text, tree):
                 yield Finding(path, text.count("\n", 0, offset) + 1, "link", message)
     yield from _check_index(pages, root)

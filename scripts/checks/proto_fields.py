@@ -1,4 +1,4 @@
-"""Each field of a Protobuf message has a comment. docs/api.md shows those of the client API."""
+"""Each field of a Protobuf message has a comment. docs/reference/api.md shows those of the client API."""
 
 import re
 

@@ -4,7 +4,7 @@ import os
 import re
 from collections.abc import Iterator, Mapping
 
-PAGE = "docs/design/rules.md"
+PAGE = "docs/internals/design/rules.md"
 KINDS = {"P": "Stores, replicas and members", "T": "Terms, typed buckets and caches", "S": "Sites"}
 _ROW = re.compile(r"^\| \*\*([PTS])(\d+)\*\* *([^|]*?) *\|", re.M)
 # The comment stands above the assertion or behind it.
@@ -21,7 +21,7 @@ That note also lists the hazards, with H.
 def rows(documents: Mapping[str, str]) -> Iterator[tuple[str, int, str, str]]:
     """The letter, the number, the name and the note of each rule."""
     for path, text in documents.items():
-        if path.startswith("docs/design/"):
+        if path.startswith("docs/internals/design/"):
             for letter, number, name in _ROW.findall(text):
                 yield letter, int(number), name, path
 

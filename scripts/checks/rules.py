@@ -1,21 +1,21 @@
-"""Each protocol rule (P7, T4, S9), hazard (H17) and invariant (I1) that a file names has its row in a table of docs/design."""
+"""Each protocol rule (P7, T4, S9), hazard (H17) and invariant (I1) that a file names has its row in a table of docs/internals/design."""
 
 import re
 
 from . import rule_index
 from .tree import Finding
 
-RULES = "docs/design/0002-protocol-rules.md"
-HAZARDS = "docs/design/0004-hazards-and-invariants.md"
-TERMS = "docs/design/0060-linearizable-keys.md"
+RULES = "docs/internals/design/0002-protocol-rules.md"
+HAZARDS = "docs/internals/design/0004-hazards-and-invariants.md"
+TERMS = "docs/internals/design/0060-linearizable-keys.md"
 # These have further rules with the letter T.
-TYPES = ("docs/design/0070-typed-buckets.md", "docs/design/0072-collections.md", "docs/design/0073-whole-batches.md",
-         "docs/design/0080-caches.md", "docs/design/0009-lists-and-equal-replicas.md",
-         "docs/design/0074-outages.md", "docs/design/0075-long-jobs.md", "docs/design/0076-swaps.md",
-         "docs/design/0077-tablets.md", "docs/design/0078-splits.md")
+TYPES = ("docs/internals/design/0070-typed-buckets.md", "docs/internals/design/0072-collections.md", "docs/internals/design/0073-whole-batches.md",
+         "docs/internals/design/0080-caches.md", "docs/internals/design/0009-lists-and-equal-replicas.md",
+         "docs/internals/design/0074-outages.md", "docs/internals/design/0075-long-jobs.md", "docs/internals/design/0076-swaps.md",
+         "docs/internals/design/0077-tablets.md", "docs/internals/design/0078-splits.md")
 # Letter of the number -> what it numbers, and the page with its table.
 TABLES = {"P": ("protocol rule", RULES), "H": ("hazard", HAZARDS), "I": ("invariant", HAZARDS),
-          "T": ("rule", TERMS), "S": ("rule", "docs/design/0090-sites.md")}
+          "T": ("rule", TERMS), "S": ("rule", "docs/internals/design/0090-sites.md")}
 
 # One number, or several in a row at the head of a test's name: P8, H39_ACut, I15P16AHint. H264, P2p and 0xP7 are none.
 _REFERENCE = re.compile(r"(?<![A-Za-z0-9_])(?:[PHITS][1-9]\d?_?)+(?![a-z0-9])")

@@ -59,7 +59,7 @@ def measure(port: int, arguments: argparse.Namespace) -> dict[Stage, Sample]:
 def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
     """The exit status."""
     if shutil.which("go-ycsb") is None:
-        raise processes.Failure("go-ycsb is missing: put it into PATH (docs/TESTING.md, 'Benchmarks')")
+        raise processes.Failure("go-ycsb is missing: put it into PATH (docs/internals/TESTING.md, 'Benchmarks')")
     samples, versions = redis_compare.in_turns(arguments, folder, measure)
     rate = redis_compare.median_rate
     ratios: redis_compare.Ratios = [(peer, stage, rate(ours) / rate(samples[peer][stage]), None)

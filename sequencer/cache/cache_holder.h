@@ -1,5 +1,5 @@
 // A holder's side of caches: one shard's table of each, kept in line with the cluster state
-// (docs/design/0080-caches.md).
+// (docs/internals/design/0080-caches.md).
 //
 // Owned by the Voter, which checks the terms; runs on the shard's loop. It does nothing while there is no cache.
 #pragma once

@@ -214,7 +214,8 @@ CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context
   return result;
 }
 
-// Each write in the key's history is in its record, or a quorum remembers it (docs/design/0060-linearizable-keys.md).
+// Each write in the key's history is in its record, or a quorum remembers it
+// (docs/internals/design/0060-linearizable-keys.md).
 std::optional<CommandResult> KeyTurn::FindEarlierAttempt(const SequencedCall& call) {
   if (!MustRunOnce(call.request.op)) return std::nullopt;
   std::optional<RecentWrite> ran = core_.voter.writes().Find(call.write_id);

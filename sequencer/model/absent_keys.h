@@ -12,7 +12,7 @@
 
 namespace henge {
 
-// The version of an absent key under WatchUse::kTransaction (docs/FORMAT.md). Each field is a short hash.
+// The version of an absent key under WatchUse::kTransaction (docs/internals/FORMAT.md). Each field is a short hash.
 struct AbsentVersion {
   uint32_t tombstone = 0;  // of the stamp of the key's delete; 0 without one. In a cache it is unique instead
   uint16_t floor = 0;      // of the partition's floor. While that stays, no later tombstone is erased

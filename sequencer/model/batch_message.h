@@ -1,5 +1,5 @@
 // The bodies of the votes on typed keys (core/model/messages/vote_message.h), as plain values. All keys of a message
-// lie in the vote's partition. docs/FORMAT.md, "Typed keys", has the bytes.
+// lie in the vote's partition. docs/internals/FORMAT.md, "Typed keys", has the bytes.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Takes the cuts that other sites make of a tenure's partition (S31, S32; docs/design/0090-sites.md).
+// Takes the cuts that other sites make of a tenure's partition (S31, S32; docs/internals/design/0090-sites.md).
 //
 // Owned by the tenure's KeyLoader, on the sequencer's loop. A cut of one part is one batch. A larger one is staged in
 // the partition until it is complete. From then on each tenure goes on applying it, whatever has become of its sender.

@@ -1,6 +1,6 @@
-// The part of a tenure that serves caches (docs/design/0080-caches.md): it decides which copy is a hit (T25), and
-// turns loaded keys into the changes of a batch. It moves large collections in steps, so that no size is too much for a
-// message or a turn of the loop (T64).
+// The part of a tenure that serves caches (docs/internals/design/0080-caches.md): it decides which copy is a hit (T25),
+// and turns loaded keys into the changes of a batch. It moves large collections in steps, so that no size is too much
+// for a message or a turn of the loop (T64).
 //
 // Owned by its Tenure, which has a term; on the sequencer's loop.
 #pragma once

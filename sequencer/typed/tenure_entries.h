@@ -1,4 +1,4 @@
-// The part of a tenure that replicates its batches as entries (docs/design/0073-whole-batches.md).
+// The part of a tenure that replicates its batches as entries (docs/internals/design/0073-whole-batches.md).
 //
 // Owned by its Tenure, which has a term; on the sequencer's loop. The caller of a task keeps the tenure, and runs one
 // task at a time (T5).

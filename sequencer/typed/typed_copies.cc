@@ -1,5 +1,5 @@
-// The part of the TypedSequencer that holds jobs back for swaps and splits (docs/design/0076-swaps.md), and for
-// reaping.
+// The part of the TypedSequencer that holds jobs back for swaps and splits (docs/internals/design/0076-swaps.md), and
+// for reaping.
 #include <algorithm>
 #include <utility>
 

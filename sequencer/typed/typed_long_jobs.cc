@@ -1,5 +1,5 @@
-// The long jobs of a TypedSequencer (T46, docs/design/0075-long-jobs.md). Such a job has its partition to itself, and
-// runs in slices, between which the loop serves the others.
+// The long jobs of a TypedSequencer (T46, docs/internals/design/0075-long-jobs.md). Such a job has its partition to
+// itself, and runs in slices, between which the loop serves the others.
 #include <chrono>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// Runs the jobs of typed buckets on this node (docs/design/0070-typed-buckets.md).
+// Runs the jobs of typed buckets on this node (docs/internals/design/0070-typed-buckets.md).
 //
 // Owned by the Sequencer, on its loop. A job runs in one step once its keys are loaded, and is answered once a majority
 // has all that it has read and written. So a job waits for no keys but its own (T37).

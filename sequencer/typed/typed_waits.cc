@@ -1,4 +1,5 @@
-// The part of the TypedSequencer that connects jobs with the waiting lines (docs/design/0071-blocking-commands.md).
+// The part of the TypedSequencer that connects jobs with the waiting lines
+// (docs/internals/design/0071-blocking-commands.md).
 #include <algorithm>
 #include <chrono>
 #include <memory>

@@ -1,5 +1,5 @@
 // The blocking commands that wait for the keys of one shard, and whose turn it is
-// (docs/design/0071-blocking-commands.md).
+// (docs/internals/design/0071-blocking-commands.md).
 //
 // Owned by the TypedSequencer, on its loop. It decides only when jobs run, so no write depends on it for its safety.
 // It sets signals only within Pump(), which also runs by itself soon after each change.

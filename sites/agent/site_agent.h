@@ -1,5 +1,5 @@
 // A node's part in the links between sites, beyond that of its shards: heartbeats, the site map, flushes, the calls of
-// other sites, and the orders of operators (docs/design/0090-sites.md).
+// other sites, and the orders of operators (docs/internals/design/0090-sites.md).
 //
 // Owned by the node; control loop only. It does nothing in a cluster that is no site.
 #pragma once

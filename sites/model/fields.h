@@ -1,4 +1,4 @@
-// The bytes of the messages and notes of sites (docs/FORMAT.md, "Sites"), which list their fields as
+// The bytes of the messages and notes of sites (docs/internals/FORMAT.md, "Sites"), which list their fields as
 // core/base/fields.h describes. Pure.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The journal and the marks on disk: metadata notes of the store (docs/FORMAT.md, "Sites").
+// The journal and the marks on disk: metadata notes of the store (docs/internals/FORMAT.md, "Sites").
 //
 // Pure. A *row* has the entries of one commit, and is written with it. Each shard's *ledger* has its marks, and says
 // which causes of marks it has heeded. So a start finds the ones that a crash has left out.

@@ -1,4 +1,4 @@
-// The messages between sites (docs/FORMAT.md, "Sites"). Plain values; each call names the type of its reply.
+// The messages between sites (docs/internals/FORMAT.md, "Sites"). Plain values; each call names the type of its reply.
 //
 // Times are Unix milliseconds, and never negative.
 #pragma once

@@ -1,5 +1,5 @@
-// What the members of one site ask each other about the others (ControlKind::kSites; docs/FORMAT.md, "Sites"). Plain
-// values; each call names the type of its reply.
+// What the members of one site ask each other about the others (ControlKind::kSites; docs/internals/FORMAT.md,
+// "Sites"). Plain values; each call names the type of its reply.
 #pragma once
 
 #include <variant>

@@ -1,4 +1,5 @@
-// Lets a record cross a link without the bytes that the other site has already (S36; docs/FORMAT.md, "Sites").
+// Lets a record cross a link without the bytes that the other site has already (S36; docs/internals/FORMAT.md,
+// "Sites").
 //
 // Pure. Both sites divide records into chunks at places that depend on the bytes alone, so a change shifts no other
 // chunk. An outline lists the hashes of a record's chunks. A patch has hashes in place of some chunks.

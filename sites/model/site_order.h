@@ -1,4 +1,4 @@
-// What an operator asks of a cluster about its sites, and what the cluster answers (docs/sites.md). Plain values.
+// What an operator asks of a cluster about its sites, and what the cluster answers (docs/guide/sites.md). Plain values.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The cuts of several parts that a partition has on its disks (S32; docs/FORMAT.md, "Sites").
+// The cuts of several parts that a partition has on its disks (S32; docs/internals/FORMAT.md, "Sites").
 //
 // Pure values. Their list and their parts are records of the partition, of which the one with the greater ballot wins.
 // So repairs and moves carry them as they carry entries. A part is freed by an empty value.

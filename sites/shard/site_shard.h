@@ -1,5 +1,5 @@
 // A shard's part in the links between sites: its journal, its shipments and walks, the records that arrive, and joint
-// rounds (docs/design/0090-sites.md).
+// rounds (docs/internals/design/0090-sites.md).
 //
 // Owned by the shard; runs on its loop. It does nothing in a cluster that is no site. Each `done` runs once, perhaps
 // inside the call.

@@ -1,4 +1,4 @@
-// The bytes of a hint in its store (docs/FORMAT.md, "Stored hint"). Pure; internal to storage.
+// The bytes of a hint in its store (docs/internals/FORMAT.md, "Stored hint"). Pure; internal to storage.
 #pragma once
 
 #include <cstddef>

@@ -37,7 +37,7 @@ struct HintKey {
   auto operator<=>(const HintKey&) const = default;
 };
 
-// docs/FORMAT.md, "Stored hint".
+// docs/internals/FORMAT.md, "Stored hint".
 struct StoredHint {
   std::string object;        // canonical bytes
   uint32_t needed = 1;       // W of the write; the greatest W of merged writes (P17)
@@ -49,7 +49,7 @@ struct StoredHint {
 using SegmentSet = std::bitset<kTreeLeaves>;
 
 // The dirty marks of one partition (P17). A mark replaces hints of a segment once W owners hold their records. The
-// target may still lack these records, and the mark is not a copy of them. docs/FORMAT.md, "Dirty marks".
+// target may still lack these records, and the mark is not a copy of them. docs/internals/FORMAT.md, "Dirty marks".
 struct MarkedPartition {
   SegmentSet segments;
   int64_t since_ms = 0;  // wall time of the first mark, for people

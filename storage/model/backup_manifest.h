@@ -1,6 +1,7 @@
 // The manifest of one member's part of a backup: what the part holds, and from which cluster state it was taken.
 //
-// A value with one encoding (docs/FORMAT.md, "Backups"). All parts of one backup have the same name and number.
+// A value with one encoding (docs/internals/FORMAT.md, "Backups"). All parts of one backup have the same name and
+// number.
 #pragma once
 
 #include <cstdint>

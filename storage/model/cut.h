@@ -1,5 +1,5 @@
 // A cut of a partition: copies of its owners whose merge is the partition as it was after one of its batches (T52,
-// docs/design/0073-whole-batches.md).
+// docs/internals/design/0073-whole-batches.md).
 //
 // Pure. The copies are made at different times, and an owner may miss batches. So each owner follows its batches from
 // some time before the first copy is made, and tells their span with its own copy.

@@ -1,7 +1,8 @@
-// Entries: the form in which holders keep a batch until a majority has it (T41, docs/design/0073-whole-batches.md).
+// Entries: the form in which holders keep a batch until a majority has it (T41,
+// docs/internals/design/0073-whole-batches.md).
 //
 // Pure values. The entries of a partition form a chain, of which a holder keeps the last two, each as an ordinary
-// record in a slot. docs/FORMAT.md, "Entries", has the bytes.
+// record in a slot. docs/internals/FORMAT.md, "Entries", has the bytes.
 #pragma once
 
 #include <array>

@@ -1,8 +1,8 @@
 // The partitions in which a store may have records of one bucket. With it, the scan of a small bucket passes over the
 // others without reading them.
 //
-// A pure value; the engine keeps one for each bucket, and stores it with the batch that changes it (docs/FORMAT.md,
-// "Places of a bucket"). It may name too many partitions, never too few.
+// A pure value; the engine keeps one for each bucket, and stores it with the batch that changes it
+// (docs/internals/FORMAT.md, "Places of a bucket"). It may name too many partitions, never too few.
 #pragma once
 
 #include <bitset>

@@ -38,7 +38,7 @@ class Generations {
   void NoteRemoved(uint64_t dropped_at_s) { removed_until_s_.store(dropped_at_s); }
   bool has_leftovers() const { return removed_until_s_.load() < dropped_at_s_.load(); }
 
-  // The note (docs/FORMAT.md, "Metadata") once these partitions, with so many bytes, are dropped too.
+  // The note (docs/internals/FORMAT.md, "Metadata") once these partitions, with so many bytes, are dropped too.
   std::string EncodeAfter(std::span<const PartitionId> dropped, uint64_t bytes, uint64_t now_s) const;
   // Takes a note that is durable. DATA_LOSS if it has another form.
   absl::Status Load(std::string_view note);

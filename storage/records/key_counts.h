@@ -54,7 +54,7 @@ class KeyCounts {
   // Ascending by bucket.
   std::vector<BucketKeys> At(int64_t now_ms) const;
 
-  // The stored form of one bucket's counts (docs/FORMAT.md, "Key counts").
+  // The stored form of one bucket's counts (docs/internals/FORMAT.md, "Key counts").
   std::string Encode(BucketId bucket) const;
   // DATA_LOSS if `bytes` has another form.
   absl::Status Decode(BucketId bucket, std::string_view bytes);

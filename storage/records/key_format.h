@@ -1,4 +1,4 @@
-// The key of a record in the store (docs/FORMAT.md, "Storage key").
+// The key of a record in the store (docs/internals/FORMAT.md, "Storage key").
 //
 // Integers are big-endian, so that RocksDB's byte order is the storage order: partition, segment, bucket id, key. Each
 // partition is one range, and so is each of its Merkle leaves. Metadata comes after all partitions. Pure.

@@ -41,7 +41,7 @@ class Env;
 
 namespace henge {
 
-// The value stored under one key: docs/FORMAT.md, "Stored record".
+// The value stored under one key: docs/internals/FORMAT.md, "Stored record".
 struct StoredRecord {
   std::string object;         // canonical bytes
   std::optional<Mark> mark;   // the mint mark (P4)

@@ -1,4 +1,4 @@
-// The value under a storage key (docs/FORMAT.md, "Stored record"): an envelope around the object.
+// The value under a storage key (docs/internals/FORMAT.md, "Stored record"): an envelope around the object.
 //
 // The checksum includes the storage key, so a record under a wrong key fails its check like a damaged one. Pure.
 #pragma once

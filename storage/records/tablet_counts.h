@@ -32,7 +32,7 @@ class TabletCounts {
   // These two put the counts of a tablet into `changed`, with the change.
   void Apply(const RecordKey& key, const Change& change, int64_t now_ms, Counts* changed) const;
   void Empty(BucketId bucket, PartitionId partition, Counts* changed) const;
-  // The names and values of the metadata that the same batch has to store (docs/FORMAT.md, "Key counts").
+  // The names and values of the metadata that the same batch has to store (docs/internals/FORMAT.md, "Key counts").
   static std::vector<std::pair<std::string, std::string>> NotesOf(const Counts& changed);
   // After that batch.
   void Publish(Counts changed);

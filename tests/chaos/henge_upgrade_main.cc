@@ -185,7 +185,8 @@ class UpgradeRun {
     return absl::InternalError(absl::StrCat(cluster_.NameOf(i), " did not end in an orderly way"));
   }
 
-  // As docs/upgrade.md says: the node ends in an orderly way, and the next one waits until this one has what it missed.
+  // As docs/guide/upgrade.md says: the node ends in an orderly way, and the next one waits until this one has what it
+  // missed.
   absl::Status Restart(int i, const std::string& program) {
     HENGE_RETURN_IF_ERROR(Stop(i));
     cluster_.Install(i, program);

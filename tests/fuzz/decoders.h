@@ -1,4 +1,4 @@
-// Our decoders and parsers, grouped into fuzz targets (docs/TESTING.md, "Fuzzing").
+// Our decoders and parsers, grouped into fuzz targets (docs/internals/TESTING.md, "Fuzzing").
 //
 // An input is the name of a decoder, a line break, and the bytes for it. A decoder that breaks a rule ends the process.
 #pragma once

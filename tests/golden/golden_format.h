@@ -2,7 +2,7 @@
 // another release has written.
 //
 // A format has the same name in all releases. A release that writes it differently gets a new golden file. It must
-// still read the old files of each release that it can follow (docs/TESTING.md, "Golden files").
+// still read the old files of each release that it can follow (docs/internals/TESTING.md, "Golden files").
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-// What sites store and send (docs/FORMAT.md, "Sites").
+// What sites store and send (docs/internals/FORMAT.md, "Sites").
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/cluster_state.h"
 #include "redis/model/types/head.h"

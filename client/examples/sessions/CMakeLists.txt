@@ -1,4 +1,4 @@
-# The program of docs/tutorial.md: cmake -S . -B build -DCMAKE_PREFIX_PATH=<where henge is installed>
+# The program of docs/guide/tutorial.md: cmake -S . -B build -DCMAKE_PREFIX_PATH=<where henge is installed>
 cmake_minimum_required(VERSION 3.25)
 project(henge_sessions LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)

@@ -1,4 +1,4 @@
-// A store of web sessions on Henge: the program of docs/tutorial.md.
+// A store of web sessions on Henge: the program of docs/guide/tutorial.md.
 //
 //   sessions begin USER             logs a user in, and prints the key of the session
 //   sessions set KEY FIELD VALUE    changes a field

@@ -1,4 +1,4 @@
-// Values in a cache bucket that only one caller computes at a time, however many want them (docs/caches.md).
+// Values in a cache bucket that only one caller computes at a time, however many want them (docs/guide/caches.md).
 //
 //   henge::Cache pages(*client, {.bucket = "pages"});
 //   absl::StatusOr<std::string> page = pages.GetOrCompute("/home", [] { return Render("/home"); }, {.ttl = 60s});

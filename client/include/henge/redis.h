@@ -1,4 +1,5 @@
-// Redis commands in a typed or a linearizable bucket, over the connections of a Client (docs/redis.md lists them).
+// Redis commands in a typed or a linearizable bucket, over the connections of a Client (docs/guide/redis.md lists
+// them).
 //
 //   henge::Redis sessions(*client, {.bucket = "sessions"});
 //   sessions.Execute({"HSET", "session:5", "user", "ada"});

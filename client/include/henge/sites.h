@@ -1,4 +1,4 @@
-// Joins whole clusters as sites, shares buckets between them, and tells how far each site is (docs/sites.md).
+// Joins whole clusters as sites, shares buckets between them, and tells how far each site is (docs/guide/sites.md).
 #pragma once
 
 #include <cstdint>

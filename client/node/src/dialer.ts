@@ -36,7 +36,7 @@ function read(path: string, pattern: RegExp, what: string): string {
   } catch (error) {
     throw invalid(`can't read ${what} from ${path}: ${(error as Error).message}`);
   }
-  if (!pattern.test(text)) throw invalid(`${path} doesn't hold ${what}: docs/security.md says how to make one`);
+  if (!pattern.test(text)) throw invalid(`${path} doesn't hold ${what}: docs/guide/security.md says how to make one`);
   return text;
 }
 

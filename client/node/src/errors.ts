@@ -4,7 +4,7 @@ const CODES = ["OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEE
   "PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE", "UNIMPLEMENTED",
   "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED"] as const;
 
-/** The name of a google.rpc.Code, as docs/errors.md explains it. */
+/** The name of a google.rpc.Code, as docs/reference/errors.md explains it. */
 export type Code = (typeof CODES)[number];
 
 export const codeOf = (number: number): Code => CODES[number] ?? "UNKNOWN";

@@ -1,4 +1,4 @@
-// The Node.js client of Henge. docs/sdks/node.md is its guide.
+// The Node.js client of Henge. docs/reference/sdks/node.md is its guide.
 export type { Bytes } from "./checks.js";
 export { type Client, connect } from "./client.js";
 export type { CommandResult, Word } from "./commands.js";

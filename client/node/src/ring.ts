@@ -10,7 +10,7 @@ const CRC_TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
-/** The CRC16 of the key's hash tag, as docs/FORMAT.md defines it. */
+/** The CRC16 of the key's hash tag, as docs/internals/FORMAT.md defines it. */
 export function slotOf(key: Buffer): number {
   const open = key.indexOf(OPEN), close = open < 0 ? -1 : key.indexOf(CLOSE, open);
   let crc = 0;

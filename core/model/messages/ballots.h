@@ -1,4 +1,5 @@
-// Ballots, the records that carry them, and the quorum that decides on them (docs/design/0060-linearizable-keys.md).
+// Ballots, the records that carry them, and the quorum that decides on them
+// (docs/internals/design/0060-linearizable-keys.md).
 //
 // Pure. A ballot is a term above a number. It stands in the place of a version's stamp, so the merge of two records
 // keeps the greater ballot.

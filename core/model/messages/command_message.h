@@ -1,4 +1,5 @@
-// Redis commands on their way from a front end to a sequencer, as plain values (docs/design/0070-typed-buckets.md).
+// Redis commands on their way from a front end to a sequencer, as plain values
+// (docs/internals/design/0070-typed-buckets.md).
 //
 // A front end sends a CommandRequest. Its node divides that into jobs, one for each partition. A job travels with a
 // ClientOp::kCommand or kQuery, so it is admitted, forwarded and retried as any request for a sequencer is. It becomes
@@ -31,7 +32,7 @@ enum class RespVersion : uint8_t { kTwo = 2, kThree = 3 };
 
 // The words of one job, and the records that it changes.
 inline constexpr size_t kJobBytesMax = size_t{16} << 20;
-// The same for a long job (docs/design/0075-long-jobs.md).
+// The same for a long job (docs/internals/design/0075-long-jobs.md).
 inline constexpr size_t kLongJobBytesMax = size_t{128} << 20;
 inline constexpr size_t kLongJobChangeBytesMax = size_t{192} << 20;
 // A node with little memory takes smaller commands than kLongJobBytesMax. Each `bound` of a long job shrinks in
@@ -125,7 +126,7 @@ struct BlockedCommand {
   bool operator==(const BlockedCommand&) const = default;
 };
 
-// The jobs of one blocking command (docs/design/0071-blocking-commands.md).
+// The jobs of one blocking command (docs/internals/design/0071-blocking-commands.md).
 enum class WaitStep : uint8_t {
   kFirst = 0,   // runs it; if it blocks, it gets a place in the lines of its keys
   kListen = 1,  // keeps the place, and ends when the waiter is called or after a second; writes nothing

@@ -12,7 +12,7 @@ namespace henge {
 
 class KeptReply {
  public:
-  // As docs/FORMAT.md has them.
+  // As docs/internals/FORMAT.md has them.
   struct Stored {
     uint64_t first = 0;
     int64_t second = 0;

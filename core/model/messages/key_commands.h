@@ -1,6 +1,6 @@
 // The commands of linearizable buckets, as functions from the state of a key to its next state and a reply.
 //
-// Pure. The sequencer sends the reply once a quorum holds the state (docs/design/0060-linearizable-keys.md).
+// Pure. The sequencer sends the reply once a quorum holds the state (docs/internals/design/0060-linearizable-keys.md).
 #pragma once
 
 #include <chrono>

@@ -1,7 +1,8 @@
 // All that is known of one linearizable key: its value, its lock and its last writes.
 //
-// A pure value. A record holds the whole state, so records need no order but that of their ballots (docs/FORMAT.md,
-// "Linearizable keys"). Times are milliseconds of the running clock of the sequencer that wrote the record.
+// A pure value. A record holds the whole state, so records need no order but that of their ballots
+// (docs/internals/FORMAT.md, "Linearizable keys"). Times are milliseconds of the running clock of the sequencer that
+// wrote the record.
 #pragma once
 
 #include <cstddef>

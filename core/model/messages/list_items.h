@@ -1,6 +1,6 @@
 // The forms in which votes and jobs leave their node: as the items of a list, or else as calls of their own.
 //
-// Pure. What comes from a peer is untrusted. docs/FORMAT.md, "Lists", has the bytes.
+// Pure. What comes from a peer is untrusted. docs/internals/FORMAT.md, "Lists", has the bytes.
 #pragma once
 
 #include <optional>

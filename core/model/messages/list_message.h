@@ -1,7 +1,8 @@
-// Lists: all votes, or all jobs, that one turn sends to one peer (T45, docs/design/0009-lists-and-equal-replicas.md).
+// Lists: all votes, or all jobs, that one turn sends to one peer (T45,
+// docs/internals/design/0009-lists-and-equal-replicas.md).
 //
 // Pure values. Each item is judged and answered by itself, so the answer to a list may come in several parts.
-// docs/FORMAT.md, "Lists", has the bytes.
+// docs/internals/FORMAT.md, "Lists", has the bytes.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// The messages by which a scan asks an owner where the next record lies (docs/FORMAT.md, "Seek"). It then passes over
-// the partitions before that.
+// The messages by which a scan asks an owner where the next record lies (docs/internals/FORMAT.md, "Seek"). It then
+// passes over the partitions before that.
 //
 // Values with a canonical encoding, bodies of ControlKind::kSeek.
 #pragma once

@@ -1,5 +1,5 @@
 // The messages between the sequencer of a partition and its holders, as plain values
-// (docs/design/0060-linearizable-keys.md).
+// (docs/internals/design/0060-linearizable-keys.md).
 #pragma once
 
 #include <cstddef>

@@ -94,7 +94,7 @@ struct Bucket {
 };
 
 // A typed bucket that is about to give its name and its settings to a successor, or to exchange its number with another
-// bucket (docs/design/0076-swaps.md).
+// bucket (docs/internals/design/0076-swaps.md).
 struct BucketSwap {
   BucketId source;
   // The bucket into which its records are copied. It has no name yet. None: the successor will be empty.
@@ -119,7 +119,8 @@ constexpr BucketId ListedBucketOf(BucketId id) { return IsPageBucket(id) ? Bucke
 // or a digit.
 absl::Status CheckBucketName(std::string_view name);
 
-// docs/FORMAT.md, "Cluster state". DecodeBuckets fails `in` for what EncodeBuckets doesn't write for these arguments.
+// docs/internals/FORMAT.md, "Cluster state". DecodeBuckets fails `in` for what EncodeBuckets doesn't write for these
+// arguments.
 void EncodeBuckets(const std::vector<Bucket>& buckets, ByteWriter* out);
 std::vector<Bucket> DecodeBuckets(ByteReader* in, uint32_t replicas, BucketId next_id);
 

@@ -1,4 +1,4 @@
-// The canonical encoding of a cluster state: docs/FORMAT.md, "Cluster state".
+// The canonical encoding of a cluster state: docs/internals/FORMAT.md, "Cluster state".
 
 #include <algorithm>
 #include <utility>

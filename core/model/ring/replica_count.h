@@ -1,4 +1,4 @@
-// The number of copies, N, while it changes (docs/design/0020-moving-data.md, "Another N").
+// The number of copies, N, while it changes (docs/internals/design/0020-moving-data.md, "Another N").
 //
 // Pure. Each list of owners has an N of its own, and a move takes a partition from one N to another. The lists differ
 // while a plan changes N, and after such a plan was aborted.

@@ -43,7 +43,7 @@ absl::Status CheckSiteRole(const ClusterState& state, const Bucket& bucket, Buck
 // FAILED_PRECONDITION if the bucket is shared. `use` is such as "be converted".
 absl::Status CheckIsLocal(const Bucket& bucket, const char* use);
 
-// The end of a cluster state's bytes: docs/FORMAT.md, "Sites".
+// The end of a cluster state's bytes: docs/internals/FORMAT.md, "Sites".
 void EncodeSites(const ClusterState& state, ByteWriter* out);
 void DecodeSites(ByteReader* in, ClusterState* state);
 

@@ -1,4 +1,4 @@
-// The site map: the clusters that share buckets, and these buckets (S2, docs/design/0090-sites.md).
+// The site map: the clusters that share buckets, and these buckets (S2, docs/internals/design/0090-sites.md).
 //
 // A pure value. Each site keeps one in its cluster state. Join is commutative, associative and idempotent, so no change
 // needs the consent of another site. Entries are never taken out.
@@ -131,7 +131,7 @@ struct SiteMap {
 
   void Join(const SiteMap& other);
 
-  // docs/FORMAT.md, "Sites". Read fails `in` for bytes that Write doesn't give.
+  // docs/internals/FORMAT.md, "Sites". Read fails `in` for bytes that Write doesn't give.
   void Write(ByteWriter* out) const;
   static SiteMap Read(ByteReader* in);
   uint64_t Digest() const;

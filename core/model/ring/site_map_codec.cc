@@ -1,4 +1,4 @@
-// The bytes of a site map, and of a cluster's own part: docs/FORMAT.md, "Sites".
+// The bytes of a site map, and of a cluster's own part: docs/internals/FORMAT.md, "Sites".
 #include <algorithm>
 
 #include "absl/strings/ascii.h"

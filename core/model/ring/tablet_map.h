@@ -1,4 +1,4 @@
-// Maps each hash slot of a bucket to its partition (T55, docs/design/0077-tablets.md).
+// Maps each hash slot of a bucket to its partition (T55, docs/internals/design/0077-tablets.md).
 //
 // An immutable value that is cheap to copy. A *tablet* is a range of slots with its partition. A together bucket has
 // one. By default each slot is a tablet in the partition of its own number, and then stored keys need no tag.
@@ -30,7 +30,7 @@ struct Tablet {
   bool HasSlot(uint32_t slot) const { return slot >= first_slot && slot <= last_slot; }
 };
 
-// The keys of a tablet are being copied into two new partitions (docs/design/0078-splits.md).
+// The keys of a tablet are being copied into two new partitions (docs/internals/design/0078-splits.md).
 struct TabletSplit {
   Tablet source;
   PartitionId low;  // it names the split. Neither target is partition 0, with which a scan's cursor begins
@@ -104,7 +104,7 @@ class TabletMap {
   // The same tablets for another bucket, which has had no splits.
   TabletMap Renewed(uint32_t chosen_for = 0) const;
 
-  // docs/FORMAT.md, "Cluster state".
+  // docs/internals/FORMAT.md, "Cluster state".
   void Write(ByteWriter* out) const;
   static TabletMap Read(ByteReader* in);
 

@@ -1,4 +1,4 @@
-// The bytes in each slot of one tablet, from which its split takes its middle (docs/design/0078-splits.md).
+// The bytes in each slot of one tablet, from which its split takes its middle (docs/internals/design/0078-splits.md).
 //
 // A pure value. It may be filled from a sample of the records, so it speaks only of shares.
 #pragma once

@@ -1,4 +1,5 @@
-// The steps of a tablet's split, as functions from one cluster state to the next (docs/design/0078-splits.md).
+// The steps of a tablet's split, as functions from one cluster state to the next
+// (docs/internals/design/0078-splits.md).
 //
 // Pure. A split is named by its lower target. ABORTED always means that another step has come first.
 #pragma once

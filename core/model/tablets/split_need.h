@@ -1,4 +1,5 @@
-// Finds the tablets that are too coarse for their cluster (docs/design/0078-splits.md). Pure, and in integers only.
+// Finds the tablets that are too coarse for their cluster (docs/internals/design/0078-splits.md). Pure, and in integers
+// only.
 #pragma once
 
 #include <cstdint>

@@ -10,7 +10,7 @@
 namespace henge {
 namespace {
 
-// With more, batches get smaller (docs/design/0077-tablets.md).
+// With more, batches get smaller (docs/internals/design/0077-tablets.md).
 constexpr size_t kTabletsOfShard = 2;
 constexpr std::string_view kAutomaticPrefix = "auto:";
 

@@ -3,7 +3,7 @@
 // A replica takes writes in such a partition, and those count. While the partition is *recovering*, its reads count for
 // no quorum. After a complete exchange with every other live owner it is *unconfirmed*: its reads count, except for
 // strict requests. After an exchange with all other owners it is whole. If none of them had a whole copy, the partition
-// is reported as lost (docs/design/0013-anti-entropy.md).
+// is reported as lost (docs/internals/design/0013-anti-entropy.md).
 //
 // An owner that stays while the partition's N falls has lost nothing, so all its answers count. But it *gathers*: the
 // move waits until it has had an exchange with every other holder (P58). That is not stored. A restart begins it anew.

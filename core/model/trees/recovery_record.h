@@ -1,6 +1,6 @@
 // What a node stores about the partitions that it has to rebuild (P15), and what it tells its peers about them.
 //
-// Values with a canonical encoding (docs/FORMAT.md, "Recovering partitions" and "Losses").
+// Values with a canonical encoding (docs/internals/FORMAT.md, "Recovering partitions" and "Losses").
 #pragma once
 
 #include <bitset>

@@ -1,7 +1,7 @@
 // The causal context that a client carries from a read to its next write: opaque to it, bound to one key.
 //
-// Encoding: docs/FORMAT.md, "Context". Contexts are untrusted input: OpenContext() refuses what SealContext() didn't
-// make for this key of this cluster, and what is longer than kContextBytesMax.
+// Encoding: docs/internals/FORMAT.md, "Context". Contexts are untrusted input: OpenContext() refuses what SealContext()
+// didn't make for this key of this cluster, and what is longer than kContextBytesMax.
 #pragma once
 
 #include <cstdint>

@@ -54,7 +54,7 @@ class Object {
   // Parses a canonical encoding. DATA_LOSS if the bytes are not one (truncated, unordered, not canonical, uncovered
   // dot).
   static absl::StatusOr<Object> Decode(std::string_view bytes);
-  // The canonical encoding (docs/FORMAT.md, "Object").
+  // The canonical encoding (docs/internals/FORMAT.md, "Object").
   std::string Encode() const;
   void EncodeTo(std::string* out) const;
   // The length of Encode(), without making it.

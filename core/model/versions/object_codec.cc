@@ -1,4 +1,4 @@
-// The canonical encoding of an Object: docs/FORMAT.md, "Object".
+// The canonical encoding of an Object: docs/internals/FORMAT.md, "Object".
 
 #include <span>
 #include <utility>

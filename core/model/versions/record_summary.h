@@ -1,5 +1,5 @@
 // What a store must know of a record to write another one over it without a read (P44,
-// docs/design/0009-lists-and-equal-replicas.md). Pure values.
+// docs/internals/design/0009-lists-and-equal-replicas.md). Pure values.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The bytes of a version vector, as objects and contexts hold it (docs/FORMAT.md, "Version vector").
+// The bytes of a version vector, as objects and contexts hold it (docs/internals/FORMAT.md, "Version vector").
 #pragma once
 
 #include <cstddef>

@@ -49,7 +49,8 @@ class PaxosAcceptor {
   const PaxosVote& accepted() const { return accepted_; }
   bool operator==(const PaxosAcceptor&) const = default;
 
-  // docs/FORMAT.md, "Votes". `version` is the one that is voted on. DATA_LOSS for bytes that no encoder wrote.
+  // docs/internals/FORMAT.md, "Votes". `version` is the one that is voted on. DATA_LOSS for bytes that no encoder
+  // wrote.
   std::string Encode(StateVersion version) const;
   struct Stored;
   static absl::StatusOr<Stored> Decode(std::string_view bytes);

@@ -1,4 +1,4 @@
-// The messages by which members decide the next cluster state, and their bytes (docs/FORMAT.md, "Agreement").
+// The messages by which members decide the next cluster state, and their bytes (docs/internals/FORMAT.md, "Agreement").
 //
 // Values with a canonical encoding, bodies of ControlKind::kState. Each names its sender's newest state; a prepare or
 // an accept is about the version after that.

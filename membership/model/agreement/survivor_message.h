@@ -1,9 +1,9 @@
 // The messages by which the survivors of a lost majority form a new cluster (P32).
 //
-// Values with a canonical encoding (docs/FORMAT.md, "Recovery of a lost majority"), bodies of ControlKind::kRecover. A
-// call is a StateCall. kFetch asks for a member's account. kPrepare and kAccept ask for its vote on the state of the
-// new cluster. kLearn says that all survivors have accepted that state. Each answer holds the member's whole account,
-// whatever it voted.
+// Values with a canonical encoding (docs/internals/FORMAT.md, "Recovery of a lost majority"), bodies of
+// ControlKind::kRecover. A call is a StateCall. kFetch asks for a member's account. kPrepare and kAccept ask for its
+// vote on the state of the new cluster. kLearn says that all survivors have accepted that state. Each answer holds the
+// member's whole account, whatever it voted.
 #pragma once
 
 #include <cstdint>

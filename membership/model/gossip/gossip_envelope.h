@@ -1,5 +1,5 @@
 // The envelope of a gossip message. It names the sender's cluster and cluster state, and says what the receiver should
-// know of its condition (docs/FORMAT.md, "Gossip").
+// know of its condition (docs/internals/FORMAT.md, "Gossip").
 //
 // A value. For a few bytes, each probe also tells which of two nodes has a newer state, whose clock is off, and who
 // can't answer reads yet.

@@ -1,4 +1,4 @@
-// The messages of the failure detector, and their bytes (docs/FORMAT.md, "Gossip").
+// The messages of the failure detector, and their bytes (docs/internals/FORMAT.md, "Gossip").
 //
 // Values with a canonical encoding. Every message begins with a version byte. A node refuses a message of a later
 // version as a whole, since half-understood liveness is worse than none.

@@ -1,5 +1,5 @@
 // The messages by which members tell each other which releases they know, and get ready for the next one
-// (docs/FORMAT.md, "Release levels").
+// (docs/internals/FORMAT.md, "Release levels").
 //
 // Bodies of ControlKind::kLevels. Nodes of different releases exchange them, so fields are only added: a reader ignores
 // bytes behind those that it knows. A member of release 0.1 doesn't know the question, and refuses it.

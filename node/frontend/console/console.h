@@ -1,4 +1,4 @@
-// The console's part of the HTTP port: the page, and the JSON that it reads (docs/console.md).
+// The console's part of the HTTP port: the page, and the JSON that it reads (docs/reference/console.md).
 //
 // Owned by AdminHttp, whose threads call it for senders that may read the port. Only a look at a key waits for other
 // members. A few may go on at once, so that /livez always finds a thread.

@@ -1,4 +1,4 @@
-// The Memcached port of a node, for one cache (docs/caches.md).
+// The Memcached port of a node, for one cache (docs/guide/caches.md).
 //
 // Owned by the process's set-up code, as a PortServer is.
 #pragma once

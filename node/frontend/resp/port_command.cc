@@ -92,8 +92,8 @@ std::string RedisCommandsPage() {
   }
   std::string page =
       "# Redis commands\n\n`scripts/dev/reference` writes this page from the tables of commands. Any other command "
-      "gets an error.\n[redis.md](redis.md) lists the differences from Redis, and "
-      "[security.md](security.md#the-redis-port) explains the roles.\n";
+      "gets an error.\n[redis.md](../guide/redis.md) lists the differences from Redis, and "
+      "[security.md](../guide/security.md#the-redis-port) explains the roles.\n";
   for (const auto& [group, commands] : groups) {
     absl::StrAppend(&page, "\n## ", AbslText(group), "\n\n| Command | Role | Meaning |\n|---|---|---|\n");
     for (const auto& [name, command] : commands) {

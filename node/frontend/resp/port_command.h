@@ -98,7 +98,7 @@ class PortCommandTable {
   absl::flat_hash_map<std::string, KnownCommand*> by_name_;
 };
 
-// docs/redis-commands.md.
+// docs/reference/redis-commands.md.
 std::string RedisCommandsPage();
 
 }  // namespace henge

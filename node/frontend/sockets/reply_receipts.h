@@ -1,5 +1,5 @@
 // Follows the replies that carry popped elements until the client's TCP has acknowledged them, and gives back those
-// that surely were not read (docs/design/0071-blocking-commands.md).
+// that surely were not read (docs/internals/design/0071-blocking-commands.md).
 //
 // Owned by a PortConnection, on its thread; the socket outlives it. It keeps no more replies than the connection and
 // its socket have unsent, and one.

@@ -1,4 +1,4 @@
-// A node's links to other sites: the port that serves their calls, and the way to call theirs (docs/security.md).
+// A node's links to other sites: the port that serves their calls, and the way to call theirs (docs/guide/security.md).
 //
 // Owned by the process's set-up code, whose thread calls these methods. It outlives the node that uses links(), and is
 // stopped before that node's loops are destroyed.

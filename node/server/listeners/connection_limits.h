@@ -1,4 +1,4 @@
-// The bounds of connections and streams that no setting changes. docs/limits.md explains them.
+// The bounds of connections and streams that no setting changes. docs/reference/limits.md explains them.
 #pragma once
 
 #include <cstddef>

@@ -14,7 +14,7 @@ namespace henge {
 absl::Status CheckLogFile(const std::string& path);
 absl::Status CheckReadyFile(const std::string& path);
 
-// The directory of the database in a store's directory (docs/FORMAT.md).
+// The directory of the database in a store's directory (docs/internals/FORMAT.md).
 inline std::string DatabasePathOf(const std::string& store) { return store + "/data"; }
 
 // Whether the node may write the directory and its stores.

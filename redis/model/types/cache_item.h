@@ -1,5 +1,5 @@
-// An item: the type, the marks and the value of a cache's key as bytes (docs/FORMAT.md, "Caches"). Copies of a cache
-// never merge, so it has none of the stamps of a head.
+// An item: the type, the marks and the value of a cache's key as bytes (docs/internals/FORMAT.md, "Caches"). Copies of
+// a cache never merge, so it has none of the stamps of a head.
 //
 // Pure.
 #pragma once

@@ -1,5 +1,5 @@
 // A cell: a string, or one member of a collection, as the parts that its writers have left
-// (docs/design/0070-typed-buckets.md).
+// (docs/internals/design/0070-typed-buckets.md).
 //
 // Pure values. A part never changes, except by a fold. A write removes the parts that it replaces, and adds one.
 #pragma once

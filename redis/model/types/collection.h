@@ -1,4 +1,4 @@
-// A collection in memory: its members, and the pages that store them (docs/design/0072-collections.md).
+// A collection in memory: its members, and the pages that store them (docs/internals/design/0072-collections.md).
 //
 // A pure value, owned by its TypedKey. Page 0 is the key's head. Each further page is a record in the form of a head,
 // and joins as one. But the type, the expiry and the clear stamp are only in the head, and stamps ascend over all

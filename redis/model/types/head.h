@@ -1,5 +1,5 @@
-// The head: the value of one record of a typed bucket (docs/design/0070-typed-buckets.md). That is a whole key, unless
-// it is a collection with further pages.
+// The head: the value of one record of a typed bucket (docs/internals/design/0070-typed-buckets.md). That is a whole
+// key, unless it is a collection with further pages.
 //
 // A pure value. Join is commutative, associative and idempotent, and each write makes a head that includes the one
 // before. A stamp is Unix time in the form of a hybrid clock, but above all stamps of the key.
@@ -122,7 +122,7 @@ struct Head : HeadCore {
   // This head includes all that any writer before `era` will ever have written (T13, T14).
   void Fold(Era era);
 
-  // docs/FORMAT.md, "Typed keys". `elements` are further fields.
+  // docs/internals/FORMAT.md, "Typed keys". `elements` are further fields.
   std::string Encode(std::span<const Element::Ptr> elements = {}) const;
   static absl::StatusOr<Head> Decode(std::string_view bytes);
 

@@ -1,4 +1,4 @@
-// The bytes of a head: docs/FORMAT.md, "Typed keys".
+// The bytes of a head: docs/internals/FORMAT.md, "Typed keys".
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-// A string in pieces, so that a change of a few bits writes only one page (docs/design/0072-collections.md).
+// A string in pieces, so that a change of a few bits writes only one page (docs/internals/design/0072-collections.md).
 //
 // Pure. The head holds the string's first piece. Each other one is a member of the key's collection, named by its
 // number. Bytes that no piece has are zeros. All functions need a string with a complete collection, or with none.

@@ -1,5 +1,5 @@
-// The bodies of the votes on entries (core/model/messages/vote_message.h), as plain values. docs/FORMAT.md, "Entries",
-// has the bytes.
+// The bodies of the votes on entries (core/model/messages/vote_message.h), as plain values. docs/internals/FORMAT.md,
+// "Entries", has the bytes.
 #pragma once
 
 #include <optional>

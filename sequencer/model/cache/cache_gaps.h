@@ -1,4 +1,4 @@
-// Finds the partitions of one cache in which this node may have missed writes (docs/design/0080-caches.md).
+// Finds the partitions of one cache in which this node may have missed writes (docs/internals/design/0080-caches.md).
 //
 // A pure value. It gets the members' answers to a regular question about their recent batches.
 #pragma once

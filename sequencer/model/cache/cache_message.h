@@ -1,4 +1,4 @@
-// The messages about the keys of caches, as plain values. docs/FORMAT.md, "Caches", has the bytes.
+// The messages about the keys of caches, as plain values. docs/internals/FORMAT.md, "Caches", has the bytes.
 #pragma once
 
 #include <cstddef>

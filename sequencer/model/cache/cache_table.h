@@ -1,5 +1,5 @@
 // One shard's copy of one cache: its entries, the order of their batches (T26), and their eviction
-// (docs/design/0080-caches.md).
+// (docs/internals/design/0080-caches.md).
 //
 // A value of the shard's loop, without a clock. Entries lie in the order of partition, segment and hash. So a flush and
 // a listing are ranges, and neighbours are a random sample.

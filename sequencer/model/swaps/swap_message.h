@@ -1,6 +1,6 @@
 // The messages between members about a swap or a split (ControlKind::kSwaps).
 //
-// Pure values. docs/FORMAT.md, "Swaps", has the bytes.
+// Pure values. docs/internals/FORMAT.md, "Swaps", has the bytes.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
 // Decides which files of a store are rewritten to free the space of dead records. Internal to storage.
 //
-// Pure. SpaceReclaimer measures the store and carries the decisions out. docs/design/0016-space.md gives the reasons.
+// Pure. SpaceReclaimer measures the store and carries the decisions out. docs/internals/design/0016-space.md gives the
+// reasons.
 #pragma once
 
 #include <cstddef>

@@ -264,7 +264,7 @@ absl::Status SpaceReclaimer::CompactAll(uint64_t last_blob_file) {
 absl::Status SpaceReclaimer::Compact(rocksdb::ColumnFamilyHandle* family, const KeyRange& range,
                                      rocksdb::CompactRangeOptions options) {
   // One compaction at a time: CompactionRoom counts on that, and RocksDB 7.8 may stall writes for good after two that
-  // end together (docs/dependencies.md).
+  // end together (docs/internals/dependencies.md).
   options.exclusive_manual_compaction = true;
   options.allow_write_stall = true;
   options.canceled = &cancelled_;

@@ -21,7 +21,7 @@ class CheckTest(ChaosCase):
         self.assertEqual(lost["promises"]["no-loss"]["evidence"][0]["lines"], [2, 3])
 
     def test_the_manual_shows_what_is_printed(self):
-        page = (TOP / "docs/chaos/history.md").read_text()
+        page = (TOP / "docs/reference/histories.md").read_text()
         history, printed, edn = re.findall(r"^```\n(.*?)^```", page, re.MULTILINE | re.DOTALL)
         self.assertEqual(self.check(history, "--edn", "h.edn", status=1).stdout, printed)
         self.assertIn(edn, (self.folder / "h.edn").read_text())
@@ -119,7 +119,7 @@ class RefusalTest(ChaosCase):
     def test_the_manual_names_each_drill_and_workload(self):
         listed = self.document("list")
         for row in listed["drills"] + listed["workloads"]:
-            self.assertIn(f"`{row['name']}`", (TOP / "docs/chaos.md").read_text())
+            self.assertIn(f"`{row['name']}`", (TOP / "docs/reference/chaos.md").read_text())
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Takes the pictures of docs/console.md anew: a cluster under load, then with a killed node. Takes two minutes.
+"""Takes the pictures of docs/reference/console.md anew: a cluster under load, then with a killed node. Takes two minutes.
 
 Usage: tests/integration/console/take_images.py [FOLDER]     default: docs/images
 Install fonts-inter first (scripts/setup browser): the page prefers that font.

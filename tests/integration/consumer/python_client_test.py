@@ -1,4 +1,4 @@
-"""Generates the stubs as docs/other-languages.md says, and runs client/examples/client.py on a real node."""
+"""Generates the stubs as docs/reference/other-languages.md says, and runs client/examples/client.py on a real node."""
 
 import importlib.util
 import json
@@ -36,7 +36,7 @@ class PythonClientTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.scratch = tempfile.mkdtemp(prefix="henge-python-")
-        with open(os.path.join(TOP, "docs", "other-languages.md"), encoding="utf-8") as file:
+        with open(os.path.join(TOP, "docs", "reference", "other-languages.md"), encoding="utf-8") as file:
             command = re.search(r"```sh\n(mkdir -p stubs.*?)\n```", file.read(), re.DOTALL).group(1)
         run("bash", "-ec", command.replace("stubs", cls.scratch), cwd=TOP)
         os.environ["PYTHONPATH"] = cls.scratch

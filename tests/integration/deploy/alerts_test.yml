@@ -18,7 +18,7 @@ tests:
           - exp_labels: {severity: page, job: henge, instance: b}
             exp_annotations:
               summary: b answers, but with the metrics of no node. The other alerts can't fire for it.
-              runbook: docs/runbooks.md#hengemetricsmissing
+              runbook: docs/reference/runbooks.md#hengemetricsmissing
       - {eval_time: 9m, alertname: HengeNoMetrics, exp_alerts: []}
       - {eval_time: 9m, alertname: HengeNodeNotServing, exp_alerts: []}
       - {eval_time: 9m, alertname: HengeStateDisagrees, exp_alerts: []}
@@ -29,7 +29,7 @@ tests:
           - exp_labels: {severity: page, job: henge, instance: b}
             exp_annotations:
               summary: b answers no scrape. Requests go on while enough owners of each key are up.
-              runbook: docs/runbooks.md#hengenodedown
+              runbook: docs/reference/runbooks.md#hengenodedown
   - name: Prometheus knows no node
     interval: 10s
     input_series:
@@ -41,7 +41,7 @@ tests:
           - exp_labels: {severity: page, job: henge}
             exp_annotations:
               summary: Prometheus scrapes no node. The other alerts can't fire.
-              runbook: docs/runbooks.md#hengenometrics
+              runbook: docs/reference/runbooks.md#hengenometrics
   - name: a single request fails at one node, and one after the other at another
     interval: 10s
     input_series:
@@ -54,7 +54,7 @@ tests:
           - exp_labels: {severity: page, instance: b}
             exp_annotations:
               summary: Requests at b fail, because too few replicas answer.
-              runbook: docs/runbooks.md#hengerequestswithoutquorum
+              runbook: docs/reference/runbooks.md#hengerequestswithoutquorum
   - name: a tenth of the requests fail at one node; at another one half of them fail, but by faults of the clients
     interval: 10s
     input_series:
@@ -73,7 +73,7 @@ tests:
           - exp_labels: {severity: page, instance: a}
             exp_annotations:
               summary: More than 5 % of the requests at a fail.
-              runbook: docs/runbooks.md#hengerequestsfail
+              runbook: docs/reference/runbooks.md#hengerequestsfail
   - name: partitions arrive for 20 minutes, and then none for more than an hour
     interval: 10s
     input_series:
@@ -87,7 +87,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: Data is to move to other members, and no partition has arrived for an hour.
-              runbook: docs/runbooks.md#hengemovesstand
+              runbook: docs/reference/runbooks.md#hengemovesstand
   - name: no partition moves
     interval: 10s
     input_series:
@@ -108,7 +108,7 @@ tests:
           - exp_labels: {severity: ticket, instance: b}
             exp_annotations:
               summary: Clients of b write values beside others instead of replacing them. At 100 values a key takes no more.
-              runbook: docs/runbooks.md#hengemanysiblings
+              runbook: docs/reference/runbooks.md#hengemanysiblings
   - name: the cluster state changes all the time, and after 20 minutes a node hears nothing more of it
     interval: 10s
     input_series:
@@ -122,7 +122,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: A node uses an old version of the cluster state.
-              runbook: docs/runbooks.md#hengestatedisagrees
+              runbook: docs/reference/runbooks.md#hengestatedisagrees
   - name: the clock of one node is two minutes late, and that of another a few seconds
     interval: 10s
     input_series:
@@ -135,7 +135,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: The clock of a differs from those of most members by more than a minute.
-              runbook: docs/runbooks.md#hengeclockoff
+              runbook: docs/reference/runbooks.md#hengeclockoff
   - name: a node starts for three minutes; another one serves nobody for longer
     interval: 10s
     input_series:
@@ -148,7 +148,7 @@ tests:
           - exp_labels: {severity: page, instance: b}
             exp_annotations:
               summary: b lets no client in. `henge status` gives the reason.
-              runbook: docs/runbooks.md#hengenodenotserving
+              runbook: docs/reference/runbooks.md#hengenodenotserving
   - name: one disk fills within a day, and one slowly; one stays as it is, and one gets emptier
     interval: 1m
     input_series:
@@ -164,7 +164,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: At the present pace, the disk of a is full in 10h 0m 0s.
-              runbook: docs/runbooks.md#hengediskfilling
+              runbook: docs/reference/runbooks.md#hengediskfilling
   - name: one disk is nearly full, and refuses puts but not deletes
     interval: 10s
     input_series:
@@ -178,7 +178,7 @@ tests:
           - exp_labels: {severity: page, instance: a, request: put}
             exp_annotations:
               summary: "a refuses each put: its disk is nearly full."
-              runbook: docs/runbooks.md#hengediskfull
+              runbook: docs/reference/runbooks.md#hengediskfull
   - name: a node reads a damaged record, and none in the next hour; another node did so long ago
     interval: 1m
     input_series:
@@ -191,7 +191,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: a read damaged records. The other owners repair them; check the disk.
-              runbook: docs/runbooks.md#hengerecordsdamaged
+              runbook: docs/reference/runbooks.md#hengerecordsdamaged
       - {eval_time: 80m, alertname: HengeRecordsDamaged, exp_alerts: []}
   - name: hints wait half an hour for one member, and longer for another one
     interval: 1m
@@ -205,7 +205,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a, peer: c}
             exp_annotations:
               summary: "a has had hints pending for c for an hour: is that member up?"
-              runbook: docs/runbooks.md#hengehintswait
+              runbook: docs/reference/runbooks.md#hengehintswait
   - name: one member lacks writes of half an hour ago, and another one those of two hours ago
     interval: 10s
     input_series:
@@ -218,7 +218,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a, peer: c}
             exp_annotations:
               summary: c has lacked writes of a for more than an hour.
-              runbook: docs/runbooks.md#hengereplicasdiffer
+              runbook: docs/reference/runbooks.md#hengereplicasdiffer
   - name: certificates expire in 10 days, in 30 days, and never, because a port has none
     interval: 1m
     input_series:
@@ -232,7 +232,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a, port: client}
             exp_annotations:
               summary: The certificate of a's client port expires within two weeks.
-              runbook: docs/runbooks.md#hengecertificateexpires
+              runbook: docs/reference/runbooks.md#hengecertificateexpires
   - name: an operator mends a wrong access file within two minutes; that of another node stays wrong
     interval: 10s
     input_series:
@@ -245,7 +245,7 @@ tests:
           - exp_labels: {severity: ticket, instance: b}
             exp_annotations:
               summary: b can't use a changed certificate or access file, and goes on with the last good one.
-              runbook: docs/runbooks.md#hengesecurityfilesrefused
+              runbook: docs/reference/runbooks.md#hengesecurityfilesrefused
   - name: a node uses nine tenths of its file descriptors, another one half of them; other programs don't count
     interval: 10s
     input_series:
@@ -262,7 +262,7 @@ tests:
           - exp_labels: {severity: ticket, job: henge, instance: a}
             exp_annotations:
               summary: "a has used four fifths of its file descriptors: raise LimitNOFILE."
-              runbook: docs/runbooks.md#hengefewfiledescriptors
+              runbook: docs/reference/runbooks.md#hengefewfiledescriptors
   - name: an upgrade waits for more than a week
     interval: 1m
     input_series:
@@ -276,7 +276,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: The cluster version has stayed at the previous release for a week, although a node runs the next one.
-              runbook: docs/runbooks.md#hengeupgradewaits
+              runbook: docs/reference/runbooks.md#hengeupgradewaits
   - name: a discovered node disappears with its series; later it is alive, but not connected
     interval: 1m
     input_series:
@@ -290,7 +290,7 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: "The nodes believe a member dead. `henge status` names it."
-              runbook: docs/runbooks.md#hengememberdead
+              runbook: docs/reference/runbooks.md#hengememberdead
       - {eval_time: 18m, alertname: HengeLinkBroken, exp_alerts: []}
       - {eval_time: 30m, alertname: HengeMemberDead, exp_alerts: []}
       - eval_time: 30m
@@ -299,7 +299,7 @@ tests:
           - exp_labels: {severity: page, instance: a, peer: b}
             exp_annotations:
               summary: "a has no connection to b, which is alive. The next failure may break a quorum."
-              runbook: docs/runbooks.md#hengelinkbroken
+              runbook: docs/reference/runbooks.md#hengelinkbroken
   - name: a node is well for ten minutes, and then has one problem of each kind
     interval: 1m
     input_series:
@@ -331,63 +331,63 @@ tests:
           - exp_labels: {severity: page, instance: a}
             exp_annotations:
               summary: "a has rebuilt partitions of which no owner had a whole copy. Keys may be gone."
-              runbook: docs/runbooks.md#hengedatalost
+              runbook: docs/reference/runbooks.md#hengedatalost
       - eval_time: 12m
         alertname: HengeDiskStalled
         exp_alerts:
           - exp_labels: {severity: page, instance: a}
             exp_annotations:
               summary: "The disk of a doesn't finish writes."
-              runbook: docs/runbooks.md#hengediskstalled
+              runbook: docs/reference/runbooks.md#hengediskstalled
       - eval_time: 12m
         alertname: HengeLogLinesLost
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "a has lost lines of its log, perhaps audit lines."
-              runbook: docs/runbooks.md#hengeloglineslost
+              runbook: docs/reference/runbooks.md#hengeloglineslost
       - eval_time: 20m
         alertname: HengeCannotRestart
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "a could not start again. `henge doctor` gives the reasons."
-              runbook: docs/runbooks.md#hengecannotrestart
+              runbook: docs/reference/runbooks.md#hengecannotrestart
       - eval_time: 45m
         alertname: HengeNodeNotReady
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "a serves clients, but is not ready. Stop no other node."
-              runbook: docs/runbooks.md#hengenodenotready
+              runbook: docs/reference/runbooks.md#hengenodenotready
       - eval_time: 30m
         alertname: HengeCopiesMissing
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "Some partitions have too few copies, and no move makes the missing ones."
-              runbook: docs/runbooks.md#hengecopiesmissing
+              runbook: docs/reference/runbooks.md#hengecopiesmissing
       - eval_time: 75m
         alertname: HengeNoMargin
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "Requests will fail if one more member does."
-              runbook: docs/runbooks.md#hengenomargin
+              runbook: docs/reference/runbooks.md#hengenomargin
       - eval_time: 75m
         alertname: HengeCopiesShareZone
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "Some partitions have two copies in one zone."
-              runbook: docs/runbooks.md#hengecopiessharezone
+              runbook: docs/reference/runbooks.md#hengecopiessharezone
       - eval_time: 75m
         alertname: HengeMovesPaused
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "Moves have been paused for an hour."
-              runbook: docs/runbooks.md#hengemovespaused
+              runbook: docs/reference/runbooks.md#hengemovespaused
   - name: a single node has no margin by nature
     interval: 1m
     input_series:
@@ -409,7 +409,7 @@ tests:
           - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "The last backup is older than two days."
-              runbook: docs/runbooks.md#hengebackupold
+              runbook: docs/reference/runbooks.md#hengebackupold
   - name: a node meets a block that it can't read, and another one did before its first scrape
     interval: 1m
     input_series:
@@ -424,11 +424,11 @@ tests:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "a read damaged records. The other owners repair them; check the disk."
-              runbook: docs/runbooks.md#hengerecordsdamaged
+              runbook: docs/reference/runbooks.md#hengerecordsdamaged
           - exp_labels: {severity: ticket, instance: b}
             exp_annotations:
               summary: "b read damaged records. The other owners repair them; check the disk."
-              runbook: docs/runbooks.md#hengerecordsdamaged
+              runbook: docs/reference/runbooks.md#hengerecordsdamaged
       - {eval_time: 80m, alertname: HengeRecordsDamaged, exp_alerts: []}
   - name: HengeRepliesNotExclusive fires for one of two
     interval: 1m
@@ -442,7 +442,7 @@ tests:
           - exp_labels: {severity: page, instance: a, exclusive: "false"}
             exp_annotations:
               summary: "a runs Redis commands without a majority. A lock or a job may be given out twice."
-              runbook: docs/runbooks.md#hengerepliesnotexclusive
+              runbook: docs/reference/runbooks.md#hengerepliesnotexclusive
   - name: HengeTermsKeepChanging fires for one of two
     interval: 1m
     input_series:
@@ -455,7 +455,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "a keeps losing its terms as a sequencer. Commands wait for each election."
-              runbook: docs/runbooks.md#hengetermskeepchanging
+              runbook: docs/reference/runbooks.md#hengetermskeepchanging
   - name: HengeLoopBusy fires for one of two
     interval: 1m
     input_series:
@@ -468,7 +468,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a, shard: "0"}
             exp_annotations:
               summary: "The loop of shard 0 on a is nearly always busy. Commands wait for it."
-              runbook: docs/runbooks.md#hengeloopbusy
+              runbook: docs/reference/runbooks.md#hengeloopbusy
   - name: HengeCollectionLarge fires for one of two
     interval: 1m
     input_series:
@@ -483,7 +483,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "A collection on a has four fifths of the memory that it may have. Then additions fail."
-              runbook: docs/runbooks.md#hengecollectionlarge
+              runbook: docs/reference/runbooks.md#hengecollectionlarge
   - name: HengeClientsEvicted fires for one of two
     interval: 1m
     input_series:
@@ -496,7 +496,7 @@ tests:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "a has closed connections of Redis or Memcached clients that held too much memory."
-              runbook: docs/runbooks.md#hengeclientsevicted
+              runbook: docs/reference/runbooks.md#hengeclientsevicted
   - name: HengeCacheHitRateFalling fires for one of two
     interval: 1m
     input_series:
@@ -511,4 +511,4 @@ tests:
           - exp_labels: {severity: ticket, bucket: pages}
             exp_annotations:
               summary: "The hit rate of the cache pages has fallen by more than 30 % of its usual value."
-              runbook: docs/runbooks.md#hengecachehitratefalling
+              runbook: docs/reference/runbooks.md#hengecachehitratefalling

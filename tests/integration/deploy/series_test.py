@@ -85,11 +85,11 @@ class DeployedQueriesTest(unittest.TestCase):
 
     def test_each_alert_has_its_runbook(self):
         with open(series.ALERTS, encoding="utf-8") as file:
-            linked = re.findall(r"- alert: (\w+)|runbook: docs/runbooks.md#(\w+)", file.read())
+            linked = re.findall(r"- alert: (\w+)|runbook: docs/reference/runbooks.md#(\w+)", file.read())
         alerts = [query.place.split()[1] for query in series.alert_queries()]
         self.assertEqual([alert or anchor for alert, anchor in linked],
                          [word for alert in alerts for word in (alert, alert.lower())])
-        with open(os.path.join(series.TOP, "docs/runbooks.md"), encoding="utf-8") as file:
+        with open(os.path.join(series.TOP, "docs/reference/runbooks.md"), encoding="utf-8") as file:
             sections = dict(re.findall(r"^## (Henge\w+)\n(.*?)(?=^## |\Z)", file.read(), re.MULTILINE | re.DOTALL))
         self.assertEqual(sorted(sections), sorted(alerts))
         for alert, text in sections.items():

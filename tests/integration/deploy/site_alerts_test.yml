@@ -20,7 +20,7 @@ tests:
           - exp_labels: {severity: page, site: west}
             exp_annotations:
               summary: "No node reaches the site west. Writes for it wait, and so do dead records of shared buckets and `expired` events."
-              runbook: docs/runbooks.md#hengesiteaway
+              runbook: docs/reference/runbooks.md#hengesiteaway
   - name: west falls behind; north is away, and south keeps up
     interval: 1m
     input_series:
@@ -39,7 +39,7 @@ tests:
           - exp_labels: {severity: page, site: west}
             exp_annotations:
               summary: "The site west is in reach, but lacks writes that are over a minute old. A loss of this site would take them."
-              runbook: docs/runbooks.md#hengesitelags
+              runbook: docs/reference/runbooks.md#hengesitelags
   - name: west returns from old disks
     interval: 1m
     input_series:
@@ -53,7 +53,7 @@ tests:
           - exp_labels: {severity: page, site: west}
             exp_annotations:
               summary: "The site west runs on old disks, and its links have stopped. It must be removed and added again."
-              runbook: docs/runbooks.md#hengesitebehind
+              runbook: docs/reference/runbooks.md#hengesitebehind
   - name: the clock of west is off by more than a second
     interval: 1m
     input_series:
@@ -67,7 +67,7 @@ tests:
           - exp_labels: {severity: ticket, site: west}
             exp_annotations:
               summary: "The clock of the site west differs from ours by over a second. The wrong one of two writes may win."
-              runbook: docs/runbooks.md#hengesiteclockoff
+              runbook: docs/reference/runbooks.md#hengesiteclockoff
   - name: a check ships to west; that for north was long ago
     interval: 1m
     input_series:
@@ -81,4 +81,4 @@ tests:
           - exp_labels: {severity: ticket, site: west}
             exp_annotations:
               summary: "A check has found records that the site west lacked, and has shipped them."
-              runbook: docs/runbooks.md#hengesitesdiffered
+              runbook: docs/reference/runbooks.md#hengesitesdiffered

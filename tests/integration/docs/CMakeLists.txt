@@ -9,10 +9,10 @@ function(henge_docs_test name label timeout)
 endfunction()
 
 henge_docs_test(of_follow check 60 follow_test.py)
-henge_docs_test(quickstart cluster 120 follow.py ../../../docs/quickstart.md)
-henge_docs_test(cluster cluster 120 follow.py ../../../docs/cluster.md)
-henge_docs_test(coordination cluster 120 follow.py ../../../docs/coordination.md)
+henge_docs_test(quickstart cluster 120 follow.py ../../../docs/guide/quickstart.md)
+henge_docs_test(cluster cluster 120 follow.py ../../../docs/guide/cluster.md)
+henge_docs_test(coordination cluster 120 follow.py ../../../docs/guide/coordination.md)
 # The tutorial builds a program.
-henge_docs_test(tutorial long 600 follow.py ../../../docs/tutorial.md)
-henge_docs_test(howtos long 300 follow.py ../../../docs/consistency.md ../../../docs/logs.md ../../../docs/upgrade.md
-                ../../../docs/other-languages.md)
+henge_docs_test(tutorial long 600 follow.py ../../../docs/guide/tutorial.md)
+henge_docs_test(howtos long 300 follow.py ../../../docs/guide/consistency.md ../../../docs/reference/logs.md ../../../docs/guide/upgrade.md
+                ../../../docs/reference/other-languages.md)

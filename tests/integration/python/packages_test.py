@@ -21,7 +21,7 @@ class PackageTest(SdkTest):
         return run(self.folder / "venv/bin/python", "-B", *arguments, cwd=self.folder, timeout=INSTALL_S)
 
     def test_each_installation_runs_the_manual(self):
-        manual = "".join(re.findall(r"```python\n(.*?)```", (TOP / "docs/python.md").read_text(), re.DOTALL))
+        manual = "".join(re.findall(r"```python\n(.*?)```", (TOP / "docs/guide/python.md").read_text(), re.DOTALL))
         run(sys.executable, "-m", "venv", self.folder / "venv")
         self.python("-m", "pip", "wheel", "--no-deps", TOP / "client/python")
         for source in f"git+{TOP.as_uri()}#subdirectory=client/python", next(self.folder.glob("*-py3-none-any.whl")):

@@ -1,4 +1,4 @@
-"""The commands of docs/redis-howto.md print what the page shows. They go to the nodes in turn, and the sequencer's node
+"""The commands of docs/reference/redis-howto.md print what the page shows. They go to the nodes in turn, and the sequencer's node
 dies where the page says so."""
 
 import re
@@ -23,7 +23,7 @@ class HowToTest(unittest.TestCase):
             self.assertEqual(printed, ENTRY_ID.sub(lambda match: ids[match[0]], shown), line)
 
     def test_the_page(self):
-        before, after = (TOP / "docs/redis-howto.md").read_text().split("### Recover from a crash")
+        before, after = (TOP / "docs/reference/redis-howto.md").read_text().split("### Recover from a crash")
         nodes, ids = self.enterContext(three_nodes()), {}
         ports = nodes.resp_ports
         self.follow(before, ports, ids)

@@ -1,4 +1,4 @@
-# The two promises of docs/upgrade.md, tried with what scripts/dev/pin-release has recorded of each release.
+# The two promises of docs/guide/upgrade.md, tried with what scripts/dev/pin-release has recorded of each release.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 function(henge_releases_test name label)

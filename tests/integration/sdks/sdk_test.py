@@ -54,7 +54,7 @@ class CallsTest(SdkTest):
         order(LANGUAGE, "test", DIRECTORY, env={**os.environ, "HENGE_ENDPOINTS": self.nodes.endpoints})
 
     def test_the_examples_of_its_page(self):
-        page = (TOP / f"docs/sdks/{LANGUAGE}.md").read_text()
+        page = (TOP / f"docs/reference/sdks/{LANGUAGE}.md").read_text()
         examples = re.findall(rf"```{FENCES[LANGUAGE]}\n(.*?)```", page, re.DOTALL)
         self.assertNotEqual(examples, [])
         for example in examples:

@@ -240,10 +240,10 @@ class OldDisksTest(TwoSitesCase):
 
 
 class ManualTest(unittest.TestCase):
-    """Runs the commands of docs/sites.md as they stand there, but for the addresses."""
+    """Runs the commands of docs/guide/sites.md as they stand there, but for the addresses."""
 
     def blocks(self, heading):
-        section = (TOP / "docs/sites.md").read_text().split(f"## {heading}\n")[1].split("\n## ")[0]
+        section = (TOP / "docs/guide/sites.md").read_text().split(f"## {heading}\n")[1].split("\n## ")[0]
         return section.split("```")[1::2]
 
     def follow(self, commands, at=None):

@@ -1,5 +1,5 @@
-// The table "What works while owners are down" of docs/consistency.md, for each mode, N, R, W, number of dead owners
-// and operation. A call that the table allows must succeed at once, and any other one must fail.
+// The table "What works while owners are down" of docs/guide/consistency.md, for each mode, N, R, W, number of dead
+// owners and operation. A call that the table allows must succeed at once, and any other one must fail.
 #include <gtest/gtest.h>
 
 #include <algorithm>

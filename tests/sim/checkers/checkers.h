@@ -1,4 +1,4 @@
-// The checkers of a run, one function for each invariant (docs/design/0004-hazards-and-invariants.md).
+// The checkers of a run, one function for each invariant (docs/internals/design/0004-hazards-and-invariants.md).
 //
 // Pure functions from the history and the final states to violations. monitor.h checks what must hold during the run.
 #pragma once

@@ -1,5 +1,5 @@
 // henge-entropy-sim [RECORDS]: prints what it costs two replicas of that many records to find and repair 0, 1, 100 and
-// 10,000 differing ones (docs/design/0013-anti-entropy.md).
+// 10,000 differing ones (docs/internals/design/0013-anti-entropy.md).
 //
 // The bytes are those of all messages between the two, without gossip. The CPU time is that of the whole simulation. It
 // leaves out the cost of an idle cluster over the same virtual time, and that of the stores' flushes and compactions,

@@ -1,5 +1,5 @@
 // The profile `everything`: all kinds of bucket in the same partitions, while operators' tasks and faults are drawn
-// independently, so that any two meet. Links, disks and loops take time for each byte (docs/TESTING.md).
+// independently, so that any two meet. Links, disks and loops take time for each byte (docs/internals/TESTING.md).
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// henge-gossip-sim [--seeds N]: prints the cost and the accuracy of gossip as two tables (docs/TESTING.md).
+// henge-gossip-sim [--seeds N]: prints the cost and the accuracy of gossip as two tables (docs/internals/TESTING.md).
 #include <algorithm>
 #include <charconv>
 #include <cstdio>

@@ -1,5 +1,5 @@
 // Bugs that are planted around the nodes of a world with several sites. Each does away with one rule, and the checkers
-// must catch it (docs/design/0090-sites.md).
+// must catch it (docs/internals/design/0090-sites.md).
 #pragma once
 
 #include <memory>

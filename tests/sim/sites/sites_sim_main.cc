@@ -1,4 +1,4 @@
-// henge-sites-sim: runs worlds with two and three sites (docs/TESTING.md).
+// henge-sites-sim: runs worlds with two and three sites (docs/internals/TESTING.md).
 //
 //   henge-sites-sim A..B [--serial | --forced-home] [--bug NAME] [--log]
 //

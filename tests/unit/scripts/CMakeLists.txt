@@ -15,7 +15,7 @@ set_tests_properties(check.headers PROPERTIES PROCESSORS 2 LABELS release)
 
 # The pages that scripts/dev/reference writes. The first of them also alone, since it changes most often.
 henge_check(reference 60 /usr/bin/python3 scripts/dev/reference --check --build ${CMAKE_BINARY_DIR})
-henge_check(configuration 60 sh -c "$<TARGET_FILE:henged> --print-reference | diff -u docs/configuration.md -")
+henge_check(configuration 60 sh -c "$<TARGET_FILE:henged> --print-reference | diff -u docs/reference/configuration.md -")
 
 file(GLOB SELF_TESTS CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
 foreach(script ${SELF_TESTS})

@@ -1,4 +1,5 @@
-// Damage that RocksDB 7.8 hides, or spreads to other keys, unless it is read in the right way (docs/dependencies.md).
+// Damage that RocksDB 7.8 hides, or spreads to other keys, unless it is read in the right way
+// (docs/internals/dependencies.md).
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
 

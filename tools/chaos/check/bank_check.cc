@@ -1,5 +1,5 @@
-// Banks (docs/chaos/history.md, "Banks"). Both accounts of a transfer count it, so each audit shows how many transfers
-// each pair of accounts has had, and whether they are whole.
+// Banks (docs/reference/histories.md, "Banks"). Both accounts of a transfer count it, so each audit shows how many
+// transfers each pair of accounts has had, and whether they are whole.
 #include <algorithm>
 #include <array>
 #include <map>

@@ -1,4 +1,4 @@
-// A history: what clients sent and saw, and the faults around them. docs/chaos/history.md describes its file.
+// A history: what clients sent and saw, and the faults around them. docs/reference/histories.md describes its file.
 //
 // Plain values.
 #pragma once

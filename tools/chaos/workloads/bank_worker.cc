@@ -1,5 +1,5 @@
-// Transfers between the accounts of a bank, and audits of all its accounts. docs/chaos/history.md, "Banks", describes
-// the value of an account. A hash tag keeps the accounts of a bank in one partition.
+// Transfers between the accounts of a bank, and audits of all its accounts. docs/reference/histories.md, "Banks",
+// describes the value of an account. A hash tag keeps the accounts of a bank in one partition.
 #include <array>
 #include <chrono>
 #include <vector>

@@ -351,7 +351,7 @@ void DeclareBucketCommand(CLI::App& app, Action& chosen) {
                   "Keep concurrent versions as siblings (default), or the last writer's only, which is lossy")
       ->check(CLI::IsMember({"siblings", "lww"}));
   AddBucketSettings(create, *flags);
-  CLI::Option* const shared = create.add_flag("--shared", flags->shared, "All sites get it (docs/sites.md)");
+  CLI::Option* const shared = create.add_flag("--shared", flags->shared, "All sites get it (docs/guide/sites.md)");
   AddWritersOption(create, flags->writers)->needs(shared);
   AddSubcommand(group, "list", "Show the buckets and their settings", chosen, List);
   AddSubcommand(group, "show", "Show the settings of one bucket", chosen,

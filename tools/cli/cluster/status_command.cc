@@ -169,7 +169,7 @@ void SayClock(Context& context, const std::string& name, int64_t ahead_ms) {
       absl::StrCat(name, "'s clock is ", HumanDuration(static_cast<double>(std::abs(ahead_ms)) / 1e3),
                    ahead_ms > 0 ? " ahead of" : " behind",
                    " those of most members: set it right. What it stamps in last-writer-wins buckets and what it "
-                   "makes expire is wrong (docs/clocks.md)"));
+                   "makes expire is wrong (docs/reference/clocks.md)"));
 }
 
 void SayMissingCopies(Context& context, const ClusterState& state) {

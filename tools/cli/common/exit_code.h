@@ -1,5 +1,5 @@
-// The exit codes of the command, one for each kind of failure, whatever command meets it (docs/commands.md). Scripts
-// rely on them: they never change.
+// The exit codes of the command, one for each kind of failure, whatever command meets it (docs/reference/commands.md).
+// Scripts rely on them: they never change.
 #pragma once
 
 #include "absl/status/status.h"

@@ -17,7 +17,7 @@
 namespace henge::cli {
 namespace {
 
-// As monitoring plugins end; docs/commands.md.
+// As monitoring plugins end; docs/reference/commands.md.
 constexpr auto kOnlyWarnings = static_cast<ExitCode>(1);
 constexpr auto kSomethingCritical = static_cast<ExitCode>(2);
 
@@ -38,11 +38,12 @@ Finding FindingOf(const absl::Status& status, bool encrypts) {
 
 void ExamineSites(const SitesView& sites, const ClusterState& state, std::vector<Finding>* findings) {
   if (sites.self.empty() && !sites.removed_as.empty()) {
-    findings->insert(findings->begin(), Finding{Urgency::kCritical, "sites",
-                                                absl::StrCat("this cluster was removed as the site '", sites.removed_as,
-                                                             "'. It takes writes, and they reach no other site"),
-                                                "send its clients to another site, and fail back as in docs/sites.md; "
-                                                "or keep it by itself: henge site init NAME --address HOST:PORT"});
+    findings->insert(findings->begin(),
+                     Finding{Urgency::kCritical, "sites",
+                             absl::StrCat("this cluster was removed as the site '", sites.removed_as,
+                                          "'. It takes writes, and they reach no other site"),
+                             "send its clients to another site, and fail back as in docs/guide/sites.md; "
+                             "or keep it by itself: henge site init NAME --address HOST:PORT"});
   }
   for (const std::string& problem : SiteProblems(sites)) {
     findings->push_back({Urgency::kWarning, "sites", problem, "henge site status, here and at the other sites"});

@@ -1,4 +1,5 @@
-// A collection of a typed bucket, or a part of a large one, as one line of an export has it (docs/export.md). Pure.
+// A collection of a typed bucket, or a part of a large one, as one line of an export has it (docs/reference/export.md).
+// Pure.
 //
 // Its members are rows of words, in sections. A stream has five sections, and each other type has one. A long string
 // takes this form, too.

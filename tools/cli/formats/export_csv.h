@@ -1,4 +1,4 @@
-// The CSV that export writes for spreadsheets, and that import reads back unchanged (docs/FORMAT.md). Pure.
+// The CSV that export writes for spreadsheets, and that import reads back unchanged (docs/internals/FORMAT.md). Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// What the readers of all formats share: their options, their limits, and where their records go (docs/export.md).
+// What the readers of all formats share: their options, their limits, and where their records go
+// (docs/reference/export.md).
 //
 // A reader runs on the caller's thread, keeps one record at a time, and gives each to the sink. It returns
 // FAILED_PRECONDITION for a file that it can't read on, or could read in two ways; or the error of the input or the

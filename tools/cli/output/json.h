@@ -1,4 +1,5 @@
-// Documents that commands print (docs/commands.md). Their fields are a contract: new ones may come, but none changes.
+// Documents that commands print (docs/reference/commands.md). Their fields are a contract: new ones may come, but none
+// changes.
 //
 // A whole number of 2^53 or more is printed as a string: many programs would read another number.
 #pragma once

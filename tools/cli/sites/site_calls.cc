@@ -32,7 +32,7 @@ absl::StatusOr<SitesView> OrderSitesAt(const std::string& endpoints, const Sites
   return absl::FailedPreconditionError(
       absl::StrCat("the node at ", Escape(endpoints),
                    " runs an older release, which knows no sites: upgrade all members of its cluster first "
-                   "(docs/upgrade.md). Or that address is no client port"));
+                   "(docs/guide/upgrade.md). Or that address is no client port"));
 }
 
 absl::StatusOr<SitesView> OrderOwnSite(Context& context, const SitesOrder& order) {

@@ -130,11 +130,11 @@ Json OneSiteJson(const SitesView& view, const SitesView::OfSite& site) {
 std::string NoSiteText(const SitesView& view) {
   if (view.removed_as.empty()) {
     return "this cluster is no site: make it the first one with 'henge site init', or run 'henge site add' at a site "
-           "(docs/sites.md)";
+           "(docs/guide/sites.md)";
   }
   return absl::StrCat("this cluster was the site '", Escape(view.removed_as),
                       "', which was removed. Its buckets are local now. To return, it must drop those that were "
-                      "shared, or delete their keys, and be added again (docs/sites.md)");
+                      "shared, or delete their keys, and be added again (docs/guide/sites.md)");
 }
 
 std::string WritesAtRiskText(const SitesView& view, const SitesView::OfSite& site) {

@@ -990,7 +990,7 @@ func (x *ClusterStateRequest) GetKnowsReplicaChanges() bool {
 
 type ClusterStateReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Canonical encoding (docs/FORMAT.md), without the release level: clients of earlier releases read it, too.
+	// Canonical encoding (docs/internals/FORMAT.md), without the release level: clients of earlier releases read it, too.
 	State         []byte `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
 	Version       uint64 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // of this state
 	Digest        uint64 `protobuf:"fixed64,3,opt,name=digest,proto3" json:"digest,omitempty"`  // equal on all members that have this state
@@ -1796,7 +1796,7 @@ func (x *UpgradeProgress) GetLeftMs() uint64 {
 // The log events of one name, of level warning or above. They name no key, no value and no client.
 type RecentWarning struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Event         string                 `protobuf:"bytes,1,opt,name=event,proto3" json:"event,omitempty"`               // as in docs/events.md
+	Event         string                 `protobuf:"bytes,1,opt,name=event,proto3" json:"event,omitempty"`               // as in docs/reference/events.md
 	Peer          string                 `protobuf:"bytes,2,opt,name=peer,proto3" json:"peer,omitempty"`                 // the member that they are about; empty: none
 	Meaning       string                 `protobuf:"bytes,3,opt,name=meaning,proto3" json:"meaning,omitempty"`           // for people
 	Count         uint64                 `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`              // since the first one that the node still remembers
@@ -5573,7 +5573,7 @@ type BackupsReply_Part struct {
 	BytesHere     uint64                 `protobuf:"varint,9,opt,name=bytes_here,json=bytesHere,proto3" json:"bytes_here,omitempty"` // without those that lie in earlier backups
 	Needs         []string               `protobuf:"bytes,10,rep,name=needs,proto3" json:"needs,omitempty"`                          // these backups
 	Members       []string               `protobuf:"bytes,11,rep,name=members,proto3" json:"members,omitempty"`                      // of the cluster when it was taken
-	Manifest      []byte                 `protobuf:"bytes,12,opt,name=manifest,proto3" json:"manifest,omitempty"`                    // without its files (docs/FORMAT.md); only if the request names the backup
+	Manifest      []byte                 `protobuf:"bytes,12,opt,name=manifest,proto3" json:"manifest,omitempty"`                    // without its files (docs/internals/FORMAT.md); only if the request names the backup
 	Sequence      uint64                 `protobuf:"varint,13,opt,name=sequence,proto3" json:"sequence,omitempty"`                   // a later backup has a greater one, whatever the clocks show; 0 if it has none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1,4 +1,4 @@
-"""The client of a Henge cluster. docs/python.md is the manual.
+"""The client of a Henge cluster. docs/guide/python.md is the manual.
 
     with henge.Client("127.0.0.1:7400") as client:
         client.put("greeting", b"hello")

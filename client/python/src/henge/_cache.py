@@ -1,4 +1,4 @@
-"""Values in a cache bucket that only one caller computes at a time (docs/caches.md)."""
+"""Values in a cache bucket that only one caller computes at a time (docs/guide/caches.md)."""
 
 import asyncio
 import contextlib

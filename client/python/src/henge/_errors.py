@@ -5,7 +5,7 @@ from typing import Any
 
 
 class Code(enum.IntEnum):
-    """google.rpc.Code, as docs/errors.md explains it."""
+    """google.rpc.Code, as docs/reference/errors.md explains it."""
 
     OK = 0
     CANCELLED = 1

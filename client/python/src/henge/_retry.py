@@ -1,4 +1,4 @@
-"""Whether and when a call tries again. The rules are those of docs/other-languages.md."""
+"""Whether and when a call tries again. The rules are those of docs/reference/other-languages.md."""
 
 import enum
 import random

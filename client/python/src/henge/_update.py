@@ -21,7 +21,7 @@ def update(scope: Scope, key: _checks.Key, function: Function, resolver: Resolve
     """Reads the key, and writes what `function` returns for it: bytes, henge.DELETE or henge.KEEP.
 
     If somebody writes in between, it starts again. `resolver` first merges concurrent values, and must keep the changes
-    of all. The value keeps its expiry, unless `ttl` is given. docs/python.md says how often a change counts.
+    of all. The value keeps its expiry, unless `ttl` is given. docs/guide/python.md says how often a change counts.
     """
     scope, raw, ttl_ms = scope.using(options), _checks.key(key), _checks.ttl_ms(ttl)
     deadline = yield from scope.begin()

@@ -20,7 +20,7 @@ TEST(GossipEnvelope, ComesBackAsItWas) {
   EXPECT_EQ(GossipEnvelope::Decode(empty.Encode()).value(), empty);
 }
 
-// docs/FORMAT.md documents these bytes. They must not change.
+// docs/internals/FORMAT.md documents these bytes. They must not change.
 TEST(GossipEnvelope, HasTheDocumentedBytes) {
   EXPECT_EQ(
       Sample().Encode(),

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** One request through all its attempts, on the I/O thread. The rules are those of docs/other-languages.md. */
+/** One request through all its attempts, on the I/O thread. The rules are those of docs/reference/other-languages.md. */
 abstract class Attempts<T> {
   static final double ATTEMPT_MIN_S = 0.02;
   private static final double BACKOFF_FIRST_S = 0.025;

@@ -15,7 +15,7 @@ public abstract sealed class HengeException extends RuntimeException {
     this.code = code;
   }
 
-  /** The code as docs/errors.md explains it. */
+  /** The code as docs/reference/errors.md explains it. */
   public Code code() {
     return code;
   }
