@@ -56,7 +56,7 @@ KeyType CommandCall::Peek(std::string_view key) {
   KeyType type = keys.TypeOf(key);
   if (keys.is_cache()) {
     if (keys.MarksOf(key).hidden()) type = KeyType::kNone;
-    if (!spec.Has(CommandSpec::kOnlyLooks)) keys.NoteRead(key, type != KeyType::kNone);
+    if (!spec.Has(CommandSpec::kMetadataOnly)) keys.NoteRead(key, type != KeyType::kNone);
   }
   if (type == KeyType::kNone) Notify('m', "keymiss", key);
   return type;

@@ -34,7 +34,7 @@ struct CommandSpec {
   // It stores only what it has taken elsewhere, or the state of a consumer group. So it works on a nearly full disk.
   static constexpr uint8_t kConsumes = 16;
   static constexpr uint8_t kAllKeys = 32;          // it is about all keys of a database
-  static constexpr uint8_t kOnlyLooks = 64;        // it needs no value, and counts as no use of its keys
+  static constexpr uint8_t kMetadataOnly = 64;     // it needs no value, and counts as no use of its keys
   static constexpr uint8_t kNeedsLibraries = 128;  // of functions, which the client's node reads
 
   std::string_view name;   // in lower case

@@ -205,7 +205,7 @@ absl::Status CallRouter::Refusal(const SequencedCall& call, const absl::Status& 
 }
 
 void CallRouter::EndTermIfCutOff(PartitionId partition) {
-  const TermBook::Held* const held = terms_.Of(partition);
+  const TermTable::Held* const held = terms_.Of(partition);
   if (held == nullptr) return;
   const std::span<const MemberId> owners = core_.ring->Owners(partition);
   const auto connected = std::ranges::count_if(

@@ -18,7 +18,7 @@ namespace henge {
 
 class CallRouter {
  public:
-  CallRouter(SequencerCore& core, TermBook& terms, KeyQueues& queues, TypedSequencer& typed)
+  CallRouter(SequencerCore& core, TermTable& terms, KeyQueues& queues, TypedSequencer& typed)
       : core_(core), terms_(terms), queues_(queues), typed_(typed) {}
 
   // As LocalSequencer::Serve.
@@ -63,7 +63,7 @@ class CallRouter {
   Task<void> RunLinearizable(SequencedCallPtr call, MonotonicTime wait_until);
 
   SequencerCore& core_;
-  TermBook& terms_;
+  TermTable& terms_;
   KeyQueues& queues_;
   TypedSequencer& typed_;
   StoppingPeers stopping_{core_};

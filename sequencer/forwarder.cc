@@ -18,7 +18,7 @@ constexpr int kBeginQuarters = 3;
 // A long job may have to wait for another one, and for its keys.
 constexpr Duration kLongJobBeginTime = std::chrono::seconds(10);
 constexpr int64_t kFullQueueRetryAfterMs = 20;
-constexpr Duration kClientLookPause = std::chrono::milliseconds(10);
+constexpr Duration kClientPollInterval = std::chrono::milliseconds(10);
 // A large job must arrive before it can begin. This suffices for 70 Mbit/s, and each further pass doubles it.
 constexpr Duration kTransferTimeOfKiB = std::chrono::microseconds(160);
 
@@ -124,7 +124,7 @@ void Forwarder::Send(SequencedCall* call, MemberId owner, const ForwardTerms& te
 void Forwarder::WatchClient(const SequencedCall* call, MemberId owner, std::optional<TimerId>* timer) {
   const MonotonicTime now = core_.env.clock.Now();
   if (!IsAbandoned(*call, now)) {
-    *timer = core_.env.executor.RunAt(now + kClientLookPause, [=, this] { WatchClient(call, owner, timer); });
+    *timer = core_.env.executor.RunAt(now + kClientPollInterval, [=, this] { WatchClient(call, owner, timer); });
     return;
   }
   timer->reset();

@@ -17,7 +17,7 @@ struct Sequencer::Parts {
   }
 
   SequencerCore core;
-  TermBook terms{core};
+  TermTable terms{core};
   KeyQueues queues{core, terms};
   TypedSequencer typed;
   EntrySettler settler{core, typed.tenures()};

@@ -42,8 +42,8 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
  private:
   static constexpr bool kIsRange = std::is_same_v<Request, v1::RangeRequest>;
   // A page takes longer than a call for one key.
-  static constexpr int kPagePatience = 2;
-  static constexpr SteadyDuration kPageTrialPatience = std::chrono::milliseconds(100);
+  static constexpr int kPageTimeout = 2;
+  static constexpr SteadyDuration kPageTrialTimeout = std::chrono::milliseconds(100);
   static constexpr SteadyDuration kBusyPause = std::chrono::milliseconds(20);
 
   void Ask() {
@@ -58,8 +58,8 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     ++attempts_;
     node_ = Choose(engine->topology());
     const bool has_other = engine->topology().view()->HasOther(*node_);
-    const SteadyDuration time = has_other ? std::min(left, Patience(engine->options().retry)) : left;
-    cut_short_ = time < left;
+    const SteadyDuration time = has_other ? std::min(left, AttemptTimeout(engine->options().retry)) : left;
+    is_shortened_ = time < left;
     request_.set_asks_others(has_other);
     const auto budget =
         std::chrono::duration_cast<std::chrono::microseconds>(ServerBudget(node_->TimeAtNode(time))).count();
@@ -94,11 +94,11 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
   }
 
   // How long a node may take before another one is asked. It returns what it has by then, so this loses no work.
-  SteadyDuration Patience(const RetryPolicy& policy) const {
+  SteadyDuration AttemptTimeout(const RetryPolicy& policy) const {
     if (policy.patience <= Millis::zero()) return SteadyDuration::max();
-    SteadyDuration first = kPagePatience * policy.patience;
+    SteadyDuration first = kPageTimeout * policy.patience;
     // Such a page is the trial that finds out whether the node is back.
-    if (kIsRange && !node_->Serves(asked_at_)) first = std::min(first, kPageTrialPatience + node_->round_trip());
+    if (kIsRange && !node_->Serves(asked_at_)) first = std::min(first, kPageTrialTimeout + node_->round_trip());
     return BackoffAfter(moves_, first, kPatienceDoublingsMax);
   }
 
@@ -121,7 +121,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     if (absl::IsCancelled(status) || absl::IsUnknown(status)) status = absl::UnavailableError(status.message());
     AttemptFailure failure = {.code = status.code(), .did_nothing = true};
     if (absl::IsResourceExhausted(status)) failure.retry_after = kBusyPause;
-    if (cut_short_ && absl::IsDeadlineExceeded(status)) {
+    if (is_shortened_ && absl::IsDeadlineExceeded(status)) {
       failure.cause = AttemptFailure::Cause::kLate;
       ++moves_;
     }
@@ -142,8 +142,8 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
   Request request_;
   std::shared_ptr<Connection> node_;  // that is asked now
   SteadyTime asked_at_;
-  Call route_;              // of a range: the get that stands for it in the choice of a node
-  bool cut_short_ = false;  // the node has less time than the page
+  Call route_;                 // of a range: the get that stands for it in the choice of a node
+  bool is_shortened_ = false;  // the node has less time than the page
   int attempts_ = 0;
   int moves_ = 0;  // attempts that took too long
 };

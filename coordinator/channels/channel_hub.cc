@@ -191,7 +191,7 @@ void ChannelHub::AskAll(const ChannelCall& question, ChannelScope scope, Done<An
   for (const auto& [member, peer] : peers_) {
     if (scope == ChannelScope::kNode || is_dead_(member) || (only != nullptr && !only->contains(member))) continue;
     ++round->missing;
-    env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelPatience,
+    env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelTimeout,
                         [round, member = member](const absl::StatusOr<PeerReply>& reply) {
                           round->Take(member, reply);
                           round->Release();
@@ -254,7 +254,7 @@ std::set<MemberId> ChannelHub::LivingPeers() const {
 
 void ChannelHub::AskSentinel(MemberId member, std::string note, Done<absl::StatusOr<std::string>> done) {
   const ChannelCall question{.op = ChannelCall::Op::kSentinel, .names = {std::move(note)}};
-  env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelPatience,
+  env_.transport.Call(member, question.Encode(), env_.clock.Now() + kChannelTimeout,
                       [done = std::move(done)](const absl::StatusOr<PeerReply>& reply) mutable {
                         const absl::StatusOr<ChannelAnswer> answer = ChannelAnswer::Decode(reply);
                         if (!answer.ok()) return done(answer.status());

@@ -92,7 +92,7 @@ class ChannelHub : public ControlService {
   // The other members, without the dead.
   std::set<MemberId> LivingPeers() const;
 
-  // These cover the members that answer within kChannelPatience.
+  // These cover the members that answer within kChannelTimeout.
   void Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done,
              ChannelScope scope = ChannelScope::kCluster);
   void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done,

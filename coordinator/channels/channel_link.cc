@@ -60,7 +60,7 @@ void ChannelLink::Transmit() {
   woken_ = false;
   const MonotonicTime now = env_.clock.Now();
   const TimerId patience =
-      env_.executor.RunAt(now + kChannelPatience, [self = shared_from_this()] { self->ReleasePublishers(); });
+      env_.executor.RunAt(now + kChannelTimeout, [self = shared_from_this()] { self->ReleasePublishers(); });
   env_.transport.Call(member_, call.Encode(), now + kChannelBatchTime,
                       [self = shared_from_this(), patience, now](const absl::StatusOr<PeerReply>& reply) {
                         self->env_.executor.Cancel(patience);

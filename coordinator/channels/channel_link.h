@@ -20,7 +20,7 @@ namespace henge {
 // A member without subscribers gets no messages for so long, unless it wakes the sender.
 inline constexpr Duration kQuietTime = std::chrono::seconds(1);
 // How long a client waits for a member that is silent.
-inline constexpr Duration kChannelPatience = std::chrono::seconds(1);
+inline constexpr Duration kChannelTimeout = std::chrono::seconds(1);
 // Beyond it, the queue to a member takes only messages whose publishers wait for it.
 inline constexpr size_t kChannelQueueBytesMax = size_t{16} << 20;
 

@@ -42,10 +42,10 @@ void PortQuestions::Ask(const ChannelCall& question, std::optional<MemberId> onl
     if (only.value_or(member) != member || is_dead_(member)) continue;
     const bool awaited = !hurries || now >= silent_until_[member];
     if (awaited) ++round->missing;
-    env_.transport.Call(member, question.Encode(), now + (hurries ? kSummaryPatience : kChannelPatience),
+    env_.transport.Call(member, question.Encode(), now + (hurries ? kSummaryTimeout : kChannelTimeout),
                         [this, round, member, awaited](const absl::StatusOr<PeerReply>& reply) {
                           const bool silent = absl::IsDeadlineExceeded(reply.status());
-                          silent_until_[member] = silent ? env_.clock.Now() + kChannelPatience : MonotonicTime();
+                          silent_until_[member] = silent ? env_.clock.Now() + kChannelTimeout : MonotonicTime();
                           round->Take(member, reply);
                           if (awaited) round->Release();
                         });

@@ -21,7 +21,7 @@
 namespace henge {
 
 // Connecting clients and health checks send INFO, so it waits only so long for a member.
-inline constexpr Duration kSummaryPatience = std::chrono::milliseconds(250);
+inline constexpr Duration kSummaryTimeout = std::chrono::milliseconds(250);
 
 using PortAnswers = std::map<MemberId, ChannelAnswer>;
 using PortAnswerFn = absl::AnyInvocable<void(ChannelAnswer)>;

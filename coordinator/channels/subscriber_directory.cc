@@ -80,7 +80,7 @@ void SubscriberDirectory::Send(MemberId member, Feed& feed) {
   feed.in_flight = true;
   TickLater();
   // Nobody waits for a member that has failed, so a slow link may take its time then.
-  const Duration patience = feed.failing ? kDirectorySilentTicksMax * kDirectoryTick : kChannelPatience;
+  const Duration patience = feed.failing ? kDirectorySilentTicksMax * kDirectoryTick : kChannelTimeout;
   env_.transport.Call(member, feed.call->Encode(), env_.clock.Now() + patience,
                       [this, member](const absl::StatusOr<PeerReply>& reply) { OnAnswer(member, reply.status()); });
 }

@@ -16,7 +16,7 @@
 namespace henge {
 namespace {
 
-constexpr Duration kSuccessorLookPause = std::chrono::milliseconds(5);
+constexpr Duration kSuccessorPollInterval = std::chrono::milliseconds(5);
 
 constexpr char kNoEffectError[] = "ERR the command had no effect: ";
 constexpr char kInDoubtError[] = "ERR the outcome is unknown, the command may have taken effect: ";
@@ -36,7 +36,7 @@ absl::Status TabletSplitError() { return absl::UnavailableError("a tablet of the
 Task<absl::Status> AwaitEndOfPause(DispatchCore* core, const CommandJob* job, std::function<bool()> may_wait) {
   const auto is_paused = [core](const JobDatabase& database) { return IsPaused(core->ring->state(), database.bucket); };
   while (may_wait() && !core->draining) {
-    co_await SleepUntil(core->env.executor, core->env.clock.Now() + kSuccessorLookPause);
+    co_await SleepUntil(core->env.executor, core->env.clock.Now() + kSuccessorPollInterval);
     if (std::ranges::none_of(job->databases, is_paused)) co_return absl::OkStatus();
   }
   co_return absl::UnavailableError("the bucket is paused for its flush, conversion or split: try again in a moment");
@@ -103,7 +103,7 @@ bool DispatchCall::ClientWaits() const {
 
 Task<bool> DispatchCall::PauseToRepeat(absl::Status why) {
   if (!IsPassing(why) || !MayWait() || !ClientWaits()) co_return false;
-  co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kOutageLookPause);
+  co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kOutagePollInterval);
   if (core_.draining) co_return false;
   deadline_ = core_.env.clock.Now() + core_.options.budget_default;
   co_return true;

@@ -22,7 +22,7 @@ namespace henge {
 // Of a reply that the dispatcher puts together: that of KEYS, SCAN, or an MGET of several partitions.
 inline constexpr size_t kJoinedReplyBytesMax = size_t{64} << 20;
 // Between two looks at a client that waits through an outage.
-inline constexpr Duration kOutageLookPause = std::chrono::milliseconds(50);
+inline constexpr Duration kOutagePollInterval = std::chrono::milliseconds(50);
 // Begins the Redis port's error for a command that a passing condition has kept from running.
 inline constexpr char kTryAgainError[] = "TRYAGAIN the command had no effect: ";
 

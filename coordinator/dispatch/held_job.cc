@@ -60,7 +60,7 @@ Task<bool> AwaitPartition(DispatchCall* call, const ClientRequest* envelope, con
   while (may_wait()) {
     const Completion<PartitionService> probe = BeginProbe(core, *envelope, *job);
     do {
-      co_await SleepUntil(core.env.executor, core.env.clock.Now() + kOutageLookPause);
+      co_await SleepUntil(core.env.executor, core.env.clock.Now() + kOutagePollInterval);
       if (!may_wait()) co_return false;
     } while (!probe.is_set());
     const PartitionService served = co_await probe;

@@ -9,7 +9,7 @@
 namespace henge {
 namespace {
 
-constexpr Duration kPausedTabletLookPause = std::chrono::milliseconds(5);
+constexpr Duration kPausedTabletPollInterval = std::chrono::milliseconds(5);
 
 }  // namespace
 
@@ -21,7 +21,7 @@ Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
     if (split == nullptr || split->pause == 0) break;
     if (draining_ || clock_.Now() >= scan->deadline)
       co_return absl::UnavailableError("a tablet is paused for its split: try again in a moment");
-    co_await SleepUntil(loop_, clock_.Now() + kPausedTabletLookPause);
+    co_await SleepUntil(loop_, clock_.Now() + kPausedTabletPollInterval);
   }
   scan->cursor = scan->share.Confine(InListedTablet(std::move(scan->cursor), scan->tablets), scan->tablets);
   // The share may begin in another tablet, of which the scan has passed nothing.

@@ -13,12 +13,12 @@
 namespace henge {
 namespace {
 
-constexpr Duration kSplitLookPause = std::chrono::seconds(1);
+constexpr Duration kSplitPollInterval = std::chrono::seconds(1);
 // Between two looks at the sizes, and after a split could not begin.
 constexpr Duration kSplitRetryPause = std::chrono::seconds(5);
 // Each cancelled split uses up two partitions (T59).
 constexpr Duration kPauseAfterCancelledSplit = std::chrono::seconds(30);
-constexpr Duration kRoomAnswerTime = std::chrono::seconds(2);
+constexpr Duration kCapacityCheckTimeout = std::chrono::seconds(2);
 // Bounds what a member's answer can make this node allocate.
 constexpr uint64_t kShardsOfMemberMax = 1024;
 
@@ -56,7 +56,7 @@ Task<void> SplitDriver::Watch() {
   const ShardEnvironment& env = parts_.env;
   StateVersion seen;
   for (MonotonicTime next_look;;) {
-    co_await SleepUntil(env.executor, env.clock.Now() + kSplitLookPause);
+    co_await SleepUntil(env.executor, env.clock.Now() + kSplitPollInterval);
     const RingPtr ring = parts_.ring();
     const ClusterState& state = ring->state();
     if (parts_.stopped || std::ranges::none_of(state.buckets, HasLocalTablets)) break;
@@ -106,7 +106,8 @@ Task<absl::Status> SplitDriver::LearnShards(RingPtr ring) {
   const SwapCall call{.step = SwapStep::kShards, .source = BucketId()};
   std::map<MemberId, Completion<absl::StatusOr<SwapAnswer>>> answers;
   for (const Member& member : ring->state().members) {
-    if (member.MayOwn()) answers[member.id] = parts_.Ask(member.id, call, parts_.env.clock.Now() + kRoomAnswerTime);
+    if (member.MayOwn())
+      answers[member.id] = parts_.Ask(member.id, call, parts_.env.clock.Now() + kCapacityCheckTimeout);
   }
   for (const auto& [member, asking] : answers) {
     const absl::StatusOr<SwapAnswer> answer = co_await asking;
@@ -190,7 +191,7 @@ Task<absl::Status> SplitDriver::Begin(RingPtr ring, Candidate candidate) {
 
 // Each half may get all of the source's bytes.
 Task<absl::Status> SplitDriver::CheckRoom(RingPtr ring, TabletSplit split, bool needs_disk) const {
-  const MonotonicTime deadline = parts_.env.clock.Now() + kRoomAnswerTime;
+  const MonotonicTime deadline = parts_.env.clock.Now() + kCapacityCheckTimeout;
   SwapCall call{.step = SwapStep::kRoom, .source = BucketId(), .partition = split.source.partition};
   Task<absl::Status> asking = parts_.AskAll(call, deadline);
   if (absl::Status ready = co_await asking; !ready.ok() || !needs_disk) co_return ready;

@@ -13,13 +13,13 @@ namespace {
 
 constexpr Duration kCallTimeout = std::chrono::seconds(5);
 constexpr Duration kRetryPause = std::chrono::milliseconds(200);
-constexpr Duration kSendPatience = std::chrono::seconds(60);
+constexpr Duration kSendTimeout = std::chrono::seconds(60);
 
 }  // namespace
 
 Task<absl::Status> BackupService::Deliver(const Restoring* restoring, std::vector<BackupReader::Record> records,
                                           std::map<RecordKey, bool>* absent, TermFence* fence) {
-  for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;;) {
+  for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendTimeout;;) {
     const uint64_t refused = work_->refused;
     std::vector<Sending> all = ToSend(*restoring, records);
     absl::Status sent = co_await FindAbsent(&all, absent);
@@ -87,7 +87,7 @@ Task<absl::Status> BackupService::FindAbsent(const std::vector<Sending>* records
 }
 
 Task<absl::Status> BackupService::EndOutdatedTerms(TermFence* fence) {
-  for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;;) {
+  for (const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendTimeout;;) {
     absl::Status ended = co_await fence->EndTerms(parts_.home.clock.Now() + kCallTimeout);
     if (ended.ok() || parts_.home.clock.Now() >= give_up_at || !CheckAsked().ok()) co_return ended;
     co_await SleepUntil(parts_.home.executor, parts_.home.clock.Now() + kRetryPause);
@@ -155,7 +155,7 @@ Task<void> BackupService::SendOnce(std::shared_ptr<std::vector<Sending>> all, bo
 // Anti-entropy brings the records to the holders that are down.
 Task<absl::Status> BackupService::Send(std::vector<Sending> records, TermFence* fence) {
   const auto all = std::make_shared<std::vector<Sending>>(std::move(records));
-  const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendPatience;
+  const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendTimeout;
   for (;;) {
     co_await SendOnce(all, false);
     const auto may_have_split = [ring = parts_.node.ring()](const Sending& record) {

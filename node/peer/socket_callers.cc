@@ -24,11 +24,11 @@ constexpr size_t kHeldInputGrain = size_t{64} << 10;
 
 // Waits for the first bytes of a connection, and leaves them in its socket. Its timer owns it, so it ends with the
 // loop.
-class FirstLook final : public SocketWatcher, public std::enable_shared_from_this<FirstLook> {
+class ProtocolSniffer final : public SocketWatcher, public std::enable_shared_from_this<ProtocolSniffer> {
  public:
   using Done = absl::AnyInvocable<void(AcceptedConnection, CallerProtocol)>;
 
-  FirstLook(LoopExecutor& loop, AcceptedConnection accepted, bool encrypted, Done done)
+  ProtocolSniffer(LoopExecutor& loop, AcceptedConnection accepted, bool encrypted, Done done)
       : loop_(loop), accepted_(std::move(accepted)), encrypted_(encrypted), done_(std::move(done)) {}
 
   void Begin(MonotonicTime deadline) {
@@ -43,7 +43,7 @@ class FirstLook final : public SocketWatcher, public std::enable_shared_from_thi
     const CallerProtocol protocol = ProtocolOf({bytes.data(), got > 0 ? static_cast<size_t>(got) : 0}, encrypted_);
     const bool has_left = (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
     if (protocol == CallerProtocol::kUndecided && !has_left) return;
-    const std::shared_ptr<FirstLook> keep = shared_from_this();
+    const std::shared_ptr<ProtocolSniffer> keep = shared_from_this();
     watch_.reset();
     loop_.Cancel(timer_);
     if (protocol != CallerProtocol::kUndecided) done_(std::move(accepted_), protocol);
@@ -68,7 +68,7 @@ class SocketCallers::Port final : public PortProtocol {
   void Take(AcceptedConnection accepted) override {
     LoopExecutor& loop = callers_.threads_.handshaker->loop();
     loop.Post([this, &loop, accepted = std::move(accepted)]() mutable {
-      const auto look = std::make_shared<FirstLook>(
+      const auto look = std::make_shared<ProtocolSniffer>(
           loop, std::move(accepted), callers_.options_.tls != nullptr,
           [this](AcceptedConnection seen, CallerProtocol protocol) { Deal(std::move(seen), protocol); });
       look->Begin(callers_.clock_.Now() + std::chrono::milliseconds(kHandshakeTimeoutMs));

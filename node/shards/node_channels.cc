@@ -55,7 +55,7 @@ void CountDatabases(Node* node, const NodeEnvironment* environment, absl::AnyInv
     count->Add(CountListedKeys(environment->engine, count->ring->state(), now_ms));
     count->Finish();
   };
-  const MonotonicTime deadline = environment->shards[0].clock.Now() + kSummaryPatience / 2;
+  const MonotonicTime deadline = environment->shards[0].clock.Now() + kSummaryTimeout / 2;
   for (int i = 0; i < node->shard_count(); ++i) {
     const auto applied = [node, i, add, ring = count->ring](const std::vector<PartitionId>& /*pending*/) {
       node->executor(0).Post([add, cached = CountCachedKeys(node->shard(i), ring->state())] { add(cached); });

@@ -113,7 +113,7 @@ void Node::OrderSites(SiteOrder order, Duration budget, absl::AnyInvocable<void(
 }
 
 void Node::LookAtSites(absl::AnyInvocable<void(SiteReport)> done) {
-  control().Post([this, done = std::move(done)]() mutable { sites_->LookAlone(std::move(done)); });
+  control().Post([this, done = std::move(done)]() mutable { sites_->ReportLocally(std::move(done)); });
 }
 
 void Node::WaitForSites(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done) {

@@ -14,7 +14,7 @@
 namespace henge {
 namespace {
 
-constexpr Duration kSwapStateLookPause = std::chrono::milliseconds(1);
+constexpr Duration kSwapStatePollInterval = std::chrono::milliseconds(1);
 
 bool KnowsStateOf(const SwapCall& call, const ClusterState& state) {
   if (call.step == SwapStep::kRoom) return true;
@@ -55,7 +55,7 @@ Task<void> SwapMember::Reply(SwapCall call, MonotonicTime deadline, ReplyFn repl
 Task<absl::Status> SwapMember::AwaitState(const SwapCall* call, MonotonicTime deadline) {
   while (!KnowsStateOf(*call, node_.ring()->state())) {
     if (home_.clock.Now() >= deadline) co_return absl::UnavailableError("it has another cluster state");
-    co_await SleepUntil(home_.executor, home_.clock.Now() + kSwapStateLookPause);
+    co_await SleepUntil(home_.executor, home_.clock.Now() + kSwapStatePollInterval);
   }
   co_return absl::OkStatus();
 }

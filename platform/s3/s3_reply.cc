@@ -61,7 +61,7 @@ bool IsTransientHttpStatus(int status) {
 
 S3Reply::S3Reply(HttpReply http, bool has_data) : http_(std::move(http)) {
   if (http_.body.empty() || (has_data && http_.status / 100 == 2)) return;
-  is_cut_ = xml_.load_buffer(http_.body.data(), http_.body.size()).status != pugi::status_ok;
+  is_truncated_ = xml_.load_buffer(http_.body.data(), http_.body.size()).status != pugi::status_ok;
   // STS and a delete of many objects have their errors one level down.
   error_ = std::string_view(root().name()) == "Error" ? root() : root().child("Error");
 }
@@ -78,8 +78,8 @@ std::string S3Reply::region() const {
 
 absl::Status S3Reply::Verdict(std::initializer_list<std::string> secrets) const {
   if (http_.status / 100 == 2 && error_.empty()) {
-    return is_cut_ ? absl::UnavailableError("the reply is no whole XML: does the endpoint speak S3?")
-                   : absl::OkStatus();
+    return is_truncated_ ? absl::UnavailableError("the reply is no whole XML: does the endpoint speak S3?")
+                         : absl::OkStatus();
   }
   const auto* const known = std::ranges::find(kS3Meanings, code(), &S3Meaning::code);
   const S3Meaning meaning = known == std::end(kS3Meanings) ? MeaningOfHttp(http_.status) : *known;

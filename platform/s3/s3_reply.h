@@ -33,7 +33,7 @@ class S3Reply {
   HttpReply http_;
   pugi::xml_document xml_;
   pugi::xml_node error_;
-  bool is_cut_ = false;
+  bool is_truncated_ = false;
 };
 
 }  // namespace henge

@@ -171,8 +171,8 @@ void RunMetaGet(CommandCall& call) {
   if (meta.flags.Has('C') && meta.flags.Has('N') && !touches) return RenewClaim(meta);
   const CacheMarks marks = call.keys.MarksOf(call.key());
   // The commands touch and me read no value, so they find a stale item, too.
-  const bool only_looks = meta.flags.Has('u') && !meta.flags.Has('v');
-  const bool is_hidden = meta.flags.Has('p') && marks.hidden() && !only_looks;
+  const bool metadata_only = meta.flags.Has('u') && !meta.flags.Has('v');
+  const bool is_hidden = meta.flags.Has('p') && marks.hidden() && !metadata_only;
   if (meta.flags.Has('h') || meta.flags.Has('l')) meta.history = call.keys.HistoryOf(call.key());
   if (!meta.flags.Has('u')) call.keys.NoteRead(call.key(), meta.exists() && !is_hidden && !marks.placeholder);
   if (!meta.exists() && meta.flags.Has('N') && call.keys.database().role >= Role::kWrite) {

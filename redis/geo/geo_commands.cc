@@ -109,7 +109,7 @@ class GeoSearch {
     }
     if (!CheckOptions()) return;
     Find();
-    SortAndCut();
+    SortAndTruncate();
     destination_ ? Store() : Reply();
   }
 
@@ -223,7 +223,7 @@ class GeoSearch {
     });
   }
 
-  void SortAndCut() {
+  void SortAndTruncate() {
     if ((descending_.has_value() || (count_ && !any_)) && call_.Spend(StepsToSort(matches_.size(), 0))) {
       const double sign = descending_.value_or(false) ? -1 : 1;
       std::ranges::stable_sort(matches_, {}, [sign](const Match& match) { return sign * match.meters; });

@@ -51,7 +51,7 @@ uint64_t MeasureJson(lua_State* lua, int depth) {
 
 int GuardJsonEncode(lua_State* lua) {
   luaL_argcheck(lua, lua_gettop(lua) == 1, 1, "expected 1 argument");
-  LuaSandbox::NeedRoom(lua, MeasureJson(lua, 1));
+  LuaSandbox::RequireCapacity(lua, MeasureJson(lua, 1));
   return CallJson(lua);
 }
 
@@ -77,7 +77,7 @@ int GuardJsonDecode(lua_State* lua) {
   const size_t values =
       std::ranges::count_if(text, [](char c) { return c == '[' || c == '{' || c == ',' || c == ':'; });
   LuaSandbox::Spend(lua, text.size() + 2 * kStepsOfLuaValue * values);
-  LuaSandbox::NeedRoom(lua, 2 * text.size() + kJsonDecodedValueBytes * values);
+  LuaSandbox::RequireCapacity(lua, 2 * text.size() + kJsonDecodedValueBytes * values);
   RehearseJsonStrings(lua, text);
   return CallJson(lua);
 }

@@ -33,7 +33,7 @@ class ScriptResultReader {
     const int type = lua_type(lua_, index);
     luaL_checkstack(lua_, 6, "in the script's result");
     LuaSandbox::Spend(lua_, (type == LUA_TTABLE ? 8 : 2) * kStepsOfLuaValue);
-    LuaSandbox::NeedRoom(lua_, ++values_ * sizeof(RespValue));
+    LuaSandbox::RequireCapacity(lua_, ++values_ * sizeof(RespValue));
     if (type == LUA_TSTRING) {
       SetText(Kind::kBulk, LuaText(lua_, index), out);
     } else if (type == LUA_TNUMBER) {

@@ -44,7 +44,7 @@ class LuaPacker {
  private:
   void Need(size_t bytes) {
     LuaSandbox::Spend(lua_, kStepsOfLuaValue / 2 + StepsToCopy(bytes));
-    LuaSandbox::NeedRoom(lua_, 2 * (out_.size() + bytes));
+    LuaSandbox::RequireCapacity(lua_, 2 * (out_.size() + bytes));
   }
 
   lua_State* lua_;

@@ -32,7 +32,7 @@ void RefuseReadOnly(lua_State* lua, int index) {
   if (IsStandIn(lua, index)) RefuseChange(lua);
 }
 
-void LookBehindReadOnly(lua_State* lua, int index) {
+void UnwrapReadOnly(lua_State* lua, int index) {
   if (IsStandIn(lua, index) && luaL_getmetafield(lua, index, "__index") != 0) lua_replace(lua, index);
 }
 

@@ -14,6 +14,6 @@ void MakeReadOnly(lua_State* lua);
 // Both take a positive index, and ignore values that are no stand-ins. The first raises an error. The second puts the
 // table in the stand-in's place, and the caller must keep it from the script.
 void RefuseReadOnly(lua_State* lua, int index);
-void LookBehindReadOnly(lua_State* lua, int index);
+void UnwrapReadOnly(lua_State* lua, int index);
 
 }  // namespace henge

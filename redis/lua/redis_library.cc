@@ -38,7 +38,7 @@ const char* ReadCommandWords(lua_State* lua) {
     }
     const std::string_view word = LuaText(lua, i);
     bytes += word.size();
-    LuaSandbox::NeedRoom(lua, bytes);
+    LuaSandbox::RequireCapacity(lua, bytes);
     LuaSandbox::Spend(lua, 2 * StepsToCopy(word.size()));
     words.emplace_back(word);
   }
@@ -65,8 +65,8 @@ int LuaRedisCall(lua_State* lua) {
   const size_t values = run.bytes.starts_with('$') ? 1 : std::ranges::count(run.bytes, '\r') / 2;
   const size_t parsed_bytes = 2 * run.bytes.size() + values * sizeof(RespValue);
   // Also for what the script makes of it, and for returning it.
-  LuaSandbox::AddRoom(lua, 3 * parsed_bytes);
-  LuaSandbox::NeedRoom(lua, parsed_bytes);
+  LuaSandbox::AddCapacity(lua, 3 * parsed_bytes);
+  LuaSandbox::RequireCapacity(lua, parsed_bytes);
   LuaSandbox::Spend(lua, 2 * StepsToCopy(run.bytes.size()));
   ParseCommandReply(run);
   lua_settop(lua, 0);

@@ -77,12 +77,12 @@ void LuaSandbox::Spend(lua_State* lua, uint64_t steps) {
   if (!run.budget.Spend(steps) || !run.stopped.empty()) Stop(lua, kTooMuchWork);
 }
 
-void LuaSandbox::NeedRoom(lua_State* lua, uint64_t bytes) {
+void LuaSandbox::RequireCapacity(lua_State* lua, uint64_t bytes) {
   const LuaSandbox& self = Of(lua);
   if (self.used_bytes_ + bytes > self.used_bytes_max_) Stop(lua, kTooMuchMemory);
 }
 
-void LuaSandbox::AddRoom(lua_State* lua, uint64_t bytes) {
+void LuaSandbox::AddCapacity(lua_State* lua, uint64_t bytes) {
   LuaSandbox& self = Of(lua);
   if (self.run_->budget.length() != RunLength::kLong) return;
   const size_t bytes_max = BoundForCommandSize(kLongScriptMemoryBytesMax, self.run_->budget.command_bytes_max());
@@ -96,7 +96,7 @@ int LuaSandbox::CallUninterrupted(lua_State* lua, int arguments) {
   self.uninterrupted_ = true;
   const int status = lua_pcall(lua, arguments, LUA_MULTRET, 0);
   self.uninterrupted_ = false;
-  NeedRoom(lua, 0);
+  RequireCapacity(lua, 0);
   return status;
 }
 

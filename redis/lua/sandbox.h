@@ -66,9 +66,9 @@ class LuaSandbox {
   // These raise an error that ends the run: always, beyond the budget, or if so many more bytes would not fit.
   static void Stop(lua_State* lua, std::string_view error);
   static void Spend(lua_State* lua, uint64_t steps);
-  static void NeedRoom(lua_State* lua, uint64_t bytes);
+  static void RequireCapacity(lua_State* lua, uint64_t bytes);
   // Raises the bound of a long run.
-  static void AddRoom(lua_State* lua, uint64_t bytes);
+  static void AddCapacity(lua_State* lua, uint64_t bytes);
 
   // lua_pcall for a C function that leaks if it is interrupted. The caller must have bounded its work and memory.
   static int CallUninterrupted(lua_State* lua, int arguments);

@@ -42,7 +42,7 @@ int GuardWritesTable(lua_State* lua) {
 }
 
 int GuardReadsTable(lua_State* lua) {
-  LookBehindReadOnly(lua, 1);
+  UnwrapReadOnly(lua, 1);
   return CallGuarded(lua);
 }
 
@@ -162,7 +162,7 @@ int GuardToString(lua_State* lua) {
 int GuardRep(lua_State* lua) {
   const size_t size = LuaText(lua, 1).size();
   const uint64_t times = std::clamp<lua_Integer>(luaL_checkinteger(lua, 2), 0, INT32_MAX);
-  LuaSandbox::NeedRoom(lua, size * times);
+  LuaSandbox::RequireCapacity(lua, size * times);
   LuaSandbox::Spend(lua, times + StepsToRead(size * times));
   lua_pushinteger(lua, static_cast<lua_Integer>(times));
   lua_replace(lua, 2);

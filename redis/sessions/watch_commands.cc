@@ -16,7 +16,7 @@ constexpr CommandRow kWatchRows[] = {
     {{"unwatch", 1, "noscript loading stale fast allow_busy", kNoKeys, Role::kNone, "", "Forgets the watched keys."},
      RunUnwatch},
     {{"watch", -2, "noscript loading stale fast allow_busy", kOnlyKeys, Role::kRead, "key [key ...]",
-      "Makes the next transaction fail if a key changes before it.", CommandSpec::kOnlyLooks},
+      "Makes the next transaction fail if a key changes before it.", CommandSpec::kMetadataOnly},
      RunWatch},
 };
 

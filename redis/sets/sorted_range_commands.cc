@@ -17,32 +17,32 @@ enum class RangeBy : uint8_t { kRank, kScore, kName };
 enum class RangeOrder : uint8_t { kAscending, kDescending };
 
 // One end of a range: a cut just before or just after a rank, a score or a name.
-struct RangeCut {
+struct RangeBound {
   bool after = false;
   int64_t rank = 0;  // a negative one counts from the end
   double score = 0;
   std::optional<std::string_view> name = {};  // nothing: before or after all names
 };
 
-std::optional<RangeCut> ReadRangeCut(CommandCall& call, size_t at, RangeBy by, bool upper) {
+std::optional<RangeBound> ReadRangeBound(CommandCall& call, size_t at, RangeBy by, bool upper) {
   const std::string_view word = call.words[at];
   const bool open = word.starts_with('(');
   if (by == RangeBy::kRank) {
-    if (const std::optional<int64_t> rank = call.Integer(at)) return RangeCut{.after = upper, .rank = *rank};
+    if (const std::optional<int64_t> rank = call.Integer(at)) return RangeBound{.after = upper, .rank = *rank};
   } else if (by == RangeBy::kScore) {
     call.Spend(StepsToRead(word.size()));
     const std::optional<double> score = ParseLenientDouble(word.substr(open ? 1 : 0));
-    if (score) return RangeCut{.after = upper != open, .score = *score};
+    if (score) return RangeBound{.after = upper != open, .score = *score};
     call.reply.Error("ERR min or max is not a float");
   } else {
-    if (word == "-" || word == "+") return RangeCut{.after = word == "+"};
-    if (open || word.starts_with('[')) return RangeCut{.after = upper != open, .name = word.substr(1)};
+    if (word == "-" || word == "+") return RangeBound{.after = word == "+"};
+    if (open || word.starts_with('[')) return RangeBound{.after = upper != open, .name = word.substr(1)};
     call.reply.Error("ERR min or max not valid string range item");
   }
   return std::nullopt;
 }
 
-size_t MembersBeforeCut(CommandCall& call, const MemberIndex& index, RangeBy by, const RangeCut& cut) {
+size_t MembersBeforeBound(CommandCall& call, const MemberIndex& index, RangeBy by, const RangeBound& cut) {
   if (by == RangeBy::kRank) {
     const int64_t rank = cut.rank < 0 ? cut.rank + std::ssize(index) : cut.rank;
     return rank < 0 ? 0 : std::min(static_cast<size_t>(rank) + (cut.after ? 1 : 0), index.size());
@@ -69,12 +69,12 @@ struct SortedRange {
 std::optional<SortedRange> FindSortedRange(CommandCall& call, size_t key_at, RangeBy by, bool backwards,
                                            decltype(&MembersToRead) find) {
   const bool swapped = backwards && by != RangeBy::kRank;
-  const std::optional<RangeCut> lower = ReadRangeCut(call, key_at + (swapped ? 2 : 1), by, /*upper=*/false);
-  const auto upper = lower ? ReadRangeCut(call, key_at + (swapped ? 1 : 2), by, /*upper=*/true) : std::nullopt;
+  const std::optional<RangeBound> lower = ReadRangeBound(call, key_at + (swapped ? 2 : 1), by, /*upper=*/false);
+  const auto upper = lower ? ReadRangeBound(call, key_at + (swapped ? 1 : 2), by, /*upper=*/true) : std::nullopt;
   const MemberIndex* index = upper ? find(call, call.words[key_at], KeyType::kSortedSet) : nullptr;
   if (index == nullptr || !call.Spend(2 * kStepsOfMemberSearch)) return std::nullopt;
-  const size_t begin = MembersBeforeCut(call, *index, by, *lower);
-  const size_t end = std::max(begin, MembersBeforeCut(call, *index, by, *upper));
+  const size_t begin = MembersBeforeBound(call, *index, by, *lower);
+  const size_t end = std::max(begin, MembersBeforeBound(call, *index, by, *upper));
   if (backwards && by == RangeBy::kRank) return SortedRange{index, {index->size() - end, index->size() - begin}};
   return SortedRange{index, {begin, end}};
 }

@@ -42,11 +42,11 @@ void Replica::Impl::AddToTable(CopyTable::Page page, std::vector<ScannedRecord> 
 
 // The checks of a merge, in the step that hands the table over: the pages may have waited for long (P22, P33).
 void Replica::Impl::Ingest(CopyTable table, TableFn done) {
-  const bool has_room = CheckDisk(engine_.disk_class(), WriteClass::kCopy).ok() && !store_.IsIngesting();
+  const bool has_capacity = CheckDisk(engine_.disk_class(), WriteClass::kCopy).ok() && !store_.IsIngesting();
   std::bitset<kPartitionCount> refused;
   for (const CopyTable::Page& page : table.pages) {
-    const bool fits =
-        has_room && Fence(page.partition, ring_->Epoch(page.partition)).ok() && CheckAge(page.partition, page.era).ok();
+    const bool fits = has_capacity && Fence(page.partition, ring_->Epoch(page.partition)).ok() &&
+                      CheckAge(page.partition, page.era).ok();
     if (!fits) refused.set(page.partition.value());
   }
   for (TableRecord& record : table.records) {

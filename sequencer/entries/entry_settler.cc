@@ -6,7 +6,7 @@
 
 #include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
-#include "sequencer/entries/slot_reads.h"
+#include "sequencer/entries/window_reads.h"
 
 namespace henge {
 namespace {
@@ -17,17 +17,17 @@ constexpr Duration kOrphanAfter = std::chrono::seconds(3);
 // Each owner gives those before it in the list this much time, so that they don't stand against each other.
 constexpr Duration kOwnerHeadStart = std::chrono::milliseconds(100);
 constexpr int kSettleAttemptsMax = 256;
-constexpr size_t kSlotLoadsMax = 128;
+constexpr size_t kWindowLoadsMax = 128;
 
-Ending LoadSlots(EntryHolder& holder, PartitionId partition) {
-  Ending loaded;
+StatusCompletion LoadWindow(EntryHolder& holder, PartitionId partition) {
+  StatusCompletion loaded;
   holder.Load(partition, [loaded](absl::Status status) mutable { loaded.Set(std::move(status)); });
   return loaded;
 }
 
 }  // namespace
 
-EntrySettler::EntrySettler(SequencerCore& core, TenureBook& tenures) : core_(core), tenures_(tenures) {
+EntrySettler::EntrySettler(SequencerCore& core, TenureTable& tenures) : core_(core), tenures_(tenures) {
   holder().OnChange([this](PartitionId partition) { OnChange(partition); });
   UpdateRing();
 }
@@ -47,11 +47,11 @@ void EntrySettler::UpdateRing() {
 
 Task<void> EntrySettler::LoadAll() {
   while (next_unread_ < kPartitionCount) {
-    std::vector<std::pair<PartitionId, Ending>> loads;
+    std::vector<std::pair<PartitionId, StatusCompletion>> loads;
     uint32_t next = next_unread_;
-    for (; next < kPartitionCount && loads.size() < kSlotLoadsMax; next += shards_) {
+    for (; next < kPartitionCount && loads.size() < kWindowLoadsMax; next += shards_) {
       const PartitionId partition(static_cast<uint16_t>(next));
-      if (core_.batches.Root(partition) != 0) loads.emplace_back(partition, LoadSlots(holder(), partition));
+      if (core_.batches.Root(partition) != 0) loads.emplace_back(partition, LoadWindow(holder(), partition));
     }
     for (const auto& [partition, loading] : loads) {
       const absl::Status loaded = co_await loading;
@@ -82,7 +82,7 @@ void EntrySettler::OnChange(PartitionId partition) {
   Unsettled& unsettled = Track(partition);
   TellWaiters(partition, unsettled);
   // Each write to a spread bucket passes here. The patrol would find the same later, with cold caches.
-  if (!patrol_looks_ && IsDone(partition, unsettled)) unsettled_.erase(partition);
+  if (!patrol_checks_ && IsDone(partition, unsettled)) unsettled_.erase(partition);
 }
 
 bool EntrySettler::IsDone(PartitionId partition, const Unsettled& unsettled) const {
@@ -155,7 +155,7 @@ int EntrySettler::FirstPending(PartitionId from) const {
 bool EntrySettler::Drain(PartitionId partition, Era era) {
   if (!active_ || !core_.ring->IsOwner(partition, core_.self)) return true;
   // The leader of the round asks again.
-  LoadSlots(holder(), partition);
+  LoadWindow(holder(), partition);
   if (holder().Close(partition, era)) return true;
   Track(partition).holds_reaping = true;
   if (const KeyLoaderPtr loader = tenures_.Of(partition); loader != nullptr) loader->tenure().ComeToRest();
@@ -165,11 +165,11 @@ bool EntrySettler::Drain(PartitionId partition, Era era) {
 Task<void> EntrySettler::Patrol() {
   do {
     co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kPatrolPause);
-    patrol_looks_ = true;
+    patrol_checks_ = true;
     for (auto at = unsettled_.begin(); at != unsettled_.end();) {
       auto& [partition, unsettled] = *at;
       TellWaiters(partition, unsettled);
-      if (!holder().IsLoaded(partition)) LoadSlots(holder(), partition);
+      if (!holder().IsLoaded(partition)) LoadWindow(holder(), partition);
       if (IsDone(partition, unsettled)) {
         at = unsettled_.erase(at);
         continue;
@@ -177,7 +177,7 @@ Task<void> EntrySettler::Patrol() {
       if (IsDue(partition, unsettled)) tasks_.Spawn(Attempt(partition));
       ++at;
     }
-    patrol_looks_ = false;
+    patrol_checks_ = false;
   } while (!unsettled_.empty());
   patrols_ = false;
 }
@@ -204,7 +204,7 @@ Task<void> EntrySettler::Attempt(PartitionId partition) {
   };
   co_await ApplyPrevious(partition);
   if (is_stuck()) {
-    co_await RepairSlots(&core_, partition);
+    co_await RepairWindow(&core_, partition);
     co_await ApplyPrevious(partition);
   }
   if (is_stuck()) {
@@ -219,12 +219,12 @@ Task<void> EntrySettler::Attempt(PartitionId partition) {
 }
 
 Task<void> EntrySettler::ApplyPrevious(PartitionId partition) {
-  const EntrySlots slots = holder().Slots(partition);
+  const EntryWindow slots = holder().Slots(partition);
   const EntryHeader* const previous = slots.Find(slots.newest().previous);
   if (previous == nullptr || holder().OldestPending(partition) != previous->batch.id) co_return;
   absl::StatusOr<Entry> entry = co_await FetchEntry(&core_, core_.self, partition, previous->slot());
   if (!entry.ok() || entry->header.batch != previous->batch) co_return;
-  Ending applying;
+  StatusCompletion applying;
   holder().Settle({partition, core_.ring->Epoch(partition), core_.reaping.eras.Now(partition)},
                   {.entry = *std::move(entry)},
                   [applying](absl::Status status) mutable { applying.Set(std::move(status)); });
@@ -243,7 +243,7 @@ Task<bool> EntrySettler::TakeOver(PartitionId partition) {
     if (tenure.alone() || tenure.term() == TermOf(holder().Slots(partition).newest().ballot)) co_return true;
     tenure.End();
   }
-  const Ending opening = tenures_.Open(partition);
+  const StatusCompletion opening = tenures_.Open(partition);
   const absl::Status opened = co_await opening;
   core_.env.tracer.Event(Severity::kDebug, "OrphanedEntryTaken", {{"result", opened.ToString()}});
   co_return true;

@@ -9,13 +9,13 @@
 #include <optional>
 #include <vector>
 
-#include "sequencer/typed/tenure_book.h"
+#include "sequencer/typed/tenure_table.h"
 
 namespace henge {
 
 class EntrySettler {
  public:
-  EntrySettler(SequencerCore& core, TenureBook& tenures);
+  EntrySettler(SequencerCore& core, TenureTable& tenures);
 
   // Begins to look for the entries that an earlier process has left in the partitions of this shard.
   void Start(uint32_t shard, uint32_t shards);
@@ -65,13 +65,13 @@ class EntrySettler {
   Task<bool> TakeOver(PartitionId partition);
 
   SequencerCore& core_;
-  TenureBook& tenures_;
+  TenureTable& tenures_;
   bool active_ = false;       // the cluster keeps entries, and has stored typed keys
   uint32_t shards_ = 0;       // 0: it was not started
   uint32_t next_unread_ = 0;  // the slots of this shard's partitions before it were read
   bool loads_ = false;
   bool patrols_ = false;
-  bool patrol_looks_ = false;  // at `unsettled_`, in this step
+  bool patrol_checks_ = false;  // at `unsettled_`, in this step
   int attempts_ = 0;
   std::map<PartitionId, Unsettled> unsettled_;
   TaskScope tasks_;  // last: its frames go before what they refer to

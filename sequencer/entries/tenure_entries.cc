@@ -6,7 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/model/messages/ballots.h"
-#include "sequencer/entries/slot_reads.h"
+#include "sequencer/entries/window_reads.h"
 #include "sequencer/typed/missed_batch.h"
 #include "sequencer/typed/tenure.h"
 
@@ -75,7 +75,7 @@ Task<absl::StatusOr<std::shared_ptr<TenureEntries::Sent>>> TenureEntries::Fetch(
   co_return std::make_shared<Sent>(Sent{.message = {.entry = *std::move(entry)}});
 }
 
-Task<absl::Status> TenureEntries::Append(Addition addition, RoundWishes wishes) {
+Task<absl::Status> TenureEntries::Append(Addition addition, RoundOptions options) {
   const auto sent = std::make_shared<Sent>();
   Entry& entry = sent->message.entry;
   entry.header = last_.Next(tenure_.terms.NextBallot(tenure_.partition()));
@@ -89,7 +89,7 @@ Task<absl::Status> TenureEntries::Append(Addition addition, RoundWishes wishes) 
   if (entry.body.size() <= kJobBytesMax) sent->records = std::move(addition.stored.records);
   sent->minted = std::move(addition.minted);
   sent->keys = std::move(addition.keys);
-  return Send(sent, std::move(wishes));
+  return Send(sent, std::move(options));
 }
 
 std::optional<BatchBase> TenureEntries::BaseOf(const Sent& batch) const {
@@ -105,7 +105,7 @@ std::optional<BatchBase> TenureEntries::BaseOf(const Sent& batch) const {
   return base;
 }
 
-Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundWishes wishes) {
+Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundOptions options) {
   const EntryHeader header = sent->message.entry.header;
   const std::shared_ptr<Sent> previous = unapplied_;
   HENGE_CHECK(header.ballot > last_.ballot);
@@ -118,20 +118,20 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundWishes w
   size_t bytes = request.object.size();
   if (previous != nullptr) {
     bytes += previous->message.entry.body.size();
-    wishes.previous = [previous] { return previous->message.Encode(); };
+    options.previous = [previous] { return previous->message.Encode(); };
     VoteRequest minted = tenure_.Vote(VoteKind::kSettle);
     minted.era = header.previous.era;
     const auto missed = std::make_shared<MissedBatch>(tenure_.core, minted, std::move(previous->records));
     missed->NoteCommitted();
-    wishes.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
-    wishes.own_answer = [keys = previous->keys, answered = std::move(wishes.own_answer)](bool agreed) mutable {
+    options.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
+    options.own_answer = [keys = previous->keys, answered = std::move(options.own_answer)](bool agreed) mutable {
       if (answered) answered(agreed);
     };
   }
-  wishes.timeout += kRoundTimeOfMiB * static_cast<int64_t>(bytes >> 20);
+  options.timeout += kRoundTimeOfMiB * static_cast<int64_t>(bytes >> 20);
   // The batches of earlier terms have had no notice yet.
   const LargeWork::Token large = tenure_.core.large.Begin(tenure_.partition(), sent->keys == nullptr ? bytes : 0);
-  const Completion<Votes> round = VoteRound::Start(tenure_.core, std::move(request), std::move(wishes));
+  const Completion<Votes> round = VoteRound::Start(tenure_.core, std::move(request), std::move(options));
   const Votes votes = co_await round;
   // A call to a silent holder outlasts the round, and must not hold up reaping.
   if (previous != nullptr) previous->keys.reset();

@@ -21,7 +21,7 @@ namespace henge {
 
 class KeyQueues {
  public:
-  KeyQueues(SequencerCore& core, TermBook& terms) : core_(core), terms_(terms) {}
+  KeyQueues(SequencerCore& core, TermTable& terms) : core_(core), terms_(terms) {}
 
   // Runs `call` under this node's term. A kLock that is queued waits for its lock, until `wait_until`.
   Task<CommandResult> Run(SequencedCallPtr call, MonotonicTime wait_until);
@@ -52,7 +52,7 @@ class KeyQueues {
   void Wake(const RecordKey& key, size_t sleepers_max);
 
   SequencerCore& core_;
-  TermBook& terms_;
+  TermTable& terms_;
   absl::node_hash_map<RecordKey, std::vector<SequencedCallPtr>> waiting_;  // of the keys with a turn under way
   std::map<RecordKey, Lock> locks_;
   std::multiset<std::pair<uint64_t, RecordKey>> unlocking_;  // with the holder

@@ -44,7 +44,7 @@ CommandResult RecalledResult(ClientOp op, const KeptReply& kept) {
 
 }  // namespace
 
-KeyTurn::KeyTurn(SequencerCore& core, TermBook& terms, const RecordKey& key, std::vector<SequencedCallPtr> calls,
+KeyTurn::KeyTurn(SequencerCore& core, TermTable& terms, const RecordKey& key, std::vector<SequencedCallPtr> calls,
                  size_t* held_bytes)
     : core_(core),
       terms_(terms),
@@ -62,7 +62,7 @@ SequencerTime KeyTurn::Now() const {
 }
 
 absl::Status KeyTurn::CheckTerm() {
-  const TermBook::Held* const held = terms_.Of(key_.partition);
+  const TermTable::Held* const held = terms_.Of(key_.partition);
   if (term_ == Term() && held != nullptr) term_ = held->term;
   if (held != nullptr && held->term == term_ && core_.ring->state().FindBucket(key_.bucket) != nullptr) {
     return absl::OkStatus();
@@ -152,7 +152,7 @@ absl::Status KeyTurn::TakeAnswers(const Votes& votes) {
 }
 
 std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
-  TermBook::Held& held = *terms_.Of(key_.partition);
+  TermTable::Held& held = *terms_.Of(key_.partition);
   CommandContext context{.now = Now(), .bucket_ttl_ms = core_.ring->state().FindBucket(key_.bucket)->ttl_ms};
   const size_t settled = first_use_ ? 0 : state_.writes.size();
   // A minority may hold another record. A new ballot protects this read, and the verdict on a retry (T22).

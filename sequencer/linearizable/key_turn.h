@@ -10,7 +10,7 @@
 
 #include "core/model/messages/key_commands.h"
 #include "sequencer/terms/sequencer_core.h"
-#include "sequencer/terms/term_book.h"
+#include "sequencer/terms/term_table.h"
 #include "sequencer/terms/vote_round.h"
 
 namespace henge {
@@ -18,7 +18,7 @@ namespace henge {
 class KeyTurn {
  public:
   // `held_bytes` counts the values of all turns of the shard, and outlives this object.
-  KeyTurn(SequencerCore& core, TermBook& terms, const RecordKey& key, std::vector<SequencedCallPtr> calls,
+  KeyTurn(SequencerCore& core, TermTable& terms, const RecordKey& key, std::vector<SequencedCallPtr> calls,
           size_t* held_bytes);
   ~KeyTurn();
   KeyTurn(const KeyTurn&) = delete;
@@ -47,7 +47,7 @@ class KeyTurn {
   SequencerTime Now() const;
 
   SequencerCore& core_;
-  TermBook& terms_;
+  TermTable& terms_;
   const RecordKey& key_;
   std::vector<SequencedCallPtr> calls_;
   size_t* const held_bytes_;

@@ -27,21 +27,21 @@ constexpr size_t kRepeatedBytesMax = 2 * kValueBytesMax;
 
 }  // namespace
 
-Completion<Votes> VoteRound::Start(SequencerCore& core, VoteRequest request, RoundWishes wishes) {
+Completion<Votes> VoteRound::Start(SequencerCore& core, VoteRequest request, RoundOptions options) {
   Completion<Votes> ended;
-  Start(core, std::move(request), std::move(wishes),
+  Start(core, std::move(request), std::move(options),
         [done = ended](Votes&& votes) mutable { done.Set(std::move(votes)); });
   return ended;
 }
 
-void VoteRound::Start(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes, Done done) {
-  std::make_shared<VoteRound>(core, std::move(request), std::move(wishes), std::move(done))->Begin();
+void VoteRound::Start(SequencerCore& core, VoteRequest&& request, RoundOptions&& options, Done done) {
+  std::make_shared<VoteRound>(core, std::move(request), std::move(options), std::move(done))->Begin();
 }
 
-VoteRound::VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes, Done done)
+VoteRound::VoteRound(SequencerCore& core, VoteRequest&& request, RoundOptions&& options, Done done)
     : core_(core),
       request_(std::move(request)),
-      wishes_(std::move(wishes)),
+      options_(std::move(options)),
       begun_(core.env.clock.Now()),
       age_(core.rounds.Begin()),
       done_(std::move(done)) {
@@ -97,7 +97,7 @@ void VoteRound::Ask(size_t index) {
 // Also after the round's end, so that a holder that has missed one entry lacks no records.
 void VoteRound::SendPrevious(size_t index) {
   if (holders_[index].gets_large_batch) return;
-  VoteRequest settle{request_.key, request_.epoch, request_.era, VoteKind::kSettle, request_.term, wishes_.previous()};
+  VoteRequest settle{request_.key, request_.epoch, request_.era, VoteKind::kSettle, request_.term, options_.previous()};
   holders_[index].gets_large_batch = settle.object.size() > kRepeatedBytesMax;
   Send(index, settle);
 }
@@ -134,11 +134,11 @@ void VoteRound::OnPeerAnswer(MemberId member, absl::StatusOr<VoteReply>&& reply)
 void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
   Holder& holder = holders_[index];
   if (index != 0 && reply.ok()) core_.processes.Note(holder.member, reply->process);
-  if (wishes_.previous && reply.ok() && reply->granted && reply->object == kLacksPrevious) return SendPrevious(index);
-  if (wishes_.lacks_pages && reply.ok() && reply->object.starts_with(kLacksPages))
-    wishes_.lacks_pages(std::string_view(reply->object).substr(kLacksPages.size()));
-  if (index == 0 && wishes_.own_answer) std::exchange(wishes_.own_answer, nullptr)(reply.ok() && reply->granted);
-  if (index != 0 && !reply.ok() && holder.state != State::kAgreed && wishes_.missed) wishes_.missed(holder.member);
+  if (options_.previous && reply.ok() && reply->granted && reply->object == kLacksPrevious) return SendPrevious(index);
+  if (options_.lacks_pages && reply.ok() && reply->object.starts_with(kLacksPages))
+    options_.lacks_pages(std::string_view(reply->object).substr(kLacksPages.size()));
+  if (index == 0 && options_.own_answer) std::exchange(options_.own_answer, nullptr)(reply.ok() && reply->granted);
+  if (index != 0 && !reply.ok() && holder.state != State::kAgreed && options_.missed) options_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
   // The queue to a busy holder makes room, so it is asked again.
   if (IsQueueFull(reply.status()) && core_.large.IsBusy(holder.member)) {
@@ -200,10 +200,10 @@ void VoteRound::OnBatchTaken(size_t index) {
 }
 
 bool VoteRound::AwaitsMore() const {
-  if (request_.recall.empty() && !wishes_.lingers) return false;
+  if (request_.recall.empty() && !options_.lingers) return false;
   return std::ranges::any_of(holders_, [this](const Holder& holder) {
     return holder.state == State::kAsked &&
-           !(wishes_.lingers && core_.reach.IsSilent(holder.member, PeerReach::kSilence, begun_));
+           !(options_.lingers && core_.reach.IsSilent(holder.member, PeerReach::kSilence, begun_));
   });
 }
 
@@ -217,7 +217,7 @@ bool VoteRound::HasQuorum(bool hopeful) const {
   }
   const auto has_agreed = [&all](MemberId member) { return std::ranges::count(all, member) > 0; };
   const bool has_self = CarriesBatch() || (!whole.empty() && whole.front() == core_.self);
-  return has_self && std::ranges::all_of(wishes_.required, has_agreed) &&
+  return has_self && std::ranges::all_of(options_.required, has_agreed) &&
          IsQuorum(*votes_.ring, request_.key.partition, whole, all);
 }
 
@@ -246,7 +246,7 @@ void VoteRound::OnDue() {
   for (size_t i = 1; i < holders_.size(); ++i) {
     if (holders_[i].state == State::kAsked) core_.reach.NoteLate(holders_[i].member, begun_, now);
   }
-  const bool is_slow = AwaitsBusyHolder() && now < begun_ + wishes_.timeout + kBusyExtensionMax;
+  const bool is_slow = AwaitsBusyHolder() && now < begun_ + options_.timeout + kBusyExtensionMax;
   if (is_slow) deadline_ = std::max(deadline_, now + kBusyAfterProgress);
   if (lingers_ || now >= deadline_) return Finish(lingers_);
   const bool waits_for_own = request_.kind == VoteKind::kPromise && holders_[0].state != State::kAgreed;
@@ -297,7 +297,7 @@ void VoteRound::Finish(bool met) {
   // Calls to silent holders keep this object for a while.
   std::string().swap(request_.object);
   age_.reset();
-  if (!met) wishes_.own_answer = nullptr;
+  if (!met) options_.own_answer = nullptr;
   std::exchange(done_, nullptr)(std::move(votes_));
   core_.TellSettled();
 }

@@ -33,7 +33,7 @@ struct Votes {
   std::vector<MemberId> heard;  // that have answered a kAsk
 };
 
-struct RoundWishes {
+struct RoundOptions {
   Duration timeout = std::chrono::seconds(2);
   std::vector<MemberId> required = {};  // must agree, beside a quorum
   bool lingers = false;                 // waits a moment for the other holders that are not silent
@@ -51,12 +51,12 @@ struct RoundWishes {
 class VoteRound : public std::enable_shared_from_this<VoteRound> {
  public:
   // Asks under the core's present ring, and fills in the request's epoch.
-  static Completion<Votes> Start(SequencerCore& core, VoteRequest request, RoundWishes wishes = {});
+  static Completion<Votes> Start(SequencerCore& core, VoteRequest request, RoundOptions options = {});
   // The same without a coroutine. `done` may run inside the call.
   using Done = absl::AnyInvocable<void(Votes&&)>;
-  static void Start(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes, Done done);
+  static void Start(SequencerCore& core, VoteRequest&& request, RoundOptions&& options, Done done);
 
-  VoteRound(SequencerCore& core, VoteRequest&& request, RoundWishes&& wishes, Done done);
+  VoteRound(SequencerCore& core, VoteRequest&& request, RoundOptions&& options, Done done);
 
  private:
   struct Holder {
@@ -99,9 +99,9 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
 
   SequencerCore& core_;
   VoteRequest request_;
-  RoundWishes wishes_;
+  RoundOptions options_;
   const MonotonicTime begun_;
-  MonotonicTime deadline_ = begun_ + wishes_.timeout;  // moves on while a holder is busy (T50)
+  MonotonicTime deadline_ = begun_ + options_.timeout;  // moves on while a holder is busy (T50)
   RequestAges::Token age_;
   absl::InlinedVector<Holder, 4> holders_;  // this node first
   Votes votes_;

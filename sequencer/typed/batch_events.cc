@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kReceiptTimeout = std::chrono::seconds(5);
 constexpr Duration kReceiptPause = std::chrono::milliseconds(200);
 // Owners that are silent for so long have failed.
-constexpr Duration kReceiptPatience = std::chrono::minutes(2);
+constexpr Duration kReceiptTimeout = std::chrono::minutes(2);
 
 // Adds a receipt to the open batch, and returns the query for its version. That is 0 only if it has no record.
 SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
@@ -57,12 +57,12 @@ BatchEvents::Expiries& BatchEvents::ExpiriesOf(Tenure& tenure, const LoadedKey& 
 }
 
 // The job's attempt may time out before that, and a retry finds only the result.
-Task<void> BatchEvents::PublishOnCommit(Ending committed, std::vector<ChannelMessage> messages) {
+Task<void> BatchEvents::PublishOnCommit(StatusCompletion committed, std::vector<ChannelMessage> messages) {
   const absl::Status status = co_await committed;
   if (status.ok()) core_.publish(std::move(messages));
 }
 
-Task<void> BatchEvents::PublishIfGivenUp(Ending committed, BatchName name) {
+Task<void> BatchEvents::PublishIfGivenUp(StatusCompletion committed, BatchName name) {
   const absl::Status status = co_await committed;
   Expiries expiries = std::move(expiries_.extract(name).mapped());
   if (status.ok() || absl::IsCancelled(status)) co_return;
@@ -74,7 +74,7 @@ Task<void> BatchEvents::PublishIfGivenUp(Ending committed, BatchName name) {
 
 Task<bool> BatchEvents::FindReceipt(SequencedRequest question) {
   Clock& clock = core_.env.clock;
-  for (const MonotonicTime until = clock.Now() + kReceiptPatience; clock.Now() < until && !core_.draining;) {
+  for (const MonotonicTime until = clock.Now() + kReceiptTimeout; clock.Now() < until && !core_.draining;) {
     co_await SleepUntil(core_.env.executor, clock.Now() + kReceiptPause);
     question.deadline = clock.Now() + kReceiptTimeout;
     const auto call = std::make_shared<SequencedCall>();

@@ -40,8 +40,8 @@ class BatchEvents {
   };
 
   Expiries& ExpiriesOf(Tenure& tenure, const LoadedKey& written);
-  Task<void> PublishOnCommit(Ending committed, std::vector<ChannelMessage> messages);
-  Task<void> PublishIfGivenUp(Ending committed, BatchName name);
+  Task<void> PublishOnCommit(StatusCompletion committed, std::vector<ChannelMessage> messages);
+  Task<void> PublishIfGivenUp(StatusCompletion committed, BatchName name);
   Task<bool> FindReceipt(SequencedRequest question);
 
   SequencerCore& core_;

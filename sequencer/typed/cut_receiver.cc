@@ -19,7 +19,7 @@ constexpr size_t kTakenCutsKept = 64;
 // One part may take minutes on a slow link.
 constexpr int64_t kStagedCutLifeMs = 3'600'000;
 constexpr int64_t kLeftoverAgeMs = 120'000;
-constexpr Duration kStagedCutLookPause = std::chrono::minutes(1);
+constexpr Duration kStagedCutPollInterval = std::chrono::minutes(1);
 constexpr Duration kFullDiskPause = std::chrono::seconds(1);
 constexpr uint32_t kPartsFreedAtOnce = 8;
 
@@ -33,7 +33,7 @@ void Empty(StagedCut* cut) {
 }
 
 // A nearly full disk still takes deletes.
-bool NeedsDiskRoom(const Parcel& parcel) {
+bool NeedsDiskSpace(const Parcel& parcel) {
   return std::ranges::any_of(parcel.records, [](const SharedRecord& record) {
     const absl::StatusOr<Object> object = Object::Decode(record.object);
     return object.ok() && !std::ranges::all_of(object->siblings(), &Sibling::tombstone);
@@ -79,8 +79,9 @@ bool CutReceiver::HasPredecessor(const CutPart& part) {
 }
 
 Task<void> CutReceiver::AwaitChange(MonotonicTime until) {
-  waiting_.erase(std::remove_if(waiting_.begin(), waiting_.end(), std::mem_fn(&Ending::is_set)), waiting_.end());
-  const Ending change = NextChange();
+  waiting_.erase(std::remove_if(waiting_.begin(), waiting_.end(), std::mem_fn(&StatusCompletion::is_set)),
+                 waiting_.end());
+  const StatusCompletion change = NextChange();
   const CompleteAt<absl::Status> late(tenure_.core.env.executor, change, until, absl::OkStatus());
   [[maybe_unused]] const absl::Status changed = co_await change;
 }
@@ -139,7 +140,7 @@ Task<absl::StatusOr<CutPart::End>> CutReceiver::Take(Owner owner, CutPart part) 
 Task<absl::StatusOr<bool>> CutReceiver::RebuildPatches(CutPart* part) {
   if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
   if (part->after != 0 && part->index == 0) {
-    const Ending catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
+    const StatusCompletion catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
     if (absl::Status applied = co_await catching_up; !applied.ok()) co_return applied;
   }
   co_return co_await sources_.Rebuild(part);
@@ -167,14 +168,14 @@ Task<absl::StatusOr<std::vector<ScannedRecord>>> CutReceiver::Prepare(Parcel par
 }
 
 Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeWhole(CutPart part) {
-  const bool stores = NeedsDiskRoom(part.parcel);
+  const bool stores = NeedsDiskSpace(part.parcel);
   if (absl::Status room = tenure_.core.local.AdmitWrite(/*tombstone=*/!stores); !room.ok()) co_return room;
   Tenure::Age age = tenure_.BeginAge();
   const JointEra stamp = part.parcel.stamp;
   absl::StatusOr<std::vector<ScannedRecord>> records = co_await Prepare(std::move(part.parcel));
   if (!records.ok()) co_return records.status();
   if (stamp < Floor()) co_return Answer::kLost;
-  const Ending applying = tenure_.AddArrivals(*std::move(records), stores, std::move(age));
+  const StatusCompletion applying = tenure_.AddArrivals(*std::move(records), stores, std::move(age));
   NoteTaken(part.cut);
   if (absl::Status applied = co_await applying; !applied.ok()) co_return applied;
   co_return Answer::kDone;
@@ -225,11 +226,11 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPa
   if (part.index == CountStaged(part)) {
     if (is_due()) co_return Answer::kWorking;
     if (part.only_asks) co_return Answer::kMissing;
-    if (absl::Status room = tenure_.core.local.AdmitWrite(!NeedsDiskRoom(part.parcel)); !room.ok()) {
+    if (absl::Status room = tenure_.core.local.AdmitWrite(!NeedsDiskSpace(part.parcel)); !room.ok()) {
       GiveUpLeftovers(part);
       co_return room;
     }
-    const Ending staging = Stage(part);
+    const StatusCompletion staging = Stage(part);
     part.parcel.records.clear();
     BeginWork(std::move(owner));
     if (absl::Status staged = co_await staging; !staged.ok()) co_return staged;
@@ -242,12 +243,12 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPa
   if (part.index >= CountStaged(part)) co_return Answer::kLost;
   if (part.is_last && is_due()) co_return Answer::kWorking;
   // The list in memory is ahead of the disks.
-  const Ending catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
+  const StatusCompletion catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
   if (absl::Status durable = co_await catching_up; !durable.ok()) co_return durable;
   co_return Answer::kDone;
 }
 
-Ending CutReceiver::Stage(const CutPart& part) {
+StatusCompletion CutReceiver::Stage(const CutPart& part) {
   StagedCut* const cut = part.index == 0 ? &PlaceFor(part) : Find(part.site, part.cut);
   if (part.index == 0) Empty(cut);
   cut->cut = part.cut;
@@ -264,7 +265,7 @@ Ending CutReceiver::Stage(const CutPart& part) {
   std::vector<ScannedRecord> records;
   records.push_back(MakeRecord(StagedPartKey(tenure_.partition(), *cut, part.index), EncodeFields(part)));
   NoteChange();
-  return Store(std::move(records), NeedsDiskRoom(part.parcel), tenure_.BeginAge());
+  return Store(std::move(records), NeedsDiskSpace(part.parcel), tenure_.BeginAge());
 }
 
 ScannedRecord CutReceiver::MakeRecord(RecordKey key, std::string value) {
@@ -276,7 +277,7 @@ ScannedRecord CutReceiver::MakeRecord(RecordKey key, std::string value) {
   return {std::move(key), record.Encode()};
 }
 
-Ending CutReceiver::Store(std::vector<ScannedRecord> records, bool stores, Tenure::Age age) {
+StatusCompletion CutReceiver::Store(std::vector<ScannedRecord> records, bool stores, Tenure::Age age) {
   records.push_back(MakeRecord(StagedListKey(tenure_.partition()), EncodeFields(staged_)));
   return tenure_.AddArrivals(std::move(records), stores, std::move(age));
 }
@@ -338,10 +339,10 @@ Task<void> CutReceiver::Work([[maybe_unused]] Owner owner) {
       Task<absl::Status> applying = ApplyNextPart(*due);
       status = co_await applying;
     } else if (idle != staged_.end()) {
-      const Ending freeing = Free(*idle);
+      const StatusCompletion freeing = Free(*idle);
       status = co_await freeing;
     } else {
-      co_await AwaitChange(core.env.clock.Now() + kStagedCutLookPause);
+      co_await AwaitChange(core.env.clock.Now() + kStagedCutPollInterval);
     }
     if (!status.ok()) tenure_.End();
   }
@@ -354,7 +355,7 @@ Task<absl::Status> CutReceiver::ApplyNextPart(StagedCut cut) {
   const RecordKey key = StagedPartKey(tenure_.partition(), cut, cut.applied);
   // The last parts may still be on their way to the disks.
   if (cut.applied == 0) {
-    const Ending catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
+    const StatusCompletion catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
     if (absl::Status durable = co_await catching_up; !durable.ok()) co_return durable;
   }
   const absl::StatusOr<std::string> bytes = co_await ReadStaged(key, /*asks_holders=*/true);
@@ -386,12 +387,12 @@ Task<absl::Status> CutReceiver::ApplyNextPart(StagedCut cut) {
   ++present->applied;
   records->push_back(MakeRecord(key, ""));
   // The part gives up as much room as its records need.
-  const Ending applying = Store(*std::move(records), /*stores=*/false, std::move(age));
+  const StatusCompletion applying = Store(*std::move(records), /*stores=*/false, std::move(age));
   if (!present->is_due()) NoteTaken(cut.cut);
   co_return co_await applying;
 }
 
-Ending CutReceiver::Free(StagedCut& cut) {
+StatusCompletion CutReceiver::Free(StagedCut& cut) {
   if (cut.applied == cut.stored) cut.stored = 0;
   Empty(&cut);
   std::vector<ScannedRecord> records;

@@ -24,7 +24,7 @@ class CutReceiver {
   // After an error the sender may try again.
   Task<absl::StatusOr<CutPart::End>> Take(Owner owner, CutPart part);
   // Ends when it is worth looking at the tenure's `half_filled` again.
-  Ending NextChange() { return waiting_.emplace_back(); }
+  StatusCompletion NextChange() { return waiting_.emplace_back(); }
 
  private:
   using Answer = CutPart::Answer;
@@ -49,10 +49,10 @@ class CutReceiver {
   void GiveUpLeftovers(const CutPart& part);
   uint32_t CountStaged(const CutPart& part);
   Task<absl::StatusOr<Answer>> TakeStaged(Owner owner, CutPart part);
-  Ending Stage(const CutPart& part);
+  StatusCompletion Stage(const CutPart& part);
   ScannedRecord MakeRecord(RecordKey key, std::string value);
   // Replicates the list of the staged cuts together with `records`.
-  Ending Store(std::vector<ScannedRecord> records, bool stores, Tenure::Age age);
+  StatusCompletion Store(std::vector<ScannedRecord> records, bool stores, Tenure::Age age);
   // Empty if there is no such record.
   Task<absl::StatusOr<std::string>> ReadStaged(RecordKey key, bool asks_holders);
 
@@ -60,7 +60,7 @@ class CutReceiver {
   void BeginWork(Owner owner);
   Task<void> Work(Owner owner);
   Task<absl::Status> ApplyNextPart(StagedCut cut);
-  Ending Free(StagedCut& cut);
+  StatusCompletion Free(StagedCut& cut);
   void ShowDueBuckets();
 
   Tenure& tenure_;
@@ -69,7 +69,7 @@ class CutReceiver {
   PatchSources sources_{tenure_.core, tenure_.partition(), staged_};
   bool is_open_ = false;
   bool works_ = false;
-  Endings waiting_;
+  StatusCompletions waiting_;
 };
 
 }  // namespace henge

@@ -110,7 +110,7 @@ bool JobKeyspace::EndCommand(std::string reply, JobResult* result) {
   const size_t reply_bytes_max = 2 * command_bytes_max();
   if (reply.size() > reply_bytes_max) Abort(BeyondCommandSize("the reply", reply_bytes_max));
   if (is_cache()) {
-    CheckCacheRoom();
+    CheckCacheCapacity();
   } else {
     CheckGrowth();
   }

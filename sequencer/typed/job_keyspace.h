@@ -103,7 +103,7 @@ class JobKeyspace final : public Keyspace {
     if (command.Has(CommandSpec::kAllKeys) && (job_.transaction || first_call_ != nullptr)) crosses_slots_ = true;
     if (first_call_ == nullptr) first_call_ = &command;
     texts_.clear();
-    uses_keys_ = CountsUses() && !command.Has(CommandSpec::kOnlyLooks | CommandSpec::kAllKeys);
+    uses_keys_ = CountsUses() && !command.Has(CommandSpec::kMetadataOnly | CommandSpec::kAllKeys);
   }
   std::optional<std::string> CheckSlotOf(const CommandSpec& command, const CommandWords& words) override;
   KeyType TypeOf(std::string_view key) override { return Read(key).type(); }
@@ -247,8 +247,8 @@ class JobKeyspace final : public Keyspace {
   void Store(std::string_view key, KeyType type, size_t bytes, absl::FunctionRef<void(LoadedKey&)> change);
   void CheckSize();
   void CheckGrowth();
-  void CheckCacheRoom();
-  bool CacheHasRoomFor(int64_t growth) const;
+  void CheckCacheCapacity();
+  bool CacheHasCapacityFor(int64_t growth) const;
   void DeleteFlushed(LoadedKey& key);
   void UndoTo(size_t length);
 

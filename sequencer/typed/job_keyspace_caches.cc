@@ -60,7 +60,7 @@ void JobKeyspace::NoteRead(std::string_view key, bool hit) {
   if (CountsUses()) Read(key).read_in = run_;
 }
 
-bool JobKeyspace::CacheHasRoomFor(int64_t growth) const {
+bool JobKeyspace::CacheHasCapacityFor(int64_t growth) const {
   const CacheTable& table = cache_->table;
   if (!flushes_) return table.HasRoomFor(static_cast<size_t>(std::max<int64_t>(unevictable_growth_ + growth, 0)));
   size_t bytes = 0;
@@ -68,7 +68,7 @@ bool JobKeyspace::CacheHasRoomFor(int64_t growth) const {
   return bytes <= table.settings().bytes_max;
 }
 
-void JobKeyspace::CheckCacheRoom() {
+void JobKeyspace::CheckCacheCapacity() {
   const CacheTable& table = cache_->table;
   int64_t growth = 0;
   int64_t unevictable = 0;
@@ -89,7 +89,7 @@ void JobKeyspace::CheckCacheRoom() {
                          table.settings().bytes_max, ": store less, or raise --max-memory"));
     }
   }
-  if (growth > 0 && !table.MayEvict(/*expires=*/false) && !CacheHasRoomFor(growth)) {
+  if (growth > 0 && !table.MayEvict(/*expires=*/false) && !CacheHasCapacityFor(growth)) {
     Abort(CacheIsFull(table.settings().eviction));
   }
   refused_ = aborted() && !was_aborted;

@@ -46,7 +46,7 @@ absl::StatusOr<Object> MergeCopies(RecordLoad* load) {
 
 }  // namespace
 
-Ending KeyLoader::Load(std::span<const LoadedKeyPtr> keys) {
+StatusCompletion KeyLoader::Load(std::span<const LoadedKeyPtr> keys) {
   const auto begin = [self = shared_from_this()] {
     if (self->waiting_.empty()) return;
     self->tenure_->tasks.Spawn(
@@ -58,7 +58,8 @@ Ending KeyLoader::Load(std::span<const LoadedKeyPtr> keys) {
   return waiting_.emplace_back();
 }
 
-Task<void> KeyLoader::LoadWanted([[maybe_unused]] KeyLoaderPtr self, std::vector<RecordLoad> heads, Endings waiting) {
+Task<void> KeyLoader::LoadWanted([[maybe_unused]] KeyLoaderPtr self, std::vector<RecordLoad> heads,
+                                 StatusCompletions waiting) {
   std::vector<LoadedKeyPtr> cached;
   for (const RecordLoad& head : heads) {
     if (head.key->in_cache && std::ranges::count(cached, head.key) == 0) cached.push_back(head.key);
@@ -73,9 +74,9 @@ Task<void> KeyLoader::LoadWanted([[maybe_unused]] KeyLoaderPtr self, std::vector
   TellAll(&waiting, loaded.status());
 }
 
-Ending KeyLoader::LoadPages(const LoadedKeyPtr& key) {
+StatusCompletion KeyLoader::LoadPages(const LoadedKeyPtr& key) {
   PageLoad& load = page_loads_[key->key];
-  Ending loaded = load.waiting.emplace_back();
+  StatusCompletion loaded = load.waiting.emplace_back();
   if (load.lanes > 0) return loaded;
   load.lanes = kPageLanes;
   for (int i = 0; i < kPageLanes; ++i) tenure_->tasks.Spawn(RunLane(shared_from_this(), key, &load));
@@ -99,7 +100,7 @@ Task<absl::Status> KeyLoader::LoadForLongJob(LoadedKeyPtr key) {
   tenure_->HoldBatches();
   std::vector<RecordLoad> records(1, {key});
   for (PageNumber next = 1; !records.empty();) {
-    Task<absl::StatusOr<Era>> loading = LoadRecords(records, {}, /*awaits_room=*/false);
+    Task<absl::StatusOr<Era>> loading = LoadRecords(records, {}, /*awaits_capacity=*/false);
     const absl::StatusOr<Era> loaded = co_await loading;
     if (!loaded.ok() || !key->ready || tenure_->keys.IsLoaded(*key)) co_return loaded.status();
     records = UnreadPages(key, &next);
@@ -107,7 +108,8 @@ Task<absl::Status> KeyLoader::LoadForLongJob(LoadedKeyPtr key) {
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, Witnesses witnesses, bool awaits_room) {
+Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, Witnesses witnesses,
+                                                 bool awaits_capacity) {
   if (absl::Status holds = tenure_->Check(); !holds.ok()) co_return holds;
   SequencerCore& core = tenure_->core;
   const PartitionId partition = tenure_->partition();
@@ -132,8 +134,8 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
   absl::StatusOr<Era> floor = Era();
   if (asks) floor = co_await AskHolders(records, std::move(witnesses));
   // Another holder may show a cut that the keys in memory have yet to get (S31).
-  if (awaits_room && std::ranges::any_of(records, [](const RecordLoad& one) { return one.objects.size() > 1; })) {
-    const Ending applying = tenure_->AwaitArrivals();
+  if (awaits_capacity && std::ranges::any_of(records, [](const RecordLoad& one) { return one.objects.size() > 1; })) {
+    const StatusCompletion applying = tenure_->AwaitArrivals();
     if (absl::Status applied = co_await applying; !applied.ok()) co_return applied;
   }
   absl::Status status = floor.ok() ? tenure_->Check() : floor.status();
@@ -145,7 +147,7 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
     const bool pauses = !shares_batch && records[i].page != 0 && (i + 1) % kPagesOfTurn == 0;
     if (pauses) co_await SleepUntil(core.env.executor, core.env.clock.Now());
     if (pauses) status = tenure_->Check();
-    if (awaits_room && !shares_batch && !tenure_->HasRoom()) status = co_await tenure_->AwaitRoom();
+    if (awaits_capacity && !shares_batch && !tenure_->HasCapacity()) status = co_await tenure_->AwaitCapacity();
     if (status.ok()) status = Install(&records[i]);
   }
   tenure_->keys.Trim();
@@ -337,7 +339,7 @@ Task<absl::Status> KeyLoader::Share(std::vector<RecordKey> keys, Witnesses witne
     status = loaded.ok() ? tenure_->Check() : loaded.status();
   }
   if (!status.ok()) co_return status;
-  const Ending committed = tenure_->Commit();
+  const StatusCompletion committed = tenure_->Commit();
   co_return co_await committed;
 }
 

@@ -41,9 +41,9 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   // The heads of at most kLoadKeysMax keys. The loads of one turn share their messages. A key that somebody else writes
   // meanwhile doesn't become ready.
-  Ending Load(std::span<const LoadedKeyPtr> keys);
+  StatusCompletion Load(std::span<const LoadedKeyPtr> keys);
   // The pages that a head counts. All who wait for a collection share one load, which goes on if they give up.
-  Ending LoadPages(const LoadedKeyPtr& key);
+  StatusCompletion LoadPages(const LoadedKeyPtr& key);
 
   // The head and the pages of one key, for the long job that has reserved the tenure and has not used the key yet.
   Task<absl::Status> LoadForLongJob(LoadedKeyPtr key);
@@ -59,7 +59,8 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   // At most kLoadKeysMax records; a page comes after its head, unless that is ready. Returns the lowest floor of those
   // who have answered.
-  Task<absl::StatusOr<Era>> LoadRecords(std::span<RecordLoad> records, Witnesses witnesses, bool awaits_room = true);
+  Task<absl::StatusOr<Era>> LoadRecords(std::span<RecordLoad> records, Witnesses witnesses,
+                                        bool awaits_capacity = true);
 
   // The roots that holders have named after their promises. If a majority's equal this node's, loads stay local.
   void CompareRoots(const Votes& votes, std::span<const uint64_t> roots);
@@ -70,14 +71,14 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
  private:
   struct PageLoad {
-    Endings waiting;
+    StatusCompletions waiting;
     PageNumber next = 1;
     int lanes = 0;  // that still run
     absl::Status status;
   };
 
   // `self` keeps this object.
-  Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<RecordLoad> heads, Endings waiting);
+  Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<RecordLoad> heads, StatusCompletions waiting);
   Task<absl::Status> ShareCached(std::vector<RecordKey> keys, CacheDoubts doubts);
   Task<void> RunLane(std::shared_ptr<KeyLoader> self, LoadedKeyPtr key, PageLoad* load);
   Task<absl::StatusOr<Era>> AskHolders(std::span<RecordLoad> records, Witnesses witnesses);
@@ -92,7 +93,7 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
 
   const TenurePtr tenure_;
   std::vector<RecordLoad> wanted_;  // in this turn
-  Endings waiting_;
+  StatusCompletions waiting_;
   bool caught_up_ = false;
   std::vector<uint64_t> own_roots_;  // the last ones
   std::map<RecordKey, PageLoad> page_loads_;

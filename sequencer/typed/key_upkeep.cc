@@ -78,7 +78,7 @@ Task<void> KeyUpkeep::Step() {
   Tenure& tenure = loader_.tenure();
   SequencerCore& core = tenure.core;
   // A page whose change has yet to reach the owners can't be settled.
-  const Ending committed = tenure.Commit();
+  const StatusCompletion committed = tenure.Commit();
   absl::Status status = co_await committed;
   if (!status.ok() || !tenure.Check().ok()) co_return;
   const bool may_write = core.local.AdmitWrite(/*tombstone=*/true).ok();
@@ -86,7 +86,7 @@ Task<void> KeyUpkeep::Step() {
       !tenure.alone() && core.ring->MoveOf(tenure.partition()) == nullptr && core.env.clock.Now() >= next_read_;
   std::vector<RecordLoad> records;
   std::vector<LoadedKeyPtr> swept;
-  for (size_t pages = 0; !due_.empty() && records.size() + pages + 1 < kLoadKeysMax && tenure.HasRoom();) {
+  for (size_t pages = 0; !due_.empty() && records.size() + pages + 1 < kLoadKeysMax && tenure.HasCapacity();) {
     const LoadedKeyPtr key = due_.back().lock();
     due_.pop_back();
     if (key != nullptr) key->in_upkeep = false;
@@ -147,7 +147,7 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
   const LoadedKey* releasing = nullptr;
   for (const RecordLoad& record : records) {
     if (record.key.get() != releasing) {
-      if (absl::Status room = co_await loader_.tenure().AwaitRoom(); !room.ok()) co_return room;
+      if (absl::Status room = co_await loader_.tenure().AwaitCapacity(); !room.ok()) co_return room;
     }
     const BucketId bucket = record.key->key.bucket;
     changed =

@@ -1,6 +1,6 @@
 // Tells whether a majority of a partition's holders has been out of reach for long enough to serve alone (T7).
 //
-// Owned by the TenureBook, on its loop. Only time in which this node was asking and listening counts. A process that
+// Owned by the TenureTable, on its loop. Only time in which this node was asking and listening counts. A process that
 // was paused finds all its calls timed out, which says nothing about the others.
 #pragma once
 

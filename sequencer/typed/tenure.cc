@@ -38,8 +38,8 @@ bool KeepsEntries(const Ring& ring) { return ring.state().level >= kLevelOfWhole
 
 }  // namespace
 
-void TellAll(Endings* waiting, const absl::Status& status) {
-  for (Ending& one : std::exchange(*waiting, {})) one.Set(status);
+void TellAll(StatusCompletions* waiting, const absl::Status& status) {
+  for (StatusCompletion& one : std::exchange(*waiting, {})) one.Set(status);
 }
 
 // A new actor, which counts its mints over all keys, needs no marks (P4).
@@ -56,7 +56,7 @@ VoteRequest Tenure::Vote(VoteKind kind, std::string body) const {
 }
 
 absl::Status Tenure::Check() {
-  const TermBook::Held* const held = alone() ? nullptr : terms.Of(partition_);
+  const TermTable::Held* const held = alone() ? nullptr : terms.Of(partition_);
   const bool holds = alone() ? epoch_ == core.ring->Epoch(partition_) && core.voter.IsWhole(partition_)
                              : held != nullptr && held->term == term_ && uses_entries_ == KeepsEntries(*core.ring);
   if (holds && !ended_) return absl::OkStatus();
@@ -73,7 +73,7 @@ void Tenure::End(Term seen) {
   for (const std::shared_ptr<Batch>& batch : std::exchange(arrivals_, {})) {
     std::ranges::move(batch->waiting, std::back_inserter(open_.waiting));
   }
-  std::ranges::move(std::exchange(awaiting_apply_, std::nullopt).value_or(Endings()),
+  std::ranges::move(std::exchange(awaiting_apply_, std::nullopt).value_or(StatusCompletions()),
                     std::back_inserter(open_.waiting));
   // Later, so that the caller finds everything as it has left it.
   core.env.executor.Post([waiting = std::exchange(open_, {}).waiting]() mutable {
@@ -81,9 +81,9 @@ void Tenure::End(Term seen) {
   });
 }
 
-bool Tenure::HasRoom() const { return !is_reserved_ && open_.bytes < kOpenBatchBytesMax; }
+bool Tenure::HasCapacity() const { return !is_reserved_ && open_.bytes < kOpenBatchBytesMax; }
 
-Ending Tenure::NextRoom() { return is_reserved_ ? awaiting_release_.emplace_back() : Commit(); }
+StatusCompletion Tenure::NextCapacity() { return is_reserved_ ? awaiting_release_.emplace_back() : Commit(); }
 
 void Tenure::Reserve() {
   HENGE_CHECK(!is_reserved_ && uses_entries_);
@@ -97,9 +97,9 @@ void Tenure::Release() {
       [waiting = std::exchange(awaiting_release_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
 }
 
-Task<absl::Status> Tenure::AwaitRoom() {
-  while (Check().ok() && !HasRoom()) {
-    const Ending room = NextRoom();
+Task<absl::Status> Tenure::AwaitCapacity() {
+  while (Check().ok() && !HasCapacity()) {
+    const StatusCompletion room = NextCapacity();
     if (absl::Status status = co_await room; !status.ok()) co_return status;
   }
   co_return Check();
@@ -146,9 +146,9 @@ void Tenure::AddResult(OpId id, const std::string& result, bool of_cache) {
   core.voter.batches().NoteRun(id, trace, this->id(), kept, core.env.clock.Now());
 }
 
-Ending Tenure::Commit() {
+StatusCompletion Tenure::Commit() {
   HENGE_CHECK(!ended_);
-  Ending committed = open_.waiting.emplace_back();
+  StatusCompletion committed = open_.waiting.emplace_back();
   SendSoon();
   return committed;
 }
@@ -157,7 +157,7 @@ Tenure::Age Tenure::BeginAge() {
   return {std::max(core.reaping.eras.Now(partition_), entries.closed()), core.reaping.requests.Begin()};
 }
 
-Ending Tenure::AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age) {
+StatusCompletion Tenure::AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age) {
   HENGE_CHECK(!ended_ && uses_entries_);
   Batch& batch = *arrivals_.emplace_back(std::make_shared<Batch>());
   for (const ScannedRecord& record : records) batch.bytes += record.object.size();
@@ -170,9 +170,9 @@ Ending Tenure::AddArrivals(std::vector<ScannedRecord> records, bool stores, Age 
   return batch.waiting.emplace_back();
 }
 
-Ending Tenure::AwaitArrivals() {
+StatusCompletion Tenure::AwaitArrivals() {
   if (awaiting_apply_.has_value()) return awaiting_apply_->emplace_back();
-  Ending none;
+  StatusCompletion none;
   none.Set(absl::OkStatus());
   return none;
 }
@@ -263,7 +263,7 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
     status = co_await SendEntry(batch);
     RestLater();
     // This entry has applied the arrivals of the last one, and its own need a further one.
-    const Endings applied = std::exchange(awaiting_apply_, std::nullopt).value_or(Endings());
+    const StatusCompletions applied = std::exchange(awaiting_apply_, std::nullopt).value_or(StatusCompletions());
     if (has_arrivals) status.Update(Check());
     if (has_arrivals && status.ok()) {
       awaiting_apply_ = std::exchange(batch->waiting, {});
@@ -299,10 +299,10 @@ Task<absl::Status> Tenure::SendEntry(const std::shared_ptr<Batch>& batch) {
   CancelRest();
   TenureEntries::Addition addition{
       .stored = std::move(batch->pending), .minted = std::move(batch->minted), .era = batch->era, .keys = batch};
-  RoundWishes wishes{.own_answer = AwaitOwnWrite(batch), .lacks_pages = caches.RefillerFor(batch->message.caches)};
+  RoundOptions options{.own_answer = AwaitOwnWrite(batch), .lacks_pages = caches.RefillerFor(batch->message.caches)};
   if (HasContent(batch->message)) addition.caches = std::exchange(batch->message, {}).Encode();
-  if (awaiting_apply_.has_value()) wishes.required.push_back(core.self);
-  return entries.Append(std::move(addition), std::move(wishes));
+  if (awaiting_apply_.has_value()) options.required.push_back(core.self);
+  return entries.Append(std::move(addition), std::move(options));
 }
 
 void Tenure::CancelRest() {
@@ -326,31 +326,31 @@ void Tenure::ComeToRest() {
 
 Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   VoteRequest request = Vote(VoteKind::kConfirm);
-  RoundWishes wishes;
+  RoundOptions options;
   std::shared_ptr<MissedBatch> missed;
   if (!batch->keys.empty() || HasContent(batch->message)) {
     HENGE_CHECK(!uses_entries_ || batch->message.records.empty());  // T41: stored records travel only in entries
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
     request.object = batch->message.Encode();
-    wishes.lacks_pages = caches.RefillerFor(batch->message.caches);
+    options.lacks_pages = caches.RefillerFor(batch->message.caches);
     if (std::vector<ScannedRecord> records = std::exchange(batch->message, {}).records; !records.empty()) {
       missed = std::make_shared<MissedBatch>(core, request, std::move(records));
-      wishes.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
+      options.missed = [missed](MemberId holder) { missed->NoteMissed(holder); };
     }
     ++core.metrics.batches;
-    wishes.own_answer = AwaitOwnWrite(batch);
+    options.own_answer = AwaitOwnWrite(batch);
   } else {
     request = Confirmation();
   }
-  const Completion<Votes> round = VoteRound::Start(core, std::move(request), std::move(wishes));
+  const Completion<Votes> round = VoteRound::Start(core, std::move(request), std::move(options));
   const Votes votes = co_await round;
   if (!votes.status.ok()) End(votes.promised);
   if (votes.status.ok() && missed != nullptr) missed->NoteCommitted();
   co_return votes.status;
 }
 
-Ending Tenure::Confirm() {
+StatusCompletion Tenure::Confirm() {
   if (alone() || (!open_.keys.empty() && committed_ + 1 == open_.message.number)) return Commit();
   ConfirmSoon();
   return confirming_.emplace_back();

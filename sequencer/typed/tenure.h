@@ -16,7 +16,7 @@
 #include "absl/container/inlined_vector.h"
 #include "sequencer/model/batch_message.h"
 #include "sequencer/terms/sequencer_core.h"
-#include "sequencer/terms/term_book.h"
+#include "sequencer/terms/term_table.h"
 #include "sequencer/typed/loaded_keys.h"
 #include "sequencer/typed/tenure_caches.h"
 #include "sequencer/typed/tenure_entries.h"
@@ -26,16 +26,16 @@ namespace henge {
 // The parts that all tenures of a shard share. They outlive the tenures' tasks.
 struct TenureParts {
   SequencerCore& core;
-  TermBook& terms;
+  TermTable& terms;
   LoadedKeys& keys;
   TaskScope& tasks;
 };
 
-using Ending = Completion<absl::Status>;
+using StatusCompletion = Completion<absl::Status>;
 // In a spread bucket most batches and confirmations have one job.
-using Endings = absl::InlinedVector<Ending, 1>;
+using StatusCompletions = absl::InlinedVector<StatusCompletion, 1>;
 // Empties `waiting` first, because those who wait go on inside this call.
-void TellAll(Endings* waiting, const absl::Status& status);
+void TellAll(StatusCompletions* waiting, const absl::Status& status);
 
 class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
  public:
@@ -59,13 +59,13 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   void End(Term seen = Term());
 
   // ---- The open batch.
-  bool HasRoom() const;
+  bool HasCapacity() const;
   // A write that ran now would wait so long for a majority that its outcome could stay unknown (T50).
   bool sends_large_batch() const { return sends_large_batch_; }
   // Ends when it is worth asking again.
-  Ending NextRoom();
+  StatusCompletion NextCapacity();
   // OK once it has.
-  Task<absl::Status> AwaitRoom();
+  Task<absl::Status> AwaitCapacity();
   // While a long job has reserved it, it has no room for others, and so nobody else changes a stored key (T46).
   bool is_reserved() const { return is_reserved_; }
   // No job runs, and no batch is open or on its way.
@@ -85,11 +85,11 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   void AddKey(const LoadedKeyPtr& key, bool stores);
   void AddResult(OpId id, const std::string& result, bool of_cache);
   // OK once a majority has it and all earlier ones. CANCELLED: it will never be sent.
-  Ending Commit();
+  StatusCompletion Commit();
 
   bool IsCommitted(const LoadedKey& key) const { return key.batch <= committed_; }
   // OK once a majority has confirmed the term, after this call (T4).
-  Ending Confirm();
+  StatusCompletion Confirm();
   // Makes a confirmation leave in this turn, with the reads of caches.
   void ConfirmSoon();
 
@@ -105,9 +105,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   };
   Age BeginAge();
   // They go in an entry of their own, in the order of the calls. OK once this node and a majority have applied it.
-  Ending AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age);
+  StatusCompletion AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age);
   // Ends once this node has applied those that any other holder has by now.
-  Ending AwaitArrivals();
+  StatusCompletion AwaitArrivals();
   std::vector<BucketId> half_filled;  // by a staged cut that is being applied
 
   TenureCaches caches{*this};
@@ -132,7 +132,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
     Era era;
     RequestAges::Token age;  // from its first key on (P21)
     LargeWork::Token large;
-    Endings waiting;
+    StatusCompletions waiting;
   };
 
   void SendSoon();
@@ -164,16 +164,16 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   bool is_reserved_ = false;
   bool holds_batches_ = false;
   bool sends_large_batch_ = false;
-  Endings awaiting_release_;
+  StatusCompletions awaiting_release_;
   Batch open_{.message = {.number = 1}};
   uint64_t committed_ = 0;
-  std::list<std::shared_ptr<Batch>> arrivals_;  // take turns with the open batch
-  bool has_sent_arrivals_ = false;              // last
-  std::optional<Endings> awaiting_apply_;       // if the last committed entry has arrivals
-  bool sending_ = false;                        // a batch is on its way, or leaves in this turn
-  int own_writes_ = 0;                          // batches that this node's replica has yet to store
-  bool confirms_ = false;                       // in this turn
-  Endings confirming_;
+  std::list<std::shared_ptr<Batch>> arrivals_;       // take turns with the open batch
+  bool has_sent_arrivals_ = false;                   // last
+  std::optional<StatusCompletions> awaiting_apply_;  // if the last committed entry has arrivals
+  bool sending_ = false;                             // a batch is on its way, or leaves in this turn
+  int own_writes_ = 0;                               // batches that this node's replica has yet to store
+  bool confirms_ = false;                            // in this turn
+  StatusCompletions confirming_;
 };
 using TenurePtr = std::shared_ptr<Tenure>;
 

@@ -187,9 +187,9 @@ TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& vot
 
 Task<absl::Status> TenureCaches::Install(LoadedKeyPtr key, Source source, bool in_doubt) {
   for (;;) {
-    if (absl::Status room = co_await tenure_.AwaitRoom(); !room.ok()) co_return room;
+    if (absl::Status room = co_await tenure_.AwaitCapacity(); !room.ok()) co_return room;
     if (!loads_.contains(key->key)) break;
-    const Ending other_load = loads_[key->key].emplace_back();
+    const StatusCompletion other_load = loads_[key->key].emplace_back();
     if (absl::Status loaded = co_await other_load; !loaded.ok()) co_return loaded;
   }
   const uint64_t flushed_at = StateOf(key->key.bucket).flushed_at;
@@ -202,7 +202,7 @@ Task<absl::Status> TenureCaches::Install(LoadedKeyPtr key, Source source, bool i
     const absl::StatusOr<bool> whole = co_await loading;
     tenure_.core.env.executor.Post(
         [waiting = std::move(loads_.extract(key->key).mapped()), status = whole.status()]() mutable {
-          for (Ending& one : waiting) one.Set(status);
+          for (StatusCompletion& one : waiting) one.Set(status);
         });
     if (!whole.value_or(false)) ForgetValue(*key);
     if (!whole.ok()) co_return whole.status();
@@ -226,7 +226,7 @@ Task<absl::StatusOr<bool>> TenureCaches::LoadPages(LoadedKeyPtr key, Source sour
     Task<absl::StatusOr<CachePatch>> asking = AskForPages(question);
     const absl::StatusOr<CachePatch> patch = co_await asking;
     if (!patch.ok()) co_return patch.status();
-    if (absl::Status room = co_await tenure_.AwaitRoom(); !room.ok()) co_return room;
+    if (absl::Status room = co_await tenure_.AwaitCapacity(); !room.ok()) co_return room;
     if (!UnpackPages(*patch, WriteOfLoad(), &question.first, key.get())) co_return false;
     if (question.first == patch->count) co_return true;
   }
@@ -285,7 +285,7 @@ Task<void> TenureCaches::Refill([[maybe_unused]] std::shared_ptr<Tenure> tenure,
 Task<bool> TenureCaches::RewritePages(LoadedKeyPtr key) {
   SequencerCore& core = tenure_.core;
   for (PageNumber next = 0;;) {
-    const absl::Status room = co_await tenure_.AwaitRoom();
+    const absl::Status room = co_await tenure_.AwaitCapacity();
     const HeldCache* const cache = core.voter.caches().Of(key->key.bucket);
     if (!room.ok() || cache == nullptr || core.ring->state().IsDropped(key->key.bucket, tenure_.partition()))
       co_return false;
@@ -304,7 +304,7 @@ Task<bool> TenureCaches::RewritePages(LoadedKeyPtr key) {
     const bool is_last = next >= collection.live_pages();
     tenure_.AddKey(key, /*stores=*/false);
     const MonotonicTime sent = core.env.clock.Now();
-    const Ending committing = tenure_.Commit();
+    const StatusCompletion committing = tenure_.Commit();
     const absl::Status committed = co_await committing;
     if (is_last || !committed.ok()) co_return committed.ok();
     // The holder that needs the pages may be slower than the majority.

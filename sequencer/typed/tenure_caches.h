@@ -63,7 +63,7 @@ class TenureCaches {
 
   // Of the open batch, which has these keys among others.
   CacheBatch TakeBatch(std::span<const LoadedKeyPtr> keys);
-  // For RoundWishes::lacks_pages. Null if the batch has no patch.
+  // For RoundOptions::lacks_pages. Null if the batch has no patch.
   absl::AnyInvocable<void(std::string_view)> RefillerFor(const CacheBatch& batch);
   // The body of a kTouch, if the next confirmation should be one.
   std::optional<std::string> TakeTouches();

@@ -21,8 +21,8 @@ class Tenure;
 // The slots of the holders that have promised a new term.
 struct EntryReports {
   std::vector<MemberId> members;
-  std::vector<EntrySlots> slots;  // of each
-  Era closed;                     // the newest that any has named
+  std::vector<EntryWindow> slots;  // of each
+  Era closed;                      // the newest that any has named
 };
 
 // A record of a batch, by its place in memory.
@@ -48,7 +48,7 @@ class TenureEntries {
     std::shared_ptr<void> keys;  // is kept until a majority and this node have applied the batch
   };
   // Ends once a majority has the next entry, and has applied the batch before.
-  Task<absl::Status> Append(Addition addition, RoundWishes wishes);
+  Task<absl::Status> Append(Addition addition, RoundOptions options);
 
   // Tells the holders that the last batch counts, since no entry will follow.
   void End();
@@ -70,7 +70,7 @@ class TenureEntries {
   Task<absl::StatusOr<std::shared_ptr<Sent>>> Fetch(const EntryReports* reports, BatchName batch);
   // What the batch replaces in this node's replica now, and so in each equal one (P44).
   std::optional<BatchBase> BaseOf(const Sent& batch) const;
-  Task<absl::Status> Send(std::shared_ptr<Sent> sent, RoundWishes wishes);
+  Task<absl::Status> Send(std::shared_ptr<Sent> sent, RoundOptions options);
 
   Tenure& tenure_;
   EntryHeader last_;

@@ -18,10 +18,10 @@ constexpr size_t kThrottledCommandsMax = WriteThrottle::kSmallRecordsMax / 2;
 // The last batches of a tablet keep their keys for a while.
 constexpr Duration kUnloadPause = std::chrono::seconds(1);
 
-Task<void> TellEnd(Endings endings, absl::AnyInvocable<void(absl::Status)> done) {
+Task<void> TellEnd(StatusCompletions completions, absl::AnyInvocable<void(absl::Status)> done) {
   absl::Status status;
-  for (const Ending& ending : endings) {
-    const absl::Status ended = co_await ending;
+  for (const StatusCompletion& completion : completions) {
+    const absl::Status ended = co_await completion;
     status.Update(ended);
   }
   done(std::move(status));
@@ -88,7 +88,7 @@ Task<void> TypedSequencer::UnloadUntilNoneIsLeft() {
 }
 
 void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {
-  Endings commits;
+  StatusCompletions commits;
   for (size_t i = 0; i < tablets.size(); ++i) {
     const KeyLoaderPtr loader = tenures_.Of(tablets[i].partition);
     // A round for each slot would outlast the pause.
@@ -104,7 +104,7 @@ void TypedSequencer::AwaitSettled(PartitionId partition, absl::AnyInvocable<void
 
 Task<void> TypedSequencer::Settle(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done) {
   if (tenures_.Of(partition) == nullptr) {
-    const Ending opening = tenures_.Open(partition);
+    const StatusCompletion opening = tenures_.Open(partition);
     if (absl::Status opened = co_await opening; !opened.ok()) co_return done(std::move(opened));
   }
   const KeyLoaderPtr loader = tenures_.Of(partition);

@@ -6,7 +6,7 @@ namespace henge {
 namespace {
 
 // It may go on after the job has given up.
-Task<void> TakeCutInto(KeyLoaderPtr loader, CutPart part, std::shared_ptr<CutPart::End> end, Ending done) {
+Task<void> TakeCutInto(KeyLoaderPtr loader, CutPart part, std::shared_ptr<CutPart::End> end, StatusCompletion done) {
   Task<absl::StatusOr<CutPart::End>> taking = loader->cuts().Take(loader, std::move(part));
   absl::StatusOr<CutPart::End> taken = co_await taking;
   if (taken.ok()) *end = *taken;
@@ -21,7 +21,7 @@ Task<void> TypedSequencer::TakeCut(Job* job) {
     co_return Refuse(*job->call, absl::InvalidArgumentError("cannot parse the job as a part of a cut"));
   }
   const auto end = std::make_shared<CutPart::End>();
-  const Ending taken;
+  const StatusCompletion taken;
   tasks_.Spawn(TakeCutInto(job->loader, *std::move(part), end, taken));
   const absl::Status status = co_await Await(taken, job);
   if (status.ok()) job->result().replies.push_back(EncodeFields(*end));

@@ -15,7 +15,7 @@ constexpr int64_t kTimedExpiryMsMax = 86'400'000;
 constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
 constexpr size_t kExpiryJobKeysMax = 512;
 // At first. It grows while another site is away.
-constexpr int64_t kExpiredLookPauseMs = 500;
+constexpr int64_t kExpiredPollIntervalMs = 500;
 
 }  // namespace
 
@@ -32,9 +32,9 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   if (shared != nullptr) {
     const int64_t since_ms =
         is_over ? key.head.expires_at_ms() : key.collection->hidden()->ExpiringAt(0).expires_at_ms();
-    const int64_t look_at_ms = now_ms + std::max(kExpiredLookPauseMs, (now_ms - since_ms) / 4);
+    const int64_t check_at_ms = now_ms + std::max(kExpiredPollIntervalMs, (now_ms - since_ms) / 4);
     if (is_over) expires_at_ms = 0;
-    if (IsHome(shared->role) && (expires_at_ms == 0 || look_at_ms < expires_at_ms)) expires_at_ms = look_at_ms;
+    if (IsHome(shared->role) && (expires_at_ms == 0 || check_at_ms < expires_at_ms)) expires_at_ms = check_at_ms;
   }
   if (std::exchange(key.timed_expiry_ms, expires_at_ms) == expires_at_ms) return;
   if (key.expiry_timer.has_value()) core_.env.executor.Cancel(*std::exchange(key.expiry_timer, std::nullopt));

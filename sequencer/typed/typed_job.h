@@ -21,7 +21,7 @@ namespace henge {
 struct TypedJob {
   enum class Stage : uint8_t {
     kNew,
-    kLacksRoom,       // in the open batch
+    kLacksCapacity,   // in the open batch
     kLacksKeys,       // those in `held` have to be loaded (T37)
     kAwaitsCut,       // it has met a key that a cut of another site may have filled only in part (S32)
     kHasOverdue,      // the expired fields of those in `overdue` have to go
@@ -41,7 +41,7 @@ struct TypedJob {
   KeyLoaderPtr loader;
   Stage stage = Stage::kNew;
   Effect effect = Effect::kNone;
-  std::optional<Ending> awaited = {};
+  std::optional<StatusCompletion> awaited = {};
   size_t commands_max = SIZE_MAX;  // that a run begins
   int cold_runs = 0;               // that have met keys which were not loaded
   size_t keys_of_cold_runs = 0;
@@ -51,7 +51,7 @@ struct TypedJob {
   std::vector<LoadedKeyPtr> held = {};
   std::vector<JobKeyspace::Use> overdue = {};
   std::vector<ChannelMessage> messages = {};  // of a read: they go with its reply
-  std::shared_ptr<void> cache_room = {};      // that its writes will take
+  std::shared_ptr<void> cache_capacity = {};  // that its writes will take
 
   std::shared_ptr<void> busy = {};  // from the beginning of a long run on
 
@@ -61,7 +61,7 @@ struct TypedJob {
   // For the waiting lines:
   std::shared_ptr<void> claim = {};                      // until a claim has run
   MonotonicTime gives_way_until = MonotonicTime::max();  // set when it first does
-  std::vector<Ending> served = {};                       // the waiters for the keys that it has changed
+  std::vector<StatusCompletion> served = {};             // the waiters for the keys that it has changed
 
   const CommandJob& commands() const { return call->job; }
   JobResult& result() const { return call->reply.result; }
@@ -85,8 +85,8 @@ struct TypedJob {
     if (earlier.ok()) result() = *std::move(earlier);
     stage = Stage::kHasResult;
   }
-  void AwaitMajority(Ending ending) {
-    awaited = std::move(ending);
+  void AwaitMajority(StatusCompletion completion) {
+    awaited = std::move(completion);
     stage = Stage::kAwaitsMajority;
   }
   void EndAtOnce(JobResult reply) {

@@ -32,7 +32,7 @@ absl::Status OwnersLate() { return absl::DeadlineExceededError("the owners did n
 
 // It may go on after the job has given up.
 Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_ptr<std::optional<std::string>> result,
-                      Ending done) {
+                      StatusCompletion done) {
   absl::StatusOr<std::optional<std::string>> recalled = co_await RecallJob(std::move(loader), std::move(call));
   if (recalled.ok()) *result = std::move(*recalled);
   done.Set(recalled.status());
@@ -76,13 +76,13 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
   job.claim.reset();
   lines_.Pump();
   if (job.stage == Stage::kAwaitsMajority) {
-    const TimerId late =
-        core_.env.executor.RunAt(call->deadline, [ending = *job.awaited]() mutable { ending.Set(OwnersLate()); });
+    const TimerId late = core_.env.executor.RunAt(
+        call->deadline, [completion = *job.awaited]() mutable { completion.Set(OwnersLate()); });
     status = co_await *job.awaited;
     core_.env.executor.Cancel(late);
   }
   // So that the client finds the destination of a BLMOVE changed, too.
-  for (const Ending& served : job.served) {
+  for (const StatusCompletion& served : job.served) {
     [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(served, job.PauseUntil(ran, kReservationTime));
   }
   if (job.effect == Job::Effect::kWrote && !absl::IsCancelled(status)) {
@@ -99,13 +99,14 @@ Task<absl::Status> TypedSequencer::AwaitNextRun(Job* job) {
   if (job->stage == Stage::kAwaitsCut) return AwaitCut(job);
   if (job->stage == Stage::kHasOverdue) return RemoveOverdueFields(job);
   if (job->stage == Stage::kIsLong) return RunLong(job);
-  HENGE_CHECK(job->stage == Stage::kLacksRoom);
-  return Await(job->loader->tenure().NextRoom(), job);
+  HENGE_CHECK(job->stage == Stage::kLacksCapacity);
+  return Await(job->loader->tenure().NextCapacity(), job);
 }
 
-Task<absl::Status> TypedSequencer::Await(Ending ending, const Job* job) {
-  const TimerId late = core_.env.executor.RunAt(job->BeginBy(), [ending]() mutable { ending.Set(OwnersLate()); });
-  absl::Status status = co_await ending;
+Task<absl::Status> TypedSequencer::Await(StatusCompletion completion, const Job* job) {
+  const TimerId late =
+      core_.env.executor.RunAt(job->BeginBy(), [completion]() mutable { completion.Set(OwnersLate()); });
+  absl::Status status = co_await completion;
   core_.env.executor.Cancel(late);
   co_return status;
 }
@@ -140,13 +141,13 @@ Task<absl::Status> TypedSequencer::FindEarlierAttempt(Job* job) {
   // The long job that runs now may be that attempt (T46).
   while (job->loader->tenure().is_reserved()) {
     job->call->in_doubt = true;
-    if (absl::Status ended = co_await Await(job->loader->tenure().NextRoom(), job); !ended.ok()) co_return ended;
+    if (absl::Status ended = co_await Await(job->loader->tenure().NextCapacity(), job); !ended.ok()) co_return ended;
   }
   const BatchLog::Job* const known = core_.voter.batches().Find(job->call->write_id);
   if (known != nullptr) job->call->in_doubt = true;
   if (known != nullptr && known->tenure == job->loader->tenure().id()) co_return absl::OkStatus();
   const auto result = std::make_shared<std::optional<std::string>>();
-  const Ending recalled;
+  const StatusCompletion recalled;
   tasks_.Spawn(RecallInto(job->loader, job->call, result, recalled));
   const absl::Status status = co_await Await(recalled, job);
   if (!status.ok()) co_return status;
@@ -237,8 +238,8 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
     job->AwaitMajority(tenure.Commit());
     return absl::OkStatus();
   }
-  if (!tenure.HasRoom() || (job->mutates() && tenure.sends_large_batch())) {
-    job->stage = Stage::kLacksRoom;
+  if (!tenure.HasCapacity() || (job->mutates() && tenure.sends_large_batch())) {
+    job->stage = Stage::kLacksCapacity;
     return absl::OkStatus();
   }
   if (NeedsSuccessor(*job)) {
@@ -269,7 +270,7 @@ Task<absl::Status> TypedSequencer::RemoveOverdueFields(Job* job) {
   for (const JobKeyspace::Use& use : std::vector(std::move(job->overdue))) {
     for (bool removed = true; removed;) {
       if (absl::Status holds = tenure.Check(); !holds.ok()) co_return holds;
-      if (!tenure.HasRoom() || NeedsSuccessor(*job) || !CheckMayRun(*job).ok()) co_return absl::OkStatus();
+      if (!tenure.HasCapacity() || NeedsSuccessor(*job) || !CheckMayRun(*job).ok()) co_return absl::OkStatus();
       if (absl::Status room = core_.local.AdmitWrite(/*tombstone=*/true); !room.ok()) co_return room;
       {
         JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed);
@@ -373,7 +374,7 @@ bool TypedSequencer::FlushesCache(Job* job) {
 
 bool TypedSequencer::KeepRun(Job* job, JobKeyspace& keys) {
   Tenure& tenure = job->loader->tenure();
-  if (keys.is_cache()) job->cache_room = keys.CloseCache(*job->call);
+  if (keys.is_cache()) job->cache_capacity = keys.CloseCache(*job->call);
   if (tenure.alone()) SweepSubtotals(keys);
   bool waits = false;
   for (const JobKeyspace::Use& use : keys.used()) {

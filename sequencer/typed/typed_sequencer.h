@@ -21,7 +21,7 @@
 #include "sequencer/model/swaps/cross_slot_log.h"
 #include "sequencer/typed/batch_events.h"
 #include "sequencer/typed/job_keyspace.h"
-#include "sequencer/typed/tenure_book.h"
+#include "sequencer/typed/tenure_table.h"
 #include "sequencer/typed/typed_job.h"
 #include "sequencer/waiters/waiting_lines.h"
 
@@ -29,7 +29,7 @@ namespace henge {
 
 class TypedSequencer {
  public:
-  TypedSequencer(SequencerCore& core, TermBook& terms, size_t loaded_bytes_max)
+  TypedSequencer(SequencerCore& core, TermTable& terms, size_t loaded_bytes_max)
       : core_(core), keys_(core.env.executor, loaded_bytes_max), tenures_({core, terms, keys_, tasks_}) {
     core.voter.caches().OnPagesFreed([this](const RecordKey& key) { keys_.Unload(key); });
   }
@@ -55,7 +55,7 @@ class TypedSequencer {
   void HeedCopies(CopyTracker* copies) { copies_ = copies; }
   BucketWork& work() { return work_; }
   CrossSlotLog& cross_slot_log() { return cross_slot_log_; }
-  TenureBook& tenures() { return tenures_; }
+  TenureTable& tenures() { return tenures_; }
   size_t loaded_bytes() const { return keys_.bytes(); }
   size_t largest_bytes() const { return keys_.largest_bytes(); }
   size_t collection_bytes_max() const { return keys_.collection_bytes_max(); }
@@ -74,7 +74,7 @@ class TypedSequencer {
   };
 
   // All of these end by the time from which the job must not begin.
-  Task<absl::Status> Await(Ending ending, const Job* job);
+  Task<absl::Status> Await(StatusCompletion completion, const Job* job);
   Task<absl::Status> FindTenure(Job* job);
   Task<absl::Status> FindEarlierAttempt(Job* job);
   Task<absl::Status> LoadKeys(Job* job);
@@ -150,14 +150,14 @@ class TypedSequencer {
   // Whether the run has used a reserved key. Then the job gives way.
   bool GivesWay(Job* job, const JobKeyspace& keys);
   Task<absl::Status> AwaitFreeKey(Job* job);
-  Task<absl::Status> AwaitUntil(Ending ending, MonotonicTime until);
+  Task<absl::Status> AwaitUntil(StatusCompletion completion, MonotonicTime until);
   void TellLines(Job* job, const JobKeyspace& keys, const JobResult& result);
   // Whether the job has to end before its command `next`.
   bool WaitersComeFirst(const CommandJob& job, size_t next, const JobKeyspace& keys, AwaitedUses* awaited) const;
 
   SequencerCore& core_;
   LoadedKeys keys_;
-  TenureBook tenures_;
+  TenureTable tenures_;
   BatchLog idle_runs_{core_.env.clock.Now(), kIdleRunBytesMax};  // the writes of other nodes that changed nothing
   WaitingLines lines_{core_.env.executor, core_.env.clock,
                       [this](PartitionId partition, const CommandJob& job) { return MightEnd(partition, job); }};
@@ -170,7 +170,7 @@ class TypedSequencer {
   CopyTracker* copies_ = nullptr;
   bool unloads_ = false;        // UnloadUntilNoneIsLeft runs
   bool runs_long_job_ = false;  // one at a time, which bounds their memory
-  Endings awaiting_long_turn_;
+  StatusCompletions awaiting_long_turn_;
   TaskScope tasks_;  // last: its frames go before what they refer to
 };
 

@@ -55,7 +55,7 @@ Task<void> TypedSequencer::ConfirmWhileAwaited(PartitionId partition) {
     const KeyLoaderPtr loader = core_.draining ? nullptr : tenures_.Of(partition);
     bool serves = loader != nullptr;
     if (serves && !loader->tenure().alone()) {
-      const Ending confirmed = loader->tenure().Confirm();
+      const StatusCompletion confirmed = loader->tenure().Confirm();
       const absl::Status status = co_await confirmed;
       serves = status.ok();
     }
@@ -102,7 +102,7 @@ Task<absl::Status> TypedSequencer::StandInLine(Job* job, MonotonicTime listen_un
     co_return absl::OkStatus();
   }
   if (!listens) job->claim = std::make_shared<bool>();
-  const Ending call = lines_.AwaitCall(job->waiter(), job->claim);
+  const StatusCompletion call = lines_.AwaitCall(job->waiter(), job->claim);
   lines_.Pump();
   const absl::Status called =
       co_await AwaitUntil(call, listens ? listen_until : job->PauseUntil(core_.env.clock.Now(), kEarlyClaimTime));
@@ -110,9 +110,9 @@ Task<absl::Status> TypedSequencer::StandInLine(Job* job, MonotonicTime listen_un
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> TypedSequencer::AwaitUntil(Ending ending, MonotonicTime until) {
-  const CompleteAt<absl::Status> over(core_.env.executor, ending, until, absl::CancelledError());
-  co_return co_await ending;
+Task<absl::Status> TypedSequencer::AwaitUntil(StatusCompletion completion, MonotonicTime until) {
+  const CompleteAt<absl::Status> over(core_.env.executor, completion, until, absl::CancelledError());
+  co_return co_await completion;
 }
 
 void TypedSequencer::EndWithoutEffect(Job* job, JobResult result) {
@@ -168,7 +168,7 @@ bool TypedSequencer::GivesWay(Job* job, const JobKeyspace& keys) {
 }
 
 Task<absl::Status> TypedSequencer::AwaitFreeKey(Job* job) {
-  const Ending key_free = *std::exchange(job->awaited, std::nullopt);
+  const StatusCompletion key_free = *std::exchange(job->awaited, std::nullopt);
   [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(key_free, job->gives_way_until);
   co_return absl::OkStatus();
 }

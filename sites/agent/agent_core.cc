@@ -65,7 +65,7 @@ Completion<absl::StatusOr<RecordCount>> AgentCore::Count(BucketId bucket) {
   return counted;
 }
 
-Task<absl::Status> AgentCore::CheckRoomFor(SiteMap map) {
+Task<absl::Status> AgentCore::CheckCapacityFor(SiteMap map) {
   for (const Share& share : map.shares) {
     if (share.dropped) continue;
     const absl::StatusOr<std::vector<Bucket>> rivals = RivalsOf(ring()->state(), share);

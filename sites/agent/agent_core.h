@@ -126,7 +126,7 @@ struct AgentCore : SiteAgentParts {
   Completion<absl::Status> JoinMap(SiteMap map);
   Completion<absl::StatusOr<RecordCount>> Count(BucketId bucket);
   // OK if the shares of `map` would displace no data here (S3).
-  Task<absl::Status> CheckRoomFor(SiteMap map);
+  Task<absl::Status> CheckCapacityFor(SiteMap map);
   // This member's own.
   Task<MemberBacklog> Report();
 

@@ -150,7 +150,7 @@ Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, JointCall c
 }
 
 Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, ShareCheck check) {
-  const absl::Status room = co_await core_.CheckRoomFor(std::move(check.map));
+  const absl::Status room = co_await core_.CheckCapacityFor(std::move(check.map));
   if (!room.ok()) co_return room;
   co_return EncodeFields(NoFields());
 }

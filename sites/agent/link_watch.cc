@@ -13,7 +13,7 @@ constexpr Duration kHeartbeatRetryPause = std::chrono::milliseconds(200);
 constexpr int kSilentHeartbeatsMax = 3;
 constexpr Duration kRefusalShownFor = std::chrono::minutes(1);
 // The other members leave a map that differs to the leading one for so many heartbeats.
-constexpr int kMapPatience = 3;
+constexpr int kMapTimeout = 3;
 constexpr size_t kFloorsOfHeartbeat = 64;
 constexpr Duration kPointsStorePause = std::chrono::seconds(30);
 
@@ -45,7 +45,7 @@ void NoteExchange(Link::Exchange now, Link* link) {
 
 }  // namespace
 
-void LinkWatch::Look() {
+void LinkWatch::Poll() {
   const RingPtr ring = core_.ring();
   const std::vector<const Site*> others = ring->state().sites.Others();
   if (others.empty() && core_.links_to.empty()) return;
@@ -97,7 +97,7 @@ Task<void> LinkWatch::Watch(SiteId site) {
         !reply.ok() && link.view.is_up ? core_.now() + kHeartbeatRetryPause : sent + core_.options.heartbeat;
     different_maps = reply.ok() && !link.view.same_map ? different_maps + 1 : 0;
     if (absl::IsPermissionDenied(reply.status())) co_await Leave();
-    if (different_maps >= (core_.Leads() ? 1 : kMapPatience)) co_await ExchangeMaps(site);
+    if (different_maps >= (core_.Leads() ? 1 : kMapTimeout)) co_await ExchangeMaps(site);
     co_await SleepUntil(core_.env.executor, next);
   }
 }

@@ -20,7 +20,7 @@ class LinkWatch {
   LinkWatch(AgentCore& core, std::vector<RecoveryPoint> stored) : core_(core), stored_(std::move(stored)) {}
 
   // Follows the site map.
-  void Look();
+  void Poll();
   Heartbeat::Reply Answer(SiteId caller);
   // SiteAgent::CheckBehind.
   void CheckBehind(const FloorOfPartition& floor);

@@ -76,8 +76,8 @@ Task<std::string> MemberService::Answer(MemberId from, StagingNews news) {
   co_return EncodeFields(NoFields());
 }
 
-Task<std::string> MemberService::Answer(MemberId /*from*/, FlushOpening /*opening*/) {
-  FlushOpening::Reply reply{core_.settled(), {}};
+Task<std::string> MemberService::Answer(MemberId /*from*/, BarrierOpening /*opening*/) {
+  BarrierOpening::Reply reply{core_.settled(), {}};
   std::vector<Completion<std::vector<MemberId>>> asked;
   asked.reserve(static_cast<size_t>(core_.shards));
   for (int i = 0; i < core_.shards; ++i) {
@@ -90,19 +90,19 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, FlushOpening /*openin
   co_return EncodeFields(reply);
 }
 
-Task<std::string> MemberService::Answer(MemberId /*from*/, FlushCall call) {
+Task<std::string> MemberService::Answer(MemberId /*from*/, BarrierCall call) {
   // A member that has restarted may have another number of shards. Their tickets are void then.
   call.tickets.resize(static_cast<size_t>(core_.shards));
-  std::vector<Completion<FlushCall::Reply>> asked;
+  std::vector<Completion<BarrierCall::Reply>> asked;
   asked.reserve(call.tickets.size());
   for (int i = 0; i < core_.shards; ++i) {
-    const FlushCall its{call.site, call.marks, std::vector(1, call.tickets[i])};
-    asked.push_back(
-        core_.AskShard<FlushCall::Reply>(i, [its](SiteShard& there, auto done) { there.Take(its, std::move(done)); }));
+    const BarrierCall its{call.site, call.marks, std::vector(1, call.tickets[i])};
+    asked.push_back(core_.AskShard<BarrierCall::Reply>(
+        i, [its](SiteShard& there, auto done) { there.Take(its, std::move(done)); }));
   }
-  const std::vector<FlushCall::Reply> parts = co_await AgentCore::AwaitAll(std::move(asked));
-  FlushCall::Reply reply{.done = std::ranges::all_of(parts, &FlushCall::Reply::done)};
-  for (const FlushCall::Reply& part : parts) reply.tickets.push_back(part.tickets.front());
+  const std::vector<BarrierCall::Reply> parts = co_await AgentCore::AwaitAll(std::move(asked));
+  BarrierCall::Reply reply{.done = std::ranges::all_of(parts, &BarrierCall::Reply::done)};
+  for (const BarrierCall::Reply& part : parts) reply.tickets.push_back(part.tickets.front());
   co_return EncodeFields(reply);
 }
 

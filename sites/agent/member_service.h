@@ -23,8 +23,8 @@ class MemberService {
   Task<std::string> Answer(MemberId from, MissedParcels missed);
   Task<std::string> Answer(MemberId from, Receipt receipt);
   Task<std::string> Answer(MemberId from, StagingNews news);
-  Task<std::string> Answer(MemberId from, FlushOpening opening);
-  Task<std::string> Answer(MemberId from, FlushCall call);
+  Task<std::string> Answer(MemberId from, BarrierOpening opening);
+  Task<std::string> Answer(MemberId from, BarrierCall call);
   Task<std::string> Answer(MemberId from, PointNews news);
   Task<std::string> Answer(MemberId from, ReportCall call);
   Task<std::string> Answer(MemberId from, CheckCall call);

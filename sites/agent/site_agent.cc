@@ -24,8 +24,8 @@ struct SiteAgent::Parts {
   Distributor distributor{core};
   LinkService server{core, watch, distributor};
   MemberService members{core};
-  SiteFlushes flushes{core};
-  SiteDuties duties{core, flushes};
+  SiteBarriers barriers{core};
+  SiteDuties duties{core, barriers};
   SiteOrders orders{core};
   bool was_site = false;
   bool was_behind = false;
@@ -61,14 +61,14 @@ void SiteAgent::Look() {
     for (auto& [site, link] : core.links_to) link.view.same_map = false;
   }
   parts_->LogChanges(ring->state().sites);
-  parts_->start.Look();
-  parts_->watch.Look();
-  parts_->duties.Look();
+  parts_->start.Poll();
+  parts_->watch.Poll();
+  parts_->duties.Poll();
 }
 
 void SiteAgent::Stop() {
   parts_->core.stopped = true;
-  parts_->flushes.Stop();
+  parts_->barriers.Stop();
   parts_->watch.StorePoints();
 }
 
@@ -84,10 +84,12 @@ void SiteAgent::Take(SiteOrder order, Duration budget, absl::AnyInvocable<void(a
   parts_->orders.Take(std::move(order), budget, std::move(done));
 }
 
-void SiteAgent::LookAlone(absl::AnyInvocable<void(SiteReport)> done) { parts_->orders.LookAlone(std::move(done)); }
+void SiteAgent::ReportLocally(absl::AnyInvocable<void(SiteReport)> done) {
+  parts_->orders.ReportLocally(std::move(done));
+}
 
 void SiteAgent::Wait(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done) {
-  parts_->flushes.Wait(wait, std::move(done));
+  parts_->barriers.Wait(wait, std::move(done));
 }
 
 void SiteAgent::CheckBehind(const FloorOfPartition& floor) { parts_->watch.CheckBehind(floor); }

@@ -68,7 +68,7 @@ class SiteAgent : public ControlService {
   // node/shards/node.h describes these.
   void ServeLink(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply);
   void Take(SiteOrder order, Duration budget, absl::AnyInvocable<void(absl::StatusOr<SiteReport>)> done);
-  void LookAlone(absl::AnyInvocable<void(SiteReport)> done);
+  void ReportLocally(absl::AnyInvocable<void(SiteReport)> done);
   void Wait(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done);
 
   // Finds out whether all disks of this site are older than that floor of another one (S19).

@@ -21,7 +21,7 @@ SiteEdit AsSite(SiteId self, std::function<void(ClusterState*)> edit) {
 
 }  // namespace
 
-void SiteDuties::Look() {
+void SiteDuties::Poll() {
   if (core_.ring()->state().sites.is_site() && !std::exchange(runs_, true)) tasks_.Spawn(Run());
 }
 
@@ -30,7 +30,7 @@ Task<void> SiteDuties::Run() {
     co_await SleepUntil(core_.env.executor, core_.now() + core_.options.heartbeat / 2);
     if (core_.stopped || !core_.ring()->state().sites.is_site()) break;
     if (!core_.Leads()) continue;
-    flushes_.AdvancePoints();
+    barriers_.AdvancePoints();
     Begin(Duty::kEndLoading, EndLoading());
     Begin(Duty::kRemoveDrained, RemoveDrained());
     Begin(Duty::kRemoveAway, RemoveAway());
@@ -127,7 +127,7 @@ Task<absl::Status> SiteDuties::HandOver() {
     if (!other->is_linked() && !heirs.contains(other->id)) continue;
     // A home that has taken writes again meanwhile must begin anew.
     if (core_.ring()->state().sites.map != sites.map) co_return absl::AbortedError("the map has changed");
-    const bool flushed = co_await flushes_.FlushFinally(other->id);
+    const bool flushed = co_await barriers_.RunFinalBarrier(other->id);
     if (!flushed) co_return absl::UnavailableError("a member has yet to ship all that it has");
   }
   const Completion<absl::Status> handing = core_.Edit(AsSite(sites.self, [moving, leaves](ClusterState* state) {
@@ -146,11 +146,11 @@ Task<absl::Status> SiteDuties::DropDisplaced() {
   const SiteState& sites = ring->state().sites;
   std::erase_if(displaced_at_, [&](const auto& one) { return std::ranges::count(sites.displaced, one.first) == 0; });
   for (const BucketId id : sites.displaced) {
-    MonotonicTime& looked_at = displaced_at_.try_emplace(id, core_.now()).first->second;
+    MonotonicTime& checked_at = displaced_at_.try_emplace(id, core_.now()).first->second;
     // Otherwise the count is an estimate.
     const bool are_all_there = ring->state().moves.empty() && std::ranges::all_of(core_.Members(), core_.is_alive);
-    if (core_.now() < looked_at + kDisplacedPause || !are_all_there) continue;
-    looked_at = core_.now();
+    if (core_.now() < checked_at + kDisplacedPause || !are_all_there) continue;
+    checked_at = core_.now();
     const Bucket* const bucket = ring->state().FindBucket(id);
     const bool is_stored = bucket != nullptr && !bucket->cache.has_value();
     absl::StatusOr<RecordCount> counted = RecordCount();

@@ -9,17 +9,17 @@
 
 #include "core/runtime/task_scope.h"
 #include "sites/agent/agent_core.h"
-#include "sites/agent/site_flushes.h"
+#include "sites/agent/site_barriers.h"
 
 namespace henge {
 
 class SiteDuties {
  public:
   // Both outlive it.
-  SiteDuties(AgentCore& core, SiteFlushes& flushes) : core_(core), flushes_(flushes) {}
+  SiteDuties(AgentCore& core, SiteBarriers& barriers) : core_(core), barriers_(barriers) {}
 
   // Follows the cluster state.
-  void Look();
+  void Poll();
 
  private:
   enum class Duty : uint8_t { kEndLoading, kRemoveDrained, kRemoveAway, kHandOver, kDropDisplaced };
@@ -37,7 +37,7 @@ class SiteDuties {
   Task<absl::Status> DropDisplaced();
 
   AgentCore& core_;
-  SiteFlushes& flushes_;
+  SiteBarriers& barriers_;
   bool runs_ = false;
   std::set<Duty> under_way_;
   std::map<BucketId, MonotonicTime> displaced_at_;

@@ -23,9 +23,11 @@ void SiteOrders::Take(SiteOrder order, Duration budget, Done done) {
   tasks_.Spawn(Run({std::move(order), core_.now() + budget}, std::move(done)));
 }
 
-void SiteOrders::LookAlone(absl::AnyInvocable<void(SiteReport)> done) { tasks_.Spawn(RunLookAlone(std::move(done))); }
+void SiteOrders::ReportLocally(absl::AnyInvocable<void(SiteReport)> done) {
+  tasks_.Spawn(RunReportLocally(std::move(done)));
+}
 
-Task<void> SiteOrders::RunLookAlone(absl::AnyInvocable<void(SiteReport)> done) {
+Task<void> SiteOrders::RunReportLocally(absl::AnyInvocable<void(SiteReport)> done) {
   SiteReport report = co_await ReportOnSites(&core_, /*asks_members=*/false);
   done(std::move(report));
 }
@@ -135,7 +137,7 @@ Task<absl::Status> SiteOrders::Share(Work* work) {
   const SiteEdit edit = std::bind_front(&ShareBucket, order, id);
   const absl::StatusOr<ClusterState> next = ApplySiteEdit(ring->state(), edit);
   if (!next.ok()) co_return next.status();
-  const absl::Status room = co_await CheckRoomElsewhere(*next->sites.map.Find(id));
+  const absl::Status room = co_await CheckCapacityElsewhere(*next->sites.map.Find(id));
   if (!room.ok()) co_return room;
   co_return co_await Edit(work, edit);
 }
@@ -149,12 +151,13 @@ Task<absl::Status> SiteOrders::Renumber(Work* work) {
   if (!next.ok()) co_return SaysUnchanged(next.status()) ? absl::OkStatus() : next.status();
   const Bucket* const bucket = next->FindBucket(work->order.bucket);
   absl::Status room;
-  if (bucket != nullptr && bucket->shared()) room = co_await CheckRoomElsewhere(*next->sites.map.Find(bucket->share));
+  if (bucket != nullptr && bucket->shared())
+    room = co_await CheckCapacityElsewhere(*next->sites.map.Find(bucket->share));
   if (!room.ok()) co_return room;
   co_return co_await Edit(work, edit);
 }
 
-Task<absl::Status> SiteOrders::CheckRoomElsewhere(henge::Share share) {
+Task<absl::Status> SiteOrders::CheckCapacityElsewhere(henge::Share share) {
   const RingPtr ring = core_.ring();
   ShareCheck check;
   check.map.shares.push_back(std::move(share));

@@ -19,7 +19,7 @@ class SiteOrders {
   explicit SiteOrders(AgentCore& core) : core_(core) {}
 
   void Take(SiteOrder order, Duration budget, Done done);
-  void LookAlone(absl::AnyInvocable<void(SiteReport)> done);
+  void ReportLocally(absl::AnyInvocable<void(SiteReport)> done);
 
  private:
   struct Work {
@@ -29,7 +29,7 @@ class SiteOrders {
   };
 
   Task<void> Run(Work work, Done done);
-  Task<void> RunLookAlone(absl::AnyInvocable<void(SiteReport)> done);
+  Task<void> RunReportLocally(absl::AnyInvocable<void(SiteReport)> done);
   Task<absl::Status> Dispatch(Work* work);
   Task<absl::Status> Edit(const Work* work, SiteEdit edit);
   Site NewSite(const SiteOrder& order);
@@ -52,7 +52,7 @@ class SiteOrders {
   Task<absl::Status> Share(Work* work);
   Task<absl::Status> Renumber(Work* work);
   // OK if the share would displace no data at any other site (S3).
-  Task<absl::Status> CheckRoomElsewhere(henge::Share share);
+  Task<absl::Status> CheckCapacityElsewhere(henge::Share share);
   Task<absl::Status> MoveHome(Work* work);
   // `home` is 0 if that stays.
   Task<absl::Status> ChangeAtHome(const Work* work, ShareId share, SiteId home, bool only_writer);

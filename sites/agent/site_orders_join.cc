@@ -117,7 +117,7 @@ Task<absl::Status> SiteOrders::Apply(Work* work) {
   work->ticket = EncodeFields(Application{ClusterIdentity(ring->state()), own.self, own.former_generation});
   if (!fits.ok() || own.is_site()) co_return fits;
   fits = co_await CheckLinkPorts();
-  if (fits.ok()) fits = co_await core_.CheckRoomFor(*map);
+  if (fits.ok()) fits = co_await core_.CheckCapacityFor(*map);
   if (!fits.ok()) {
     const std::string past = own.former_name.empty()
                                  ? ""

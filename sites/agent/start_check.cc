@@ -14,7 +14,7 @@ constexpr Duration kStartQuestionPause = std::chrono::milliseconds(300);
 
 }  // namespace
 
-void StartCheck::Look() {
+void StartCheck::Poll() {
   const RingPtr ring = core_.ring();
   const SiteState& sites = ring->state().sites;
   const bool has_level = sites.level >= kLevelOfColdStarts;

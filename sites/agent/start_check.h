@@ -18,7 +18,7 @@ class StartCheck {
   explicit StartCheck(AgentCore& core) : core_(core) {}
 
   // Begins the check at the first call. It ends by setting the core's `is_start_checked`. Call it for each new state.
-  void Look();
+  void Poll();
 
  private:
   Task<void> Run();

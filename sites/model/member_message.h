@@ -50,7 +50,7 @@ struct Receipt {
 };
 
 // The first step of a flush (S14).
-struct FlushOpening : NoFields {
+struct BarrierOpening : NoFields {
   struct Reply {
     StateVersion settled;  // all requests that began under earlier states have ended
     std::vector<MemberId> hint_targets;
@@ -59,7 +59,7 @@ struct FlushOpening : NoFields {
 };
 
 // Stands for all that one shard held at an instant.
-struct FlushTicket {
+struct BarrierTicket {
   uint64_t life = 0;  // it is void once the shard has another; 0 = none
   uint64_t number = 0;
   StateVersion state = {};
@@ -67,15 +67,15 @@ struct FlushTicket {
 };
 
 // The second step. The callee answers within a second, and is then asked again with its tickets.
-struct FlushCall {
+struct BarrierCall {
   struct Reply {
     bool done = false;
-    std::vector<FlushTicket> tickets = {};  // of each shard
+    std::vector<BarrierTicket> tickets = {};  // of each shard
     static auto Fields(auto& m) { return std::tie(m.done, m.tickets); }
   };
   SiteId site;
   MarkKind marks = MarkKind::kOwn;  // it waits for those of this kind and of the kinds before it
-  std::vector<FlushTicket> tickets = {};
+  std::vector<BarrierTicket> tickets = {};
   static auto Fields(auto& m) { return std::tie(m.site, m.marks, m.tickets); }
 };
 
@@ -169,7 +169,7 @@ struct StartCall : NoFields {
   };
 };
 
-using MemberMessage = std::variant<Delivery, MissedParcels, Receipt, FlushOpening, FlushCall, PointNews, ReportCall,
+using MemberMessage = std::variant<Delivery, MissedParcels, Receipt, BarrierOpening, BarrierCall, PointNews, ReportCall,
                                    CheckCall, StampCall, JointCall, RootCall, StagingNews, StartCall>;
 
 // With it, the next two give the bytes of a message without a copy of its call.

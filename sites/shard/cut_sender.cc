@@ -157,7 +157,7 @@ bool CutSender::RelaysAsStandby(PartitionId id, const Backlog& backlog) const {
 std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partition) {
   const size_t part_bytes = core_.options.cut_part_bytes;
   const bool follows = !partition.running.empty();
-  const bool has_large_room = !follows && other_bytes_ < kLargeCutsMax * part_bytes;
+  const bool has_large_capacity = !follows && other_bytes_ < kLargeCutsMax * part_bytes;
   if (follows && (partition.last_cut == 0 || partition.running.size() == kCutsOfPartitionMax)) return std::nullopt;
   if (small_bytes_ >= 2 * feed_->pipe.window_bytes()) return std::nullopt;
   const Marks::Mark* const mark = feed_->cut_marks.Waiting(id);
@@ -166,7 +166,7 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
   if (RelaysAsStandby(id, partition.backlog)) cut.plan.segments.set();
   cut.plan.offers = cut.plan.segments.any() || partition.failures > 0 || core_.ShipperOf(id) != core_.self ||
                     !partition.backlog.included.empty();
-  if (cut.plan.offers && !has_large_room) return std::nullopt;
+  if (cut.plan.offers && !has_large_capacity) return std::nullopt;
   const std::vector<uint64_t>& entries = partition.backlog.entries;
   size_t doubtful_bytes = 0;
   for (const uint64_t number : entries) {
@@ -181,12 +181,12 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
     const size_t bytes = kRecordOverheadBytes + entry->key.key.size() + entry->bytes;
     cut.bytes += bytes;
     doubtful_bytes += entry->hash == 0 ? bytes : 0;
-    if (cut.bytes > part_bytes && !has_large_room) return std::nullopt;
+    if (cut.bytes > part_bytes && !has_large_capacity) return std::nullopt;
     cut.plan.keys.push_back(entry->key);
   }
   cut.plan.offers = cut.plan.offers || doubtful_bytes == cut.bytes || doubtful_bytes > kUnofferedBytesMax;
   cut.is_small = !cut.plan.offers && cut.bytes <= part_bytes;
-  if (!cut.is_small && !has_large_room) return std::nullopt;
+  if (!cut.is_small && !has_large_capacity) return std::nullopt;
   if (cut.plan.segments.any()) cut.bytes += core_.engine.EstimateBytes(id);
   cut.bytes = std::min(cut.bytes, part_bytes);
   return cut;

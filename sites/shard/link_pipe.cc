@@ -39,7 +39,7 @@ Task<LinkPipe::Bytes> LinkPipe::Exchange(std::string request) {
   if (size <= std::min(window_bytes_, kWholeCallBytesMax) || !core_.sites().uses_cuts()) {
     core_.env.executor.Post([next = upload.own]() mutable { next.Set(true); });
     co_await call.before;
-    co_await AwaitRoom(size);
+    co_await AwaitCapacity(size);
     const Completion<Bytes> sent = Send(feed_.link.target, std::move(request), kLinkCallTime);
     core_.env.executor.Post([next = call.own]() mutable { next.Set(true); });
     const Bytes answer = co_await sent;
@@ -68,7 +68,7 @@ Task<LinkPipe::Bytes> LinkPipe::ExchangeAhead(std::string request) {
 
 // ---- The window ----
 
-Task<void> LinkPipe::AwaitRoom(size_t bytes) {
+Task<void> LinkPipe::AwaitCapacity(size_t bytes) {
   while (bytes > 0 && bytes_in_flight_ >= window_bytes_) {
     const Completion<bool> room = awaiting_room_.emplace_back();
     co_await room;
@@ -141,7 +141,7 @@ Task<absl::Status> LinkPipe::Upload(Transfer* transfer, Turn* turn) {
   const size_t total = transfer->request.size();
   absl::Status status;
   for (size_t next = 0; next < total && status.ok();) {
-    co_await AwaitRoom(total - next);
+    co_await AwaitCapacity(total - next);
     const size_t size = std::min({window_bytes_ / 4, kLinkPieceBytesMax, total - next});
     pieces.push_back({next, size, SendPiece(*transfer, next, size)});
     next += size;

@@ -46,7 +46,7 @@ class LinkPipe {
     std::optional<MonotonicTime> failing_since = {};
   };
 
-  Task<void> AwaitRoom(size_t bytes);
+  Task<void> AwaitCapacity(size_t bytes);
   Completion<Bytes> Send(const LinkTarget& target, std::string request, Duration time);
   void AdjustWindow(size_t bytes, Duration took);
   Completion<Bytes> SendPiece(const Transfer& transfer, size_t offset, size_t size);

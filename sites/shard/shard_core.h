@@ -34,7 +34,7 @@ struct Feed : std::enable_shared_from_this<Feed> {
   Journal::Lanes bit() const { return Journal::BitOf(lane); }
   Marks& MarksOf(MarkKind kind) { return marks[static_cast<size_t>(kind)]; }
   // Whether a further shipment would keep the link busy, and not only wait.
-  bool HasRoom() const {
+  bool HasCapacity() const {
     return bytes_in_flight < pipe.window_bytes() + std::min(pipe.passed_bytes(), kPassedBytesMax);
   }
 

@@ -28,7 +28,7 @@ void Shipper::ShipFresh(const FeedPtr& feed) {
   const auto is_mine = [this](const Journal::Entry& entry) {
     return entry.hash != 0 && !entry.is_large_merge && core_.ShipperOf(entry.key.partition) == core_.self;
   };
-  while (feed->HasRoom()) {
+  while (feed->HasCapacity()) {
     Load load = TakeLoad(*feed, &feed->next_fresh, MonotonicTime::max(), is_mine);
     if (load.numbers.empty()) return;
     feed->fresh_from = core_.now() + std::min(kBusyPauseMax, feed->link.round_trip / 4);
@@ -55,7 +55,7 @@ void Shipper::OfferOverdue(const FeedPtr& feed) {
   if (core_.now() < feed->overdue_from) return;
   const MonotonicTime before = OverdueBefore(*feed);
   const auto any = [](const Journal::Entry&) { return true; };
-  while (feed->HasRoom()) {
+  while (feed->HasCapacity()) {
     Load load = TakeLoad(*feed, &feed->next_overdue, before, any);
     if (load.numbers.empty()) {
       feed->next_overdue = 0;

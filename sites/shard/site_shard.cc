@@ -7,8 +7,8 @@
 #include "replica/reaping/reaper.h"
 #include "replica/replica.h"
 #include "sites/shard/arrivals.h"
+#include "sites/shard/barrier_waits.h"
 #include "sites/shard/cut_sender.h"
-#include "sites/shard/flush_waits.h"
 #include "sites/shard/joint_rounds.h"
 #include "sites/shard/shipper.h"
 #include "sites/shard/walker.h"
@@ -56,7 +56,7 @@ struct SiteShard::Parts {
   GaplessCopies copies{core};
   std::map<FeedPtr, CutSender> cuts;
   Walker walker{core, keeper};
-  FlushWaits flushes{core, keeper};
+  BarrierWaits barriers{core, keeper};
   JointPart joint_part{core};
   JointRounds joint_rounds{core, keeper, joint_part};
   std::vector<LinkView> links;
@@ -126,9 +126,9 @@ SiteShard::SiteShard(SiteShardParts parts, SiteShardStart start, RingPtr ring)
     return parts_->CutsFor(feed).Include(std::move(keys));
   };
   parts.reaper.ReapSharedWith(&parts_->joint_rounds);
-  parts.reap_member.FlushWith(std::bind_front(&FlushWaits::HasFlushed, &parts_->flushes));
+  parts.reap_member.FlushWith(std::bind_front(&BarrierWaits::HasFlushed, &parts_->barriers));
   parts_->core.on_work = [this] { parts_->TickSoon(); };
-  parts_->core.on_progress = [this] { parts_->flushes.Look(); };
+  parts_->core.on_progress = [this] { parts_->barriers.Poll(); };
 }
 
 SiteShard::~SiteShard() = default;
@@ -184,8 +184,8 @@ void SiteShard::Take(JointCall call, Done<JointCall::Reply> done) {
   parts_->joint_part.Take(std::move(call), std::move(done));
 }
 
-void SiteShard::Take(FlushCall call, Done<FlushCall::Reply> done) {
-  parts_->flushes.Take(std::move(call), std::move(done));
+void SiteShard::Take(BarrierCall call, Done<BarrierCall::Reply> done) {
+  parts_->barriers.Take(std::move(call), std::move(done));
 }
 
 RootCall::Reply SiteShard::Take(const RootCall& call) const { return parts_->copies.Answer(call); }

@@ -95,7 +95,7 @@ class SiteShard {
   void Take(const CheckCall& check);
   void Take(JointCall call, Done<JointCall::Reply> done);
   // The call has this shard's ticket or none, and so has the reply.
-  void Take(FlushCall call, Done<FlushCall::Reply> done);
+  void Take(BarrierCall call, Done<BarrierCall::Reply> done);
   RootCall::Reply Take(const RootCall& call) const;
   // From another site. It goes to the partition's sequencer, which may be on another member.
   void Take(CutPart part, Done<CutPart::End> done);

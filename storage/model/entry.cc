@@ -12,7 +12,7 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kEntryVersion = 1;
-constexpr size_t kSlotHeaderBytesMax = 64;
+constexpr size_t kEntryHeaderBytesMax = 64;
 
 void WriteBatchName(const BatchName& name, ByteWriter* out) {
   out->Varint(name.id);
@@ -70,19 +70,19 @@ EntryHeader EntryHeader::Of(const Object& record) {
   return ReadEntryRecord(record, &header, &body) ? header : EntryHeader();
 }
 
-const EntryHeader* EntrySlots::Find(const BatchName& batch) const {
+const EntryHeader* EntryWindow::Find(const BatchName& batch) const {
   const auto* const found = std::ranges::find(headers, batch, &EntryHeader::batch);
   return batch.empty() || found == headers.end() ? nullptr : found;
 }
 
-void EntrySlots::Merge(const EntryHeader& header) {
+void EntryWindow::Merge(const EntryHeader& header) {
   EntryHeader& stored = headers[header.slot()];
   if (header.ballot > stored.ballot) stored = header;
 }
 
 std::string Entry::ToRecord(PartitionId partition) const {
   Sibling version;
-  version.value.reserve(kSlotHeaderBytesMax + body.size());
+  version.value.reserve(kEntryHeaderBytesMax + body.size());
   ByteWriter out(&version.value);
   out.Byte(kEntryVersion);
   header.Write(&out);
@@ -101,7 +101,7 @@ absl::StatusOr<Entry> Entry::FromRecord(std::string_view bytes) {
   return entry;
 }
 
-RecordKey SlotKey(PartitionId partition, size_t slot) {
+RecordKey EntryRecordKey(PartitionId partition, size_t slot) {
   RecordKey key{partition, kPromiseBucket, std::string(PartitionTag(partition))};
   key.key.push_back(static_cast<char>('0' + slot));
   return key;
@@ -112,12 +112,12 @@ bool IsSlot(BucketId bucket, std::string_view key) {
 }
 
 // A batch that no slot of the majority has any more was replaced by the entry two places on. So it is applied already.
-EntryHeader EntryToAdopt(std::span<const EntrySlots> majority) {
+EntryHeader EntryToAdopt(std::span<const EntryWindow> majority) {
   EntryHeader newest;
-  for (const EntrySlots& slots : majority) {
+  for (const EntryWindow& slots : majority) {
     if (slots.newest().ballot > newest.ballot) newest = slots.newest();
   }
-  const auto has_previous = [&newest](const EntrySlots& slots) { return slots.Find(newest.previous) != nullptr; };
+  const auto has_previous = [&newest](const EntryWindow& slots) { return slots.Find(newest.previous) != nullptr; };
   if (std::ranges::none_of(majority, has_previous)) newest.previous = {};
   return newest;
 }

@@ -20,7 +20,7 @@
 
 namespace henge {
 
-inline constexpr size_t kEntrySlots = 2;
+inline constexpr size_t kEntryWindowSize = 2;
 
 // Names a batch in all terms that carry it.
 struct BatchName {
@@ -39,7 +39,7 @@ struct EntryHeader {
   // The batch of the entry before, which a majority has. All earlier batches are applied on a majority.
   BatchName previous;
 
-  size_t slot() const { return index % kEntrySlots; }
+  size_t slot() const { return index % kEntryWindowSize; }
   // Whether each batch up to this entry is applied on a majority, or never will be.
   bool IsAtRest() const { return !opens && batch.empty() && previous.empty(); }
   // The same for the batches that were minted before `era`.
@@ -55,8 +55,8 @@ struct EntryHeader {
 };
 
 // The headers in one holder's slots.
-struct EntrySlots {
-  std::array<EntryHeader, kEntrySlots> headers = {};
+struct EntryWindow {
+  std::array<EntryHeader, kEntryWindowSize> headers = {};
 
   const EntryHeader& newest() const { return headers[headers[1].ballot > headers[0].ballot ? 1 : 0]; }
   // Null if neither slot has the batch.
@@ -76,11 +76,11 @@ struct Entry {
 };
 
 // A slot is a record of its partition. So repairs, moves and the rebuilding of a lost disk copy pending batches whole.
-RecordKey SlotKey(PartitionId partition, size_t slot);
+RecordKey EntryRecordKey(PartitionId partition, size_t slot);
 // Whether a record with this name is a slot.
 bool IsSlot(BucketId bucket, std::string_view key);
 
 // The entry that a new term repeats, given the slots of a majority (T42).
-EntryHeader EntryToAdopt(std::span<const EntrySlots> majority);
+EntryHeader EntryToAdopt(std::span<const EntryWindow> majority);
 
 }  // namespace henge

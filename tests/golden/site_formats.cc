@@ -106,7 +106,7 @@ constexpr GoldenFormat OfMember(const char* name) {
 RecoveryPoint Point() { return {kWest, 1'700'000'000'000, 0xd16e57}; }
 Parcel Records() { return {kPartition, kJoint, {{kWeb, false, "key", "bytes"}, {kWeb, true, "page", "", 77}}}; }
 JointCall Step() { return {kPartition, JointStep::kProve, Era(8), 0xd16e57, kJoint, Records().records, {1}, 99}; }
-std::vector<FlushTicket> Tickets() { return {{11, 12, StateVersion(5)}}; }
+std::vector<BarrierTicket> Tickets() { return {{11, 12, StateVersion(5)}}; }
 JournalRow Row() { return {{{BucketId(2), "key", 40}}}; }
 JournalLedger Ledger() {
   return {2, {kPartition}, {5, 6}, 1'700'000'000'000, {{kWest, MarkKind::kRelay, kPartition, PackSegments(5)}}};
@@ -211,15 +211,15 @@ constexpr GoldenFormat kFormats[] = {
     OfMember<[] {
       return Receipt{kWest, 20, true, {{kPartition, 77}}};
     }>("site-receipt"),
-    OfMember<[] { return FlushOpening(); }>("site-flush-opening"),
+    OfMember<[] { return BarrierOpening(); }>("site-flush-opening"),
     Alone<[] {
-      return FlushOpening::Reply{StateVersion(5), {MemberId(2)}};
+      return BarrierOpening::Reply{StateVersion(5), {MemberId(2)}};
     }>("site-flush-opening-reply"),
     OfMember<[] {
-      return FlushCall{kWest, MarkKind::kRelay, Tickets()};
+      return BarrierCall{kWest, MarkKind::kRelay, Tickets()};
     }>("site-flush"),
     Alone<[] {
-      return FlushCall::Reply{true, Tickets()};
+      return BarrierCall::Reply{true, Tickets()};
     }>("site-flush-reply"),
     OfMember<[] { return PointNews{Point()}; }>("site-point"),
     OfMember<[] { return ReportCall(); }>("site-report"),

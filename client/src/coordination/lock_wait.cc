@@ -17,7 +17,7 @@
 namespace henge::sdk {
 namespace {
 
-constexpr SteadyDuration kCancelLookInterval = std::chrono::milliseconds(100);
+constexpr SteadyDuration kCancelPollInterval = std::chrono::milliseconds(100);
 // Beyond the wait itself: for an election and a write.
 constexpr SteadyDuration kLockAnswerTime = std::chrono::seconds(1);
 constexpr SteadyDuration kLockPauseFirst = std::chrono::milliseconds(10);
@@ -106,7 +106,7 @@ absl::StatusOr<v1::Reply> LockWait::Send(Connection& node, const v1::Request& re
   call->Finish(&reply, &end, &reply);
   void* tag = nullptr;
   bool ok = false;
-  while (queue.AsyncNext(&tag, &ok, ToGprTime(SteadyClock::now() + kCancelLookInterval)) ==
+  while (queue.AsyncNext(&tag, &ok, ToGprTime(SteadyClock::now() + kCancelPollInterval)) ==
          grpc::CompletionQueue::TIMEOUT) {
     if (Cancelled()) context.TryCancel();
   }

@@ -9,7 +9,7 @@ namespace henge {
 namespace {
 
 // A monitor that has not asked for so long has ended.
-constexpr Duration kRemoteMonitorLife = 3 * kChannelPatience;
+constexpr Duration kRemoteMonitorLife = 3 * kChannelTimeout;
 
 void AskOnControlLoop(PortContext& port, ChannelCall question, std::optional<MemberId> only, PortQuestions::Done done) {
   port.WithChannels([question = std::move(question), only, done = std::move(done)](ChannelHub& hub) mutable {

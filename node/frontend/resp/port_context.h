@@ -15,7 +15,7 @@
 
 #include "node/frontend/resp/key_service.h"
 #include "node/frontend/resp/monitors.h"
-#include "node/frontend/resp/parsing/command_room.h"
+#include "node/frontend/resp/parsing/command_budget.h"
 #include "node/frontend/resp/port_command.h"
 #include "node/frontend/resp/port_stats.h"
 #include "node/frontend/resp/script_cache.h"
@@ -76,7 +76,7 @@ struct PortContext {
   Clock& clock;
   UnreadReplies& unread;
   UnreadReplies input{options.input_bytes_max};
-  CommandRoom room{options.command_bytes_max, options.large_commands_bytes_max};
+  CommandBudget room{options.command_bytes_max, options.large_commands_bytes_max};
   const MonotonicTime started_at = clock.Now();
   const PortCommandTable table = {};
   PortStats stats{static_cast<size_t>(node.shard_count()), table.all().size()};

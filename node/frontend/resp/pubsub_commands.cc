@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kPublishedBytesMax = size_t{8} << 20;
 constexpr Duration kFoundingWaitMax = std::chrono::seconds(5);
-constexpr Duration kFoundingLookPause = std::chrono::milliseconds(20);
+constexpr Duration kFoundingPollInterval = std::chrono::milliseconds(20);
 
 std::vector<std::string> TakeWordsFrom(CommandWords& words, std::ptrdiff_t first) {
   return {std::make_move_iterator(words.begin() + first), std::make_move_iterator(words.end())};
@@ -39,7 +39,7 @@ bool HasChannels(RespSession& session, CommandWords& words) {
       [words = std::move(words)](RespSession& caller) mutable { caller.command()->handler(caller, words); });
   Executor& loop = session.port().node.executor(0);
   loop.Post(
-      [&loop, now, again = std::move(again)]() mutable { loop.RunAt(now + kFoundingLookPause, std::move(again)); });
+      [&loop, now, again = std::move(again)]() mutable { loop.RunAt(now + kFoundingPollInterval, std::move(again)); });
   return false;
 }
 

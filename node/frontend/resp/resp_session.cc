@@ -141,7 +141,7 @@ bool RespSession::Advance(size_t room) {
     if (!in_exec_ && (!waiting_ || blocked_)) WriteInvalidations(*this);
     if (!in_exec_ && state_.monitor != nullptr) WriteMonitoredCommands(*this);
     if (waiting_ || phase_ != Phase::kOpen) break;
-    if (!next_.has_value()) parser_.ReleaseRoom();
+    if (!next_.has_value()) parser_.ReleaseBudget();
     if (output_.size() >= room || step == kStepsOfTurnMax) return true;
     if (!rest_.empty()) {
       Submit({.database = state_.database, .commands = std::exchange(rest_, {})});

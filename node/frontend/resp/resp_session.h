@@ -40,7 +40,7 @@ class RespSession final : public PortSession {
   void Receive(std::string_view bytes) override { parser_.Append(bytes); }
   size_t unparsed_bytes() const override { return parser_.unparsed_bytes(); }
   void ShrinkInput(size_t kept_bytes) override { parser_.Shrink(kept_bytes); }
-  void Sweep() override { parser_.ReleaseRoomIfStalled(); }
+  void Sweep() override { parser_.ReleaseBudgetIfStalled(); }
   size_t held_bytes() const override;
   bool Advance(size_t room) override;
   void OnReply(CommandReply reply) override;

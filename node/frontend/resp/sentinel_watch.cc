@@ -17,7 +17,7 @@ constexpr char kSwitchMasterChannel[] = "+switch-master";
 constexpr char kReplicaUpChannel[] = "+slave";
 constexpr char kReplicaDownChannel[] = "+sdown";
 
-constexpr Duration kSentinelLookPause = std::chrono::milliseconds(500);
+constexpr Duration kSentinelPollInterval = std::chrono::milliseconds(500);
 // The port opens before the node has reached the others. For so long, a question waits for that rather than getting no
 // master, which some clients take for a wrong name of the service.
 constexpr Duration kSentinelStartupTime = std::chrono::seconds(3);
@@ -79,7 +79,7 @@ void SentinelWatch::AskBoard(const SentinelQuestion& question, ChannelHub::Done<
       node_.executor(0).RunAt(clock_.Now() + kSentinelStartupPause, std::move(again));
       return;
     }
-    // Look() tells the subscribers, and needs only a first state to compare with.
+    // Poll() tells the subscribers, and needs only a first state to compare with.
     if (!looking_ || !announced_.has_value()) Announce(roles);
     done(std::move(roles));
   });
@@ -103,7 +103,7 @@ std::optional<std::string> SentinelWatch::MasterShownTo(const std::string& reade
 void SentinelWatch::AddListener(uint64_t id, ChannelKind kind) {
   listeners_.insert(id);
   if (kind == ChannelKind::kPlain) has_clients_ = true;
-  if (!std::exchange(looking_, true)) Look();
+  if (!std::exchange(looking_, true)) Poll();
 }
 
 void SentinelWatch::RemoveListener(uint64_t id) {
@@ -111,16 +111,16 @@ void SentinelWatch::RemoveListener(uint64_t id) {
   for (const ChannelKind kind : {ChannelKind::kPlain, ChannelKind::kPattern}) guests_.Remove(id, kind, {});
 }
 
-void SentinelWatch::Look() {
+void SentinelWatch::Poll() {
   looking_ = !listeners_.empty();
   if (!looking_) return;
   board_.Find({.makes_first_appointment = has_clients_}, [this](const SentinelRoles& roles) {
     // The news waits until the clients of a failed master have found the next one. ioredis 5 gives up for good if it
     // hears of a switch while it asks a sentinel.
-    node_.executor(0).RunAt(clock_.Now() + kSentinelLookPause, [this, roles] {
+    node_.executor(0).RunAt(clock_.Now() + kSentinelPollInterval, [this, roles] {
       // Where nobody uses Sentinel, an application that subscribes to "*" expects only its own messages.
       if (has_clients_ || roles.master.epoch > 0) Announce(roles);
-      Look();
+      Poll();
     });
   });
 }

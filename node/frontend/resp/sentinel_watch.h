@@ -44,7 +44,7 @@ class SentinelWatch {
  private:
   void AskBoard(const SentinelQuestion& question, ChannelHub::Done<SentinelRoles> done);
   void NoteQuestion(bool is_replica, const std::string& reader);
-  void Look();
+  void Poll();
   void Announce(const SentinelRoles& roles);
   void Publish(const char* channel, std::string text);
 

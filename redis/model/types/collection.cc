@@ -202,7 +202,7 @@ Element::Ptr Collection::Exchange(PageNumber number, const Element* old, Element
     taken = std::exchange(*at, std::move(fresh));
     if (*at == nullptr) page.elements.erase(at);
   }
-  NoteRoom(number);
+  NoteFreeSpace(number);
   return taken;
 }
 
@@ -225,7 +225,7 @@ void Collection::Count(Page& page, const Element& element, int sign) {
   if (page.changed) changed_bytes_ += factor * element.bytes();
 }
 
-void Collection::NoteRoom(PageNumber number) {
+void Collection::NoteFreeSpace(PageNumber number) {
   const auto note = [this, number](absl::btree_set<PageNumber>& set, bool is_in) {
     if (is_in && number < life_.pages) {
       set.insert(number);
@@ -259,7 +259,7 @@ Collection::Grown Collection::Grow() {
   if (number != 0 && !step.hidden.empty()) unswept_.insert(number);
   step.resets = HeadOf(number).resets;
   NoteResets(number, step.hidden);
-  NoteRoom(number);
+  NoteFreeSpace(number);
   return step;
 }
 
@@ -299,7 +299,7 @@ void Collection::Undo(Written& step) {
 
 void Collection::Undo(Grown& step) {
   const PageNumber number = --life_.pages;
-  NoteRoom(number);
+  NoteFreeSpace(number);
   ExchangeAll(number, std::move(step.hidden));
   RecordOf(number).head.resets = std::move(step.resets);
   pages_[number].early = step.early;

@@ -177,7 +177,7 @@ class Collection {
   // All elements of a page at once, without the index.
   std::vector<Element::Ptr> ExchangeAll(PageNumber number, std::vector<Element::Ptr> elements);
   void Count(Page& page, const Element& element, int sign);
-  void NoteRoom(PageNumber number);
+  void NoteFreeSpace(PageNumber number);
   PageNumber PageFor(size_t bytes);
   // Takes the next page into this life, without its hidden members.
   Grown Grow();

@@ -39,7 +39,7 @@ void Collection::Restore(const HeadWrite& write, PageNumber number, std::span<co
     Show(nullptr, elements.emplace_back(Element::Make(members().type(), member.name, cell, number)).get());
   }
   ExchangeAll(number, std::move(elements));
-  NoteRoom(number);
+  NoteFreeSpace(number);
   Keep();
 }
 
@@ -107,7 +107,7 @@ void Collection::Pack(PageNumber number, std::vector<Element::Ptr> shown) {
     }
   }
   ExchangeAll(number, std::move(elements));
-  NoteRoom(number);
+  NoteFreeSpace(number);
   outdated_.clear();
 }
 
@@ -196,7 +196,7 @@ bool Collection::IsSpare(PageNumber number) const {
 void Collection::ReleaseLastPage() {
   const PageNumber number = head_.head.pages--;
   life_.pages = std::min(life_.pages, number);
-  NoteRoom(number);
+  NoteFreeSpace(number);
   crowded_.erase(number);
   pages_.pop_back();
   if (pages_.size() * 4 < pages_.capacity()) pages_.shrink_to_fit();

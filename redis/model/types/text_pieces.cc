@@ -28,7 +28,7 @@ void CopyOverlap(std::string_view part, size_t part_offset, size_t into_offset, 
 }
 
 // Each batch with a piece also has the head, which must therefore be short.
-void CutHead(const HeadWrite& write, TypedKey* key) {
+void TruncateHead(const HeadWrite& write, TypedKey* key) {
   const std::string_view text = key->head.string.text();
   if (text.size() <= kPieceBytes) return;
   for (size_t offset = kPieceBytes; offset < text.size(); offset += kPieceBytes) {
@@ -73,7 +73,7 @@ std::string ReadOfText(const TypedKey& key, size_t offset, size_t size) {
 void WriteInPieces(const HeadWrite& write, size_t offset, std::string_view bytes, bool only_sets_bits, TypedKey* key) {
   if (key->collection == nullptr) key->collection = std::make_unique<Collection>(key);
   key->collection->SetType(KeyType::kString);
-  CutHead(write, key);
+  TruncateHead(write, key);
   const size_t end = offset + bytes.size();
   const size_t size = std::max(SizeOfText(*key), end);
   for (size_t first = offset - offset % kPieceBytes; first < end; first += kPieceBytes) {

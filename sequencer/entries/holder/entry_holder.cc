@@ -11,16 +11,16 @@
 namespace henge {
 namespace {
 
-size_t SlotNumberOf(const RecordKey& slot) { return slot.key.back() == '0' ? 0 : 1; }
+size_t WindowPositionOf(const RecordKey& slot) { return slot.key.back() == '0' ? 0 : 1; }
 
 }  // namespace
 
 void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
   Partition& known = partitions_[key.partition];
-  known.stored[SlotNumberOf(key)].reset();
+  known.stored[WindowPositionOf(key)].reset();
   if (record.empty()) {
     // The partition is being given up or discarded, with all that was applied.
-    known.slots.headers[SlotNumberOf(key)] = {};
+    known.slots.headers[WindowPositionOf(key)] = {};
     known.applied = 0;
     known.unbroken_until = 0;
     known.unbroken_since.reset();
@@ -44,12 +44,12 @@ void EntryHolder::OnStagedList(PartitionId partition, const Object& record) {
 void EntryHolder::Load(PartitionId partition, Done done) {
   if (partitions_[partition].loaded) return done(absl::OkStatus());
   const bool has_records = place_.batches.Root(partition) != 0;
-  LoadFrom(partition, has_records ? 0 : kEntrySlots, std::move(done));
+  LoadFrom(partition, has_records ? 0 : kEntryWindowSize, std::move(done));
 }
 
 void EntryHolder::LoadFrom(PartitionId partition, size_t slot, Done done) {
   Partition& known = partitions_[partition];
-  if (slot == kEntrySlots) {
+  if (slot == kEntryWindowSize) {
     known.loaded = true;
     changed_(partition);
     return done(absl::OkStatus());
@@ -65,7 +65,7 @@ void EntryHolder::LoadFrom(PartitionId partition, size_t slot, Done done) {
     }
     LoadFrom(partition, slot + 1, std::move(done));
   };
-  place_.local.ReadStored(SlotKey(partition, slot), std::move(loaded));
+  place_.local.ReadStored(EntryRecordKey(partition, slot), std::move(loaded));
 }
 
 // A batch is applied only after a majority has applied all earlier ones, and a floor rises only above settled ones.
@@ -174,7 +174,7 @@ void EntryHolder::DropUnneeded(PartitionId partition) {
 }
 
 // The greater ballot wins, and an entry is a value that lasts.
-std::optional<Overwrite> EntryHolder::OverwriteOfSlot(PartitionId partition, const EntryHeader& header) {
+std::optional<Overwrite> EntryHolder::OverwriteOfEntryRecord(PartitionId partition, const EntryHeader& header) {
   const Partition& known = partitions_[partition];
   const std::optional<RecordSummary>& stored = known.stored[header.slot()];
   if (!stored.has_value() || header.ballot <= known.slots.headers[header.slot()].ballot) return std::nullopt;
@@ -196,12 +196,12 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
   const bool complete = !needs_previous || previous != nullptr;
 
   BatchReplica::Merges merges{.stores = offer.message.stores, .own = offer.own};
-  merges.records.push_back({SlotKey(partition, header.slot()), offer.message.entry.ToRecord(partition)});
-  merges.overwrites.push_back(OverwriteOfSlot(partition, header));
+  merges.records.push_back({EntryRecordKey(partition, header.slot()), offer.message.entry.ToRecord(partition)});
+  merges.overwrites.push_back(OverwriteOfEntryRecord(partition, header));
   merges.written = [this, own = offer.own, term = TermOf(header.previous.id)](
                        const RecordKey& key, const std::optional<RecordSummary>& stored) {
     if (IsSlot(key.bucket, key.key)) {
-      partitions_[key.partition].stored[SlotNumberOf(key)] = stored;
+      partitions_[key.partition].stored[WindowPositionOf(key)] = stored;
     } else if (own) {
       loaded_keys_.written(term, key, stored);
     }

@@ -50,7 +50,7 @@ class EntryHolder {
   // Reads the slots, once in each process. The questions below need it.
   void Load(PartitionId partition, Done done);
   bool IsLoaded(PartitionId partition) { return partitions_[partition].loaded; }
-  const EntrySlots& Slots(PartitionId partition) { return partitions_[partition].slots; }
+  const EntryWindow& Slots(PartitionId partition) { return partitions_[partition].slots; }
   // The id of the oldest batch that may be acknowledged and that this store holds only as an entry; 0 if there is none.
   uint64_t OldestPending(PartitionId partition);
   EntryReport Report(PartitionId partition, std::string recall);
@@ -93,8 +93,9 @@ class EntryHolder {
     int writes = 0;  // that are applying it
   };
   struct Partition {
-    EntrySlots slots;
-    std::array<std::optional<RecordSummary>, kEntrySlots> stored;  // of a slot's record, if this object wrote it last
+    EntryWindow slots;
+    std::array<std::optional<RecordSummary>, kEntryWindowSize>
+        stored;  // of a slot's record, if this object wrote it last
     bool loaded = false;
     bool applies_cut = false;
     uint32_t erasures = 0;
@@ -116,7 +117,7 @@ class EntryHolder {
   std::shared_ptr<Held> Hold(PartitionId partition, Entry entry);
   void DropUnneeded(PartitionId partition);
   // What the entry replaces in its slot, if that is known.
-  std::optional<Overwrite> OverwriteOfSlot(PartitionId partition, const EntryHeader& header);
+  std::optional<Overwrite> OverwriteOfEntryRecord(PartitionId partition, const EntryHeader& header);
   // What the records of the previous batch replace. Empty unless this replica is as the sequencer's was (P44).
   std::vector<std::optional<Overwrite>> OverwritesOfPrevious(PartitionId partition, Offer* offer) const;
   // Puts the records of `committed` before those of `merges`. `overwrites` is empty, or should have one for each.

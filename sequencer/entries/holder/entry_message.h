@@ -36,7 +36,7 @@ inline constexpr std::string_view kLacksPrevious = "\x01";
 
 // The answer to a kReport.
 struct EntryReport {
-  EntrySlots slots;
+  EntryWindow slots;
   Era closed;          // the holder takes no new batch of an earlier era (T44)
   std::string recall;  // a RecallReply
   // It has applied each batch before this index that was committed within the last `unbroken_for` (T30).

@@ -108,7 +108,7 @@ TEST_F(FormerLevelScenario, WithoutEntriesHalfOfATransferStays) {
 }
 
 TEST_F(FormerLevelScenario, EntriesBeginWithTheLevelAndNoCommandFailsForIt) {
-  const RecordKey slot = SlotKey(KeyOf("a").partition, 1);
+  const RecordKey slot = EntryRecordKey(KeyOf("a").partition, 1);
   for (int node = 1; node <= scene_.size(); ++node) {
     ASSERT_TRUE(Run(other_, {"INCR", "a"}).exclusive);
     ASSERT_EQ(Copies(slot), 0);

@@ -24,7 +24,7 @@ class SentinelScenarioTest : public ::testing::Test {
     first_ = NamedBy(1);
     other_ = first_ % scene_.size() + 1;
     third_ = other_ % scene_.size() + 1;
-    scene_.Run(kChannelPatience);
+    scene_.Run(kChannelTimeout);
   }
 
   // A member that is cut off still claims to serve, as one does that serves alone.
@@ -118,7 +118,7 @@ TEST_F(SentinelScenarioTest, AHungReplicaMakesNoClientTimeOut) {
   while (scene_.scheduler().now() < paused_at + kGossipTime) {
     ASSERT_EQ(NamedBy(first_, kClientTimeout), first_);
     ASSERT_EQ(NamedBy(third_, kClientTimeout), first_);
-    if (scene_.scheduler().now() > paused_at + kChannelPatience) {
+    if (scene_.scheduler().now() > paused_at + kChannelTimeout) {
       ASSERT_EQ(RolesAt(first_, kClientTimeout).replicas.size(), 1U);
     }
     scene_.Run(kClientTimeout);
@@ -131,7 +131,7 @@ TEST_F(SentinelScenarioTest, AHungMasterDelaysOnlyTheReplyThatReplacesIt) {
   int master = first_;
   while (scene_.scheduler().now() < end) {
     const SimTime asked_at = scene_.scheduler().now();
-    const int named = NamedBy(other_, kChannelPatience + kClientTimeout);
+    const int named = NamedBy(other_, kChannelTimeout + kClientTimeout);
     if (named == master) {
       ASSERT_LT(scene_.scheduler().now(), asked_at + kClientTimeout);
     } else {
@@ -150,7 +150,7 @@ TEST_F(SentinelScenarioTest, ASlowReplicaStaysListedUnlessTheClientChecksItsRole
   EXPECT_EQ(RolesAt(first_, kClientTimeout, {.reader = "checks"}).replicas.size(), 1U);
   // The only replica is worth the wait.
   out_of_service_.insert(third_);
-  EXPECT_EQ(RolesAt(first_, kChannelPatience, {.reader = "checks"}).replicas.size(), 1U);
+  EXPECT_EQ(RolesAt(first_, kChannelTimeout, {.reader = "checks"}).replicas.size(), 1U);
 }
 
 TEST_F(SentinelScenarioTest, ASlowMasterStaysUntilItStopsServing) {
@@ -158,7 +158,7 @@ TEST_F(SentinelScenarioTest, ASlowMasterStaysUntilItStopsServing) {
   EXPECT_EQ(NamedBy(other_, kClientTimeout), first_);
   out_of_service_.insert(first_);
   NamedBy(other_);
-  scene_.Run(kChannelPatience);
+  scene_.Run(kChannelTimeout);
   EXPECT_NE(NamedBy(other_), first_);
 }
 
@@ -193,7 +193,7 @@ TEST_F(SentinelScenarioTest, TheFirstRepliesAfterARestartListASlowSentinel) {
   scene_.Run(kGossipTime);
   Delay(third_, other_);
   EXPECT_EQ(RolesAt(third_, kClientTimeout).sentinels.size(), 3U);
-  EXPECT_EQ(RolesAt(other_, kChannelPatience).sentinels.size(), 3U);
+  EXPECT_EQ(RolesAt(other_, kChannelTimeout).sentinels.size(), 3U);
 }
 
 TEST_F(SentinelScenarioTest, AFormerMasterWaitsForASlowMajority) {

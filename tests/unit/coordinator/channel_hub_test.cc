@@ -122,7 +122,7 @@ TEST_F(ChannelHubTest, ASilentMemberDelaysPublishersOnceAndItsQueueIsBounded) {
   Subscribe(two_);
   Publish("a");
   EXPECT_TRUE(counts_.empty());
-  loop_.Pass(kChannelPatience);
+  loop_.Pass(kChannelTimeout);
   for (int i = 0; i < 6; ++i) Publish(std::string(kChannelQueueBytesMax / 4, 'x'));
   EXPECT_EQ(counts_, std::vector<int64_t>(7, 0));
   EXPECT_EQ(one_.figures().dropped, 2U);

@@ -87,7 +87,7 @@ void SiteLossCheck::JudgeAndExcuse(KeyHistory& key) {
   for (const Operation*& operation : key.operations) {
     if (!IsInDoubt(*operation)) continue;
     Operation& stand_in = verdict_.writes_in_doubt->emplace_back(*operation);
-    stand_in.ending = Ending::kUnknown;
+    stand_in.ending = ResultKind::kUnknown;
     absl::StrAppend(&stand_in.note, stand_in.note.empty() ? "" : "; ", "acknowledged after the recovery point");
     const auto writer = key.writers.find(operation->value);
     if (writer != key.writers.end() && writer->second == operation) writer->second = &stand_in;

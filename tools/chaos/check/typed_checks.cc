@@ -86,7 +86,7 @@ void CheckQueue(const KeyHistory& key, Tally& tally) {
   if (missing.empty() || !key.WasReadAtRest(tally)) return;
   size_t unanswered = 0;
   for (const Operation* pop : key.operations) {
-    if (pop->verb != Verb::kPop || pop->ending != Ending::kUnknown) continue;
+    if (pop->verb != Verb::kPop || pop->ending != ResultKind::kUnknown) continue;
     // A pop that a lost site has answered can have taken only the item that it has shown.
     unanswered += pop->values.empty() ? 1 : 0;
     for (const std::string& value : pop->values) delivered.try_emplace(value, pop);

@@ -28,7 +28,7 @@ namespace {
 constexpr char kJanitor[] = R"(trap '' HUP INT TERM; read -r _; sh "$0/at-end"; command -p rm -rf -- "$0")";
 constexpr size_t kLogShownBytes = 2000;
 constexpr std::chrono::seconds kChildEndTime{30};
-constexpr std::chrono::milliseconds kChildLookInterval{5};
+constexpr std::chrono::milliseconds kChildPollInterval{5};
 
 int AwaitChild(pid_t child) {
   int status = 0;
@@ -150,7 +150,7 @@ void Sandbox::Signal(const std::string& name, int signal) {
 
 absl::Status Sandbox::AwaitEnd(const std::string& name) const {
   const auto limit = std::chrono::steady_clock::now() + kChildEndTime;
-  for (; pid(name) >= 0; std::this_thread::sleep_for(kChildLookInterval)) {
+  for (; pid(name) >= 0; std::this_thread::sleep_for(kChildPollInterval)) {
     if (std::chrono::steady_clock::now() < limit) continue;
     return absl::DeadlineExceededError(absl::StrCat(name, " does not end. The end of its log:\n", EndOfLog(name)));
   }
@@ -177,7 +177,7 @@ absl::Status Sandbox::RunTask(const std::string& name, std::vector<std::string> 
   while (waitpid(pid, &status, WNOHANG) == 0) {
     if (std::chrono::steady_clock::now() >= until) kill(pid, SIGKILL);
     lock.unlock();
-    std::this_thread::sleep_for(kChildLookInterval);
+    std::this_thread::sleep_for(kChildPollInterval);
     lock.lock();
   }
   std::erase(tasks_, pid);

@@ -69,7 +69,7 @@ absl::Status Split(Stage& stage) {
   return Partition(stage, minority, Without(stage.order, minority), stage.length);
 }
 
-absl::Status CutOneWay(Stage& stage) {
+absl::Status BlockOneWay(Stage& stage) {
   return stage.Inflict(absl::StrCat("block ", VictimName(stage), " to ", NodeName(stage.order[1])), stage.length,
                        [&] { return stage.cluster.SetLinks(Victim(stage), {stage.order[1]}, kCut); });
 }
@@ -175,7 +175,7 @@ absl::Status DrawFaults(Stage& stage) {
 
 // The pauses let a task end that needs all nodes. Here, too, the last node is never the victim.
 absl::Status DrawFaultsForTasks(Stage& stage) {
-  constexpr Drill::Step kFaults[] = {KillOne, PauseOne, Isolate, Split, CutOneWay, Flap, FillDisk};
+  constexpr Drill::Step kFaults[] = {KillOne, PauseOne, Isolate, Split, BlockOneWay, Flap, FillDisk};
   for (const Micros end = stage.recorder.Now() + stage.length; stage.recorder.Now() < end;) {
     stage.length = Between(stage, seconds(1), seconds(4));
     HENGE_RETURN_IF_ERROR(kFaults[stage.random.Below(std::size(kFaults))](stage));
@@ -197,7 +197,7 @@ constexpr Drill kDrills[] = {
     {"isolate", "one node reaches no other", Isolate, Needs::kNodes, /*is_drawn=*/true},
     {"split", "the network splits into two halves", Split, Needs::kNodes, /*is_drawn=*/true},
     {"partial", "two nodes lose the link between them", PartPair, Needs::kNodes, /*is_drawn=*/true},
-    {"one-way", "one link fails in one direction", CutOneWay, Needs::kNodes, /*is_drawn=*/true},
+    {"one-way", "one link fails in one direction", BlockOneWay, Needs::kNodes, /*is_drawn=*/true},
     {"flapping", "one node loses its links again and again", Flap, Needs::kNodes, /*is_drawn=*/true},
     {"slow-link", "the links of one node take 200 ms each way", SlowDown, Needs::kProxies, /*is_drawn=*/true},
     {"full-disk", "the disk of one node is full", FillDisk, Needs::kPreload, /*is_drawn=*/true},
@@ -259,7 +259,7 @@ constexpr Drill kDrills[] = {
      .node_flag = "--sites-journal-size=1MiB"},
     {.name = "site-triangle",
      .description = "two of three sites lose the link between them (long)",
-     .strike = CutTriangle,
+     .strike = BlockTriangle,
      .needs = Needs::kLocal,
      .prepare = ShareProbeBuckets,
      .inspect = ReapAndCompareSites,

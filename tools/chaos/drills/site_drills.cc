@@ -34,12 +34,12 @@ constexpr std::chrono::seconds kSiteStepTimeMax{300};
 constexpr std::chrono::seconds kSiteAskTime{10};
 constexpr std::chrono::seconds kProbeTimeMax{30};
 constexpr std::chrono::milliseconds kProbeReadPause{5};
-constexpr std::chrono::milliseconds kJournalLookPause{200};
+constexpr std::chrono::milliseconds kJournalPollInterval{200};
 // The link fails so long before its site, so that there surely are writes to lose.
-constexpr std::chrono::milliseconds kCutBeforeLoss{500};
+constexpr std::chrono::milliseconds kPartitionBeforeLoss{500};
 // A journal entry holds the key, so long keys fill the journal soon.
 constexpr size_t kBallastKeyBytes = 2000;
-constexpr int kBallastKeysPerLook = 100;
+constexpr int kBallastKeysPerCheck = 100;
 
 std::vector<std::string> AddressesAt(const Stage& stage, int site) {
   return stage.cluster.ClientAddressesOf(stage.local().MembersOf(site));
@@ -49,7 +49,7 @@ absl::StatusOr<Client> ClientAt(const Stage& stage, int site) {
   return Client::Connect(absl::StrJoin(AddressesAt(stage, site), ","), {.tls = stage.cluster.tls()});
 }
 
-void CutSiteLink(const Stage& stage, int one, int other) {
+void BlockSiteLink(const Stage& stage, int one, int other) {
   stage.local().SetSiteLink(one, other, {.cut = true});
   stage.local().SetSiteLink(other, one, {.cut = true});
 }
@@ -115,7 +115,7 @@ absl::StatusOr<Micros> ForceHomes(const Stage& stage, int lost, int survivor) {
 }
 
 // A member that is down has no figures, and is left out.
-JournalPeak LookAtJournals(const Stage& stage, JournalPeak peak) {
+JournalPeak SampleJournals(const Stage& stage, JournalPeak peak) {
   for (const std::string& address : AddressesAt(stage, kEast)) {
     const absl::StatusOr<NodeStatus> status = FetchNodeStatus(address, {kSiteAskTime, stage.cluster.tls()});
     if (!status.ok()) continue;
@@ -130,12 +130,12 @@ absl::Status FillJournals(const Stage& stage) {
   HENGE_ASSIGN_OR_RETURN(Client client, ClientAt(stage, kEast));
   int written = 0;
   return AwaitCondition(kSiteStepTimeMax, [&]() -> std::string {
-    for (int i = 0; i < kBallastKeysPerLook; ++i) {
+    for (int i = 0; i < kBallastKeysPerCheck; ++i) {
       const std::string key = absl::StrCat(written++, std::string(kBallastKeyBytes, '.'));
       const WriteResult put = client.Put(key, "ballast", "", {.bucket = kVersionedProbes, .blind = true});
       if (!put.ok()) return put.status.ToString();
     }
-    return LookAtJournals(stage, {}).overflows > 0 ? "" : "no journal has overflowed";
+    return SampleJournals(stage, {}).overflows > 0 ? "" : "no journal has overflowed";
   });
 }
 
@@ -203,14 +203,14 @@ absl::Status MeasureSiteDelay(Stage& stage) {
 
 absl::Status SplitSites(Stage& stage) {
   return stage.Inflict("partition east | west", stage.length, [&] {
-    CutSiteLink(stage, kEast, kWest);
+    BlockSiteLink(stage, kEast, kWest);
     return absl::OkStatus();
   });
 }
 
-absl::Status CutTriangle(Stage& stage) {
+absl::Status BlockTriangle(Stage& stage) {
   return stage.Inflict("partition east | north", Micros(0), [&] {
-    CutSiteLink(stage, kEast, kNorth);
+    BlockSiteLink(stage, kEast, kNorth);
     ProbeSites(stage, {{{kEast, kWest}, {kNorth, kWest}}}, "west during the cut");
     return absl::OkStatus();
   });
@@ -220,8 +220,8 @@ absl::Status LoseHomeSite(Stage& stage) {
   std::this_thread::sleep_for(stage.length / 2);
   stage.announce("east loses its link, and then all its nodes");
   const Micros start = stage.recorder.Now();
-  CutSiteLink(stage, kEast, kWest);
-  std::this_thread::sleep_for(kCutBeforeLoss);
+  BlockSiteLink(stage, kEast, kWest);
+  std::this_thread::sleep_for(kPartitionBeforeLoss);
   HENGE_RETURN_IF_ERROR(stage.local().LoseSite(kEast));
   const Micros lost = stage.recorder.Now();
   HENGE_ASSIGN_OR_RETURN(const Micros recovery_point, ForceHomes(stage, kEast, kWest));
@@ -238,7 +238,7 @@ absl::Status OutlastJournal(Stage& stage) {
     StopEvent stop;
     auto watch = std::async(std::launch::async, [&] {
       JournalPeak peak;
-      while (!stop.WaitFor(kJournalLookPause)) peak = LookAtJournals(stage, peak);
+      while (!stop.WaitFor(kJournalPollInterval)) peak = SampleJournals(stage, peak);
       return peak;
     });
     absl::Status worked = WorkWithoutWest(stage);

@@ -10,7 +10,7 @@ absl::Status ShareProbeBuckets(Stage& stage);
 
 absl::Status MeasureSiteDelay(Stage& stage);
 absl::Status SplitSites(Stage& stage);
-absl::Status CutTriangle(Stage& stage);
+absl::Status BlockTriangle(Stage& stage);
 absl::Status LoseHomeSite(Stage& stage);
 absl::Status OutlastJournal(Stage& stage);
 

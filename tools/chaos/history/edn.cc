@@ -37,9 +37,9 @@ std::string EdnValue(const Operation& operation, bool answered) {
 std::string EdnFields(const Operation& operation, bool ends) {
   const Signature& names = *SignatureOf(operation);
   const bool empty_pop = operation.verb == Verb::kPop && operation.values.empty();
-  const char* const ending = operation.ending == Ending::kUnknown ? "info"
-                             : operation.ok() && !empty_pop       ? "ok"
-                                                                  : "fail";
+  const char* const ending = operation.ending == ResultKind::kUnknown ? "info"
+                             : operation.ok() && !empty_pop           ? "ok"
+                                                                      : "fail";
   std::string fields =
       absl::StrFormat(":type :%s, :f :%s, :value [%s %s], :model :%s", ends ? ending : "invoke", names.jepsen,
                       EdnText(operation.key), EdnValue(operation, ends && operation.ok()), NameOf(operation.model));
@@ -61,7 +61,7 @@ std::vector<int64_t> EdnProcesses(const History& history) {
   for (const Operation& operation : history.operations) {
     const auto [last, is_new] = last_of_client.try_emplace(operation.client, processes.size());
     const Operation& before = history.operations[last->second];
-    const bool goes_on = !is_new && before.ending != Ending::kUnknown && before.end < operation.start;
+    const bool goes_on = !is_new && before.ending != ResultKind::kUnknown && before.end < operation.start;
     processes.push_back(goes_on ? processes[last->second] : next++);
     last->second = processes.size() - 1;
   }

@@ -33,12 +33,12 @@ inline constexpr std::array<std::string_view, 12> kVerbNames = {"get",  "put", "
 
 // kDeclined: served, but without effect, as a compare-and-set that finds another value. kFailed: an error, and surely
 // no effect. kUnknown: it may take effect at any time after its start, or never.
-enum class Ending : uint8_t { kOk, kDeclined, kFailed, kUnknown };
-inline constexpr std::array<std::string_view, 4> kEndingNames = {"ok", "declined", "failed", "unknown"};
+enum class ResultKind : uint8_t { kOk, kDeclined, kFailed, kUnknown };
+inline constexpr std::array<std::string_view, 4> kResultKindNames = {"ok", "declined", "failed", "unknown"};
 
 inline std::string NameOf(Model model) { return std::string(kModelNames[static_cast<size_t>(model)]); }
 inline std::string NameOf(Verb verb) { return std::string(kVerbNames[static_cast<size_t>(verb)]); }
-inline std::string NameOf(Ending ending) { return std::string(kEndingNames[static_cast<size_t>(ending)]); }
+inline std::string NameOf(ResultKind ending) { return std::string(kResultKindNames[static_cast<size_t>(ending)]); }
 
 struct Operation {
   int64_t client = 0;
@@ -46,7 +46,7 @@ struct Operation {
   Micros end{0};
   Model model = Model::kValues;
   Verb verb = Verb::kGet;
-  Ending ending = Ending::kOk;
+  ResultKind ending = ResultKind::kOk;
   bool is_final = false;  // a read of a cluster at rest
   bool retried = false;   // so a put may have made two versions (P8)
   bool shipped = false;   // another site has confirmed all writes that were acknowledged by `end`
@@ -58,9 +58,9 @@ struct Operation {
   std::string note;                 // for people: the node, the error
   uint64_t line = 0;                // of the file
 
-  bool ok() const { return ending == Ending::kOk; }
-  bool served() const { return ok() || ending == Ending::kDeclined; }
-  bool may_apply() const { return ok() || ending == Ending::kUnknown; }
+  bool ok() const { return ending == ResultKind::kOk; }
+  bool served() const { return ok() || ending == ResultKind::kDeclined; }
+  bool may_apply() const { return ok() || ending == ResultKind::kUnknown; }
   bool reads() const { return verb == Verb::kGet || verb == Verb::kSee; }
   bool shows_values() const { return (reads() || verb == Verb::kPop) && model != Model::kCounter; }
 };

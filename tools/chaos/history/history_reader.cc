@@ -133,7 +133,7 @@ Operation TakeOperation(LineFields& fields) {
                       .end = fields.Time("end"),
                       .model = static_cast<Model>(fields.Choice("model", kModelNames)),
                       .verb = static_cast<Verb>(fields.Choice("op", kVerbNames)),
-                      .ending = static_cast<Ending>(fields.Choice("outcome", kEndingNames)),
+                      .ending = static_cast<ResultKind>(fields.Choice("outcome", kResultKindNames)),
                       .key = fields.Text("key"),
                       .note = fields.OptionalText("note")};
   operation.is_final = operation.reads() && fields.Has("final") && fields.Flag("final");

@@ -58,7 +58,7 @@ timespec ForKernel(timespec deadline) {
 }
 
 // The log is on another disk, as it were.
-bool HasNoRoom(int file) {
+bool IsDiskFull(int file) {
   struct stat about {};
   const bool full =
       faults->disk_is_full != 0 && file > STDERR_FILENO && fstat(file, &about) == 0 && S_ISREG(about.st_mode);
@@ -109,11 +109,11 @@ int statvfs(const char* path, struct statvfs* disk) noexcept {
 }
 
 ssize_t write(int file, const void* bytes, size_t size) {
-  return HasNoRoom(file) ? -1 : Original<write>(__func__)(file, bytes, size);
+  return IsDiskFull(file) ? -1 : Original<write>(__func__)(file, bytes, size);
 }
 
 ssize_t pwrite(int file, const void* bytes, size_t size, off_t offset) {
-  return HasNoRoom(file) ? -1 : Original<pwrite>(__func__)(file, bytes, size, offset);
+  return IsDiskFull(file) ? -1 : Original<pwrite>(__func__)(file, bytes, size, offset);
 }
 
 }  // extern "C"

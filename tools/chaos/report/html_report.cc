@@ -133,8 +133,8 @@ std::string Conclusion(const History& history, const Verdict& verdict) {
                                  : "No violation was found, but a check is undecided";
   return absl::StrFormat("%s: %d operations, of which %d failed and %d had an unknown outcome.", result,
                          history.operations.size(),
-                         std::ranges::count(history.operations, Ending::kFailed, &Operation::ending),
-                         std::ranges::count(history.operations, Ending::kUnknown, &Operation::ending));
+                         std::ranges::count(history.operations, ResultKind::kFailed, &Operation::ending),
+                         std::ranges::count(history.operations, ResultKind::kUnknown, &Operation::ending));
 }
 
 std::string HtmlReport(const History& history, const Verdict& verdict) {

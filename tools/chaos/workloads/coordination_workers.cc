@@ -75,9 +75,9 @@ class LockWorker final : public Worker {
     const absl::StatusOr<Lock> lock =
         Lock::Acquire(session_.sdk(), grant.key, {.bucket = session_.call().bucket, .ttl = kLockTtl, .wait = kLockTtl});
     session_.End(grant,
-                 lock.ok()                        ? Ending::kOk
-                 : absl::IsAborted(lock.status()) ? Ending::kDeclined
-                                                  : Ending::kFailed,
+                 lock.ok()                        ? ResultKind::kOk
+                 : absl::IsAborted(lock.status()) ? ResultKind::kDeclined
+                                                  : ResultKind::kFailed,
                  lock.status());
     if (!lock.ok()) return;
     grant.number = static_cast<int64_t>(lock->token());
@@ -145,7 +145,7 @@ class WatchWorker final : public Worker {
   Operation Look(const std::string& key) const {
     Operation view = session_.Begin(Verb::kSee, key);
     if (const std::optional<std::string> value = copy_->Get(key); value.has_value()) view.values = {*value};
-    session_.End(view, Ending::kOk);
+    session_.End(view, ResultKind::kOk);
     return view;
   }
 

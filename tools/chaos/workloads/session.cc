@@ -22,7 +22,9 @@ constexpr int kDetoursMax = 3;  // for one command
 constexpr std::string_view kRefusals[] = {
     "ERR the command had no effect", "CLUSTERDOWN", "LOADING", "TRYAGAIN", "READONLY", "NOREPLICAS", "MASTERDOWN"};
 
-Ending EndingOf(Outcome outcome) { return outcome == Outcome::kNotApplied ? Ending::kFailed : Ending::kUnknown; }
+ResultKind ResultKindOf(Outcome outcome) {
+  return outcome == Outcome::kNotApplied ? ResultKind::kFailed : ResultKind::kUnknown;
+}
 
 // For the replies of both protocols.
 template <class Reply>
@@ -31,7 +33,7 @@ int64_t TakeReply(const Reply& reply, Operation& operation) {
     if (!reply.text.empty()) operation.values.push_back(reply.text);
     for (const Reply& element : reply.elements) operation.values.push_back(element.text);
   } else if (operation.model != Model::kCounter && reply.integer == 0 && reply.text.empty()) {
-    operation.ending = Ending::kDeclined;
+    operation.ending = ResultKind::kDeclined;
   }
   int64_t number = 0;
   return absl::SimpleAtoi(reply.text, &number) ? number : reply.integer;
@@ -55,9 +57,9 @@ Operation Session::Begin(Verb verb, std::string key, std::string value) const {
           .note = options_.note};
 }
 
-void Session::End(Operation& operation, Ending ending, const absl::Status& status) const {
+void Session::End(Operation& operation, ResultKind ending, const absl::Status& status) const {
   operation.end = Now();
-  operation.ending = operation.reads() && ending == Ending::kUnknown ? Ending::kFailed : ending;
+  operation.ending = operation.reads() && ending == ResultKind::kUnknown ? ResultKind::kFailed : ending;
   if (!operation.served()) absl::StrAppend(&operation.note, ": ", status.message());
 }
 
@@ -66,7 +68,11 @@ void Session::End(Operation& operation, const WriteResult& result) const {
                             ? absl::IsAborted(result.status) && result.outcome == Outcome::kNotApplied
                         : operation.verb == Verb::kTouch ? absl::IsNotFound(result.status)
                                                          : false;
-  End(operation, result.ok() ? Ending::kOk : declined ? Ending::kDeclined : EndingOf(result.outcome), result.status);
+  End(operation,
+      result.ok() ? ResultKind::kOk
+      : declined  ? ResultKind::kDeclined
+                  : ResultKindOf(result.outcome),
+      result.status);
   operation.retried = result.facts.attempts > 1;
 }
 
@@ -95,7 +101,7 @@ Operation Session::Get(const std::string& key, std::string* context) {
   if (!speaks_grpc()) return Run(Verb::kGet, {"GET", key});
   Operation get = Begin(Verb::kGet, key);
   absl::StatusOr<ReadResult> read = sdk().Get(key, call());
-  End(get, read.ok() ? Ending::kOk : Ending::kFailed, read.status());
+  End(get, read.ok() ? ResultKind::kOk : ResultKind::kFailed, read.status());
   if (read.ok()) get.values = std::move(read->values);
   if (read.ok() && context != nullptr) *context = std::move(read->context);
   Record(get);
@@ -108,7 +114,7 @@ int64_t Session::Send(Operation& operation, const std::vector<std::string>& comm
 
 int64_t Session::SendByGrpc(Operation& operation, const std::vector<std::string>& command) {
   const RedisResult result = Redis(sdk(), {.bucket = options_.bucket}).Execute(command);
-  End(operation, result.ok() ? Ending::kOk : EndingOf(result.outcome), result.status);
+  End(operation, result.ok() ? ResultKind::kOk : ResultKindOf(result.outcome), result.status);
   return result.ok() ? TakeReply(result.value(), operation) : 0;
 }
 
@@ -134,17 +140,17 @@ int64_t Session::SendByResp(Operation& operation, const std::vector<std::string>
     const absl::Status connected = Connect();
     detours_ += connected.ok() ? 0 : 1;
     if (connected.ok() || attempt < kDetoursMax) continue;
-    End(operation, Ending::kFailed, connected);
+    End(operation, ResultKind::kFailed, connected);
     return 0;
   }
   const absl::StatusOr<RespValue> reply = connection_->Call(command, kRespReplyTime);
   if (reply.ok() && reply->kind != RespValue::Kind::kError) {
-    End(operation, Ending::kOk);
+    End(operation, ResultKind::kOk);
     return TakeReply(*reply, operation);
   }
   const bool refused =
       reply.ok() && std::ranges::any_of(kRefusals, [&reply](auto text) { return reply->text.starts_with(text); });
-  End(operation, refused ? Ending::kFailed : Ending::kUnknown,
+  End(operation, refused ? ResultKind::kFailed : ResultKind::kUnknown,
       reply.ok() ? absl::UnavailableError(reply->text) : reply.status());
   connection_.reset();  // a client of Sentinel has to ask for the primary again
   return 0;

@@ -46,7 +46,7 @@ class Session {
   // declines a write, unless it is to a counter or a pop.
   int64_t Send(Operation& operation, const std::vector<std::string>& command);
   void End(Operation& operation, const WriteResult& result) const;
-  void End(Operation& operation, Ending ending, const absl::Status& status = absl::OkStatus()) const;
+  void End(Operation& operation, ResultKind ending, const absl::Status& status = absl::OkStatus()) const;
   void Record(const Operation& operation);
 
   // Whole operations, which are recorded.

@@ -23,7 +23,7 @@
 namespace henge::cli {
 namespace {
 
-constexpr std::chrono::milliseconds kConversionLookPause{200};
+constexpr std::chrono::milliseconds kConversionPollInterval{200};
 // Without a terminal, the progress is a line so often.
 constexpr double kConversionLineSeconds = 5;
 // The cluster goes on without this command, so it gives up once no node has answered for so long.
@@ -129,7 +129,7 @@ ExitCode AwaitConversion(Context& context, const ConvertFlags& flags, Conversion
       context.Say(ConversionLine(view));
       line_due = progress.seconds() + kConversionLineSeconds;
     }
-    std::this_thread::sleep_for(kConversionLookPause);
+    std::this_thread::sleep_for(kConversionPollInterval);
     // It names no goal, because "auto" may mean another number at the next node.
     absl::StatusOr<ConversionView> next =
         ConvertBucket(context.flags().endpoints, flags.name, ConversionAction::kLook, context.ForAdmin());

@@ -9,7 +9,7 @@
 
 namespace henge::cli {
 
-void LostMajorities::Look() {
+void LostMajorities::Poll() {
   if (ring_.has_value()) return;
   absl::StatusOr<Ring> ring = FetchRing(context_);
   if (!ring.ok()) return;

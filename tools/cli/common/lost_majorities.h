@@ -17,8 +17,8 @@ class LostMajorities {
   explicit LostMajorities(Context& context) : context_(context) {}
 
   // Call this after a command has timed out. The first call asks which members answer.
-  void Look();
-  // Returns whether at most half of the key's owners have answered. False before the first Look().
+  void Poll();
+  // Returns whether at most half of the key's owners have answered. False before the first Poll().
   bool Has(const std::string& key) const;
 
  private:

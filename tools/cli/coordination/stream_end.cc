@@ -9,7 +9,7 @@ namespace henge::cli {
 namespace {
 
 // A watch may print nothing for days, so no failed write would show that `head` has ended.
-constexpr std::chrono::milliseconds kReaderLookInterval{200};
+constexpr std::chrono::milliseconds kReaderPollInterval{200};
 constexpr std::chrono::seconds kBreakTellInterval{10};
 
 }  // namespace
@@ -38,7 +38,7 @@ void StreamEnd::End(absl::Status status) {
 absl::Status StreamEnd::Await() {
   std::unique_lock lock(mutex_);
   const std::function<bool()>& has_no_reader = context_.terminal().out_has_no_reader;
-  while (!ended_.wait_for(lock, kReaderLookInterval, [this] { return status_.has_value(); })) {
+  while (!ended_.wait_for(lock, kReaderPollInterval, [this] { return status_.has_value(); })) {
     if (has_no_reader != nullptr && has_no_reader()) break;
   }
   return status_.value_or(absl::OkStatus());

@@ -6,7 +6,7 @@
 
 namespace henge::cli {
 
-absl::Status PartCutter::Add(Section section, MemberRow row) {
+absl::Status PartSplitter::Add(Section section, MemberRow row) {
   size_t bytes = 0;
   for (const std::string& word : row) bytes += word.size() + 1;
   // An import names the key in a command for each row of a stream.
@@ -23,7 +23,7 @@ absl::Status PartCutter::Add(Section section, MemberRow row) {
   return absl::OkStatus();
 }
 
-absl::Status PartCutter::AddPiece(std::string_view bytes) {
+absl::Status PartSplitter::AddPiece(std::string_view bytes) {
   const size_t offset = std::exchange(offset_, offset_ + bytes.size());
   if (bytes.size() == kStringPieceBytes && bytes.find_first_not_of('\0') == std::string_view::npos) {
     ends_with_zeros_ = true;
@@ -34,14 +34,14 @@ absl::Status PartCutter::AddPiece(std::string_view bytes) {
   return Add(kStringPieces, {std::to_string(offset), std::string(bytes)});
 }
 
-absl::StatusOr<bool> PartCutter::End() {
+absl::StatusOr<bool> PartSplitter::End() {
   if (ends_with_zeros_) HENGE_RETURN_IF_ERROR(Add(kStringPieces, {std::to_string(offset_ - 1), std::string(1, '\0')}));
   if (rows_ > 0) HENGE_RETURN_IF_ERROR(sink_(std::move(part_)));
   return rows_ > 0;
 }
 
-absl::Status CutString(const std::string& key, std::string_view text, const PartSink& sink) {
-  PartCutter cutter(key, "string", sink);
+absl::Status SplitString(const std::string& key, std::string_view text, const PartSink& sink) {
+  PartSplitter cutter(key, "string", sink);
   for (size_t at = 0; at < text.size(); at += kStringPieceBytes) {
     HENGE_RETURN_IF_ERROR(cutter.AddPiece(text.substr(at, kStringPieceBytes)));
   }

@@ -18,10 +18,10 @@ inline constexpr size_t kStringPieceBytes = size_t{256} << 10;
 
 using PartSink = std::function<absl::Status(CollectionPart)>;
 
-class PartCutter {
+class PartSplitter {
  public:
   // `sink` outlives it.
-  PartCutter(const std::string& key, const std::string& type, const PartSink& sink)
+  PartSplitter(const std::string& key, const std::string& type, const PartSink& sink)
       : key_bytes_(key.size()), sink_(sink), part_{.type = type} {}
 
   const std::string& type() const { return part_.type; }
@@ -43,6 +43,6 @@ class PartCutter {
 };
 
 // For a string that is too long for a line of its own.
-absl::Status CutString(const std::string& key, std::string_view text, const PartSink& sink);
+absl::Status SplitString(const std::string& key, std::string_view text, const PartSink& sink);
 
 }  // namespace henge::cli

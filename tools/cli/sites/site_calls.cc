@@ -15,7 +15,7 @@
 namespace henge::cli {
 namespace {
 
-constexpr std::chrono::milliseconds kSiteLookPause{200};
+constexpr std::chrono::milliseconds kSitePollInterval{200};
 // Where no line can be redrawn, a wait says so often what it waits for.
 constexpr std::chrono::seconds kSiteLinePause{5};
 // A change travels with the next heartbeat, and the answer to another one confirms it.
@@ -89,7 +89,7 @@ absl::StatusOr<SitesView> AwaitSites(Context& context, const SitesCondition& mis
   const auto begun = std::chrono::steady_clock::now();
   auto next_line = begun + kSiteLinePause;
   Progress progress(context.terminal(), /*wanted=*/true);
-  for (;; std::this_thread::sleep_for(kSiteLookPause)) {
+  for (;; std::this_thread::sleep_for(kSitePollInterval)) {
     absl::StatusOr<SitesView> view = OrderOwnSite(context, {});
     // A node may restart during a long wait.
     const bool passes = absl::IsUnavailable(view.status()) || absl::IsDeadlineExceeded(view.status());
@@ -124,7 +124,7 @@ std::vector<std::string> AwaitSameMap(Context& context) {
       unaware.push_back(site.name);
       waits |= site.connected && std::chrono::steady_clock::now() < limit;
     }
-    if (waits) std::this_thread::sleep_for(kSiteLookPause);
+    if (waits) std::this_thread::sleep_for(kSitePollInterval);
   }
   if (!unaware.empty()) {
     context.Say(absl::StrCat("not heard of it yet: ", Escape(absl::StrJoin(unaware, ", ")),

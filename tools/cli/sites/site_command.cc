@@ -78,7 +78,7 @@ absl::StatusOr<std::string> WhatSitesLack(const SitesView& view, const std::stri
 }
 
 // The first look of a command that works on links. An error if there is none, since success would prove nothing.
-absl::StatusOr<SitesView> LookAtLinks(Context& context, const std::string& name) {
+absl::StatusOr<SitesView> FetchLinks(Context& context, const std::string& name) {
   HENGE_ASSIGN_OR_RETURN(SitesView view, LookAtOwnSite(context));
   HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
   if (sites.empty()) return absl::FailedPreconditionError("there is no other site: 'henge site add' joins one");
@@ -86,7 +86,7 @@ absl::StatusOr<SitesView> LookAtLinks(Context& context, const std::string& name)
 }
 
 ExitCode WaitForSites(Context& context, const SiteFlags& flags) {
-  const absl::StatusOr<SitesView> first = LookAtLinks(context, flags.name);
+  const absl::StatusOr<SitesView> first = FetchLinks(context, flags.name);
   if (!first.ok()) return context.Fail(first.status());
   const absl::StatusOr<SitesView> last =
       AwaitSites(context, [&](const SitesView& view) { return WhatSitesLack(view, flags.name, first->now_ms); });
@@ -124,7 +124,7 @@ absl::StatusOr<std::string> WhatCheckLacks(const SitesView& view, const std::str
 }
 
 ExitCode VerifySites(Context& context, const SiteFlags& flags) {
-  const absl::StatusOr<SitesView> first = LookAtLinks(context, flags.name);
+  const absl::StatusOr<SitesView> first = FetchLinks(context, flags.name);
   if (!first.ok()) return context.Fail(first.status());
   const absl::StatusOr<SitesView> begun =
       OrderOwnSite(context, {.action = SitesOrder::Action::kVerify, .site = flags.name});

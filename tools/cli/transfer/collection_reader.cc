@@ -64,16 +64,16 @@ absl::Status StrangeReply() { return absl::FailedPreconditionError("the server's
 // Turns replies into rows.
 class PartBuilder {
  public:
-  PartBuilder(const std::string& key, const std::string& type, const PartSink& sink) : cutter_(key, type, sink) {}
+  PartBuilder(const std::string& key, const std::string& type, const PartSink& sink) : splitter_(key, type, sink) {}
 
   absl::Status Add(Section section, MemberRow row) {
     if (!NormalizeRow(section, &row).ok()) return StrangeReply();
-    return cutter_.Add(section, std::move(row));
+    return splitter_.Add(section, std::move(row));
   }
 
   // Of any type but a stream. RESP3 has a member and its score in a list of their own.
   absl::Status AddMembers(std::span<RedisValue> words) {
-    const SectionForm* form = std::ranges::find(kSectionForms, cutter_.type(), &SectionForm::type);
+    const SectionForm* form = std::ranges::find(kSectionForms, splitter_.type(), &SectionForm::type);
     MemberRow row;
     for (RedisValue& word : words) {
       if (word.elements.empty()) row.push_back(std::move(word.text));
@@ -84,7 +84,7 @@ class PartBuilder {
     return row.empty() ? absl::OkStatus() : StrangeReply();
   }
 
-  absl::Status AddPiece(std::string_view bytes) { return cutter_.AddPiece(bytes); }
+  absl::Status AddPiece(std::string_view bytes) { return splitter_.AddPiece(bytes); }
 
   // Leaves their ids in `entries`.
   absl::Status AddEntries(std::span<RedisValue> entries) {
@@ -118,10 +118,10 @@ class PartBuilder {
   }
 
   // False if there was no row.
-  absl::StatusOr<bool> End() { return cutter_.End(); }
+  absl::StatusOr<bool> End() { return splitter_.End(); }
 
  private:
-  PartCutter cutter_;
+  PartSplitter splitter_;
   uint64_t entries_ = 0;  // of all parts
 };
 

@@ -65,7 +65,7 @@ void OmittedMembers::ReadAhead(std::span<const ScanItem> items) {
     batch.commands.push_back({"WATCH", key});
   }
   RedisResult result = redis_.ExecuteBatch(std::move(batch));
-  if (HasTimedOut(result.status)) lost_.Look();
+  if (HasTimedOut(result.status)) lost_.Poll();
   ahead_.resize(reads.size());
   for (size_t i = 0; result.ok() && i < reads.size(); ++i) {
     const std::span<RedisValue> replies = std::span(result.values).subspan(i * kCommandsOfKeyAhead);
@@ -82,7 +82,7 @@ absl::StatusOr<OmittedMembers::Glance> OmittedMembers::GlanceAt(const std::strin
     if (seen.ok()) return Glance{{key, seen.values[1].text}, seen.values[0].integer, ExportedExpiry(seen.values[2])};
     if (!HasTimedOut(seen.status)) return seen.status;
     if (timeouts == kTimeoutsOfLoadMax) return absl::FailedPreconditionError(seen.status.message());
-    lost_.Look();
+    lost_.Poll();
   }
 }
 

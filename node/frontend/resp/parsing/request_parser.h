@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/model/messages/command_message.h"
-#include "node/frontend/resp/parsing/command_room.h"
+#include "node/frontend/resp/parsing/command_budget.h"
 
 namespace henge {
 
@@ -38,16 +38,16 @@ class RequestParser {
   };
 
   // `room` outlives it. Without one, a command may have kLongJobBytesMax.
-  explicit RequestParser(CommandRoom* room = nullptr)
+  explicit RequestParser(CommandBudget* room = nullptr)
       : command_bytes_max_(room == nullptr ? kLongJobBytesMax : room->command_bytes_max()),
         begun_(room),
         parsed_(room) {}
 
   // All commands that Next() has given have ended.
-  void ReleaseRoom() { parsed_.Release(); }
+  void ReleaseBudget() { parsed_.Release(); }
   // A command that has not grown since the last call leaves its room to others, until more of it comes. The port's
   // bound on input still covers its bytes.
-  void ReleaseRoomIfStalled() {
+  void ReleaseBudgetIfStalled() {
     if (std::exchange(words_bytes_seen_, words_bytes_) == words_bytes_) begun_.Release();
   }
   void Append(std::string_view bytes);
@@ -75,15 +75,15 @@ class RequestParser {
   std::optional<std::string_view> TakeLine(std::string_view if_too_long);
 
   const size_t command_bytes_max_;
-  CommandRoom::Share begun_;
-  CommandRoom::Share parsed_;
+  CommandBudget::Share begun_;
+  CommandBudget::Share parsed_;
   std::string buffer_;
   size_t at_ = 0;
   size_t searched_ = 0;  // bytes from at_ on that hold no line end
   // Of the command that has begun:
   CommandWords words_;
   size_t words_bytes_ = 0;
-  size_t words_bytes_seen_ = 0;  // by ReleaseRoomIfStalled
+  size_t words_bytes_seen_ = 0;  // by ReleaseBudgetIfStalled
   int64_t words_left_ = 0;
   std::optional<size_t> bulk_left_;
   std::optional<Result> skips_;  // why

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/model/ring/slot.h"
-#include "sites/model/flush_tally.h"
+#include "sites/model/barrier_tally.h"
 #include "sites/model/journal_notes.h"
 
 namespace henge::journal_test {
@@ -115,7 +115,7 @@ TEST(FlushTallyTest, S14AllMembersButOneLessThanWMustFlush) {
     members.push_back({name, std::string(name) + ":1", std::string(name) + ":2", "", 100});
   }
   ClusterState state = *MakeInitialState("token", 3, members);
-  FlushTally tally(state, /*by_all=*/false);
+  BarrierTally tally(state, /*by_all=*/false);
   tally.Exclude(MemberId(1));
   tally.NoteFlushed(MemberId(2));
   tally.NoteFlushed(MemberId(3));
@@ -128,7 +128,7 @@ TEST(FlushTallyTest, S14AllMembersButOneLessThanWMustFlush) {
   ClusterState growing = state;
   growing.owners.back().resize(1);
   for (const ClusterState* const thin : {&bereft, &growing}) {
-    FlushTally of_thin(*thin, /*by_all=*/false);
+    BarrierTally of_thin(*thin, /*by_all=*/false);
     of_thin.Exclude(MemberId(1));
     EXPECT_TRUE(of_thin.IsHopeless());
   }
@@ -136,7 +136,7 @@ TEST(FlushTallyTest, S14AllMembersButOneLessThanWMustFlush) {
   state.buckets[0].share = ShareId(1);
   state.buckets[0].role = SiteRole::kHome;
   state.buckets[0].write_quorum = 1;
-  FlushTally of_single_copies(state, /*by_all=*/false);
+  BarrierTally of_single_copies(state, /*by_all=*/false);
   of_single_copies.Exclude(MemberId(1));
   EXPECT_TRUE(of_single_copies.IsHopeless());
 }

@@ -26,12 +26,12 @@ class RdbKey {
     if (!refusal_.ok()) return;
     if (section == RdbSection::kString) {
       if (row[0].size() > kValueBytesMax) {
-        refusal_ = CutString(key_, row[0], count_);
+        refusal_ = SplitString(key_, row[0], count_);
       } else {
         lines_ = 1;
       }
       if (row[0].size() > kTypedValueBytesMax) {
-        refusal_.Update(CutString(key_, row[0], keep_));
+        refusal_.Update(SplitString(key_, row[0], keep_));
       } else {
         text_ = std::move(row[0]);
       }
@@ -40,19 +40,19 @@ class RdbKey {
     if (section == RdbSection::kConsumer) row.resize(2);
     if (section == RdbSection::kEntry) entries_.push_back(RdbStreamId::Parse(row[0]));
     const auto own = static_cast<Section>(section);
-    if (!cutter_.has_value()) cutter_.emplace(key_, std::string(kSectionForms[own].type), keep_);
+    if (!splitter_.has_value()) splitter_.emplace(key_, std::string(kSectionForms[own].type), keep_);
     if (IsLeftOut(section, row)) {
       refusal_ = counter_.Add(own, std::move(row));
       return;
     }
     refusal_ = NormalizeRow(own, &row);
     if (refusal_.ok()) refusal_ = counter_.Add(own, row);
-    if (refusal_.ok()) refusal_ = cutter_->Add(own, std::move(row));
+    if (refusal_.ok()) refusal_ = splitter_->Add(own, std::move(row));
   }
 
   // Why it can't be imported.
   absl::Status End() {
-    if (refusal_.ok() && cutter_.has_value()) refusal_ = cutter_->End().status();
+    if (refusal_.ok() && splitter_.has_value()) refusal_ = splitter_->End().status();
     if (refusal_.ok()) refusal_ = counter_.End().status();
     return refusal_;
   }
@@ -89,13 +89,13 @@ class RdbKey {
   std::vector<RdbStreamId> entries_;  // ascending
   PartSpool parts_;
   const PartSink keep_ = parts_.sink();
-  std::optional<PartCutter> cutter_;
+  std::optional<PartSplitter> splitter_;
   uint64_t lines_ = 0;
   const PartSink count_ = [this](const CollectionPart& /*part*/) {
     ++lines_;
     return absl::OkStatus();
   };
-  PartCutter counter_{key_, /*type=*/"", count_};
+  PartSplitter counter_{key_, /*type=*/"", count_};
   absl::Status refusal_;
 };
 

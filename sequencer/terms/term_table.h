@@ -14,7 +14,7 @@
 
 namespace henge {
 
-class TermBook {
+class TermTable {
  public:
   struct Held {
     Term term;
@@ -22,7 +22,7 @@ class TermBook {
     uint64_t last_ballot = 0;  // that was given out (T23)
   };
 
-  explicit TermBook(SequencerCore& core) : core_(core) {}
+  explicit TermTable(SequencerCore& core) : core_(core) {}
 
   // Null if this node holds no term, as far as it knows. Valid until the next wait.
   Held* Of(PartitionId partition);

@@ -1,4 +1,4 @@
-#include "sequencer/entries/slot_reads.h"
+#include "sequencer/entries/window_reads.h"
 
 #include <chrono>
 #include <utility>
@@ -9,15 +9,15 @@
 namespace henge {
 namespace {
 
-using SlotAnswer = Completion<absl::StatusOr<PeerReply>>;
+using WindowAnswer = Completion<absl::StatusOr<PeerReply>>;
 
 // The first read of an entry may be lost, and the last one has time for the largest entry on a slow link.
 constexpr Duration kFirstFetchTimeout = std::chrono::milliseconds(250);
 constexpr Duration kLastFetchTimeout = std::chrono::seconds(16);
 constexpr int kFetchTimeoutGrowth = 4;
 
-SlotAnswer AskHolder(SequencerCore* core, MemberId holder, PeerRequest request, Duration timeout) {
-  SlotAnswer answer;
+WindowAnswer AskHolder(SequencerCore* core, MemberId holder, PeerRequest request, Duration timeout) {
+  WindowAnswer answer;
   auto answered = [answer](absl::StatusOr<PeerReply> reply) mutable { answer.Set(std::move(reply)); };
   const MonotonicTime deadline = core->env.clock.Now() + timeout;
   if (holder == core->self) {
@@ -28,7 +28,7 @@ SlotAnswer AskHolder(SequencerCore* core, MemberId holder, PeerRequest request, 
   return answer;
 }
 
-SlotAnswer AskForRecord(SequencerCore* core, MemberId holder, const RecordKey& key, Duration timeout) {
+WindowAnswer AskForRecord(SequencerCore* core, MemberId holder, const RecordKey& key, Duration timeout) {
   ReadRequest read{.key = key,
                    .epoch = core->ring->Epoch(key.partition),
                    .for_exchange = true,
@@ -40,7 +40,7 @@ SlotAnswer AskForRecord(SequencerCore* core, MemberId holder, const RecordKey& k
 
 Task<absl::StatusOr<Entry>> FetchEntry(SequencerCore* core, MemberId holder, PartitionId partition, size_t slot) {
   for (Duration timeout = kFirstFetchTimeout;; timeout *= kFetchTimeoutGrowth) {
-    const SlotAnswer asking = AskForRecord(core, holder, SlotKey(partition, slot), timeout);
+    const WindowAnswer asking = AskForRecord(core, holder, EntryRecordKey(partition, slot), timeout);
     const absl::StatusOr<PeerReply> answer = co_await asking;
     if (answer.ok()) co_return Entry::FromRecord(std::get<ReadReply>(*answer).object);
     if (!absl::IsDeadlineExceeded(answer.status()) || timeout >= kLastFetchTimeout) co_return answer.status();
@@ -48,24 +48,24 @@ Task<absl::StatusOr<Entry>> FetchEntry(SequencerCore* core, MemberId holder, Par
   }
 }
 
-Task<void> RepairSlots(SequencerCore* core, PartitionId partition) {
-  std::vector<std::pair<size_t, SlotAnswer>> asked;
+Task<void> RepairWindow(SequencerCore* core, PartitionId partition) {
+  std::vector<std::pair<size_t, WindowAnswer>> asked;
   for (const MemberId holder : HoldersOf(*core->ring, partition)) {
     if (holder == core->self || core->reach.IsSilent(holder, PeerReach::kSilence, core->env.clock.Now())) continue;
-    for (size_t slot = 0; slot < kEntrySlots; ++slot) {
-      asked.emplace_back(slot, AskForRecord(core, holder, SlotKey(partition, slot), kFirstFetchTimeout));
+    for (size_t slot = 0; slot < kEntryWindowSize; ++slot) {
+      asked.emplace_back(slot, AskForRecord(core, holder, EntryRecordKey(partition, slot), kFirstFetchTimeout));
     }
   }
   for (const auto& [slot, asking] : asked) {
     absl::StatusOr<PeerReply> answer = co_await asking;
     if (!answer.ok() || !std::get<ReadReply>(*answer).found) continue;
     ReadReply& read = std::get<ReadReply>(*answer);
-    MergeRequest merge{.key = SlotKey(partition, slot),
+    MergeRequest merge{.key = EntryRecordKey(partition, slot),
                        .epoch = core->ring->Epoch(partition),
                        .object = std::move(read.object),
                        .cause = MergeCause::kTerm,
                        .era = read.era};
-    const SlotAnswer merging = AskHolder(core, core->self, std::move(merge), kLastFetchTimeout);
+    const WindowAnswer merging = AskHolder(core, core->self, std::move(merge), kLastFetchTimeout);
     const absl::StatusOr<PeerReply> merged = co_await merging;
     if (!merged.ok()) co_return;
   }

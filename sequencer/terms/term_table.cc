@@ -1,4 +1,4 @@
-#include "sequencer/terms/term_book.h"
+#include "sequencer/terms/term_table.h"
 
 #include <algorithm>
 #include <utility>
@@ -23,7 +23,7 @@ constexpr int kElectionBackoffDoublingsMax = 4;
 
 }  // namespace
 
-TermBook::Held* TermBook::Of(PartitionId partition) {
+TermTable::Held* TermTable::Of(PartitionId partition) {
   Partition* const known = partitions_.Find(partition);
   if (known == nullptr || known->held.term == Term()) return nullptr;
   Held& held = known->held;
@@ -37,7 +37,7 @@ TermBook::Held* TermBook::Of(PartitionId partition) {
   return nullptr;
 }
 
-void TermBook::End(PartitionId partition, Term term, Term seen) {
+void TermTable::End(PartitionId partition, Term term, Term seen) {
   Partition& known = partitions_[partition];
   known.seen = std::max(known.seen, seen);
   if (known.held.term != term) return;
@@ -45,13 +45,13 @@ void TermBook::End(PartitionId partition, Term term, Term seen) {
   known.held = {};
 }
 
-void TermBook::NoteLoss(Partition& known, Term by) {
+void TermTable::NoteLoss(Partition& known, Term by) {
   ++core_.metrics.terms_lost;
   const bool is_contested = by > known.held.term && core_.env.clock.Now() - known.won_at < kContestedTermTime;
   known.contested = is_contested ? known.contested + 1 : 0;
 }
 
-absl::Status TermBook::CheckMayStand(PartitionId partition) const {
+absl::Status TermTable::CheckMayStand(PartitionId partition) const {
   const bool owns = core_.ring->IsOwner(partition, core_.self);
   if (owns && core_.voter.IsWhole(partition)) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(
@@ -60,7 +60,7 @@ absl::Status TermBook::CheckMayStand(PartitionId partition) const {
       partition.value()));
 }
 
-Completion<absl::Status> TermBook::Stand(PartitionId partition) {
+Completion<absl::Status> TermTable::Stand(PartitionId partition) {
   Completion<absl::Status> ended;
   std::vector<Completion<absl::Status>>& waiting = partitions_[partition].waiting;
   waiting.push_back(ended);
@@ -68,7 +68,7 @@ Completion<absl::Status> TermBook::Stand(PartitionId partition) {
   return ended;
 }
 
-Task<void> TermBook::Elect(PartitionId partition) {
+Task<void> TermTable::Elect(PartitionId partition) {
   const Partition& known = partitions_[partition];
   if (known.contested > 1 && core_.env.clock.Now() - known.won_at < 2 * kContestedTermTime) {
     const Duration most = BackoffAfter(known.contested - 2, kFirstElectionBackoff, kElectionBackoffDoublingsMax);
@@ -81,7 +81,7 @@ Task<void> TermBook::Elect(PartitionId partition) {
 }
 
 // The first round changes nothing. So an owner that can't win, such as one that hears nobody, ends no term.
-Task<absl::Status> TermBook::AskForTerm(PartitionId partition) {
+Task<absl::Status> TermTable::AskForTerm(PartitionId partition) {
   VoteRequest request{.key = PromiseKey(partition), .kind = VoteKind::kAsk};
   if (absl::Status may = CheckMayStand(partition); !may.ok()) co_return may;
   const Completion<Votes> asking = VoteRound::Start(core_, request);

@@ -1,4 +1,4 @@
-#include "sites/agent/site_flushes.h"
+#include "sites/agent/site_barriers.h"
 
 #include <algorithm>
 #include <vector>
@@ -9,23 +9,23 @@ namespace henge {
 namespace {
 
 // For each site. Further clients wait for the next one.
-constexpr int kFlushesMax = 48;
-constexpr Duration kFlushSpacing = std::chrono::milliseconds(5);
+constexpr int kBarriersMax = 48;
+constexpr Duration kBarrierSpacing = std::chrono::milliseconds(5);
 constexpr size_t kSiteWaitersMax = 65'536;
-constexpr Duration kFlushRetryPause = std::chrono::milliseconds(100);
+constexpr Duration kBarrierRetryPause = std::chrono::milliseconds(100);
 // A member that is slower to open a flush is left out, if one may be.
-constexpr Duration kOpeningPatience = std::chrono::milliseconds(100);
+constexpr Duration kOpeningTimeout = std::chrono::milliseconds(100);
 
 }  // namespace
 
 // ---- Clients ----
 
-uint32_t SiteFlushes::CountFlushed(MonotonicTime since) const {
+uint32_t SiteBarriers::CountFlushed(MonotonicTime since) const {
   const auto has_it = [&](const auto& one) { return one.second.flushed >= since && core_.IsLinked(one.first); };
   return static_cast<uint32_t>(std::ranges::count_if(sites_, has_it));
 }
 
-Task<void> SiteFlushes::Await(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done) {
+Task<void> SiteBarriers::Await(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done) {
   if (CountFlushed(wait.since) < wait.sites && !core_.stopped && waiters_.size() < kSiteWaitersMax) {
     const auto place = waiters_.insert(waiters_.end(), {wait, {}});
     const Completion<bool> end = place->end;
@@ -37,22 +37,22 @@ Task<void> SiteFlushes::Await(SiteWait wait, absl::AnyInvocable<void(uint32_t)> 
   done(CountFlushed(wait.since));
 }
 
-Task<void> SiteFlushes::ServeWaiters() {
+Task<void> SiteBarriers::ServeWaiters() {
   while (!waiters_.empty()) {
     const MonotonicTime newest =
         std::ranges::max(waiters_, {}, [](const Waiter& waiter) { return waiter.wait.since; }).wait.since;
     std::vector<SiteId> due;
     for (const auto& [site, link] : core_.links_to) {
-      const OfSite& flushes = sites_[site];
-      if (core_.IsLinked(site) && flushes.begun < newest && flushes.running < kFlushesMax) due.push_back(site);
+      const OfSite& barriers = sites_[site];
+      if (core_.IsLinked(site) && barriers.begun < newest && barriers.running < kBarriersMax) due.push_back(site);
     }
     for (const SiteId site : due) tasks_.Spawn(Run(site, /*tells_members=*/false));
-    co_await SleepUntil(core_.env.executor, core_.now() + kFlushSpacing);
+    co_await SleepUntil(core_.env.executor, core_.now() + kBarrierSpacing);
   }
   serves_waiters_ = false;
 }
 
-void SiteFlushes::Stop() {
+void SiteBarriers::Stop() {
   std::vector<Completion<bool>> ends;
   for (const Waiter& waiter : waiters_) ends.push_back(waiter.end);
   for (Completion<bool>& end : ends) end.Set(false);
@@ -60,30 +60,30 @@ void SiteFlushes::Stop() {
 
 // ---- Flushes ----
 
-void SiteFlushes::AdvancePoints() {
+void SiteBarriers::AdvancePoints() {
   for (const auto& [site, link] : core_.links_to) {
     if (core_.IsLinked(site) && !sites_[site].advances) tasks_.Spawn(Run(site, /*tells_members=*/true));
   }
 }
 
-Task<void> SiteFlushes::Run(SiteId site, bool tells_members) {
-  OfSite& flushes = sites_[site];
-  ++flushes.running;
-  flushes.advances = flushes.advances || tells_members;
+Task<void> SiteBarriers::Run(SiteId site, bool tells_members) {
+  OfSite& barriers = sites_[site];
+  ++barriers.running;
+  barriers.advances = barriers.advances || tells_members;
   MonotonicTime begun;
   RecoveryPoint point;
   bool flushed = false;
   // A later attempt covers all that an earlier one would have.
   while (!flushed && !core_.stopped && core_.IsLinked(site)) {
-    flushes.begun = begun = core_.now();
+    barriers.begun = begun = core_.now();
     point = {site, std::max<int64_t>(core_.WallMs() - 1, 0), core_.map_digest};
     flushed = co_await Flush(site, /*by_all=*/false);
-    if (!flushed) co_await SleepUntil(core_.env.executor, core_.now() + kFlushRetryPause * flushes.running);
+    if (!flushed) co_await SleepUntil(core_.env.executor, core_.now() + kBarrierRetryPause * barriers.running);
   }
-  --flushes.running;
-  flushes.advances = flushes.advances && !tells_members;
+  --barriers.running;
+  barriers.advances = barriers.advances && !tells_members;
   if (!flushed || !core_.links_to.contains(site)) co_return;
-  flushes.flushed = std::max(flushes.flushed.value_or(begun), begun);
+  barriers.flushed = std::max(barriers.flushed.value_or(begun), begun);
   core_.links_to.at(site).NoteFlushed(point, core_.WallMs());
   for (const MemberId member : tells_members ? core_.Members() : std::vector<MemberId>()) {
     if (member != core_.self && core_.is_alive(member)) core_.AskMember(member, PointNews{point});
@@ -95,9 +95,9 @@ Task<void> SiteFlushes::Run(SiteId site, bool tells_members) {
   for (Completion<bool>& end : served) end.Set(true);
 }
 
-Task<bool> SiteFlushes::Flush(SiteId site, bool by_all) {
+Task<bool> SiteBarriers::Flush(SiteId site, bool by_all) {
   const RingPtr ring = core_.ring();
-  const auto attempt = std::make_shared<Attempt>(Attempt{ring, site, by_all, FlushTally(ring->state(), by_all)});
+  const auto attempt = std::make_shared<Attempt>(Attempt{ring, site, by_all, BarrierTally(ring->state(), by_all)});
   for (const MemberId member : attempt->tally.open()) {
     if (!core_.is_alive(member)) attempt->tally.Exclude(member);
   }
@@ -109,15 +109,15 @@ Task<bool> SiteFlushes::Flush(SiteId site, bool by_all) {
 }
 
 // A hint that is gone by now has made an entry at its target, before that takes its ticket.
-Task<void> SiteFlushes::Open(Attempt* attempt) {
+Task<void> SiteBarriers::Open(Attempt* attempt) {
   const std::vector<MemberId> members = attempt->tally.open();
-  FlushTally tally = attempt->tally;
-  for (const Duration time : {kOpeningPatience, kMemberCallTime}) {
+  BarrierTally tally = attempt->tally;
+  for (const Duration time : {kOpeningTimeout, kMemberCallTime}) {
     tally = attempt->tally;
-    Task<std::vector<AnswerTo<FlushOpening>>> asking = core_.AskMembers(members, FlushOpening(), time);
-    const std::vector<AnswerTo<FlushOpening>> replies = co_await asking;
+    Task<std::vector<AnswerTo<BarrierOpening>>> asking = core_.AskMembers(members, BarrierOpening(), time);
+    const std::vector<AnswerTo<BarrierOpening>> replies = co_await asking;
     for (size_t i = 0; i < members.size(); ++i) {
-      const AnswerTo<FlushOpening>& reply = replies[i];
+      const AnswerTo<BarrierOpening>& reply = replies[i];
       if (!reply.ok() || (attempt->by_all && reply->settled < attempt->ring->version())) tally.Exclude(members[i]);
       for (size_t j = 0; reply.ok() && j < reply->hint_targets.size(); ++j) tally.Exclude(reply->hint_targets[j]);
     }
@@ -126,29 +126,29 @@ Task<void> SiteFlushes::Open(Attempt* attempt) {
   attempt->tally = tally;
 }
 
-Task<void> SiteFlushes::Poll(std::shared_ptr<Attempt> attempt, MemberId member) {
+Task<void> SiteBarriers::Poll(std::shared_ptr<Attempt> attempt, MemberId member) {
   const StateVersion version = attempt->ring->version();
   // A site that stops may be the last one with the writes of a lost site (S13).
-  FlushCall call{attempt->site, attempt->by_all ? MarkKind::kRelay : MarkKind::kOwn};
-  FlushTally& tally = attempt->tally;
+  BarrierCall call{attempt->site, attempt->by_all ? MarkKind::kRelay : MarkKind::kOwn};
+  BarrierTally& tally = attempt->tally;
   while (!attempt->end.is_set()) {
     const auto asking = core_.AskMember(member, call);
-    AnswerTo<FlushCall> reply = co_await asking;
+    AnswerTo<BarrierCall> reply = co_await asking;
     // Only the tickets of one state are those of one set of owners.
-    const auto is_of_state = [version](const FlushTicket& ticket) { return ticket.state == version; };
+    const auto is_of_state = [version](const BarrierTicket& ticket) { return ticket.state == version; };
     const bool fits = reply.ok() && std::ranges::all_of(reply->tickets, is_of_state);
     if (fits && reply->done) {
       tally.NoteFlushed(member);
       break;
     }
-    if (reply.ok()) call.tickets = fits ? std::move(reply->tickets) : std::vector<FlushTicket>();
+    if (reply.ok()) call.tickets = fits ? std::move(reply->tickets) : std::vector<BarrierTicket>();
     const bool is_outdated = core_.ring()->version() != version && (!fits || attempt->by_all);
     if (core_.stopped || !core_.IsLinked(attempt->site) || is_outdated) attempt->end.Set(false);
     if (!core_.is_alive(member)) {
       tally.Exclude(member);
       break;
     }
-    if (!fits) co_await SleepUntil(core_.env.executor, core_.now() + kFlushRetryPause);
+    if (!fits) co_await SleepUntil(core_.env.executor, core_.now() + kBarrierRetryPause);
   }
   if (tally.IsMet() || tally.IsHopeless()) attempt->end.Set(tally.IsMet());
 }

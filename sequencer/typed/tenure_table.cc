@@ -1,4 +1,4 @@
-#include "sequencer/typed/tenure_book.h"
+#include "sequencer/typed/tenure_table.h"
 
 #include <algorithm>
 #include <chrono>
@@ -24,18 +24,18 @@ bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition) {
   return IsQuorum(*core.ring, partition, holders, holders);
 }
 
-TenureBook::TenureBook(const TenureParts& parts) : parts_(parts) {
+TenureTable::TenureTable(const TenureParts& parts) : parts_(parts) {
   parts_.core.voter.entries().LinkLoadedKeys(
-      {std::bind_front(&TenureBook::HasKeys, this), std::bind_front(&TenureBook::OnOwnWrite, this)});
+      {std::bind_front(&TenureTable::HasKeys, this), std::bind_front(&TenureTable::OnOwnWrite, this)});
 }
 
 // A tenure that is being opened loads keys, too.
-bool TenureBook::HasKeys(PartitionId partition) {
+bool TenureTable::HasKeys(PartitionId partition) {
   const Partition* const known = partitions_.Find(partition);
   return known != nullptr && known->loader != nullptr && (!known->serves || Of(partition) != nullptr);
 }
 
-void TenureBook::OnOwnWrite(Term term, const RecordKey& key, const std::optional<RecordSummary>& stored) {
+void TenureTable::OnOwnWrite(Term term, const RecordKey& key, const std::optional<RecordSummary>& stored) {
   const Partition* const known = partitions_.Find(key.partition);
   if (known == nullptr || known->loader == nullptr) return;
   const Tenure& tenure = known->loader->tenure();
@@ -43,7 +43,7 @@ void TenureBook::OnOwnWrite(Term term, const RecordKey& key, const std::optional
   parts_.keys.OnOwnWrite(key, tenure.id(), is_minter ? stored : std::nullopt);
 }
 
-KeyLoaderPtr TenureBook::Of(PartitionId partition) {
+KeyLoaderPtr TenureTable::Of(PartitionId partition) {
   Partition* const known = partitions_.Find(partition);
   if (known == nullptr || !known->serves) return nullptr;
   if (known->loader->tenure().Check().ok()) return known->loader;
@@ -51,18 +51,18 @@ KeyLoaderPtr TenureBook::Of(PartitionId partition) {
   return known->loader = nullptr;
 }
 
-Ending TenureBook::Open(PartitionId partition) {
-  Endings& waiting = partitions_[partition].waiting;
-  Ending opened = waiting.emplace_back();
+StatusCompletion TenureTable::Open(PartitionId partition) {
+  StatusCompletions& waiting = partitions_[partition].waiting;
+  StatusCompletion opened = waiting.emplace_back();
   if (waiting.size() == 1) parts_.tasks.Spawn(RunOpening(partition));
   return opened;
 }
 
-Task<void> TenureBook::RunOpening(PartitionId partition) {
+Task<void> TenureTable::RunOpening(PartitionId partition) {
   absl::Status status;
   if (parts_.terms.Of(partition) == nullptr) status = co_await WinTerm(partition);
   Partition& known = partitions_[partition];
-  const TermBook::Held* const held = parts_.terms.Of(partition);
+  const TermTable::Held* const held = parts_.terms.Of(partition);
   if (held != nullptr && Of(partition) == nullptr) {
     const auto loader = std::make_shared<KeyLoader>(std::make_shared<Tenure>(parts_, partition, held->term));
     known.loader = loader;
@@ -79,16 +79,16 @@ Task<void> TenureBook::RunOpening(PartitionId partition) {
 }
 
 // The election may be slow for its syncs. The probe beside it needs none, so it tells whether the holders are there.
-Task<absl::Status> TenureBook::WinTerm(PartitionId partition) {
+Task<absl::Status> TenureTable::WinTerm(PartitionId partition) {
   SequencerCore& core = parts_.core;
-  const Ending election = parts_.terms.Stand(partition);
+  const StatusCompletion election = parts_.terms.Stand(partition);
   if (!core.ring->IsOwner(partition, core.self) || !core.voter.IsWhole(partition)) co_return co_await election;
   const absl::Status reached = co_await outages_.Probe(partition);
   if (!reached.ok()) co_return reached;
   co_return co_await election;
 }
 
-KeyLoaderPtr TenureBook::BeginAlone(PartitionId partition) {
+KeyLoaderPtr TenureTable::BeginAlone(PartitionId partition) {
   Partition& known = partitions_[partition];
   if (known.loader != nullptr) known.loader->tenure().End();
   known.loader = std::make_shared<KeyLoader>(std::make_shared<Tenure>(parts_, partition, Term()));
@@ -100,7 +100,7 @@ KeyLoaderPtr TenureBook::BeginAlone(PartitionId partition) {
 }
 
 // The others get this tenure's writes before its clients go to them, so that nobody misses a write of their own.
-Task<void> TenureBook::AwaitMajority(KeyLoaderPtr loader) {
+Task<void> TenureTable::AwaitMajority(KeyLoaderPtr loader) {
   SequencerCore& core = parts_.core;
   Tenure& tenure = loader->tenure();
   while (tenure.rejoined.empty()) {
@@ -119,12 +119,12 @@ Task<void> TenureBook::AwaitMajority(KeyLoaderPtr loader) {
   outages_.ForgetAll();
 }
 
-void TenureBook::OnArrival(const RecordKey& key, const Object& record) {
+void TenureTable::OnArrival(const RecordKey& key, const Object& record) {
   Partition* const known = partitions_.Find(key.partition);
   if (known != nullptr && known->loader != nullptr) known->loader->TakeArrival(key, record);
 }
 
-void TenureBook::OnWrite(const RecordKey& key, const Object& record) {
+void TenureTable::OnWrite(const RecordKey& key, const Object& record) {
   Partition* const known = partitions_.Find(key.partition);
   if (known == nullptr || known->loader == nullptr) return;
   const Bucket* const bucket = parts_.core.ring->state().FindBucket(ListedBucketOf(key.bucket));

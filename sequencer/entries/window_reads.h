@@ -15,6 +15,6 @@ namespace henge {
 Task<absl::StatusOr<Entry>> FetchEntry(SequencerCore* core, MemberId holder, PartitionId partition, size_t slot);
 
 // Merges the slots of the holders that answer soon into this node's, as anti-entropy would later.
-Task<void> RepairSlots(SequencerCore* core, PartitionId partition);
+Task<void> RepairWindow(SequencerCore* core, PartitionId partition);
 
 }  // namespace henge

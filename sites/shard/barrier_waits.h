@@ -13,36 +13,36 @@
 
 namespace henge {
 
-class FlushWaits {
+class BarrierWaits {
  public:
   // Both outlive it.
-  FlushWaits(ShardCore& core, JournalKeeper& keeper) : core_(core), keeper_(keeper) {}
+  BarrierWaits(ShardCore& core, JournalKeeper& keeper) : core_(core), keeper_(keeper) {}
 
   // SiteShard::Take.
-  void Take(FlushCall call, SiteShard::Done<FlushCall::Reply> done) {
+  void Take(BarrierCall call, SiteShard::Done<BarrierCall::Reply> done) {
     tasks_.Spawn(Serve(std::move(call), std::move(done)));
   }
   // ReapMember::FlushWith.
   bool HasFlushed(PartitionId partition, Era round);
   // Entries or marks have ended.
-  void Look();
+  void Poll();
 
  private:
   struct Waiter {
     SiteId site;
     MarkKind marks;
-    FlushTicket ticket;
+    BarrierTicket ticket;
     Completion<bool> done;
   };
 
-  FlushTicket NewTicket() { return {keeper_.life(), core_.journal.end() - 1, core_.ring->version()}; }
+  BarrierTicket NewTicket() { return {keeper_.life(), core_.journal.end() - 1, core_.ring->version()}; }
   bool IsDone(const Waiter& waiter);
-  Task<void> Serve(FlushCall call, SiteShard::Done<FlushCall::Reply> done);
+  Task<void> Serve(BarrierCall call, SiteShard::Done<BarrierCall::Reply> done);
 
   ShardCore& core_;
   JournalKeeper& keeper_;
   std::list<Waiter> waiters_;
-  std::map<PartitionId, std::pair<Era, FlushTicket>> rounds_;  // that wait
+  std::map<PartitionId, std::pair<Era, BarrierTicket>> rounds_;  // that wait
   TaskScope tasks_;
 };
 

@@ -11,14 +11,14 @@
 
 #include "core/runtime/task_scope.h"
 #include "sites/agent/agent_core.h"
-#include "sites/model/flush_tally.h"
+#include "sites/model/barrier_tally.h"
 
 namespace henge {
 
-class SiteFlushes {
+class SiteBarriers {
  public:
   // `core` outlives it.
-  explicit SiteFlushes(AgentCore& core) : core_(core) {}
+  explicit SiteBarriers(AgentCore& core) : core_(core) {}
 
   // Node::WaitForSites.
   void Wait(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done) { tasks_.Spawn(Await(wait, std::move(done))); }
@@ -26,7 +26,7 @@ class SiteFlushes {
   void AdvancePoints();
   // For a site that has stopped writing in the present cluster state: all members take part, and it covers all requests
   // that began under earlier states. False if it has to be tried again.
-  Task<bool> FlushFinally(SiteId site) { return Flush(site, /*by_all=*/true); }
+  Task<bool> RunFinalBarrier(SiteId site) { return Flush(site, /*by_all=*/true); }
   void Stop();
 
  private:
@@ -44,7 +44,7 @@ class SiteFlushes {
     RingPtr ring;
     SiteId site;
     bool by_all;
-    FlushTally tally;
+    BarrierTally tally;
     Completion<bool> end = {};
   };
 

@@ -14,14 +14,14 @@ namespace henge {
 // By the silence of the holders, without asking them.
 bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition);
 
-class TenureBook {
+class TenureTable {
  public:
-  explicit TenureBook(const TenureParts& parts);
+  explicit TenureTable(const TenureParts& parts);
 
   // Null unless a tenure serves jobs.
   KeyLoaderPtr Of(PartitionId partition);
   // Tries to begin one within a term. FAILED_PRECONDITION: no majority answers, and BeginAlone may be called.
-  Ending Open(PartitionId partition);
+  StatusCompletion Open(PartitionId partition);
   KeyLoaderPtr BeginAlone(PartitionId partition);
 
   // Somebody else writes a record on this shard.
@@ -33,7 +33,7 @@ class TenureBook {
   struct Partition {
     KeyLoaderPtr loader;
     bool serves = false;
-    Endings waiting;  // for the tenure that is being opened
+    StatusCompletions waiting;  // for the tenure that is being opened
   };
 
   bool HasKeys(PartitionId partition);

@@ -12,10 +12,10 @@
 
 namespace henge {
 
-class FlushTally {
+class BarrierTally {
  public:
   // With `by_all`, no member may be missing.
-  FlushTally(const ClusterState& state, bool by_all) {
+  BarrierTally(const ClusterState& state, bool by_all) {
     for (const Member& member : state.members) {
       if (member.status == MemberStatus::kMember || member.status == MemberStatus::kLeaving) open_.insert(member.id);
     }

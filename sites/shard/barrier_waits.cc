@@ -1,4 +1,4 @@
-#include "sites/shard/flush_waits.h"
+#include "sites/shard/barrier_waits.h"
 
 #include <utility>
 #include <vector>
@@ -8,11 +8,11 @@
 namespace henge {
 namespace {
 
-constexpr Duration kFlushAnswerTime = std::chrono::seconds(1);
+constexpr Duration kBarrierAnswerTimeout = std::chrono::seconds(1);
 
 }  // namespace
 
-bool FlushWaits::IsDone(const Waiter& waiter) {
+bool BarrierWaits::IsDone(const Waiter& waiter) {
   const FeedPtr feed = core_.FeedOf(waiter.site);
   const uint64_t number = waiter.ticket.number;
   if (feed == nullptr || waiter.ticket.life != keeper_.life() || core_.journal.OldestOpen(feed->lane) <= number)
@@ -21,16 +21,16 @@ bool FlushWaits::IsDone(const Waiter& waiter) {
          (waiter.marks == MarkKind::kOwn || !feed->MarksOf(MarkKind::kRelay).HasUpTo(number));
 }
 
-Task<void> FlushWaits::Serve(FlushCall call, SiteShard::Done<FlushCall::Reply> done) {
-  const MonotonicTime until = core_.now() + kFlushAnswerTime;
-  Waiter waiter{call.site, call.marks, call.tickets.empty() ? FlushTicket() : call.tickets.front(), {}};
+Task<void> BarrierWaits::Serve(BarrierCall call, SiteShard::Done<BarrierCall::Reply> done) {
+  const MonotonicTime until = core_.now() + kBarrierAnswerTimeout;
+  Waiter waiter{call.site, call.marks, call.tickets.empty() ? BarrierTicket() : call.tickets.front(), {}};
   if (waiter.ticket.life != keeper_.life()) {
     // An acknowledged batch makes its entries only when it is applied (T41).
     Completion<std::vector<PartitionId>> applying;
     core_.await_applied(until,
                         [applying](std::vector<PartitionId> pending) mutable { applying.Set(std::move(pending)); });
     const std::vector<PartitionId> pending = co_await applying;
-    if (!pending.empty()) co_return done({.done = false, .tickets = std::vector(1, FlushTicket())});
+    if (!pending.empty()) co_return done({.done = false, .tickets = std::vector(1, BarrierTicket())});
     waiter.ticket = NewTicket();
   }
   bool flushed = IsDone(waiter);
@@ -46,7 +46,7 @@ Task<void> FlushWaits::Serve(FlushCall call, SiteShard::Done<FlushCall::Reply> d
 }
 
 // A waiter leaves the list inside Set().
-void FlushWaits::Look() {
+void BarrierWaits::Poll() {
   std::vector<Completion<bool>> ended;
   for (const Waiter& waiter : waiters_) {
     if (IsDone(waiter)) ended.push_back(waiter.done);
@@ -54,7 +54,7 @@ void FlushWaits::Look() {
   for (Completion<bool>& done : ended) done.Set(true);
 }
 
-bool FlushWaits::HasFlushed(PartitionId partition, Era round) {
+bool BarrierWaits::HasFlushed(PartitionId partition, Era round) {
   if (core_.feeds.size() != core_.sites().Others().size()) return false;
   auto& [its_round, ticket] = rounds_[partition];
   if (std::exchange(its_round, round) != round || ticket.life != keeper_.life()) ticket = NewTicket();

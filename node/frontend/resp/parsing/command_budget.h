@@ -15,10 +15,10 @@ namespace henge {
 // A smaller command takes no share. It has room for the largest value, which other bounds let wait for its turn.
 inline constexpr size_t kLargeCommandBytes = kTypedValueBytesMax + (size_t{64} << 10);
 
-class CommandRoom {
+class CommandBudget {
  public:
   // The largest command always fits alone.
-  CommandRoom(size_t command_bytes_max, size_t bytes_max)
+  CommandBudget(size_t command_bytes_max, size_t bytes_max)
       : command_bytes_max_(command_bytes_max), bytes_max_(std::max(bytes_max, command_bytes_max)) {}
 
   size_t command_bytes_max() const { return command_bytes_max_; }
@@ -27,7 +27,7 @@ class CommandRoom {
   class Share {
    public:
     // Without a room, all fits.
-    explicit Share(CommandRoom* room = nullptr) : room_(room) {}
+    explicit Share(CommandBudget* room = nullptr) : room_(room) {}
     ~Share() { Release(); }
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
@@ -47,7 +47,7 @@ class CommandRoom {
     }
 
    private:
-    CommandRoom* const room_;
+    CommandBudget* const room_;
     size_t bytes_ = 0;
   };
 
