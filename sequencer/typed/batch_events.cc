@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kReceiptTimeout = std::chrono::seconds(5);
 constexpr Duration kReceiptPause = std::chrono::milliseconds(200);
 // Owners that are silent for so long have failed.
-constexpr Duration kReceiptTimeout = std::chrono::minutes(2);
+constexpr Duration kReceiptSearchTimeout = std::chrono::minutes(2);
 
 // Adds a receipt to the open batch, and returns the query for its version. That is 0 only if it has no record.
 SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
@@ -74,7 +74,7 @@ Task<void> BatchEvents::PublishIfGivenUp(StatusCompletion committed, BatchName n
 
 Task<bool> BatchEvents::FindReceipt(SequencedRequest question) {
   Clock& clock = core_.env.clock;
-  for (const MonotonicTime until = clock.Now() + kReceiptTimeout; clock.Now() < until && !core_.draining;) {
+  for (const MonotonicTime until = clock.Now() + kReceiptSearchTimeout; clock.Now() < until && !core_.draining;) {
     co_await SleepUntil(core_.env.executor, clock.Now() + kReceiptPause);
     question.deadline = clock.Now() + kReceiptTimeout;
     const auto call = std::make_shared<SequencedCall>();
