@@ -1,4 +1,5 @@
-// The part of the engine that drops whole partitions (P46): one note hides their records.
+// The part of RocksEngine that drops whole partitions. It deletes no single records: one stored note raises the
+// partitions' generations, which hides all their records (P46).
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
@@ -17,7 +18,8 @@
 namespace henge {
 namespace {
 
-// A smaller partition hardly fills a table by itself.
+// A dropped partition's table files are deleted at once only from this size on. A smaller partition hardly fills a file
+// by itself.
 constexpr uint64_t kBytesWithOwnTables = uint64_t{16} << 20;
 
 }  // namespace
@@ -87,8 +89,8 @@ absl::Status RocksEngine::WriteDrops(std::span<const WholePartition* const> part
   figures_.dropped += partitions.size();
   bytes_since_rest_ += bytes;
   parts_.space->NoteWrite(0, bytes);
-  // Only now all that lies in such a range is dead. RocksDB would not learn that the large values of a deleted table
-  // are.
+  // The files may be deleted only after the note is stored, which makes all records in their range dead. A store with
+  // blob files keeps its tables, because RocksDB would not learn that a deleted table's blobs are garbage.
   if (parts_.flush_bytes != 0 || HasBlobFiles()) return absl::OkStatus();
   for (const WholePartition* whole : partitions) {
     if (whole->bytes < kBytesWithOwnTables) continue;

@@ -1,4 +1,5 @@
-// The part of the engine that knows in which partitions each bucket lies (storage/records/bucket_places.h).
+// The part of RocksEngine that tracks a bucket's places: the partitions in which it has records
+// (storage/records/bucket_places.h).
 #include <rocksdb/db.h>
 
 #include "storage/records/key_format.h"
@@ -7,7 +8,8 @@
 
 namespace henge {
 
-// The counts and the places change in the same batches. So a bucket without records is in no place that went unnoted.
+// The key counts and the places change in the same batches. So if the counts show no records for a bucket, the bucket
+// has no place that is yet to be found.
 BucketPlaces& RocksEngine::PlacesOf(BucketId bucket) {
   const auto [at, is_new] = places_.of_bucket.try_emplace(bucket);
   if (!is_new) return at->second;
@@ -30,7 +32,8 @@ std::vector<std::pair<std::string, std::string>> RocksEngine::NotePlaces(std::sp
     if (places == nullptr) places = &PlacesOf(key->bucket);
     places->Add(key->partition);
   }
-  // An earlier release, which may still open the store, would add records and leave the note as it is.
+  // Below this level the places are not stored: an earlier release may still open the store, and would add records
+  // without updating the note.
   if (level() < kLevelOfTerms) return notes;
   for (const auto& [bucket, places] : written) {
     if (places->TakeChange()) notes.emplace_back(PlacesName(bucket), places->Encode());
@@ -38,7 +41,7 @@ std::vector<std::pair<std::string, std::string>> RocksEngine::NotePlaces(std::sp
   return notes;
 }
 
-// Only a bucket that is older than its note has partitions to read.
+// Scans only for a bucket that had records before the store began to note its places. All others are fully known.
 BucketPlaces RocksEngine::LearnPlaces(BucketId bucket, size_t bytes_max) {
   if (tree_key_ == ClusterId{}) return {};
   std::unique_lock lock(places_.mutex);

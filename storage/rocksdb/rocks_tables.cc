@@ -1,8 +1,8 @@
-// The part of the engine that adds copied records as whole tables (P45), past the log and the memtable.
+// The part of RocksEngine that ingests copied records as whole table files, bypassing the log and the memtable (P45).
 //
-// The table worker writes the file. RocksDB can't add it in one step with the leaves and the key counts. So the commit
-// worker first stores the batch of these as a note, by which the next start completes what a crash has interrupted
-// (P29).
+// The table worker writes the file. RocksDB can't ingest it atomically with the changes of the Merkle leaves and the
+// key counts. So the commit worker first stores those changes as a note. After a crash, the next start uses the note to
+// complete the ingestion (P29).
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/sst_file_writer.h>
@@ -15,6 +15,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "storage/records/commit_job.h"
 #include "storage/rocksdb/batch_parts.h"
@@ -29,8 +30,9 @@ namespace {
 constexpr char kIngestionName[] = "ingestion";
 constexpr char kIncomingPrefix[] = "incoming-";
 
-// The keys come in ascending order, and the store has few of them. So one reader costs less than a lookup of each.
-// After an error of the reader the answer is no, and the record is merged.
+// Returns whether the store has no visible record under `storage_key`. Callers ask in ascending order and most keys are
+// absent, so one iterator costs less than a lookup per key. After a read error it returns false, and the record is
+// merged in the ordinary way.
 bool LacksRow(const RangeReader& stored, const std::string& storage_key, const Generations& generations) {
   const auto is_before = [&] { return stored->Valid() && stored->key().compare(storage_key) < 0; };
   if (is_before()) stored->Next();
@@ -47,7 +49,7 @@ struct RocksEngine::TableJob : WorkItem {
     TableRecord* record = nullptr;
   };
 
-  // The value of a row. The store's form of the record borrows its bytes.
+  // Encodes the row's record into `value`. The record's object is moved out and back to save a copy.
   void WriteValue(const Row& row, const Generations& generations, std::string* value) const {
     StoredRecord stored{std::move(row.record->object), std::nullopt, now_ms};
     const RecordHeader header(row.storage_key, stored, generations.Of(row.record->key.partition));
@@ -60,16 +62,17 @@ struct RocksEngine::TableJob : WorkItem {
   int64_t now_ms = 0;
   Executor* loop = nullptr;
   TableDone done;
-  std::string path;                // empty in a deterministic store, which can't wait for the flush of an ingestion
-  std::vector<Row> rows;           // of the records that the store lacks, ascending
-  std::vector<LeafChange> deltas;  // what they add to the leaves, ascending
+  // The table file's path. It is empty in a deterministic store, which can't wait for an ingestion's memtable flush.
+  std::string path;
+  std::vector<Row> rows;           // The records that the store lacks, in ascending key order.
+  std::vector<LeafChange> deltas;  // What `rows` add to the hashes of the leaves, in ascending order.
 };
 
 rocksdb::Status RocksEngine::TableJob::WriteFile(rocksdb::DB& db, const Generations& generations) const {
   rocksdb::Options options = db.GetOptions();
-  options.compression_per_level.resize(1);  // as in the first level
+  options.compression_per_level.resize(1);  // Compress as in the first level.
   rocksdb::EnvOptions file_options(options);
-  file_options.rate_limiter = nullptr;  // the budget of moves has paid for it
+  file_options.rate_limiter = nullptr;  // The budget for moves has already limited these bytes.
   rocksdb::SstFileWriter file(file_options, options, db.DefaultColumnFamily(), /*invalidate_page_cache=*/false);
   rocksdb::Status status = file.Open(path);
   std::string value;
@@ -109,7 +112,7 @@ void RocksEngine::FinishTable(std::unique_ptr<TableJob> job, absl::Status prepar
   commit->step = [this, job = std::move(job), status = std::move(prepared)]() mutable {
     if (job->path.empty()) status = PrepareTable(*job);
     if (status.ok() && !job->rows.empty()) status = AddTable(*job);
-    // If it stays, the next start removes it.
+    // A failure to delete the file is harmless: the next start removes it.
     if (!job->path.empty()) parts_.db->GetEnv()->DeleteFile(job->path).PermitUncheckedError();
     --ingesting_;
     Executor& loop = *job->loop;
@@ -179,7 +182,7 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
     if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts.Encode(bucket), &batch);
   }
   if (filled.ok()) filled = PutTabletCounts(of_tablets, &batch);
-  // Further places do no harm, so these are stored in any case.
+  // A place without records does no harm, so the places are stored even if the ingestion then fails.
   for (const auto& [name, note] : NotePlaces(keys)) HENGE_RETURN_IF_ERROR(WriteMeta(name, note));
   if (!job.path.empty() && filled.ok()) HENGE_RETURN_IF_ERROR(IngestFile(job, &batch));
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
@@ -193,15 +196,18 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
   return absl::OkStatus();
 }
 
-// The table's first key is its witness: the store has it if and only if it has the table.
+// Ingests the job's file, after storing `rest` as a note for crash recovery. The file's first key is the witness: the
+// store has that key if and only if the ingestion took place.
 absl::Status RocksEngine::IngestFile(const TableJob& job, rocksdb::WriteBatch* rest) {
+  HENGE_CHECK(!job.rows.empty());
   const std::string& witness = job.rows.front().storage_key;
   rocksdb::WriteBatch intent;
   rocksdb::Status status = rest->Delete(MetaKey(kIngestionName));
   std::string note;
   ByteWriter(&note).String(witness);
   if (status.ok()) status = PutMeta(kIngestionName, note.append(rest->Data()), &intent);
-  // The table then overlaps a new one, and so enters at the first level. In the last, nothing would ever merge with it.
+  // This deletion makes the file overlap the newest table, so RocksDB ingests it at the first level. In the last level,
+  // no compaction would ever merge it.
   if (status.ok()) status = intent.Delete(witness);
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, status, &intent, intent.GetDataSize()));
   rocksdb::IngestExternalFileOptions options;
