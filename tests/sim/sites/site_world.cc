@@ -20,10 +20,11 @@ namespace {
 
 using Action = SiteOrder::Action;
 
-// For all that operators have yet to do when the faults end.
+// Bounds the operator steps that remain when the faults end.
 constexpr Duration kChoresTime = std::chrono::seconds(120);
 constexpr int kBackupsOfRun = 4;
-// Of the key of a rate limit. It gains a few bytes in each period, until a joint round lets it be folded.
+// Bounds the record of a rate limit's key. The record gains a few bytes in each period, until a joint round allows it
+// to be folded.
 constexpr size_t kLimitBytesMax = size_t{12} << 10;
 
 absl::Status OkIf(bool holds, const char* awaited) {
@@ -40,11 +41,11 @@ class SiteWorld {
   SiteRun Run(bool keeps_log);
 
  private:
-  // What an operator does. Each is repeated until it succeeds, and then the next one begins.
+  // One step of an operator. The world retries each chore until it succeeds, and then begins the next.
   using Chore = std::function<absl::Status()>;
 
   void Later(Chore chore) { chores_.push_back(std::move(chore)); }
-  // It has to come true soon after the faults have ended.
+  // Queues a chore that waits for `holds`. Reports `invariant` unless `holds` comes true soon after the faults end.
   void Expect(const char* invariant, const char* what, std::function<bool()> holds);
   void Idle(Duration time);
   bool DoChores();
@@ -63,7 +64,7 @@ class SiteWorld {
   void Resume();
   void TryMerges();
   bool AllServe();
-  // Whether all nodes of the sites of the map run, and know that the fated one is removed.
+  // Returns whether every node of the remaining sites runs and knows that the fated site is removed.
   bool AllKnowOfRemoval();
   bool IsBehindForSure();
   int Survivor() const {
@@ -233,7 +234,7 @@ void SiteWorld::PlanFate() {
   if (plan_.fate != SiteFate::kForcedHome) PlanRemoval();
 }
 
-// What a survivor has been told is all that is promised of the site's writes.
+// Records the fated site as lost. Only its writes up to a recovery point that a survivor reports must survive.
 void SiteWorld::GiveUpFated() {
   ledger_.NoteLost(plan_.fated, sites_.WallMs());
   std::erase(members_, plan_.fated);
@@ -244,7 +245,8 @@ void SiteWorld::GiveUpFated() {
   ledger_.NoteLost(plan_.fated, point_ms - sites_.AheadMs(plan_.fated));
 }
 
-// Once it has left, its buckets are local and take writes again.
+// Stops the clients of the fated site once it begins to leave. After it has left, its buckets are local and would
+// accept writes again.
 void SiteWorld::StopClientsOfLeaver() {
   const RingPtr ring = sites_.RingOf(plan_.fated);
   const bool is_leaving =
@@ -278,7 +280,7 @@ void SiteWorld::PlanRemoval() {
   if (plan_.is_replaced) PlanJoin(sites_.NameOf(plan_.fated), 1 + 2 * static_cast<int>(random_.Below(2)));
 }
 
-// What the removed site writes now must reach no other, and it must find out that it is none any more (S20).
+// Makes the removed site write a key, which must reach no other site. The site must also learn of its removal (S20).
 void SiteWorld::PlanReturn() {
   Later([this] {
     SiteItem& stray = ledger_.NewItem(SiteItem::Kind::kValue, "", plan_.fated);
@@ -296,7 +298,7 @@ void SiteWorld::PlanReturn() {
   });
 }
 
-// Whether a joint round has ended since the disks were copied.
+// Returns whether a joint round has ended since the disks of the fated site were copied.
 bool SiteWorld::IsBehindForSure() {
   SimNode* const witness = sites_.AnyRunning(Survivor());
   for (size_t p = 0; witness != nullptr && p < kPartitionCount; ++p) {
@@ -331,7 +333,7 @@ void SiteWorld::PlanOldDisks() {
     *is_behind = IsBehindForSure();
     return absl::OkStatus();
   });
-  // This offers all old values to the other sites.
+  // A verification makes the restored site offer all its old values to the other sites.
   Later([this] {
     const absl::Status begun = sites_.Order(plan_.fated, {.action = Action::kVerify}).status();
     return absl::IsFailedPrecondition(begun) ? absl::OkStatus() : begun;
@@ -383,7 +385,8 @@ void SiteWorld::Resume() {
   });
 }
 
-// The table goes by the times of the writes, so it needs right clocks.
+// Runs random cases of the merge table. The expected results depend on the times of the writes, so a run with skewed
+// clocks skips them.
 void SiteWorld::TryMerges() {
   const auto is_old = [this](int site) { return !sites_.RingOf(site)->state().sites.uses_cuts(); };
   if (plan_.merges == 0 || members_.size() < 2 || plan_.clock_ahead_max > Duration{0}) return;

@@ -26,8 +26,8 @@ constexpr uint32_t kPagesLookedFor = 200;
 std::string TagOfLedger(int ledger) { return absl::StrCat("{ledger", ledger, "}"); }
 std::string NameOfCachedHash(int hash, int ledgers) { return absl::StrCat(TagOfLedger(hash % ledgers), "hash", hash); }
 
-// A client sees a wrong page only if its holder takes over before the page is written again. This sees it at once
-// (T64).
+// Reports holders that keep different pages of the cached hash `name` under one ballot (T64). A client would see a
+// wrong page only if that holder took over before the page was written again.
 void CompareCachedPages(const TopologyPlace& world, const std::string& name, Violations* violations) {
   std::map<std::pair<RecordKey, uint64_t>, std::string> copies;
   for (const auto& machine : world.nodes) {
@@ -105,7 +105,7 @@ void TypedWorkload::Start(Duration duration) {
   partitions.reserve(options_.ledgers);
   for (int ledger = 0; ledger < options_.ledgers; ++ledger) partitions.push_back(PartitionOfLedger(ledger));
   if (options_.swaps) {
-    // The conversion will choose the tablets that the flushed bucket has.
+    // The conversion will choose the same tablets as the FlushLedger's bucket has.
     const TabletMap later = world_.Newest()->state().FindBucket(FlushLedger::kBucket)->tablets;
     for (int ledger = 0; ledger < options_.ledgers; ++ledger)
       partitions.push_back(later.PartitionOfKey(TagOfLedger(ledger)));
@@ -169,7 +169,8 @@ void TypedWorkload::UpgradeLater(Duration within) {
   }
 }
 
-// In two blackouts of three, only the last owner gets the next batch, and the next term begins without it.
+// Crashes all nodes shortly. In two blackouts of three, only the last owner gets the next batch, and the next term
+// begins without that owner.
 void TypedWorkload::BeginBlackout() {
   Duration delay = random_.Exponential(milliseconds(2));
   MemberId late;
@@ -192,7 +193,8 @@ void TypedWorkload::CrashAll(MemberId late) {
   for (size_t i = 0; i < world_.nodes.size(); ++i) {
     SimNode& node = *world_.nodes[i];
     if (!node.running()) continue;
-    // A process that is killed leaves what it has written, so the holders differ more often.
+    // A killed process keeps its unsynced writes and a power loss doesn't, so mixing both makes the holders differ more
+    // often.
     if (random_.OneIn(2)) {
       node.Kill();
     } else {
@@ -218,7 +220,7 @@ PartitionId TypedWorkload::PartitionOfLedger(int ledger) const {
   return StoredKey(*world_.Newest()->state().FindBucket(kTypedBucket), TagOfLedger(ledger)).partition;
 }
 
-// One owner and the members that are none, against the other owners.
+// Schedules a network partition that separates one owner and all non-owners from the other owners.
 void TypedWorkload::SplitLater() {
   world_.scheduler.After(random_.Between(milliseconds(100), milliseconds(1500)), [this] {
     const Duration length = random_.Between(milliseconds(500), milliseconds(4000));
@@ -254,7 +256,7 @@ void TypedWorkload::Act(User& user) {
 
 TypedStep TypedWorkload::NextStep(User& user) {
   TypedLedger& ledger = ledgers_[user.random.Below(ledgers_.size())];
-  // The first one is never held up by a write, so it meets sequencers that were replaced.
+  // The first user only reads. No write holds it up, so its reads reach sequencers that were replaced.
   const uint64_t dice = &user == &users_.front() ? 0 : user.random.Below(10);
   if (!caches_.empty()) {
     for (int i = 0; i < options_.cached_hashes; ++i)
@@ -270,7 +272,7 @@ TypedStep TypedWorkload::NextStep(User& user) {
     return dice == 0 ? collection.Read(/*at_rest=*/false) : collection.Change(user.random);
   }
   if (options_.swaps && user.random.OneIn(2)) return UseNewerKeys(user);
-  // Release 0.3 may leave half of a transfer.
+  // Release 0.3 may apply half of a transfer, so the bank opens only once all nodes apply whole batches.
   const auto keeps_entries = [](const std::unique_ptr<SimNode>& node) {
     return node->running() && node->node().ring()->state().level >= kLevelOfWholeBatches;
   };
@@ -308,7 +310,7 @@ TypedStep TypedWorkload::ReadOwnKey(User& user) {
 }
 
 void TypedWorkload::Run(TypedStep step, SimNode& node, std::function<void(const CommandEnd&)> next) {
-  // The options and the AloneCheck are about the first bucket.
+  // The options and the AloneCheck apply only to kTypedBucket, which a request without a bucket goes to.
   const bool is_of_first = step.request.bucket.empty();
   if (is_of_first) step.request.bucket = kTypedBucket;
   step.request.budget = options_.timeout;
@@ -354,7 +356,7 @@ bool TypedWorkload::AreOwnersEqual() const {
   return true;
 }
 
-// The network may still lose messages.
+// Runs `step` after the heal. It tries three times, because the network may still lose messages.
 void TypedWorkload::RunAtRest(const TypedStep& step) {
   const RingPtr ring = world_.Newest();
   const std::vector<Member>& members = ring->state().members;

@@ -1,7 +1,7 @@
-// The clients of a typed bucket in one run. They share ledgers, and each has a key of its own, which it sets,
-// increments, deletes and lets expire (I30 to I40).
+// Simulates the clients of a typed bucket in one run (I30 to I40). The clients share ledgers. Each also has a key of
+// its own, which it sets, increments, deletes and lets expire.
 //
-// Owned by the world; acts in events of the scheduler.
+// The world owns the workload, which runs in events of the scheduler.
 #pragma once
 
 #include <cstdint>
@@ -25,29 +25,29 @@
 namespace henge::sim {
 
 struct TypedOptions {
-  int clients = 0;  // 0 = no such workload
+  int clients = 0;  // 0 disables the workload.
   int ledgers = 1;
-  bool collections = false;  // most commands go to three CollectionLedgers
-  size_t cache_bytes = 0;    // not 0: the bucket is a cache of about this size, and all commands go to CacheLedgers
-  int cached_hashes = 0;     // so many further ones have their keys in a hash
-  // Half of the commands go to a hash with expiries, a bitmap, long jobs and a bucket that is flushed. The bucket is
-  // converted meanwhile, unless it is spread.
+  bool collections = false;  // If true, most commands go to three CollectionLedgers.
+  size_t cache_bytes = 0;    // If not 0, the bucket is a cache of about this size, and all commands go to CacheLedgers.
+  int cached_hashes = 0;     // The number of additional CacheLedgers that keep their keys as fields of a hash.
+  // If true, half of the commands exercise a hash with expiries, a bitmap, long jobs and a second bucket that is
+  // flushed. Meanwhile the typed bucket is converted to a spread one, unless it is spread already.
   bool swaps = false;
   bool spread = false;
   bool strict = false;
   uint32_t write_quorum = 0;
-  bool splits = false;  // network partitions that are long enough for an owner to serve alone
+  bool splits = false;  // If true, network partitions occur that last long enough for an owner to serve alone.
   Duration timeout = std::chrono::seconds(2);
   Duration think_time_mean = std::chrono::milliseconds(10);
-  int blackouts = 0;      // all nodes crash so often, each time in the middle of a transfer
-  bool upgrades = false;  // the nodes begin as release 0.3, and get this one in turn
-  size_t tablets = 0;     // of each spread bucket; 0 = a partition for each slot
+  int blackouts = 0;      // How many times all nodes crash together, each time in the middle of a transfer.
+  bool upgrades = false;  // If true, the nodes begin as release 0.3 and are upgraded one by one.
+  size_t tablets = 0;     // The number of tablets of each spread bucket. 0 means one partition for each slot.
 };
 
 struct TypedCounts {
   uint64_t exclusive = 0, alone = 0, refused = 0, unknown = 0, folds = 0, hits = 0;
-  uint64_t lone_tenures = 0, long_jobs = 0;  // the world counts them
-  uint64_t swaps = 0;                        // of both buckets, while clients work
+  uint64_t lone_tenures = 0, long_jobs = 0;  // The world counts these from the nodes' log events.
+  uint64_t swaps = 0;                        // How often either bucket got a new id while the clients worked.
 
   void CountEvent(const std::string& line) {
     folds += line.find(" SubtotalsFolded") != std::string::npos ? 1 : 0;
@@ -64,19 +64,19 @@ struct TypedCounts {
 
 class TypedWorkload {
  public:
-  // `counts` and `violations` outlive it.
+  // `counts` and `violations` must outlive the workload.
   TypedWorkload(TypedOptions options, uint64_t seed, TopologyPlace world, TypedCounts* counts, Violations* violations);
 
-  // Creates the bucket, which lets time pass. Then the clients act for `duration`.
+  // Creates the bucket, which advances simulated time. Then schedules the clients to act for `duration`.
   void Start(Duration duration);
-  // After the heal: waits until the replicas are equal, reads all keys, and judges.
+  // Waits until the replicas are equal, then reads and checks all keys. Call it after the faults are healed.
   void Finish();
 
  private:
   struct User {
     SimRandom random;
     size_t node = 0;
-    // It takes a new key after a write that is not exclusive, so it always knows the value.
+    // The user's own key. The user takes a new key after a write that is not exclusive, so it always knows the value.
     std::string key = {};
     std::optional<int64_t> value = {};
     bool expires = false;
@@ -95,13 +95,13 @@ class TypedWorkload {
   bool IsSpread() const;
   void CountSwapsLater();
   void BeginBlackout();
-  // `late` comes back after the others; it may be none.
+  // Crashes and restarts all nodes. The member `late`, if one is given, restarts after the others.
   void CrashAll(MemberId late);
   void UpgradeLater(Duration within);
   void SplitLater();
   PartitionId PartitionOfLedger(int ledger) const;
   bool AreOwnersEqual() const;
-  // Empty if there is none.
+  // Describes a page of a collection that an owner still stores. Returns "" if no page is left.
   std::string FindRecordOfCollections() const;
   void DeleteCollections();
 
@@ -123,7 +123,7 @@ class TypedWorkload {
   std::deque<User> users_;
   bool bank_is_open_ = !options_.upgrades;
   int blackouts_left_ = 0;
-  int long_jobs_left_ = 2;  // each costs a tenth of a second
+  int long_jobs_left_ = 2;  // Long jobs are rationed, because each costs a tenth of a second.
   int64_t names_ = 0;
   SimTime until_{};
 };

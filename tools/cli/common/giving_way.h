@@ -1,7 +1,7 @@
-// Decides which buckets give way to one that a restore or an import brings. The calls block.
+// Decides which buckets a restore or an import may replace with its own bucket. The calls block.
 //
-// Any command of a client, also a health check, makes the Redis database that it uses. While such a bucket holds no
-// key, it must not keep the name or the number from the bucket that has the data.
+// Any client command, even a health check, creates the Redis database that it uses. While such a bucket holds no key,
+// it *gives way*: the bucket with the data takes over its name or number.
 #pragma once
 
 #include <cstdint>
@@ -19,23 +19,23 @@ namespace henge::cli {
 struct KeysOfBucket {
   uint64_t live = 0;
   uint64_t records = 0;
-  bool estimated = false;  // some are about to expire
+  bool estimated = false;  // True if the counts are inexact, because some keys are about to expire.
 
   bool none_live() const { return live == 0 && !estimated; }
 };
 
-// By the ids of the buckets: the most that any node holds. UNAVAILABLE unless all answer, since a silent one could hold
-// the only copies.
+// Returns, by bucket id, the highest key counts that any node reports. Returns UNAVAILABLE unless all nodes answer,
+// since a silent node could hold the only copies.
 absl::StatusOr<std::map<uint32_t, KeysOfBucket>> CountKeys(Context& context, const ClusterState& state);
 
-// Whether it has the name, the number and the settings that a first use gives.
+// Returns whether `bucket` has the name, number and settings of a Redis database that was created by its first use.
 bool IsAsOfFirstUse(const Bucket& bucket);
 
-// The ids of the buckets that have this name or this number, and give way.
+// Returns the ids of the buckets that have `name` or the database `number`, and that give way.
 absl::StatusOr<std::vector<uint32_t>> BucketsGivingWay(Context& context, const ClusterState& state,
                                                        const std::string& name, std::optional<int> number);
 
-// Null unless a bucket of another name has `number`, and doesn't give way.
+// Returns the bucket that has the database `number` under another name and doesn't give way, or null.
 const Bucket* KeeperOfNumber(const ClusterState& state, const std::string& name, std::optional<int> number,
                              const std::vector<uint32_t>& giving_way);
 
