@@ -1,4 +1,5 @@
-// Puts and deletes that are made only if the key has not changed (P43, P55). mutation_operation.h declares them.
+// Conditional writes: puts and deletes that apply only if the key has not changed since the client read it (P43, P55).
+// mutation_operation.h declares the entry point.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -18,8 +19,8 @@
 namespace henge {
 namespace {
 
-// The shortest pause of a client that got no turn on a busy key. The longest one is twice as long. Several turns pass
-// meanwhile.
+// Minimum retry delay for a client that was refused a turn on a busy key. The delay is random, up to twice this value,
+// which is long enough for several turns to pass.
 constexpr uint64_t kTurnPauseMsMin = 50;
 
 Task<absl::StatusOr<ReadReply>> ReadHere(CorePtr core, RecordKey key, MonotonicTime deadline) {
@@ -30,7 +31,8 @@ Task<absl::StatusOr<ReadReply>> ReadHere(CorePtr core, RecordKey key, MonotonicT
   co_return co_await read;
 }
 
-// Whether this node's own record shows that the key has changed. Then no other owner has to be asked.
+// Returns true if this node's own record has a version that `seen` doesn't cover. The write can then be refused without
+// asking another owner.
 Task<bool> HasChangedHere(CorePtr core, RecordKey key, VersionVector seen, MonotonicTime deadline) {
   const absl::StatusOr<ReadReply> record = co_await ReadHere(core, std::move(key), deadline);
   if (!record.ok() || !record->found) co_return false;
@@ -60,7 +62,8 @@ Task<void> LeaveHints(CorePtr core, CheckedRequest checked) {
   if (!reply.status.ok()) core->env.tracer.Event(Severity::kDebug, "NoHintLeft", {{"error", reply.status.ToString()}});
 }
 
-// A sloppy write that was made under a lease has reached only owners. Returns `reply` once the write has its W copies.
+// Finishes a sloppy write that was made under a lease, and so has reached only owners. Returns the reply once the write
+// has its W copies.
 Task<ClientReply> CompleteSloppy(CorePtr core, CheckedRequest checked, ClientReply reply) {
   if (static_cast<int>(reply.facts.durable) >= checked.quorum) {
     const auto is_missing = [&core](MemberId owner) { return core->StandingOf(owner) != Standing::kWell; };
@@ -79,7 +82,7 @@ Task<ClientReply> RunUnderLease(CorePtr core, ClientRequest request, CheckedRequ
   CheckedRequest leased = checked;
   leased.apply_by = std::min(checked.apply_by, lease.until);
   if (!checked.strict) {
-    // P55: the next holder of the lease reads a majority of the owners, and must find this write there.
+    // The next holder of the lease reads a majority of the owners, and must find this write there (P55).
     leased.strict = true;
     leased.counts_new_copies = true;
     leased.quorum = checked.majority;
@@ -94,7 +97,8 @@ Task<ClientReply> RunUnderLease(CorePtr core, ClientRequest request, CheckedRequ
     reply.context.clear();
   }
   EndLease(core, checked.key, lease);
-  // An owner with a new disk was a part of the majority. It may have had the only copy of a rival's write among them.
+  // `partial` means that the majority included an owner with a new disk. That owner may have lost the majority's only
+  // copy of a competing write, so the lease guarantees nothing.
   const bool partial = reply.facts.partial;
   if (reply.status.ok() && !checked.strict) reply = co_await CompleteSloppy(core, std::move(checked), std::move(reply));
   reply.facts.partial = partial;
@@ -103,8 +107,8 @@ Task<ClientReply> RunUnderLease(CorePtr core, ClientRequest request, CheckedRequ
 }
 
 Task<ClientReply> RunInTurn(CorePtr core, ClientRequest request, CheckedRequest checked) {
-  const bool looks_here = !request.retry && !ReplacesAll(request) && !checked.as_fallback;
-  if (looks_here && co_await HasChangedHere(core, checked.key, checked.context.vv, checked.apply_by)) {
+  const bool checks_locally = !request.retry && !ReplacesAll(request) && !checked.as_fallback;
+  if (checks_locally && co_await HasChangedHere(core, checked.key, checked.context.vv, checked.apply_by)) {
     co_return ChangedReply(*core, checked, /*in_doubt=*/false);
   }
   const absl::StatusOr<std::optional<KeyLease>> lease = co_await TakeLease(core, checked);
@@ -118,7 +122,8 @@ Task<ClientReply> RunInTurn(CorePtr core, ClientRequest request, CheckedRequest 
   co_return co_await RunOnce(core, std::move(request), std::move(checked), /*stamp=*/0);
 }
 
-// Too many wait for the key. Another coordinator would need the same lease, so the client has to come later.
+// Returns the refusal for a key whose queue of conditional writes is full. It tells the client to retry later, since
+// another coordinator would need the same lease.
 ClientReply NoTurnReply(const CoordinatorCore& core) {
   ClientReply reply = MakeReply(
       core,
@@ -126,20 +131,20 @@ ClientReply NoTurnReply(const CoordinatorCore& core) {
           kTurnsWaitingMax,
           " other conditional writes wait for this key: retry after the delay, or spread the changes over more keys")),
       MutationOutcome::kNotApplied);
-  // A random time keeps those that were refused together from coming back together.
+  // A random delay keeps clients that were refused together from retrying together.
   reply.retry_after_ms = static_cast<int64_t>(kTurnPauseMsMin + core.env.random.Next64() % kTurnPauseMsMin);
   reply.busy_key = true;
   return reply;
 }
 
-// P43: of several conditional mutations at the same time, one is applied and the others are told that
-// the key has changed.
+// Runs a conditional write in its turn on the key, under a lease. Of several concurrent writes, one is applied and the
+// others are told that the key has changed (P43).
 Task<ClientReply> RunLeased(CorePtr core, ClientRequest request, CheckedRequest checked) {
   const RecordKey key = checked.key;
   const std::optional<Completion<bool>> turn = core->turns.Await(key);
   if (!turn.has_value()) co_return NoTurnReply(*core);
   if (!turn->is_set()) {
-    // Later the version would not be made any more (P8).
+    // The wait ends at `apply_by`, because no version may be minted after that time (P8).
     const CompleteAt<bool> late(core->env.executor, *turn, checked.apply_by, false);
     if (!co_await *turn) {
       co_return MakeReply(
@@ -153,12 +158,12 @@ Task<ClientReply> RunLeased(CorePtr core, ClientRequest request, CheckedRequest 
   co_return reply;
 }
 
-// Before level 2 nobody gives leases. Two owners that mint at the same instant may both find the key unchanged. So the
-// key is read once more after the write. The later of two such reads shows both versions: at most one of the writers is
-// told that its version is alone.
+// Runs a conditional write in a cluster below release level 2, which has no leases. Two owners that mint at the same
+// instant may both find the key unchanged, so each reads the key again after its write. The later of the two reads
+// shows both versions. At most one writer is therefore told that its version has no sibling.
 //
-// A version that a stalled owner minted long before, and sends only now, is no such rival. Its writer is told of the
-// later versions, if it gets an answer at all.
+// A version that a stalled owner minted long ago, and sends late, doesn't count as a competing write. Its writer is
+// told of the later versions, if it gets a reply at all.
 Task<ClientReply> RunConfirmed(CorePtr core, ClientRequest request, CheckedRequest checked) {
   const RecordKey key = checked.key;
   const Context seen = checked.context;
@@ -168,7 +173,8 @@ Task<ClientReply> RunConfirmed(CorePtr core, ClientRequest request, CheckedReque
   ClientReply reply = co_await RunOnce(core, std::move(request), std::move(checked), /*stamp=*/0);
   if (!reply.status.ok()) co_return reply;
   absl::Status failed = absl::UnavailableError("this node ceased to own the key");
-  // P25: else the read would count this node beside the owners of the next step.
+  // A former owner must not read: the read would count this node in addition to the owners of the move's next step
+  // (P25).
   if (core->ring->IsOwner(key.partition, core->options.self)) {
     BoundedRead read(core);
     const absl::StatusOr<Verdict> verdict = co_await read.Run(key, plan, deadline);

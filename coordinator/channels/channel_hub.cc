@@ -26,7 +26,8 @@ void ChannelHub::UpdateRing(RingPtr ring) {
   questions_.UpdateMembers(state);
   if (state.level < kLevelOfTerms) return;
   for (const Member& member : state.members) {
-    // The process before this one may have told it "quiet".
+    // The previous process of this node may have answered "quiet" to the member, which then sends nothing for
+    // kQuietTime.
     if (member.id != self_) peers_.try_emplace(member.id, Peer{nullptr, started_at_ + kQuietTime});
   }
 }
@@ -59,7 +60,8 @@ ChannelAnswer ChannelHub::Receive(Peer& peer, const ChannelCall& call) {
   }
   ChannelAnswer answer;
   for (const ChannelMessagePtr& message : call.messages) {
-    // A member of release 0.5 passes on whatever its clients publish. Of a node's own messages, only key events travel.
+    // A member of release 0.5 forwards whatever its clients publish, even on reserved channels. Key events are the only
+    // messages on such channels that a node itself sends to its peers.
     const bool is_forged = message->database < 0 && IsReservedChannel(message->channel);
     answer.counts.push_back(is_forged ? 0 : Deliver(message));
   }
@@ -116,6 +118,7 @@ void ChannelHub::WakePeers() {
 }
 
 void ChannelHub::OnAwake() {
+  HENGE_CHECK(waking_ > 0);
   if (--waking_ > 0) return;
   for (Closure& confirm : std::exchange(confirmations_, {})) directory_.AwaitKnown(std::move(confirm));
 }
@@ -228,7 +231,7 @@ void ChannelHub::List(ChannelKind kind, std::string pattern, Done<absl::StatusOr
          });
 }
 
-// All cluster clients ask at once when a node dies, so they share a round.
+// All cluster clients ask for addresses at once when a node dies, so concurrent callers share one round of requests.
 void ChannelHub::FindAddresses(Done<RespAddresses> done) {
   wanting_addresses_.push_back(std::move(done));
   if (wanting_addresses_.size() > 1) return;

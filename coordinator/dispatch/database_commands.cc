@@ -22,20 +22,23 @@
 namespace henge {
 namespace {
 
-// SCAN returns after so many pages, however few keys they held.
+// Maximum number of pages that one SCAN reads, however few keys they hold. A SCAN reads more only to finish its first
+// segment.
 constexpr int kScanPagesMax = 16;
-// A guess, from which COUNT gives the size of the first page.
+// Estimated size of a record. COUNT times this size is the size of the first page.
 constexpr int64_t kScanRecordBytes = 256;
 constexpr int64_t kScanCountMax = 100'000;
 constexpr size_t kFlushKeysOfJob = 1024;
 constexpr Duration kSwapRepeatPause = std::chrono::milliseconds(10);
-// Added to the cursors of a together bucket. If that is spread by the next call, the scan has to begin again.
+// Offset in the SCAN cursors of a together bucket. If the bucket has become spread by the next call, the offset shows
+// that the scan must restart.
 constexpr uint32_t kTogetherCursorMark = kRingSegments;
-// Added for each conversion, for the same reason. The count wraps around, so that a cursor has 31 bits.
+// Offset in a SCAN cursor for each conversion of its bucket, so that a scan restarts after a conversion. The count
+// wraps at kConversionsOfCursor, which keeps a cursor within 31 bits.
 constexpr uint32_t kConversionCursorMark = 2 * kRingSegments;
 constexpr uint32_t kConversionsOfCursor = 256;
 
-// The elements of an array of keys, while their number is not known yet.
+// Builds a RESP array of keys whose number is not known in advance.
 class KeyArray {
  public:
   void Add(std::string_view key) {
@@ -74,8 +77,8 @@ std::string ScanReplyOf(uint32_t segment, uint32_t marks, const KeyArray& keys) 
   return reply;
 }
 
-// The cursor is the number of a segment, and a reply holds whole segments. So any node can go on, and no key comes
-// twice, unless its tablet splits: the scan then takes both halves from their beginnings.
+// Runs SCAN. The cursor is the number of a segment, and a reply holds whole segments, so any node can continue the
+// scan. No key is returned twice unless its tablet splits: the scan then reads both halves from their beginnings.
 Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
   if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
@@ -88,20 +91,21 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
   const uint32_t from = walk.segment();
   Glob pattern(asked->pattern);
   KeyArray whole;
-  KeyArray open;  // of the segment `at`
+  KeyArray open;  // The keys found so far in segment `at`, which is incomplete.
   uint32_t at = from;
   for (int pages = 0; !walk.done() && (at == from || pages < kScanPagesMax); ++pages) {
     const KeyWalk::Page page = co_await walk.Next();
     if (!page.ok()) co_return call->Fail(page.status());
     if (HasSplitSince(call->core().ring->state(), *bucket)) co_return call->Fail(TabletSplitError());
-    // Whether the reply ends before `segment`.
+    // Advances to `segment`. Returns true if the reply is full, and should end before that segment.
     const auto reach = [&](uint32_t segment) {
       if (std::exchange(at, segment) == segment) return false;
       whole.Add(std::exchange(open, {}));
       return wanted <= 0;
     };
     for (const ScanRecord& record : *page) {
-      // With a partition for each slot, each key has cost messages of its own, so none is dropped to be read again.
+      // With a partition for each slot, each key has cost messages of its own. The reply then takes the whole page, so
+      // that no key is read twice.
       if (reach(RingSegmentOf(StoredKey(*bucket, record.key))) && !bucket->tablets.is_per_slot()) {
         co_return ScanReplyOf(at, marks, whole);
       }
@@ -181,7 +185,8 @@ Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const 
   co_return absl::StrCat(":", keys, "\r\n");
 }
 
-// True if the bucket has given way to an empty successor. That is worth its pause only if it has many records.
+// Flushes the bucket by swapping it for an empty successor, and returns true if it did. A swap pauses the bucket, so it
+// pays only if the bucket has many records.
 Task<absl::StatusOr<bool>> FlushBySwap(DispatchCall* call, const Bucket* bucket) {
   if (bucket->shared()) co_return false;
   if (!bucket->typed || call->slots() != nullptr || call->core().ring->state().level < kLevelOfSwaps) co_return false;
@@ -211,7 +216,7 @@ Task<std::string> FlushBuckets(DispatchCall* call, std::vector<Bucket> buckets) 
   bool deleted_any = false;
   const auto failure = [&](const std::string& error) { return deleted_any ? call->FailInPart(error) : error; };
   for (Bucket& bucket : buckets) {
-    bucket.key_events = 0;  // as in Redis, a flush has none
+    bucket.key_events = 0;  // As in Redis, a flush publishes no key events.
     if (bucket.cache.has_value()) {
       if (std::string reply = co_await FlushCache(call, &bucket); reply.starts_with('-')) co_return reply;
       deleted_any = true;
@@ -246,7 +251,7 @@ Task<std::string> FlushAllDatabases(DispatchCall* call, const Bucket* bucket, co
   std::vector<Bucket> buckets(1, *bucket);
   const CommandSpec& spec = *FindKeyCommand(words->front());
   for (const Bucket& other : call->core().ring->state().buckets) {
-    // A bucket without a number is a server of its own.
+    // A bucket without a database number acts as a separate server: FLUSHALL reaches neither into it nor out of it.
     if (!bucket->redis_db.has_value() || !other.redis_db.has_value() || other.id == bucket->id) continue;
     const absl::Status allowed = call->rights().Check({spec.name, spec.role, other.name});
     if (!allowed.ok()) co_return call->Fail(allowed);
@@ -264,23 +269,24 @@ absl::Status CheckMaySwap(const DispatchCall& call, const DatabasePair& numbers)
   return allowed;
 }
 
-// ABORTED: it has had no effect, and the buckets have to be looked up again.
+// Makes one attempt at SWAPDB. Returns ABORTED if the attempt had no effect and the caller should try again.
 Task<absl::Status> TryToSwapDatabases(DispatchCall* call, DatabasePair numbers) {
   DispatchCore& core = call->core();
   absl::Status status = CheckMaySwap(*call, numbers);
   if (!status.ok() || numbers[0] == numbers[1]) co_return status;
-  // This refusal must not leave new databases behind. A cluster that is being founded has no version yet.
+  // The cluster version is checked first, so that a refusal leaves no new databases behind. A cluster that is being
+  // founded has no version yet.
   status = CheckFeature("SWAPDB", kLevelOfTablets, core.ring->state().level);
   if (!status.ok() && core.ring->version() > StateVersion(1)) co_return status;
   NumberExchange sides;
   for (size_t i = 0; i < sides.size(); ++i) {
     const Bucket* const bucket = FindDatabase(core.ring->state(), numbers[i]);
     if (bucket == nullptr) {
-      // It may turn out to have another name, and so other roles.
+      // The opened database may have another name than expected, and so other roles. The next attempt checks them.
       status = co_await call->OpenDatabase(numbers[i]);
       co_return status.ok() ? absl::AbortedError("the database is new") : status;
     }
-    // A proposal would only compete with the one that ends the pause.
+    // A proposal to swap a paused database would only compete with the proposal that ends the pause.
     if (IsPaused(core.ring->state(), bucket->id)) co_return absl::AbortedError("the database is paused");
     sides[i] = {bucket->id, numbers[i], bucket->exchange, core.env.random.Next64() | 1};
   }

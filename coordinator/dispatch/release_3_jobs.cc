@@ -10,15 +10,16 @@
 namespace henge {
 namespace {
 
-// ARGV: whether the key must have a value, that value, whether to persist it, and the command. Returns 1 if the command
-// ran, or else the value that is there.
+// Runs a command if the key has the expected value. Returns 1 if the command ran, or else the key's value. ARGV holds:
+// whether the key must have a value, the expected value, whether to persist the key, and the command.
 constexpr char kCompareScript[] =
     "local value = redis.pcall('get', KEYS[1]) "
     "if value ~= (ARGV[1] == '1' and ARGV[2]) then return value end "
     "redis.call(unpack(ARGV, 4)) "
     "if ARGV[3] == '1' then redis.call('persist', KEYS[1]) end "
     "return 1";
-// ARGV: the delta, and the command for a new key. Returns the sum as text, since Lua's numbers have 53 bits.
+// Increments the key, and returns the sum as text, since Lua's numbers have only 53 bits. ARGV holds the delta, and a
+// command that runs only if the key is new.
 constexpr char kIncrementScript[] =
     "local is_new = redis.call('exists', KEYS[1]) == 0 "
     "local sum = redis.pcall('incrby', KEYS[1], ARGV[1]) "

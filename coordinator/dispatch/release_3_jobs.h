@@ -1,5 +1,5 @@
-// A sequencer of release 0.3 lacks the commands of redis/sessions/sdk_commands.h. Until the cluster version has risen,
-// it gets scripts that do the same. Pure.
+// Translates the commands of redis/sessions/sdk_commands.h into Lua scripts with the same effect. Sequencers of release
+// 0.3 lack these commands, so they get the scripts until the cluster version has risen. The functions are pure.
 #pragma once
 
 #include <string>
@@ -8,9 +8,9 @@
 
 namespace henge {
 
-// Other commands stay as they are.
+// Returns the equivalent of an SDK command that release 0.3 can run. Returns any other command unchanged.
 CommandWords CommandOfRelease3(CommandWords words);
-// The error that the command would have given where its script has given `error`.
+// Translates the `error` of such a script into the error that the original SDK command would have returned.
 std::string ErrorOfRelease3(std::string error);
 
 }  // namespace henge

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/dispatch/release_3_jobs.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/key_commands.h"
 #include "core/model/messages/resp_value.h"
@@ -22,7 +23,7 @@ bool IsWatched(const ClientRequest& request) {
   return IsMutation(request.op) && request.if_unchanged && !request.context.empty();
 }
 
-// The empty context covers no value.
+// Returns the request's condition. With if_unchanged, an empty context covers no value, so the key must be absent.
 KeyCondition ConditionOfOperation(const ClientRequest& request) {
   const bool expects_none = IsMutation(request.op) && request.if_unchanged && request.context.empty();
   return request.condition == KeyCondition::kNone && expects_none ? KeyCondition::kAbsent : request.condition;
@@ -72,7 +73,7 @@ CommandWords ExpiryCommand(const ClientRequest& request, const Bucket& bucket) {
   return {"pexpire", request.key, absl::StrCat(ttl_ms)};
 }
 
-// The expiry of a new value, as the last words of its command. Without any, the bucket's TTL holds.
+// Appends the request's expiry to the command `words`. A command without such words gets the bucket's TTL.
 CommandWords WithExpiry(CommandWords words, const ClientRequest& request, const Bucket& bucket) {
   const uint64_t ttl_ms = request.ttl_ms.value_or(bucket.ttl_ms);
   if (request.expires_at_ms != 0) {
@@ -95,7 +96,7 @@ std::vector<CommandWords> WriteCommands(const ClientRequest& request, const Buck
   if (!SetsString(request.op)) return {{"del", key}};
   std::vector<CommandWords> commands;
   commands.push_back(WithExpiry({"set", key, request.value}, request, bucket));
-  // SET has no word for a value that is to outlast its bucket's TTL.
+  // SET has no "persist" option, so a value that is exempt from its bucket's TTL needs a separate PERSIST.
   if (commands.front().size() == 4) {
     commands.front().pop_back();
     commands.push_back({"persist", key});
@@ -103,7 +104,7 @@ std::vector<CommandWords> WriteCommands(const ClientRequest& request, const Buck
   return commands;
 }
 
-// The reply to the first command tells the outcome of a mutation.
+// Returns the Redis commands that carry out `request`. The reply to the first command tells a mutation's outcome.
 std::vector<CommandWords> CommandsOfOperation(const ClientRequest& request, const Bucket& bucket) {
   const std::string& key = request.key;
   if (request.op == ClientOp::kGet) return {{"watch", key}, {"pexpiretime", key}, {"get", key}};
@@ -115,7 +116,7 @@ std::vector<CommandWords> CommandsOfOperation(const ClientRequest& request, cons
   return {WithExpiry(std::move(increment), request, bucket)};
 }
 
-// An error reply begins with its code.
+// Converts a Redis error reply, whose first word is its code, into a Status.
 absl::Status StatusOfErrorReply(const std::string& error) {
   const std::string_view code = std::string_view(error).substr(0, error.find(' '));
   if (code == "WRONGTYPE") {
@@ -134,6 +135,7 @@ absl::Status StatusOfErrorReply(const std::string& error) {
 
 void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, std::vector<RespValue> values,
                     ClientReply* reply) {
+  HENGE_CHECK(values.size() == 3);
   const Context context{.hlc_max = static_cast<uint64_t>(values[0].integer)};
   reply->context = SealContext(context, place.cluster, place.bucket.lasting_id(), request.key);
   if (values[2].kind == RespValue::Kind::kNull) {
@@ -147,7 +149,7 @@ void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, s
   reply->now_ms = place.now_ms;
 }
 
-// An error means that nothing was written.
+// Fills in `reply` from the sequencer's reply to a mutation. Returns an error only if nothing was written.
 absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPlace& place, RespValue value,
                                  ClientReply* reply) {
   if (IsWatched(request) && value.kind == RespValue::Kind::kNull) {

@@ -13,7 +13,8 @@ constexpr Duration kPausedTabletPollInterval = std::chrono::milliseconds(5);
 
 }  // namespace
 
-// While a tablet is paused here, its split may be complete elsewhere, and the cursor may name one of the targets.
+// Moves the scan's cursor into a current tablet of its bucket. Waits first while a tablet is paused for a split: the
+// split may be complete on other nodes, and the cursor may already name one of the new tablets.
 Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
   for (;;) {
     if (const Bucket* const bucket = ring_->state().FindBucket(scan->bucket)) scan->tablets = bucket->tablets;
@@ -24,7 +25,7 @@ Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
     co_await SleepUntil(loop_, clock_.Now() + kPausedTabletPollInterval);
   }
   scan->cursor = scan->share.Confine(InListedTablet(std::move(scan->cursor), scan->tablets), scan->tablets);
-  // The share may begin in another tablet, of which the scan has passed nothing.
+  // Confine() may have moved the cursor to the start of the share, in a tablet that the scan has not entered yet.
   scan->cursor = InListedTablet(std::move(scan->cursor), scan->tablets);
   if (scan->cursor.partition == kPartitionCount) co_return absl::OkStatus();
   const std::string_view tag = PartitionTag(PartitionId(static_cast<uint16_t>(scan->cursor.partition)));
@@ -40,7 +41,7 @@ void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* p
   page->done = at.partition == kPartitionCount;
   page->partitions_done = static_cast<uint32_t>(at.partition);
   page->segments_done = RingSegmentOf(at);
-  // Clients show it as their progress.
+  // Clients show `partitions_done` as their progress, so a bucket with ranges of slots reports the slots that are done.
   const std::optional<Tablet> tablet = scan.tablets.TabletIn(PartitionId(static_cast<uint16_t>(at.partition)));
   if (scan.tablets.is_ranged() && tablet.has_value())
     page->partitions_done =

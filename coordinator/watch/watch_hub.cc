@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/stored_key.h"
@@ -16,7 +17,8 @@ WatchHub::WatchHub(WatchLimits limits, WatchSources sources, RingPtr ring)
 absl::StatusOr<WatcherId> WatchHub::Open(const WatchQuery& query, std::function<void()> wake) {
   if (stopped_) return absl::UnavailableError("this node is shutting down: watch at another one");
   if (!query.prefix || !query.key.empty()) HENGE_RETURN_IF_ERROR(CheckKey(query.key));
-  // A node with a new disk knows neither the cluster's version nor its buckets yet. Its refusal must end no watch.
+  // A node with a new disk knows neither the cluster's version nor its buckets yet. It replies UNAVAILABLE, because
+  // clients retry that error instead of ending the watch.
   if (ring_->version() == StateVersion(1)) {
     return absl::UnavailableError("this node has not met the other members yet: try again, or watch at another one");
   }
@@ -60,6 +62,7 @@ void WatchHub::Close(WatcherId watcher) {
   const std::shared_ptr<Group> group = std::move(watchers_.at(watcher).group);
   watchers_.erase(watcher);
   group->asleep.erase(watcher);
+  HENGE_CHECK(group->watchers > 0);
   if (--group->watchers == 0) End(group, absl::CancelledError("nobody watches"));
 }
 
@@ -79,11 +82,11 @@ void WatchHub::OnNews(const std::shared_ptr<Group>& group) {
                                                    limits_.bytes_max >> 20,
                                                    " MiB, and this watch takes most: watch a longer prefix")));
   }
-  // The snapshot of an empty scope is news, too.
+  // The count starts at 1 once the topic is ready, so that the snapshot of an empty scope wakes the watchers too.
   const uint64_t news = topic.ready() ? topic.keys().changes() + 1 : 0;
   if (topic.status().ok() && std::exchange(group->told, news) == news) return;
   for (const WatcherId id : std::exchange(group->asleep, {})) {
-    // A copy, because it may close its watcher.
+    // The callback is copied first, because it may close its watcher and so destroy the original.
     if (const auto still = watchers_.find(id); still != watchers_.end()) std::function(still->second.wake)();
   }
 }
