@@ -16,9 +16,9 @@ namespace henge {
 namespace {
 
 constexpr size_t kSocketReadBytes = size_t{64} << 10;
-// Enough for a page of a copy, and little enough that other sockets get their turn.
+// Bounds the reads of one socket in a turn. It allows a whole page of a copy, but doesn't starve other sockets.
 constexpr int kSocketReadsOfTurnMax = 32;
-// OpenSSL keeps the largest buffer that it has needed.
+// Large frames are encrypted in chunks of this size, because OpenSSL never shrinks its buffer.
 constexpr size_t kEncryptedPieceBytes = size_t{64} << 10;
 
 absl::Status BrokenBy(int error) { return absl::UnavailableError(std::generic_category().message(error)); }
@@ -51,7 +51,7 @@ FrameSocket::~FrameSocket() { user_->OnClosed(why_); }
 void FrameSocket::Close(const absl::Status& why) {
   if (state_ == State::kClosed) return;
   if (std::exchange(state_, State::kClosed) == State::kOpen) why_ = why;
-  // The last reference goes in a closure of its own, since the user may be in the middle of a step.
+  // A posted closure drops the last reference, because the user may still be on the stack.
   loop_.Post([self = shared_from_this()] {});
   loop_.Cancel(timer_);
 }
@@ -78,7 +78,7 @@ void FrameSocket::Pause(bool paused) {
 }
 
 void FrameSocket::UpdateWatch() {
-  // A paused socket must still see the other side's end: its next process waits for that (P7).
+  // A paused socket must still notice that the peer has closed, because the peer's next process waits for that (P7).
   const uint32_t events = (paused_ ? EPOLLRDHUP : EPOLLIN) | (unsent_.empty() ? 0U : EPOLLOUT);
   if (!watch_.Want(events)) Close(BrokenBy(errno));
 }
@@ -126,13 +126,13 @@ void FrameSocket::HandOverFrames() {
     const absl::StatusOr<std::optional<std::string_view>> frame = reader_.Next();
     if (absl::IsInvalidArgument(frame.status())) user_->OnBadFrame(frame.status());
     if (!frame.ok()) return Finish(frame.status());
-    HearPieces();
+    HandlePieceNews();
     if (!frame->has_value()) return;
     if (const absl::Status taken = user_->OnFrame(**frame); !taken.ok()) Finish(taken);
   }
 }
 
-void FrameSocket::HearPieces() {
+void FrameSocket::HandlePieceNews() {
   const FrameReader::PieceNews news = reader_.TakePieceNews();
   if (news.received == 0 && !news.confirmed.has_value()) return;
   uses_pieces_ = true;
@@ -166,7 +166,7 @@ void FrameSocket::UsePieces() {
   if (is_open() && !std::exchange(uses_pieces_, true)) Write(PieceReceipt(0), {});
 }
 
-// A paused socket reads no receipts, so only TCP holds its pieces back.
+// A paused socket reads no receipts, so it ignores the window and relies on TCP's flow control.
 void FrameSocket::WritePieces() {
   while (is_open() && !large_.empty() && (large_.is_window_open() || (paused_ && unsent_.empty()))) {
     large_.WriteNextPiece([this](auto header, auto body) { Write(header, body); });
@@ -215,7 +215,7 @@ size_t FrameSocket::WriteSome(std::string_view header, std::string_view body) {
   const ssize_t sent = sendmsg(open_.socket.get(), &message, MSG_NOSIGNAL);
   if (sent >= 0) return static_cast<size_t>(sent);
   if (errno == EAGAIN || errno == EINTR) return 0;
-  // The reading side ends a connection that was reset, after the last frame that may have come before.
+  // A reset connection is left for Read() to close, because the peer's last frame may still wait in the socket.
   if (errno != EPIPE && errno != ECONNRESET) Close(BrokenBy(errno));
   return header.size() + body.size();
 }
@@ -233,7 +233,7 @@ void FrameSocket::WriteUnsent() {
   UpdateWatch();
 }
 
-// ---- Signs of life ----
+// ---- Keepalives ----
 
 void FrameSocket::TickLater() {
   timer_ = loop_.RunAt(clock_.Now() + keepalive_interval_, [self = shared_from_this()] { self->Tick(); });

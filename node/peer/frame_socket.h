@@ -1,6 +1,8 @@
-// One socket between two members, on the loop that owns it: its frames, its queue, its signs of life and its end.
+// A FrameSocket sends and receives the frames of one socket between two members. It queues unsent bytes, sends
+// keepalives and detects a silent peer.
 //
-// Loop-affine. Its own timer keeps it, so it ends with the loop at the latest. It keeps its user.
+// It runs on the loop that owns the socket. Its own timer owns it, so it is destroyed with the loop at the latest. It
+// keeps its User alive.
 #pragma once
 
 #include <chrono>
@@ -20,53 +22,54 @@
 
 namespace henge {
 
-// A side that has sent nothing for so long sends an empty frame.
+// A side that has sent nothing for this long sends an empty frame as a keepalive.
 inline constexpr Duration kKeepaliveInterval = std::chrono::milliseconds(2500);
-// A side that has heard nothing for so many intervals ends the connection. Time in which its own process stood still
-// counts as one.
+// A side closes the connection after this many keepalive intervals without input. A pause of its own process counts as
+// one interval, however long it lasts.
 inline constexpr int kSilentIntervalsMax = 6;
 
 class FrameSocket final : public SocketWatcher, public std::enable_shared_from_this<FrameSocket> {
  public:
-  // No method of the socket calls its user before it returns.
+  // Receives the socket's events. The socket never calls its user from inside one of its public methods.
   class User {
    public:
     virtual ~User() = default;
-    // An error ends the connection, as Finish() does.
+    // Handles one frame. If it returns an error, the socket ends the connection with Finish().
     virtual absl::Status OnFrame(std::string_view frame) = 0;
-    // The bytes are no frame that this side takes. The connection then ends.
+    // Reports input that is not a valid frame. The socket then ends the connection.
     virtual void OnBadFrame(const absl::Status& /*why*/) {}
-    // Bytes have come or gone.
+    // Reports that bytes may have been read or written.
     virtual void OnProgress() = 0;
-    // The last call. The socket must not be used in it, nor after it.
+    // Reports the end of the connection, as the last call. The user must not touch the socket during or after it.
     virtual void OnClosed(const absl::Status& why) = 0;
   };
 
-  // The greetings of `socket` are over. The result is valid until OnClosed().
+  // Takes over `socket`, on which both sides have exchanged greetings. The result is valid until OnClosed().
   static FrameSocket* Open(LoopExecutor& loop, const Clock& clock, OpenSocket socket, std::shared_ptr<User> user,
                            Duration keepalive_interval = kKeepaliveInterval);
   FrameSocket(LoopExecutor& loop, const Clock& clock, OpenSocket socket, std::shared_ptr<User> user,
               Duration keepalive_interval);
   ~FrameSocket() override;
 
-  // Writes at once what the system takes, and keeps the rest. The user bounds waiting_bytes(). Nothing is sent unless
-  // is_open().
+  // Writes as much of `frame` as the kernel accepts, and queues the rest. Does nothing unless is_open(). The queue has
+  // no limit, so the user must bound waiting_bytes().
   void Send(std::string_view frame);
-  // The same for a frame that those of Send() may overtake, if the other side takes pieces.
+  // Sends `frame` in pieces, so that later frames of Send() may overtake it. Acts as Send() unless uses_pieces().
   void SendLarge(std::string frame);
-  // The other side takes pieces. It then learns that this one does, too.
+  // Records that the other side accepts pieces, and tells it that this side does too.
   void UsePieces();
   bool uses_pieces() const { return uses_pieces_; }
   const LargeFrames& large_frames() const { return large_; }
-  // While paused, it hands over no frame and reads nothing.
+  // Pauses or resumes input. A paused socket reads nothing and delivers no frame.
   void Pause(bool paused);
-  // Sends what waits and then `why`, and closes once the other side has, or after an interval.
+  // Sends the queued frames and then `why`. Closes the socket once the other side has closed, or after one keepalive
+  // interval.
   void Finish(const absl::Status& why);
   void Close(const absl::Status& why);
 
   bool is_open() const { return state_ == State::kOpen; }
   size_t unsent_bytes() const { return unsent_bytes_ + large_.unsent_bytes(); }
-  // The unsent bytes behind the frames that are being written, without those of large_frames().
+  // Returns the unsent bytes queued behind the buffer that is being written. Large frames don't count.
   size_t waiting_bytes() const;
   size_t unparsed_bytes() const { return reader_.held_bytes(); }
 
@@ -74,17 +77,17 @@ class FrameSocket final : public SocketWatcher, public std::enable_shared_from_t
   enum class State : uint8_t { kOpen, kFinishing, kClosed };
 
   void OnReady(uint64_t tag, uint32_t events) override;
-  // True if the socket may have more.
+  // Reads once and delivers the complete frames. Returns true if the socket may have more input.
   bool Read();
   void HandOverFrames();
   void HandOverLater();
   void Write(std::string_view header, std::string_view body);
-  // Keeps what the system does not take.
+  // Writes to the socket without encrypting, and queues the bytes that the kernel does not accept.
   void WriteRaw(std::string_view header, std::string_view body);
   size_t WriteSome(std::string_view header, std::string_view body);
   void WriteUnsent();
   void WritePieces();
-  void HearPieces();
+  void HandlePieceNews();
   void UpdateWatch();
   void TickLater();
   void Tick();
@@ -96,7 +99,8 @@ class FrameSocket final : public SocketWatcher, public std::enable_shared_from_t
   OpenSocket open_;
   SocketWatch watch_;
   FrameReader reader_;
-  std::deque<std::string> unsent_;  // in pieces of whole frames, by the rule of frame_size.h
+  // The output queue. Each buffer groups whole frames, within the limit of frame_size.h.
+  std::deque<std::string> unsent_;
   size_t sent_of_first_ = 0;
   size_t unsent_bytes_ = 0;
   LargeFrames large_;
@@ -104,7 +108,7 @@ class FrameSocket final : public SocketWatcher, public std::enable_shared_from_t
   State state_ = State::kOpen;
   absl::Status why_ = absl::UnavailableError("this node is shutting down");
   bool paused_ = false;
-  bool has_sent_ = false;  // since the last tick
+  bool has_sent_ = false;  // True if Send() has sent a frame since the last tick.
   int silent_intervals_ = 0;
   TimerId timer_;
 };

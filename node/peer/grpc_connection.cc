@@ -4,6 +4,7 @@
 
 #include <grpcpp/generic/generic_stub.h>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "node/rpc/shown_chain.h"
 #include "node/rpc/status_convert.h"
@@ -22,8 +23,9 @@ GrpcConnection::GrpcConnection(Options options, Owner& owner, std::shared_ptr<gr
       sender_(*this, options_.waiting_bytes_max) {}
 
 void GrpcConnection::Start() {
+  HENGE_CHECK(self_ == nullptr);
   self_ = shared_from_this();
-  // The channel dials under the stream, at its own pace, until the stream is cancelled.
+  // The channel keeps redialling, at its own pace, until the stream connects or is cancelled.
   context_.set_wait_for_ready(true);
   grpc::TemplatedGenericStub<grpc::ByteBuffer, grpc::ByteBuffer>(channel_).PrepareBidiStreamingCall(
       &context_, kStreamMethod, {}, this);
@@ -34,7 +36,7 @@ void GrpcConnection::Start() {
 }
 
 bool GrpcConnection::FindsNobody() const {
-  // In any other state the channel is connecting, and needs its time.
+  // In any other state, the channel is connected or its attempt has not failed yet.
   return channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_TRANSIENT_FAILURE;
 }
 

@@ -1,6 +1,7 @@
-// A connection to a peer as release 0.3 makes it: one gRPC stream that all shards share.
+// A connection to a peer in the protocol of release 0.3: one gRPC stream that all shards share. A node uses it until
+// its cluster reaches the release level that has sockets.
 //
-// A node dials it until its cluster has the release level of sockets. Thread-safe; it reports on gRPC's threads.
+// Thread-safe. It keeps itself alive until the stream ends, and calls its Owner on gRPC's threads.
 #pragma once
 
 #include <atomic>
@@ -28,7 +29,7 @@ class GrpcConnection final : public PeerConnection,
   bool FindsNobody() const override;
   FrameSender::Result Append(int shard, std::string_view fragment) override;
   void Cancel() override { context_.TryCancel(); }
-  // Takes no more calls, and ends once the peer has answered those that it has.
+  // Stops accepting calls. The stream ends once the peer has answered the calls in flight.
   void Retire();
 
  private:
@@ -48,7 +49,7 @@ class GrpcConnection final : public PeerConnection,
   FrameParser parser_;
   bool greeted_ = false;
   std::atomic<bool> retired_ = false;
-  absl::Status refusal_;  // why this node ended the stream, if it did
+  absl::Status refusal_;  // The reason why this node ended the stream, or OK if it didn't.
   std::shared_ptr<GrpcConnection> self_;
 };
 

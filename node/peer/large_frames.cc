@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/runtime/transport.h"
 
 namespace henge {
@@ -13,6 +14,7 @@ void LargeFrames::Add(std::string frame, MonotonicTime now) {
 }
 
 void LargeFrames::WriteNextPiece(absl::FunctionRef<void(std::string_view, std::string_view)> write) {
+  HENGE_CHECK(!frames_.empty());
   const std::string_view frame = frames_.front();
   const std::string_view piece = frame.substr(sent_of_first_, kPieceBytesMax);
   sent_of_first_ += piece.size();
@@ -34,8 +36,9 @@ size_t LargeFrames::Hear(const FrameReader::PieceNews& news, MonotonicTime now) 
 }
 
 void LargeFrames::NoteReceipt(size_t bytes, MonotonicTime now) {
-  // A longer time has rather passed in a stall of the peer.
+  // A longer round trip is more likely a stall of the peer than the latency of the link.
   constexpr Duration kRoundTripMax = std::chrono::milliseconds(100);
+  HENGE_CHECK(bytes <= unconfirmed_);
   if (timed_since_.has_value()) round_trip_ = std::min(round_trip_.value_or(kRoundTripMax), now - *timed_since_);
   timed_since_.reset();
   unconfirmed_ -= bytes;
@@ -47,7 +50,7 @@ void LargeFrames::NoteReceipt(size_t bytes, MonotonicTime now) {
   }
 }
 
-// Frames that a fast link carries at once excuse nobody.
+// Only a transfer that has lasted kTransferNoticedAfter marks the peer as busy. A quick one explains no delay.
 void LargeFrames::NoteProgress(std::optional<MonotonicTime>* since, bool goes_on, MonotonicTime now) {
   const MonotonicTime begun = since->value_or(now);
   if (now - begun >= kTransferNoticedAfter) busy_until_ = now + kBusyAfterProgress;

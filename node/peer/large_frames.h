@@ -1,7 +1,8 @@
-// The large frames of one socket, which travel in pieces so that small frames can pass between them (T50).
+// LargeFrames queues the large frames of one socket and sends them in pieces, so that small frames can pass between the
+// pieces (T50). The other side confirms pieces with receipts. Buffers on the way therefore hold at most one window of
+// pieces, and the sender can see a slow link make progress.
 //
-// Pure; owned by a FrameSocket. The other side confirms the pieces. So no buffer on the way holds more than a window of
-// them, and the sender sees a slow link make progress.
+// It does no I/O. A FrameSocket owns it and calls it on the socket's loop.
 #pragma once
 
 #include <deque>
@@ -15,41 +16,43 @@
 
 namespace henge {
 
-// A small frame waits for at most so many bytes of large ones: 42 ms at 100 Mbit/s. The bytes that fill a long link
-// come on top, since they wait in no queue.
+// Bounds the bytes of large frames that a small frame waits behind: 42 ms at 100 Mbit/s. The window also allows one
+// round trip's worth of bytes, because those are on the wire and not in a queue.
 inline constexpr size_t kPieceWindowBytes = size_t{512} << 10;
 
 class LargeFrames {
  public:
-  // `frame` is not empty.
+  // Queues `frame`, which must not be empty.
   void Add(std::string frame, MonotonicTime now);
   bool empty() const { return frames_.empty(); }
   bool is_window_open() const { return unconfirmed_ < kPieceWindowBytes + bytes_of_round_trip_; }
-  // There is a frame.
+  // Passes the next piece of the first frame to `write`. The queue must not be empty.
   void WriteNextPiece(absl::FunctionRef<void(std::string_view header, std::string_view body)> write);
 
-  // Returns the bytes that a receipt has to confirm now, or 0.
+  // Records the pieces and receipts that have arrived. Returns the bytes to confirm in a receipt, or 0 if none is due.
   size_t Hear(const FrameReader::PieceNews& news, MonotonicTime now);
-  // As Transport::BusyUntil.
+  // Returns the time until which a slow transfer explains the peer's delays. See Transport::BusyUntil().
   MonotonicTime busy_until() const { return busy_until_; }
 
   size_t unsent_bytes() const { return bytes_ - sent_of_first_; }
-  // Those behind the first frame.
+  // Returns the bytes of the frames queued behind the first one.
   size_t waiting_bytes() const { return empty() ? 0 : bytes_ - frames_.front().size(); }
 
  private:
   void NoteProgress(std::optional<MonotonicTime>* since, bool goes_on, MonotonicTime now);
   void NoteReceipt(size_t bytes, MonotonicTime now);
 
-  std::optional<MonotonicTime> timed_since_;               // the first piece on an idle link
-  std::optional<Duration> round_trip_;                     // the shortest of such a piece
-  std::deque<std::pair<MonotonicTime, size_t>> receipts_;  // within that time before the last one
-  size_t bytes_of_round_trip_ = 0;                         // their sum
+  // The send time of a first piece on an idle link. Its receipt measures the round trip.
+  std::optional<MonotonicTime> timed_since_;
+  std::optional<Duration> round_trip_;  // The shortest round trip measured so far.
+  // The time and bytes of each receipt within one round trip before the latest receipt.
+  std::deque<std::pair<MonotonicTime, size_t>> receipts_;
+  size_t bytes_of_round_trip_ = 0;  // The sum of the bytes in receipts_.
   std::deque<std::string> frames_;
   size_t bytes_ = 0;
   size_t sent_of_first_ = 0;
   size_t unconfirmed_ = 0;
-  size_t received_ = 0;  // since the last receipt
+  size_t received_ = 0;  // The bytes of pieces received since this side last sent a receipt.
   std::optional<MonotonicTime> sending_since_;
   std::optional<MonotonicTime> receiving_since_;
   MonotonicTime busy_until_ = MonotonicTime::min();

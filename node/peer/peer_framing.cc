@@ -34,14 +34,15 @@ constexpr size_t kReaderBytesKept = size_t{256} << 10;
 constexpr char kTlsHandshakeRecord = 0x16;
 constexpr size_t kTlsRecordHeaderBytes = 5;
 
-// RFC 7301: the extension's type, its length and that of its list, with 2 bytes each, then one name behind its length.
+// Returns the ALPN extension that names our protocol (RFC 7301). The type, the length and the list's length have 2
+// bytes each. One length-prefixed name follows.
 std::string OurAlpnExtension() {
   const auto size = static_cast<char>(kSocketProtocol.size());
   const std::string head = {0, 16, 0, static_cast<char>(size + 3), 0, static_cast<char>(size + 1), size};
   return head + std::string(kSocketProtocol);
 }
 
-// This only chooses who gets the connection. The handshake then checks the record.
+// A substring search is enough, because it only routes the connection. The TLS handshake validates the record later.
 CallerProtocol ProtocolInTls(std::string_view bytes) {
   if (!bytes.empty() && bytes[0] != kTlsHandshakeRecord) return CallerProtocol::kOther;
   if (bytes.size() < kTlsRecordHeaderBytes) return CallerProtocol::kUndecided;
@@ -114,6 +115,7 @@ void FrameReader::DropTaken() {
 }
 
 absl::StatusOr<bool> FrameReader::AddPiece(std::string_view body) {
+  HENGE_CHECK(body.size() > kPieceRestBytes);
   const uint32_t word = ByteReader(body).Fixed32();
   const size_t rest = word & ~kOthersWaitBit;
   body.remove_prefix(kPieceRestBytes);
@@ -122,7 +124,7 @@ absl::StatusOr<bool> FrameReader::AddPiece(std::string_view body) {
     return absl::InvalidArgumentError(
         "the pieces of a frame don't fit together, or are too many: the connection is closed");
   }
-  // Pages that are not written yet take no memory.
+  // Reserving the whole frame is cheap, because untouched pages take no memory.
   if (pieces_.empty() && body.size() == kPieceBytesMax) pieces_.reserve(rest_);
   pieces_.append(body);
   rest_ = rest;

@@ -21,60 +21,62 @@
 
 namespace henge {
 
-// It begins the greeting, and a caller announces it in its TLS handshake (ALPN).
+// The protocol's name. It begins the greeting, and a caller announces it in its TLS handshake (ALPN).
 inline constexpr std::string_view kSocketProtocol = "henge/1";
 inline constexpr size_t kSocketGreetingBytes = kSocketProtocol.size() + 1;
 inline constexpr size_t kFrameHeaderBytes = 4;
-// Of the first frame of either side, and of a last one. Whoever sends more before its hello is no member.
+// The maximum size of each side's first frame (its hello) and of a last frame. No member sends a longer one.
 inline constexpr size_t kHelloBytesMax = 4096;
-// ProtocolOf() never needs more than one record of TLS.
+// The most input that ProtocolOf() needs for its decision: one TLS record.
 inline constexpr size_t kFirstBytesMax = (size_t{16} << 10) + 5;
 
 enum class CallerProtocol : uint8_t { kUndecided, kSockets, kOther };
-// Tells the protocol of a connection to the peer port by its first bytes. `encrypted` is of the port.
+// Identifies the protocol of a connection to the peer port by its first bytes. `encrypted` says if the port uses TLS.
 CallerProtocol ProtocolOf(std::string_view first_bytes, bool encrypted);
 
 std::string SocketGreeting(int shard);
-// Takes a greeting from the front of `received`, and returns its shard. None if the bytes are no greeting.
+// Removes a greeting from the front of `received` and returns its shard. Returns nullopt if there is no greeting.
 std::optional<int> TakeSocketGreeting(std::string* received);
 
 std::array<char, kFrameHeaderBytes> FrameHeader(size_t body_bytes);
 inline constexpr size_t kPieceBytesMax = size_t{64} << 10;
-// `rest`: the bytes of its frame behind this piece. `others_wait`: further large frames follow.
+// Returns the header of a piece. `rest` counts the frame's bytes after this piece. `others_wait` says that more large
+// frames are queued.
 std::string PieceHeader(size_t bytes, size_t rest, bool others_wait);
 std::string PieceReceipt(size_t bytes);
-// With its header.
+// Returns the frame, header included, that tells the other side why this side ends the connection.
 std::string LastFrame(const absl::Status& why);
 
-// Divides the bytes behind the greeting into frames. Its memory follows the bytes that came, not a length that they
-// name.
+// Splits the input after the greeting into frames. Its memory grows with the bytes received, and not with the length
+// that a header claims.
 class FrameReader {
  public:
   void Append(std::string_view bytes);
-  // The next frame that is not empty, valid until the next call of any method; none if it has not come whole. An error
-  // ends the connection. It is that of the other side's last frame, or INVALID_ARGUMENT for a frame that is too long.
+  // Returns the next non-empty frame, or nullopt if none is complete. The frame is valid until the next call of any
+  // method. An error must end the connection. It is the status in the other side's last frame, or INVALID_ARGUMENT for
+  // a frame that is too long or whose pieces don't match.
   absl::StatusOr<std::optional<std::string_view>> Next();
 
   size_t held_bytes() const { return buffer_.size() - taken_ + pieces_.size(); }
 
-  // The pieces and receipts that Next() has passed.
+  // Sums up the pieces and receipts that Next() has consumed since the last TakePieceNews().
   struct PieceNews {
-    size_t received = 0;
-    bool more_follow = false;         // as the last piece has said
-    std::optional<size_t> confirmed;  // by receipts
+    size_t received = 0;              // The bytes received in pieces.
+    bool more_follow = false;         // True if the last piece announced more pieces.
+    std::optional<size_t> confirmed;  // The bytes that receipts confirmed, or nullopt if none came.
   };
   PieceNews TakePieceNews() { return std::exchange(news_, {}); }
 
  private:
   void DropTaken();
-  // True if it was the last one of its frame.
+  // Appends a piece to pieces_. Returns true if the piece completes its frame.
   absl::StatusOr<bool> AddPiece(std::string_view body);
 
   std::string buffer_;
   size_t taken_ = 0;
   bool has_hello_ = false;
-  std::string pieces_;  // of one large frame
-  size_t rest_ = 0;     // that it lacks
+  std::string pieces_;  // The pieces of the current large frame, joined.
+  size_t rest_ = 0;     // The bytes that this large frame still lacks.
   PieceNews news_;
 };
 

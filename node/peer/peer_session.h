@@ -1,6 +1,6 @@
-// Handles the frames of one connection from a peer: its hello, and then calls for the shards.
+// A PeerSession handles the frames of one connection from a peer: first its hello, then calls for the shards.
 //
-// Owned by that connection's stream, of gRPC or on a socket. One frame at a time.
+// The connection's stream (gRPC or socket) owns it, and passes it one frame at a time.
 #pragma once
 
 #include <memory>
@@ -19,26 +19,27 @@ class PeerServer;
 
 // The facts about a caller that are known before its hello.
 struct PeerCaller {
-  // The `shard` of the gRPC stream, which all shards of the caller share.
+  // The value of `shard` for a gRPC stream, which all shards of the caller share.
   static constexpr int kAllShards = -1;
 
   std::string address;
   int shard = kAllShards;
-  std::optional<std::set<std::string>> certified;  // the names in its certificate; none without encryption
-  absl::Status certificate;                        // whether that counted when the connection began
+  // The names in the caller's certificate, or nullopt without encryption.
+  std::optional<std::set<std::string>> certified;
+  absl::Status certificate;  // The result of checking the certificate when the connection began.
 
-  // Whether the caller may say that it is `member`. With encryption its certificate must name it.
+  // Returns true if the caller may claim to be `member`. With encryption, its certificate must name that member.
   bool MayBe(const std::string& member) const { return !certified.has_value() || certified->contains(member); }
 };
 
 class PeerSession {
  public:
-  // `home` is the shard on whose loop the frames come; none for gRPC's threads.
+  // `home` is the shard on whose loop the frames arrive, or nullopt if they arrive on gRPC's threads.
   PeerSession(PeerServer& server, PeerCaller caller, std::optional<int> home);
 
-  // `frame` is null if the bytes were none. An error has to end the stream.
+  // Handles one frame, which is null if it could not be parsed. The caller must end the stream on an error.
   absl::Status OnFrame(v1::PeerFrame* frame, const std::shared_ptr<ReplyStream>& stream);
-  // Counts and logs it.
+  // Counts and logs a protocol error of the peer.
   void NoteMistake(const absl::Status& why);
 
  private:
@@ -48,7 +49,7 @@ class PeerSession {
   PeerServer& server_;
   const PeerCaller caller_;
   const std::optional<int> home_;
-  MemberId member_;  // none until the hello
+  MemberId member_;  // The caller's id, unset until its hello arrives.
   v1::PeerHello hello_;
   absl::Status admission_;  // an error while the cluster state doesn't list the caller yet
 };

@@ -19,11 +19,11 @@ namespace henge {
 namespace {
 
 constexpr Duration kLastAnswersTime = std::chrono::seconds(1);
-// Smaller amounts of input are not reported to the bound, which all threads share.
+// A socket reports its buffered input in multiples of this size, because all threads contend for the shared bound.
 constexpr size_t kHeldInputGrain = size_t{64} << 10;
 
-// Waits for the first bytes of a connection, and leaves them in its socket. Its timer owns it, so it ends with the
-// loop.
+// Peeks at the first bytes of a connection to identify its protocol, and leaves them in the socket. Its timer owns it,
+// so it is destroyed with the loop at the latest.
 class ProtocolSniffer final : public SocketWatcher, public std::enable_shared_from_this<ProtocolSniffer> {
  public:
   using Done = absl::AnyInvocable<void(AcceptedConnection, CallerProtocol)>;
@@ -33,7 +33,7 @@ class ProtocolSniffer final : public SocketWatcher, public std::enable_shared_fr
 
   void Begin(MonotonicTime deadline) {
     watch_.emplace(loop_.poller(), accepted_.connection.get(), *this);
-    // Bytes that stay in the socket must be reported only once.
+    // The watch is edge-triggered, because peeked bytes stay in the socket and must be reported only once.
     if (watch_->Want(EPOLLIN | EPOLLRDHUP | EPOLLET)) timer_ = loop_.RunAt(deadline, [self = shared_from_this()] {});
   }
 
@@ -60,7 +60,8 @@ class ProtocolSniffer final : public SocketWatcher, public std::enable_shared_fr
 
 }  // namespace
 
-// The other protocol is made for one thread, and gets its connections from a second one here. So it has a lock.
+// Routes each connection to the socket protocol or to `other`. That protocol is not thread-safe, and both the listener
+// and the Handshaker call it, so a lock guards it.
 class SocketCallers::Port final : public PortProtocol {
  public:
   Port(SocketCallers& callers, std::unique_ptr<PortProtocol> other) : callers_(callers), other_(std::move(other)) {}
@@ -68,10 +69,10 @@ class SocketCallers::Port final : public PortProtocol {
   void Take(AcceptedConnection accepted) override {
     LoopExecutor& loop = callers_.threads_.handshaker->loop();
     loop.Post([this, &loop, accepted = std::move(accepted)]() mutable {
-      const auto look = std::make_shared<ProtocolSniffer>(
+      const auto sniffer = std::make_shared<ProtocolSniffer>(
           loop, std::move(accepted), callers_.options_.tls != nullptr,
           [this](AcceptedConnection seen, CallerProtocol protocol) { Deal(std::move(seen), protocol); });
-      look->Begin(callers_.clock_.Now() + std::chrono::milliseconds(kHandshakeTimeoutMs));
+      sniffer->Begin(callers_.clock_.Now() + std::chrono::milliseconds(kHandshakeTimeoutMs));
     });
   }
 
@@ -100,7 +101,7 @@ class SocketCallers::Port final : public PortProtocol {
   const std::unique_ptr<PortProtocol> other_;
 };
 
-// One socket. Other shards than its own reach it through its loop.
+// The reply stream of one socket. Other shards send on it by posting to the loop of its home shard.
 class SocketCallers::Stream final : public ReplyStream,
                                     public FrameSocket::User,
                                     public std::enable_shared_from_this<Stream> {
@@ -141,7 +142,8 @@ class SocketCallers::Stream final : public ReplyStream,
     return status;
   }
 
-  // A few large answers don't hold up the small calls behind them (T50).
+  // Returns true if the socket may read more calls. Large answers have a separate limit, so that a few of them don't
+  // hold up small calls (T50).
   bool MayRead() const {
     return SmallWaitingBytes() <= limits_.waiting_bytes_to_pause && waiting_bytes() <= limits_.records_bytes_max &&
            calls_in_flight_.load(std::memory_order_acquire) <= limits_.calls_to_pause;
@@ -209,11 +211,11 @@ class SocketCallers::Stream final : public ReplyStream,
   LoopExecutor& loop_;
   std::atomic<size_t> waiting_in_socket_ = 0;
   std::atomic<size_t> large_waiting_ = 0;
-  std::atomic<size_t> posted_bytes_ = 0;  // of other shards, on their way to the loop
-  // The loop's:
+  std::atomic<size_t> posted_bytes_ = 0;  // The bytes that other shards have posted and loop_ has yet to send.
+  // Only loop_ uses the members below.
   PeerSession session_;
   FrameParser parser_;
-  FrameSocket* socket_ = nullptr;  // null once it is closed
+  FrameSocket* socket_ = nullptr;  // null once the socket is closed
   std::optional<UnreadReplies::Call> input_;
 };
 

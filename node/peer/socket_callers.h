@@ -1,9 +1,10 @@
-// The sockets by which the shards of other members call this node. They share the peer port with gRPC.
+// SocketCallers serves the sockets on which the shards of other members call this node. They share the peer port with
+// gRPC.
 //
-// The socket of a caller's shard goes to the loop with the same number, modulo this node's count. So between nodes with
-// equal counts, a call is read, served and answered on one thread.
+// The socket of the caller's shard N goes to loop N, modulo this node's shard count. Between nodes with equal counts, a
+// call is therefore read, served and answered on one thread.
 //
-// Thread-safe; owned by the process's set-up code. It is destroyed after the loops and the Handshaker have stopped.
+// Thread-safe. The process's startup code owns it, and destroys it after the loops and the Handshaker have stopped.
 #pragma once
 
 #include <condition_variable>
@@ -24,25 +25,25 @@ class SocketCallers {
  public:
   struct Options {
     const TlsServer* tls = nullptr;  // null: no encryption
-    size_t input_bytes_max = 0;      // of the frames that have not come whole, on all sockets together
+    size_t input_bytes_max = 0;      // Bounds the bytes of incomplete frames on all sockets together.
   };
 
   SocketCallers(Options options, PeerServer& server, SocketThreads threads, const Clock& clock);
 
-  // The protocol of the peer port. `other` gets each connection that is no such socket.
+  // Returns the protocol of the peer port. Connections that don't speak the socket protocol are passed to `other`.
   std::unique_ptr<PortProtocol> MakePort(std::unique_ptr<PortProtocol> other);
 
-  // Sends the answers that wait, for a moment, and closes all sockets. While the loops run; idempotent.
+  // Closes all sockets, after a short wait for queued answers to be sent. The loops must still run. Idempotent.
   void Close();
 
  private:
   class Port;
   class Stream;
 
-  // On the Handshaker's loop.
+  // Greet() and HandOver() run on the Handshaker's loop.
   void Greet(FileDescriptor socket);
   void HandOver(OpenSocket socket);
-  // On the loop of `home`.
+  // Adopt() and Forget() run on the loop of the socket's home shard.
   void Adopt(int home, PeerCaller caller, OpenSocket socket);
   void Forget(const std::shared_ptr<Stream>& stream);
 
@@ -50,7 +51,7 @@ class SocketCallers {
   PeerServer& server_;
   const SocketThreads threads_;
   const Clock& clock_;
-  // The socket that holds the most for the longest time goes first.
+  // Enforces input_bytes_max. It first closes the socket that has held the most input for the longest time.
   UnreadReplies input_;
 
   std::mutex mutex_;

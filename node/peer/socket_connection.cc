@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "node/rpc/frame_codec.h"
 #include "platform/net/tcp_connections.h"
@@ -16,7 +17,7 @@ namespace {
 
 constexpr Duration kRedialPauseMin = std::chrono::milliseconds(50);
 constexpr Duration kRedialPauseMax = std::chrono::seconds(1);
-// Until the greeting of the other side. A new attempt finds a peer that is back sooner than TCP's own repetitions do.
+// Bounds the wait for the peer's greeting. A new dial finds a returned peer sooner than TCP's retransmissions do.
 constexpr Duration kGreetingTimeout = std::chrono::seconds(2);
 
 absl::Status CheckCertificateOf(const OpenSocket& socket, const CertificateCheck& check) {
@@ -49,7 +50,7 @@ class SocketConnection::ShardSocket final : public FrameSocket::User {
   }
 
   void OnProgress() override {
-    // Only a callee has last words that are worth waiting for.
+    // The calling side closes at once. Only the called side has final frames that are worth waiting for.
     if (!socket->is_open()) socket->Close(absl::CancelledError());
     const LargeFrames& large = socket->large_frames();
     if (std::exchange(busy_until_, large.busy_until()) != large.busy_until()) connection_->owner_.NoteBusy(busy_until_);
@@ -76,8 +77,8 @@ class SocketConnection::ShardSocket final : public FrameSocket::User {
   const int shard_;
   FrameParser parser_;
   bool greeted_ = false;
-  size_t waiting_bytes_ = 0;        // as the connection has counted them
-  size_t large_waiting_bytes_ = 0;  // likewise
+  size_t waiting_bytes_ = 0;        // this socket's share of the connection's waiting_bytes_
+  size_t large_waiting_bytes_ = 0;  // its share of the connection's large_waiting_bytes_
   MonotonicTime busy_until_ = MonotonicTime::min();
 };
 
@@ -96,6 +97,7 @@ void SocketConnection::Start() {
 }
 
 FrameSender::Result SocketConnection::Prepare(int shard, size_t waiting, size_t bytes) {
+  HENGE_CHECK(shard >= 0 && shard < std::ssize(sockets_));
   ShardSocket* const own = sockets_[shard];
   if (own == nullptr || !own->socket->is_open()) return FrameSender::Result::kClosed;
   if (waiting > 0 && waiting + bytes > options_.waiting_bytes_max) return FrameSender::Result::kFull;
@@ -122,12 +124,12 @@ FrameSender::Result SocketConnection::AppendLarge(int shard, std::string* fragme
 
 // ---- Dialling ----
 
-// Each attempt asks anew, since a member may come back under its name at another address.
+// Each attempt resolves the name again, because a member may come back at another address.
 void SocketConnection::LookUp() {
   if (HasEnded()) return;
   std::vector<SocketAddress> numeric = NumericAddressOf(target_.address);
   if (!numeric.empty()) return TryAddresses(std::move(numeric));
-  // A resolver may hang for a minute, and can't be interrupted. So nobody waits for this thread, not even a node's end.
+  // A resolver may hang for a minute and can't be interrupted. The thread is detached so that shutdown needn't wait.
   const auto look_up = [self = shared_from_this()] {
     NameThisThread("henge-lookup");
     std::vector<SocketAddress> found = LookUpAddresses(self->target_.address);
@@ -136,7 +138,7 @@ void SocketConnection::LookUp() {
   try {
     std::thread(look_up).detach();
   } catch (const std::system_error&) {
-    TryAddresses({});  // The system has no room for a thread just now.
+    TryAddresses({});  // The system can't start a thread, so the lookup is retried after a pause.
   }
 }
 
@@ -182,7 +184,7 @@ void SocketConnection::Dial(int shard, Handshaker::Done done) {
 
 void SocketConnection::HandOver(int shard, absl::StatusOr<OpenSocket> opened) {
   if (HasEnded()) return;
-  // The codes of a refusal are for a member's own word. Anybody can make a handshake fail.
+  // Anybody can make a handshake fail, so the error is UNAVAILABLE. Other codes are reserved for a member's refusal.
   if (!opened.ok()) return End(absl::UnavailableError(opened.status().message()));
   if (!TakeSocketGreeting(&opened->received).has_value()) {
     return End(absl::UnimplementedError(
@@ -214,14 +216,14 @@ void SocketConnection::OnGreeted(int shard, const v1::PeerFrame& frame) {
   if (shard == 0) PostToHandshaker([this] { DialOtherShards(); });
 }
 
-// ---- The end ----
+// ---- Closing ----
 
 bool SocketConnection::HasEnded() const {
   const std::lock_guard lock(mutex_);
   return end_.has_value();
 }
 
-// The lock is held because the Handshaker may be gone once the connection has ended.
+// Posts under the lock, because the Handshaker may be destroyed as soon as the connection has ended.
 void SocketConnection::PostToHandshaker(Closure step) {
   const std::lock_guard lock(mutex_);
   if (end_.has_value()) return;
@@ -245,7 +247,9 @@ void SocketConnection::End(const absl::Status& why) {
 
 void SocketConnection::ReleasePart() {
   std::unique_lock lock(mutex_);
+  HENGE_CHECK(parts_ > 0);
   if (--parts_ > 0) return;
+  HENGE_CHECK(end_.has_value());
   const absl::Status why = *end_;
   lock.unlock();
   owner_.OnEnded(shared_from_this(), why);

@@ -1,7 +1,7 @@
-// A connection to a peer with a socket for each shard, which that shard's loop owns.
+// A connection to a peer with one socket for each shard. Each shard's loop owns its socket.
 //
-// The socket of shard 0 goes first. The others follow to the same address once the peer has accepted its hello. The
-// connection is up when all are, and ends with the first of them. So a node has one view of a peer, as with one socket.
+// Shard 0 connects first. Once the peer has accepted its hello, the other shards dial the same address. The connection
+// is up when all sockets are, and ends when any of them ends. All shards therefore have the same view of the peer.
 //
 // Thread-safe. It dials on the Handshaker's loop. All loops must run until the connection has ended.
 #pragma once
@@ -26,7 +26,7 @@ class SocketConnection final : public PeerConnection, public std::enable_shared_
  public:
   struct Target {
     std::string address;
-    std::string name;                // that the peer's certificate must have
+    std::string name;                // The name that the peer's certificate must have.
     const TlsServer* tls = nullptr;  // null: no encryption
   };
 
@@ -41,43 +41,45 @@ class SocketConnection final : public PeerConnection, public std::enable_shared_
  private:
   class ShardSocket;
 
-  // On the Handshaker's loop. Each does nothing once the connection has ended.
+  // These five methods run on the Handshaker's loop. They do nothing once the connection has ended.
   void LookUp();
   void TryAddresses(std::vector<SocketAddress> addresses);
   void DialOtherShards();
   void Dial(int shard, Handshaker::Done done);
   void HandOver(int shard, absl::StatusOr<OpenSocket> opened);
 
-  // On the loop of `shard`.
+  // These three methods run on the loop of `shard`.
   void Adopt(int shard, OpenSocket socket);
-  // kOk if the socket takes `bytes` more behind the `waiting` ones.
+  // Returns kOk if the shard's socket is open and `bytes` more fit behind the `waiting` bytes already queued.
   FrameSender::Result Prepare(int shard, size_t waiting, size_t bytes);
   void OnGreeted(int shard, const v1::PeerFrame& frame);
 
-  // Any thread.
+  // Any thread may call the methods below.
   bool HasEnded() const;
   void PostToHandshaker(Closure step);
   void End(const absl::Status& why);
-  // Tells the owner of the end when the last part is gone.
+  // Decrements parts_, and calls Owner::OnEnded() when it reaches 0.
   void ReleasePart();
 
   Owner& owner_;
   const Target target_;
   const SocketThreads threads_;
   const Clock& clock_;
-  std::vector<ShardSocket*> sockets_;  // each belongs to the loop of its shard; null unless it is open
+  // Indexed by shard, and used only on that shard's loop. An element is null unless its socket is open.
+  std::vector<ShardSocket*> sockets_;
   std::atomic<size_t> waiting_bytes_ = 0;
-  std::atomic<size_t> large_waiting_bytes_ = 0;  // bounded by themselves, so that they keep no small frame out
+  // Large frames are counted and bounded separately, so that they can't crowd out small frames.
+  std::atomic<size_t> large_waiting_bytes_ = 0;
   std::atomic<size_t> greeted_ = 0;
   std::atomic<bool> finds_nobody_ = false;
-  // The Handshaker's loop's:
+  // Only the Handshaker's loop uses address_ and pause_.
   SocketAddress address_;
   Duration pause_;
 
   mutable std::mutex mutex_;
   // Protected by mutex_:
   std::optional<absl::Status> end_;
-  int parts_ = 1;  // that may still call the owner: the dialling, and each open socket
+  int parts_ = 1;  // Counts the parts that may still call the owner: one for dialling, and one for each open socket.
 };
 
 }  // namespace henge

@@ -1,10 +1,11 @@
-// Publish and subscribe. The node's ChannelHub has the subscriptions, and reaches the other members.
+// The publish and subscribe commands. The node's ChannelHub keeps the subscriptions and reaches the other members.
 #include <chrono>
 #include <functional>
 #include <iterator>
 #include <memory>
 #include <set>
 
+#include "core/base/check.h"
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
 #include "redis/sessions/reserved_channels.h"
@@ -20,8 +21,9 @@ std::vector<std::string> TakeWordsFrom(CommandWords& words, std::ptrdiff_t first
   return {std::make_move_iterator(words.begin() + first), std::make_move_iterator(words.end())};
 }
 
-// False while the cluster version has no channels, because older members would get no message. The command then gets
-// an error, or runs again in a moment: a new cluster serves just before its members have agreed on its version.
+// Returns true if the cluster version supports pub/sub. Before that version, older members would get no message. On
+// false, the command has got an error reply or will run again shortly. It is retried in a new cluster, which begins to
+// serve just before its members agree on the version.
 bool HasChannels(RespSession& session, CommandWords& words) {
   const RingPtr ring = session.port().node.ring();
   const absl::Status known = CheckFeature("pub/sub", kLevelOfTerms, ring->state().level);
@@ -48,7 +50,9 @@ std::string_view KeyOfEvent(const ChannelMessage& event) {
   return channel.starts_with("__keyspace@") ? channel.substr(channel.find(':') + 1) : event.payload;
 }
 
-// Whoever follows one key or one hash tag may have subscribed only at the node that its map names.
+// Returns true if this node must deliver the key event to the client. A client that follows one key or hash tag may
+// have subscribed only at the node that its slot map names, so such events go out for every slot that the node has ever
+// had.
 bool IsEventOfNode(const SlotMap& map, const ClientState& client, const ChannelMessage& event,
                    const std::optional<std::string>& pattern) {
   const bool is_aimed =
@@ -56,13 +60,14 @@ bool IsEventOfNode(const SlotMap& map, const ClientState& client, const ChannelM
   return (is_aimed ? map.ever : map.ShareFor(client.base_library()).slots)[PartitionOf(KeyOfEvent(event)).value()];
 }
 
-// At the cluster port it leaves out the key events of other nodes' slots, and without `slots` it ends before the first.
+// Writes the messages in the session's mailbox to the client. The cluster port skips the key events of other nodes'
+// slots. If `slots` is null there, writing stops before the first key event.
 void WriteLetters(RespSession& session, const SlotMapPtr& slots) {
   const ClientSubscriptions& own = session.state().subscriptions;
   const std::optional<std::vector<Mailbox::Letter>> letters =
       own.mailbox->Take(/*with_key_events=*/slots != nullptr || !session.at_cluster_port());
   if (!letters.has_value()) return session.Evict();
-  // The access file may have changed since it subscribed.
+  // The access file may have changed since the client subscribed.
   if (!letters->empty() && !own.as_guest && !session.MayRead(own.database)) return session.Abort();
   ReplyWriter out = session.push();
   for (const auto& [message, pattern] : *letters) {
@@ -100,8 +105,8 @@ void ConfirmSteps(RespSession& session, ChannelKind kind, const SubscriptionStep
 
 bool HearsOnlySentinel(RespSession& session) { return session.at_sentinel_port() || IsSentinelGuest(session); }
 
-// The names of the running command and of its repetitions in a pipeline, which share one round trip to the members.
-// Each command of a guest has to be checked by itself.
+// Returns the channel names of the running command and of each repetition that follows in the pipeline. The commands
+// then share one round trip to the members. A guest's commands are not grouped, because each needs its own check.
 std::vector<CommandWords> TakeNamesOfCalls(RespSession& session, CommandWords& words) {
   std::vector<CommandWords> calls;
   calls.push_back(TakeWordsFrom(words, 1));
@@ -110,7 +115,7 @@ std::vector<CommandWords> TakeNamesOfCalls(RespSession& session, CommandWords& w
   return calls;
 }
 
-// What each of these commands has done.
+// The outcome of each command in a pipelined group of (un)subscriptions.
 using SubscriptionOutcomes = std::vector<absl::StatusOr<SubscriptionSteps>>;
 
 void ConfirmOutcomes(RespSession& session, ChannelKind kind, const SubscriptionOutcomes& outcomes) {
@@ -119,19 +124,20 @@ void ConfirmOutcomes(RespSession& session, ChannelKind kind, const SubscriptionO
       ConfirmSteps(session, kind, *steps);
       continue;
     }
-    // The reply comes after all pushes, so only the last command may use it.
+    // The session sends reply() after all pushes, so only the last command may write to it.
     ReplyWriter out = &steps == &outcomes.back() ? session.reply() : session.push();
     out.Error(absl::StrCat("ERR ", steps.status().message()));
   }
 }
 
-// Collects the outcomes, which come in any order. Control loop only.
+// Collects the outcomes of a group of subscriptions, which arrive in any order. Runs on the control loop.
 struct PendingSubscriptions {
   SubscriptionOutcomes outcomes;
   absl::AnyInvocable<void(SubscriptionOutcomes)> done;
   size_t ended = 0;
 
   void End(size_t call, absl::StatusOr<SubscriptionSteps> steps) {
+    HENGE_CHECK(call < outcomes.size());
     outcomes[call] = std::move(steps);
     if (++ended == outcomes.size()) done(std::move(outcomes));
   }
@@ -145,7 +151,7 @@ void AnswerSubscribe(RespSession& session, CommandWords& words) {
   if (own.any() && own.as_guest != is_guest) {
     return session.reply().Error("ERR this connection has subscribed with other rights: unsubscribe first");
   }
-  // No letter that was left from a time with a token may reach a guest.
+  // A guest gets a new mailbox, so that it can't read messages that were queued while the connection had a token.
   if (own.mailbox == nullptr || own.as_guest != is_guest) own.mailbox = session.NewMailbox();
   own.as_guest = is_guest;
   own.database = session.state().database;
@@ -198,7 +204,7 @@ bool MessageFits(const std::string& channel, const std::string& payload) {
   return channel.size() <= kChannelNameBytesMax && payload.size() <= kPublishedBytesMax;
 }
 
-// The reply to a message that is not published, or nothing.
+// Returns the reply to a message that must not be published, or an empty string if it may be.
 std::string ReplyInPlaceOfPublishing(const ChannelMessage& message) {
   if (!MessageFits(message.channel, message.payload)) {
     return ErrorReply(absl::StrCat("ERR a channel name has at most ", kChannelNameBytesMax, " bytes, and a message ",
@@ -211,7 +217,7 @@ std::string ReplyInPlaceOfPublishing(const ChannelMessage& message) {
   return reply;
 }
 
-// The messages of a pipeline travel together, up to the first that is refused.
+// Publishes the messages of a pipeline as one batch, up to the first message that is refused.
 template <ChannelKind kKind>
 void AnswerPublish(RespSession& session, CommandWords& words) {
   if (!HasChannels(session, words)) return;
@@ -233,7 +239,8 @@ void AnswerPublish(RespSession& session, CommandWords& words) {
   });
 }
 
-// A cluster client adds up the answers of all nodes.
+// Returns the scope of a PUBSUB query. The cluster port answers for this node only, because cluster clients add up the
+// replies of all nodes.
 ChannelScope ScopeOfQuestion(const RespSession& session) {
   return session.at_cluster_port() ? ChannelScope::kNode : ChannelScope::kCluster;
 }
@@ -255,7 +262,7 @@ void AnswerNumSub(RespSession& session, CommandWords& words) {
       });
 }
 
-// Patterns are only counted.
+// Answers PUBSUB CHANNELS and SHARDCHANNELS with a list of names, and PUBSUB NUMPAT with a count.
 template <ChannelKind kKind>
 void AnswerChannelList(RespSession& session, CommandWords& words) {
   if (words.size() > 3) return session.reply().Error(WrongArity(session.command()->spec.name));
@@ -313,7 +320,7 @@ constexpr PortCommand kPubsubRows[] = {
 
 }  // namespace
 
-// Key events come from all nodes. At the cluster port they wait until it is known whose slots are whose.
+// Key events come from all nodes. The cluster port holds them back until a slot map says which slots are this node's.
 void WriteMessages(RespSession& session) {
   ClientSubscriptions& own = session.state().subscriptions;
   if (!session.at_cluster_port()) return WriteLetters(session, nullptr);

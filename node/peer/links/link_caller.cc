@@ -6,7 +6,7 @@
 namespace henge {
 namespace {
 
-// Sites are removed, and addresses change.
+// A route is dropped after this long without a call, because its site may be gone or have a new address.
 constexpr Duration kUnusedRouteTime = std::chrono::minutes(1);
 
 absl::Status LinksHaveStopped() {
@@ -20,7 +20,7 @@ void LinkCaller::Call(const LinkTarget& to, std::string request, MonotonicTime d
   Callback post = [&loop, done = std::move(done)](absl::StatusOr<std::string> reply) mutable {
     loop.Post([done = std::move(done), reply = std::move(reply)]() mutable { done(std::move(reply)); });
   };
-  // Under the lock, so that no call reaches the thread behind the closure of Stop().
+  // The call is posted under the lock, so that it can't reach the thread after the closure that Stop() posts.
   std::unique_lock lock(mutex_);
   if (stopped_) {
     lock.unlock();
@@ -59,7 +59,7 @@ void LinkCaller::Stop() {
 
 void LinkCaller::EndIfStopped() {
   if (!ended_.has_value() || !std::ranges::all_of(routes_, [](const auto& one) { return one.second.idle(); })) return;
-  // Later, since a route may be the caller.
+  // The routes are destroyed in a later closure, because one of them may be calling this function.
   thread_.Post([this, ended = *std::exchange(ended_, std::nullopt)]() mutable {
     routes_.clear();
     ended.set_value();

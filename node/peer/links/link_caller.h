@@ -1,6 +1,6 @@
-// The real SiteLinks: calls the link ports of other sites by gRPC, with one LinkRoute for each.
+// The production SiteLinks. It calls the link ports of other sites by gRPC, through one LinkRoute for each port.
 //
-// Owned by the LinkPort. Call() is for any thread. The loops that it is given outlive Stop(), and each later call.
+// The LinkPort owns it. Any thread may use Call(). The loop passed to a call must outlive both that call and Stop().
 #pragma once
 
 #include <future>
@@ -17,13 +17,13 @@ namespace henge {
 
 class LinkCaller final : public SiteLinks {
  public:
-  // `dial` has addresses, by the name of a site, that count in the place of a target's. The rest outlives this object.
+  // `dial` maps site names to addresses that override a target's own. `security` and `thread` must outlive this object.
   LinkCaller(std::map<std::string, std::string> dial, const LinkSecurity& security, LinkThread& thread)
       : dial_(std::move(dial)), security_(security), thread_(thread) {}
 
   void Call(const LinkTarget& to, std::string request, MonotonicTime deadline, Executor& loop, Callback done) override;
 
-  // Ends all calls, and waits until their errors are posted. Later calls fail at once. Not on the LinkThread.
+  // Fails all calls, and waits until their errors are posted. Later calls fail at once. Must not run on the LinkThread.
   void Stop();
 
  private:
@@ -37,9 +37,9 @@ class LinkCaller final : public SiteLinks {
   std::mutex mutex_;
   bool stopped_ = false;  // protected by mutex_
 
-  // Of the LinkThread:
-  std::map<std::pair<std::string, std::string>, LinkRoute> routes_;  // by site and address
-  std::optional<std::promise<void>> ended_;                          // while Stop() waits
+  // Only the LinkThread uses the members below.
+  std::map<std::pair<std::string, std::string>, LinkRoute> routes_;  // keyed by site and address
+  std::optional<std::promise<void>> ended_;                          // set while Stop() waits
 };
 
 }  // namespace henge

@@ -20,7 +20,7 @@ namespace {
 
 constexpr char kNoLinkPort[] = "is none: give the address of a node's site_listen, not that of another port";
 
-// By a part of gRPC's own message.
+// Maps a substring of gRPC's error message to an explanation for the operator.
 constexpr std::pair<const char*, const char*> kDialFailures[] = {
     {"Connection refused", "refuses connections: check that a node runs there, with this address as its site_listen"},
     {"DNS resolution failed", "can't be found, because the name of its host is not known: check the address"},
@@ -32,7 +32,7 @@ constexpr std::pair<const char*, const char*> kDialFailures[] = {
 constexpr const char* kClosedConnection[] = {"Socket closed", "Connection reset by peer", "Broken pipe",
                                              "Handshake read failed"};
 
-// Empty if a node of `site` may show `chain`.
+// Returns what is wrong with `chain` as the certificate of a node of `site`, or an empty string if it is valid.
 std::string ComplaintAbout(const std::string& chain, const std::string& site, const Authorities& authorities) {
   const std::string issue = absl::StrCat("give its nodes one from `henge pki issue --site ", site, "`");
   if (const absl::Status trusted = authorities.ValidUntil(chain).status(); !trusted.ok()) {
@@ -46,14 +46,14 @@ std::string ComplaintAbout(const std::string& chain, const std::string& site, co
 
 }  // namespace
 
-// What the handshake has found. Thread-safe; gRPC may keep it for longer than the connection lives.
+// The result of the handshake's certificate check. Thread-safe, because gRPC may keep it after the connection is gone.
 class LinkConnection::Verdict {
  public:
   void Set(std::string complaint) {
     const std::lock_guard lock(mutex_);
     complaint_ = std::move(complaint);
   }
-  // Empty: the certificate is good. None: the other side has shown none.
+  // Returns an empty string if the certificate is valid, and nullopt if the other side has presented none.
   std::optional<std::string> complaint() const {
     const std::lock_guard lock(mutex_);
     return complaint_;
@@ -64,7 +64,7 @@ class LinkConnection::Verdict {
   std::optional<std::string> complaint_;  // protected by mutex_
 };
 
-// Takes the place of gRPC's own check, which calls a foreign certificate and an expired one by the same words.
+// Replaces gRPC's certificate check, whose error doesn't distinguish an untrusted certificate from an expired one.
 class LinkConnection::Verifier final : public grpc::experimental::ExternalCertificateVerifier {
  public:
   using Request = grpc::experimental::TlsCustomVerificationCheckRequest;
@@ -93,7 +93,7 @@ class LinkConnection::Verifier final : public grpc::experimental::ExternalCertif
 LinkConnection::LinkConnection(const LinkTarget& to, std::optional<TlsTexts> tls)
     : tls_(std::move(tls)),
       verdict_(std::make_shared<Verdict>()),
-      // Without the scheme, an address of the map such as "unix:7403" would name a file.
+      // Without the scheme, gRPC would read a site's address such as "unix:7403" as the name of a file.
       channel_(MakePeerChannel("dns:///" + to.address, to.site, Credentials(to.site))),
       stub_(v1::Link::NewStub(channel_)) {}
 

@@ -1,7 +1,7 @@
-// One connection to the link port of another site, and the words for its failures.
+// One connection to the link port of another site. It also explains to the operator why a dial failed.
 //
-// Shared by its LinkRoute and the calls on it; only on the LinkThread. It is never dialled again: a new one has the
-// present certificates, looks the name up, and has none of gRPC's backoff.
+// Its LinkRoute and the calls in flight share it, on the LinkThread only. A broken connection is replaced and never
+// redialled. The new one uses the current certificates, resolves the name again and avoids gRPC's backoff.
 #pragma once
 
 #include <memory>
@@ -19,13 +19,13 @@ namespace henge {
 
 class LinkConnection {
  public:
-  // `tls`: none without encryption. The first call dials.
+  // `tls` is nullopt for a link without encryption. The first call dials.
   LinkConnection(const LinkTarget& to, std::optional<TlsTexts> tls);
 
   v1::Link::Stub& stub() { return *stub_; }
   bool IsUp() const { return channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY; }
 
-  // Why the first call has failed, and what to do. It completes "the link port at ADDRESS ...".
+  // Explains why the first call failed, and what to do. The text completes the sentence "the link port at ADDRESS ...".
   std::string WhyNotConnected(const grpc::Status& failure) const;
 
  private:

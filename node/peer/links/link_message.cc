@@ -12,7 +12,7 @@ namespace henge {
 namespace {
 
 constexpr int kZstdLevel = 1;
-// Heartbeats and receipts are shorter, and would hardly shrink.
+// Shorter messages, such as heartbeats and receipts, would hardly shrink and are sent uncompressed.
 constexpr size_t kPackedBytesMin = 256;
 
 absl::Status CheckPlainBytes(size_t bytes) {
@@ -32,7 +32,7 @@ absl::StatusOr<v1::LinkMessage> LinkCodec::Pack(std::string plain) {
   v1::LinkMessage message;
   if (plain.size() >= kPackedBytesMin) {
     std::string packed(plain.size(), '\0');
-    // It fails for bytes that would grow, which then travel as they are.
+    // Compression fails if the result would be larger than the input. The message is then sent uncompressed.
     const size_t size =
         ZSTD_compressCCtx(packer_.get(), packed.data(), packed.size(), plain.data(), plain.size(), kZstdLevel);
     if (ZSTD_isError(size) == 0) {
@@ -50,7 +50,7 @@ absl::StatusOr<std::string> LinkCodec::Unpack(v1::LinkMessage message) {
   if (message.plain_bytes() == 0) return std::move(*message.mutable_body());
   const std::string& body = message.body();
   std::string plain(message.plain_bytes(), '\0');
-  // In one step, Zstandard needs no memory beside `plain`, whatever window the frame names.
+  // One-shot decompression needs no memory besides `plain`, whatever window size the frame declares.
   const size_t size = ZSTD_decompressDCtx(unpacker_.get(), plain.data(), plain.size(), body.data(), body.size());
   if (size == plain.size()) return plain;
   return absl::InvalidArgumentError(

@@ -1,6 +1,6 @@
-// The bytes of a link between sites <-> their message on the wire (proto/henge/v1/sites.proto).
+// Converts between the plain bytes of a link between sites and the compressed LinkMessage (proto/henge/v1/sites.proto).
 //
-// A LinkCodec keeps the buffers of Zstandard from one message to the next. One thread at a time.
+// A LinkCodec reuses its Zstandard buffers from one message to the next, so only one thread may use it at a time.
 #pragma once
 
 #include <cstddef>
@@ -16,10 +16,11 @@ struct ZSTD_DCtx_s;
 
 namespace henge {
 
-// Of a LinkMessage. Bytes that don't shrink travel as they are, so only the tags and lengths come on top.
+// The maximum size of an encoded LinkMessage. Incompressible bytes travel as they are, so the encoding adds only tags
+// and lengths.
 inline constexpr size_t kLinkWireBytesMax = kLinkMessageBytesMax + 64;
 
-// The size that `message` claims to have without compression.
+// Returns the uncompressed size that `message` claims to have.
 inline size_t PlainBytesOf(const v1::LinkMessage& message) {
   return message.plain_bytes() != 0 ? message.plain_bytes() : message.body().size();
 }
@@ -28,9 +29,9 @@ class LinkCodec {
  public:
   LinkCodec();
 
-  // INVALID_ARGUMENT above kLinkMessageBytesMax.
+  // Compresses `plain` if that saves space. Returns INVALID_ARGUMENT if it is longer than kLinkMessageBytesMax.
   absl::StatusOr<v1::LinkMessage> Pack(std::string plain);
-  // INVALID_ARGUMENT above that size, too, or unless the body holds exactly the size that the message claims.
+  // Returns the plain bytes, or INVALID_ARGUMENT if they exceed kLinkMessageBytesMax or differ from the claimed size.
   absl::StatusOr<std::string> Unpack(v1::LinkMessage message);
 
  private:

@@ -1,7 +1,8 @@
-// A node's links to other sites: the port that serves their calls, and the way to call theirs (docs/guide/security.md).
+// A LinkPort holds a node's links to other sites: the server for their calls and the caller for its own
+// (docs/guide/security.md).
 //
-// Owned by the process's set-up code, whose thread calls these methods. It outlives the node that uses links(), and is
-// stopped before that node's loops are destroyed.
+// The process's startup code owns it and calls its methods on one thread. It must outlive the node that uses links(),
+// and be stopped before that node's loops are destroyed.
 #pragma once
 
 #include <cstddef>
@@ -16,8 +17,8 @@ namespace henge {
 
 struct LinkPortOptions {
   LinkSecurity security = {};
-  std::map<std::string, std::string> dial = {};  // as LinkCaller takes it
-  size_t bytes_max = 0;                          // as LinkServer takes it
+  std::map<std::string, std::string> dial = {};  // Addresses, by site name, that override those of the site map.
+  size_t bytes_max = 0;  // The memory limit for incoming calls. See the constructor of LinkServer.
 };
 
 class LinkPort {
@@ -32,7 +33,7 @@ class LinkPort {
   LinkPort& operator=(const LinkPort&) = delete;
 
   SiteLinks& links() { return caller_; }
-  // As LinkServer::Start().
+  // Starts serving the connections of `port`. See LinkServer::Start().
   absl::Status Serve(Listener& port, LinkHandler handler) { return server_.Start(port, std::move(handler)); }
 
   // Ends all calls in both directions. The handler doesn't run afterwards. A second call does nothing.

@@ -5,15 +5,17 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "node/rpc/shown_chain.h"
 
 namespace henge {
 namespace {
 
-// A dial that fails later has only met silence, whatever gRPC calls it. The waiting calls stay for the next one.
+// A dial that fails within this time was refused, which fails the waiting calls. A later failure counts as silence,
+// whatever gRPC reports, and the calls wait for the next dial.
 constexpr Duration kRefusalTimeMax = std::chrono::milliseconds(1500);
 
-// The system's wall clock may jump.
+// Returns a deadline on the monotonic clock, because the wall clock may jump.
 gpr_timespec GrpcDeadlineIn(Duration time) {
   const int64_t micros = std::chrono::ceil<std::chrono::microseconds>(time).count();
   return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_micros(micros, GPR_TIMESPAN));
@@ -45,7 +47,7 @@ void LinkRoute::Call(std::string request, MonotonicTime deadline, SiteLinks::Cal
   call.request = *std::move(packed);
   call.deadline = deadline;
   call.done = std::move(done);
-  // gRPC would dial it again, with the certificates of its time.
+  // Drop a broken connection, because gRPC would redial it with certificates that may be out of date.
   if (connection_ != nullptr && !connection_->IsUp()) connection_ = nullptr;
   Advance();
 }
@@ -60,6 +62,7 @@ void LinkRoute::Close(const absl::Status& why) {
 // ---- Calls ----
 
 void LinkRoute::SendWaiting() {
+  HENGE_CHECK(connection_ != nullptr);
   const MonotonicTime now = thread_.Now();
   while (!waiting_.empty()) {
     sent_.splice(sent_.end(), waiting_, waiting_.begin());
@@ -67,7 +70,7 @@ void LinkRoute::SendWaiting() {
     if (!silent_since_.has_value()) silent_since_ = now;
     call->connection = connection_;
     call->context.set_deadline(GrpcDeadlineIn(call->deadline - now));
-    // The callback owns nothing: a channel must not end on a thread of gRPC.
+    // The callback owns nothing, because a channel must not be destroyed on one of gRPC's threads.
     connection_->stub().async()->Exchange(&call->context, &call->request, &call->reply, [this, call](grpc::Status end) {
       thread_.Post([this, call, end = std::move(end)] { OnAnswer(call, end); });
     });
@@ -150,7 +153,8 @@ void LinkRoute::TakeOver(Dial& dial) {
     if (!counts.ok())
       return FailWaiting(absl::UnavailableError(AboutPort(absl::StrCat("is shut out: ", counts.message()))));
   }
-  // Earlier dials got no answer either, so the link was cut and not just slow. TCP may now pause for minutes.
+  // Earlier dials got no answer either, so the network was partitioned and not just slow. TCP may back off for minutes
+  // on the old connection, so its calls are failed.
   if (dial.begun - dialling_since_.value_or(dial.begun) >= kLinkSilenceMax) {
     GiveUpSent(absl::UnavailableError(AboutPort("was cut off, and the call was lost")));
   }

@@ -1,10 +1,11 @@
-// The calls to one link port of another site, and the connection that carries them.
+// A LinkRoute carries the calls to one link port of another site, and manages their connection.
 //
-// Neither TCP nor gRPC notices in time that a silent cut is over: their pauses grow with its length. So while calls get
-// no answer, the route dials anew at short intervals, and the first connection that answers takes over. Silence alone
-// ends no call, since a large message on a narrow link looks the same. A route without calls dials nothing.
+// TCP and gRPC are slow to notice that a network partition has healed, because their backoff grows while it lasts. So
+// while calls get no reply, the route dials again at short intervals, and the first connection that answers takes over.
+// Silence alone fails no call, because a large message on a slow link looks the same. A route without calls doesn't
+// dial.
 //
-// Owned by the LinkCaller; only on the LinkThread. It may be destroyed once it is idle().
+// The LinkCaller owns it, and it runs on the LinkThread. It may be destroyed once it is idle().
 #pragma once
 
 #include <chrono>
@@ -21,10 +22,10 @@
 
 namespace henge {
 
-// A connection whose calls have had no answer for so long may be broken.
+// The route suspects its connection, and dials a new one, after calls have had no reply for this long.
 inline constexpr Duration kLinkSilenceMax = std::chrono::seconds(1);
 inline constexpr Duration kLinkDialInterval = std::chrono::milliseconds(300);
-// A dial takes four round trips.
+// The timeout of a dial, which takes four round trips.
 inline constexpr Duration kLinkDialTimeMax = std::chrono::seconds(4);
 
 class LinkRoute {
@@ -35,9 +36,9 @@ class LinkRoute {
   LinkRoute(const LinkRoute&) = delete;
   LinkRoute& operator=(const LinkRoute&) = delete;
 
-  // As SiteLinks::Call(), but `done` runs on this thread, and perhaps at once.
+  // Acts as SiteLinks::Call(), except that `done` runs on the LinkThread, possibly before this method returns.
   void Call(std::string request, MonotonicTime deadline, SiteLinks::Callback done);
-  // Makes all calls and dials end soon. No call may follow.
+  // Fails all calls with `why` and cancels all dials. Some end only later. Call() must not be used afterwards.
   void Close(const absl::Status& why);
 
   bool idle() const { return waiting_.empty() && sent_.empty() && dials_.empty(); }
@@ -50,11 +51,11 @@ class LinkRoute {
     v1::LinkMessage request;
     MonotonicTime deadline;
     SiteLinks::Callback done;
-    // Once it is sent:
+    // The fields below are used once the call is sent.
     ConnectionPtr connection;
     grpc::ClientContext context;
     v1::LinkMessage reply;
-    absl::Status given_up;  // why the route has cancelled it
+    absl::Status given_up;  // The reason why the route cancelled the call, or OK if it didn't.
   };
   struct Dial {
     MonotonicTime begun;
@@ -76,7 +77,7 @@ class LinkRoute {
   void OnDialled(std::list<Dial>::iterator dial, const grpc::Status& status);
   void TakeOver(Dial& dial);
 
-  // Does what is due, and sets the timer for the rest.
+  // Expires, sends and dials whatever is due, and sets the timer for the next such event.
   void Advance();
   std::optional<MonotonicTime> NextDial() const;
   std::string AboutPort(const std::string& what) const;
@@ -87,13 +88,13 @@ class LinkRoute {
   LinkThread& thread_;
   Closure on_idle_;
 
-  ConnectionPtr connection_;                   // null: there is none that works
-  std::optional<MonotonicTime> silent_since_;  // the first call on it after its last answer
-  std::list<Exchange> waiting_;                // for a connection
-  std::list<Exchange> sent_;                   // also on former connections
+  ConnectionPtr connection_;                   // The connection for new calls, or null if none works.
+  std::optional<MonotonicTime> silent_since_;  // The time of the first call on connection_ since its last reply.
+  std::list<Exchange> waiting_;                // The calls that wait for a connection.
+  std::list<Exchange> sent_;                   // The calls in flight, including those on former connections.
   std::list<Dial> dials_;
-  std::optional<MonotonicTime> dialling_since_;  // without an answer on any connection
-  MonotonicTime dials_from_{};
+  std::optional<MonotonicTime> dialling_since_;  // The start of the first dial since any connection last answered.
+  MonotonicTime dials_from_{};                   // The earliest time for the next dial.
   MonotonicTime used_at_;
   bool closed_ = false;
   std::optional<TimerId> timer_;

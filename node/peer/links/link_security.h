@@ -1,4 +1,4 @@
-// What the links between sites need of a node's certificates. Plain values.
+// The certificates and the certificate check that the links between sites use.
 #pragma once
 
 #include <functional>
@@ -8,10 +8,10 @@
 
 namespace henge {
 
-// Without encryption all are empty. The functions are for any thread, and work as long as the LinkPort.
+// All fields are empty on links without encryption. Any thread may call the functions while the LinkPort lives.
 struct LinkSecurity {
-  TlsFiles files;                   // that gRPC reads again and again
-  std::function<TlsTexts()> texts;  // their present content
+  TlsFiles files;                   // The certificate files, which gRPC reloads periodically.
+  std::function<TlsTexts()> texts;  // Returns the current content of the files.
   CertificateCheck check;
 };
 

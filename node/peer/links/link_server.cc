@@ -8,6 +8,7 @@
 #include <grpcpp/impl/server_builder_option.h>
 #include <grpcpp/server_builder.h>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "henge/v1/sites.grpc.pb.h"
 #include "node/rpc/channel_settings.h"
@@ -18,7 +19,7 @@
 namespace henge {
 namespace {
 
-// gRPC would add reflection to each server of the process.
+// Removes gRPC's plugins, which would add the reflection service to every server of the process.
 class WithoutPlugins final : public grpc::ServerBuilderOption {
  public:
   void UpdateArguments(grpc::ChannelArguments* /*arguments*/) override {}
@@ -27,7 +28,7 @@ class WithoutPlugins final : public grpc::ServerBuilderOption {
 
 }  // namespace
 
-// The end of one call. Its reply and its cancellation race for it, and the first one counts. Thread-safe.
+// Completes one call. The reply and a cancellation race, and only the first takes effect. Thread-safe.
 class LinkServer::Answer {
  public:
   Answer(grpc::ServerUnaryReactor* reactor, v1::LinkMessage* reply) : reactor_(reactor), reply_(reply) {}
@@ -42,13 +43,13 @@ class LinkServer::Answer {
   bool was_garbage() const { return was_garbage_; }
 
  private:
-  grpc::ServerUnaryReactor* const reactor_;  // both live until the answer is given
+  grpc::ServerUnaryReactor* const reactor_;  // reactor_ and reply_ are valid until the answer is given.
   v1::LinkMessage* const reply_;
   std::atomic<bool> given_ = false;
   std::atomic<bool> was_garbage_ = false;
 };
 
-// Owns itself until gRPC is done with it.
+// One incoming call. It deletes itself when gRPC is done with it.
 class LinkServer::Call final : public grpc::ServerUnaryReactor {
  public:
   Call(LinkServer& server, grpc::CallbackServerContext* context, size_t bytes, v1::LinkMessage* reply)
@@ -59,8 +60,9 @@ class LinkServer::Call final : public grpc::ServerUnaryReactor {
   void OnCancel() override { answer_->Give(absl::CancelledError("the call was cancelled")); }
   void OnDone() override {
     server_.served_bytes_ -= bytes_;
-    // Only now, so that the caller gets the reason first.
-    if (answer_->was_garbage()) server_.thread_.Post([&server = server_, remote = remote_] { server.Cut(remote); });
+    // The connection is closed only after the call is done, so that the caller gets the error first.
+    if (answer_->was_garbage())
+      server_.thread_.Post([&server = server_, remote = remote_] { server.CloseConnectionFrom(remote); });
     delete this;
   }
 
@@ -96,7 +98,7 @@ class LinkServer::Service final : public v1::Link::CallbackService {
   LinkServer& server_;
 };
 
-// Notes each connection on its way to gRPC, which can't close a single one.
+// Records each connection before passing it to gRPC, because gRPC has no way to close a single connection.
 class LinkServer::Port final : public PortProtocol {
  public:
   Port(LinkServer& server, std::unique_ptr<PortProtocol> grpc) : server_(server), grpc_(std::move(grpc)) {}
@@ -130,6 +132,7 @@ LinkServer::LinkServer(size_t bytes_max, const LinkSecurity& security, LinkThrea
 LinkServer::~LinkServer() = default;
 
 absl::Status LinkServer::Start(Listener& port, LinkHandler handler) {
+  HENGE_CHECK(server_ == nullptr);
   handler_ = std::move(handler);
   port_ = &port;
   grpc::ServerBuilder builder;
@@ -147,7 +150,7 @@ absl::Status LinkServer::Start(Listener& port, LinkHandler handler) {
 void LinkServer::Stop() {
   if (server_ == nullptr) return;
   port_->Stop();
-  // The other site repeats its calls at another node.
+  // Calls in flight are cancelled at once, because the other site retries them at another node.
   server_->Shutdown(std::chrono::system_clock::now());
   server_.reset();
 }
@@ -159,7 +162,7 @@ grpc::Status LinkServer::CheckCaller(const grpc::CallbackServerContext& context)
 
 grpc::ServerUnaryReactor* LinkServer::Take(grpc::CallbackServerContext* context, const v1::LinkMessage& request,
                                            v1::LinkMessage* reply) {
-  // A larger claim is garbage, and takes no memory.
+  // A message that claims to exceed the limit will be rejected without being unpacked, so it counts as 0 bytes.
   const size_t bytes = PlainBytesOf(request) <= kLinkMessageBytesMax ? PlainBytesOf(request) : 0;
   const size_t before = served_bytes_.fetch_add(bytes);
   const bool is_refused = before > 0 && before + bytes > bytes_max_;
@@ -173,7 +176,7 @@ grpc::ServerUnaryReactor* LinkServer::Take(grpc::CallbackServerContext* context,
   }
   std::optional<std::string> caller;
   if (!security_.files.empty()) caller = CommonNameOf(context->auth_context().get());
-  // A copy, because a cancellation may end the call before the thread gets to it.
+  // The request is copied, because a cancellation may free it before the thread runs the closure.
   thread_.Post([this, answer = call->answer(), caller = std::move(caller), request = request]() mutable {
     Serve(answer, std::move(caller), std::move(request));
   });
@@ -195,7 +198,7 @@ void LinkServer::Serve(const std::shared_ptr<Answer>& answer, std::optional<std:
   });
 }
 
-void LinkServer::Cut(const std::string& remote) {
+void LinkServer::CloseConnectionFrom(const std::string& remote) {
   const std::optional<TcpEnd> end = EndOfUri(remote);
   const std::lock_guard lock(mutex_);
   for (const auto& [descriptor, ends] : connections_) {

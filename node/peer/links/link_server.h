@@ -1,8 +1,8 @@
-// henge.v1.Link: takes the calls of other sites, and passes their plain bytes on with the name of the caller.
+// Implements henge.v1.Link. It accepts calls from other sites, and passes their decompressed bytes and the caller's
+// name to a handler. An invalid message closes its connection, without affecting other connections.
 //
-// A connection that brings bytes which are no message of a link is ended. Other connections don't notice that.
-//
-// Owned by the LinkPort, whose owner's thread calls Start() and Stop(). The handler runs on the LinkThread.
+// The LinkPort owns it. Start() and Stop() run on the thread of the LinkPort's owner, and the handler on the
+// LinkThread.
 #pragma once
 
 #include <atomic>
@@ -25,23 +25,23 @@
 
 namespace henge {
 
-// Calls at once on one connection; more wait in the caller.
+// The maximum number of concurrent calls on one connection. Further calls wait at the caller.
 inline constexpr int kLinkStreamsMax = 1024;
 
-// As Node::ServeLink(). Any thread may give the reply, also after the server has stopped, while the LinkPort lives.
+// Serves one call, as Node::ServeLink() does. Any thread may run `reply` while the LinkPort lives, even after Stop().
 using LinkHandler =
     std::function<void(std::optional<std::string> caller, std::string request, SiteLinks::Callback reply)>;
 
 class LinkServer {
  public:
-  // `bytes_max` bounds gRPC's buffers, and again the plain bytes of the calls that are being served. The rest outlives
-  // this object.
+  // `bytes_max` bounds gRPC's buffers and, separately, the decompressed bytes of the calls being served. The other
+  // arguments must outlive this object.
   LinkServer(size_t bytes_max, const LinkSecurity& security, LinkThread& thread, const Clock& clock);
   ~LinkServer();
   LinkServer(const LinkServer&) = delete;
   LinkServer& operator=(const LinkServer&) = delete;
 
-  // Serves the connections of `port`, which outlives Stop(). Once.
+  // Starts serving the connections of `port`, which must outlive Stop(). May be called only once.
   absl::Status Start(Listener& port, LinkHandler handler);
   // Ends all connections, without waiting for replies. A second call does nothing.
   void Stop();
@@ -52,13 +52,13 @@ class LinkServer {
   class Call;
   class Port;
 
-  // gRPC's threads:
+  // These two methods run on gRPC's threads.
   grpc::Status CheckCaller(const grpc::CallbackServerContext& context) const;
   grpc::ServerUnaryReactor* Take(grpc::CallbackServerContext* context, const v1::LinkMessage& request,
                                  v1::LinkMessage* reply);
-  // The LinkThread:
+  // These two methods run on the LinkThread.
   void Serve(const std::shared_ptr<Answer>& answer, std::optional<std::string> caller, v1::LinkMessage request);
-  void Cut(const std::string& remote);
+  void CloseConnectionFrom(const std::string& remote);
 
   const size_t bytes_max_;
   const LinkSecurity& security_;
@@ -68,7 +68,8 @@ class LinkServer {
   std::atomic<size_t> served_bytes_ = 0;
 
   std::mutex mutex_;
-  std::map<int, TcpEnds> connections_;  // protected by mutex_: the last one that had each descriptor
+  // The addresses of the latest connection on each file descriptor. Protected by mutex_.
+  std::map<int, TcpEnds> connections_;
 
   Listener* port_ = nullptr;
   const std::unique_ptr<Service> service_;

@@ -1,6 +1,7 @@
-// The thread of a node's links to other sites. It dials and compresses, which would hold up a shard or gRPC's poller.
+// The thread of a node's links to other sites. It dials and compresses, which would stall a shard or gRPC's poller.
 //
-// Owned by the LinkPort, and outlives all that use it. Post() is for any thread, the rest for this one.
+// The LinkPort owns it, and it outlives all its users. Any thread may call Post(). The loop and the codec are only for
+// the thread itself.
 #pragma once
 
 #include <mutex>
@@ -16,13 +17,14 @@ class LinkThread {
  public:
   explicit LinkThread(const Clock& clock) : clock_(clock), loop_(clock, {.name = "henge-links"}) { loop_.Start(); }
 
-  // After Stop() the closure is destroyed without running.
+  // Runs `closure` on the thread. After Stop(), the closure is destroyed without running.
   void Post(Closure closure) {
-    // The closure may let the owner end, while gRPC's thread is still waking the loop.
+    // The closure may lead to this object's destruction while the poster is still waking the loop. Stop() waits for
+    // this lock to prevent that.
     const std::lock_guard lock(posting_);
     loop_.Post(std::move(closure));
   }
-  // Ends the thread. Not on the thread itself.
+  // Stops and joins the thread. Must be called from another thread.
   void Stop() {
     loop_.Stop();
     loop_.Join();
@@ -36,7 +38,7 @@ class LinkThread {
  private:
   const Clock& clock_;
   LinkCodec codec_;
-  std::recursive_mutex posting_;  // a closure that is destroyed unrun may post again
+  std::recursive_mutex posting_;  // Recursive, because destroying a closure that never ran may post again.
   LoopExecutor loop_;
 };
 
