@@ -13,16 +13,16 @@
 namespace henge {
 namespace {
 
-// An owner has this share of the time after which it counts as silent to begin a write, and the rest to answer.
+// An owner may begin a write within this many quarters of the attempt's timeout. The rest is left for its reply.
 constexpr int kBeginQuarters = 3;
-// A long job may have to wait for another one, and for its keys.
+// A long job gets this long to begin, because it may have to wait for another long job and for its keys.
 constexpr Duration kLongJobBeginTime = std::chrono::seconds(10);
 constexpr int64_t kFullQueueRetryAfterMs = 20;
 constexpr Duration kClientPollInterval = std::chrono::milliseconds(10);
-// A large job must arrive before it can begin. This suffices for 70 Mbit/s, and each further pass doubles it.
+// Extra time per KiB for a large job to arrive. It suffices for 70 Mbit/s, and doubles with each pass over the owners.
 constexpr Duration kTransferTimeOfKiB = std::chrono::microseconds(160);
 
-// The owner must not begin a write from `valid_until` on.
+// Returns the fields of one attempt. The owner must not begin a write at or after `valid_until`.
 ForwardTerms TermsOf(const SequencedCall& call, MonotonicTime valid_until, bool alone) {
   const ClientRequest& request = call.request;
   ForwardTerms terms{.as_fallback = call.hops > 0,
@@ -54,7 +54,7 @@ bool MustWaitOut(const ClientRequest& request) {
   return UndoesLaterWrites(request.op, ReplacesAll(request), ConflictPolicy::kNone);
 }
 
-// The claim of a blocked command is as short as any other write.
+// A kCommand doesn't wait: the claim of a blocked command is as short as any other write.
 bool WaitsAtSequencer(const ClientRequest& request) { return request.wait && request.op != ClientOp::kCommand; }
 
 Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
@@ -66,7 +66,7 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
   ++core_.metrics.forwarded;
   const MonotonicTime sent = core_.env.clock.Now();
   const MonotonicTime latest = std::min(request.valid_until.value_or(call->deadline), call->deadline);
-  // A client that asks other nodes gives each more time than the last.
+  // A client that fails over by itself gives each node more time than the last, so its time limit counts here too.
   const bool by_client = !request.patient && request.valid_until.has_value();
   const int growth = 1 << std::min(attempt.pass, kTimeoutDoublingsMax);
   const bool takes_notices = core_.ring->state().level >= kLevelOfLargeWork;
@@ -77,7 +77,7 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
       is_large ? kTransferTimeOfKiB * static_cast<int64_t>(bytes_ahead >> 10) * growth : Duration{0};
   Duration timeout = std::max(PeerReach::kSilence * growth + transfer, by_client ? (latest - sent) / 2 : Duration{0});
   MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
-  // Only the end of the connection tells that the owner of a long job is gone.
+  // A long job has no timeout of its own. Only a broken connection shows that its owner is gone.
   if (call->job.is_long) {
     timeout = call->deadline - sent;
     valid_until = std::min(sent + kLongJobBeginTime + transfer, latest);
@@ -91,7 +91,7 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
     waits_.emplace(number, answered);
   }
   Send(call, attempt.owner, terms, std::min(sent + wait + timeout, call->deadline), answered);
-  // An SDK names its operations itself, and may repeat one at another node after it has left this one.
+  // Only Redis commands are withdrawn. An SDK picks its own op ids, and may repeat an operation at another node.
   const bool is_command = request.client != nullptr && request.ready_at != MonotonicTime();
   std::optional<TimerId> watching;
   if (takes_notices && is_command && (is_large || call->job.is_long)) WatchClient(call, attempt.owner, &watching);
@@ -104,7 +104,7 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
     co_await SleepUntil(core_.env.executor, valid_until);
 }
 
-// An attempt that has stopped waiting may have lost its call.
+// The callbacks check is_awaited() first, because `call` may be gone once the attempt has stopped waiting.
 void Forwarder::Send(SequencedCall* call, MemberId owner, const ForwardTerms& terms, MonotonicTime deadline,
                      Answered answered) {
   if (!IsJobOp(call->request.op) || !core_.SendsLists()) {
@@ -137,7 +137,7 @@ void Forwarder::WatchClient(const SequencedCall* call, MemberId owner, std::opti
 void Forwarder::NoteEnd(SequencedCall& call, const Attempt& attempt, MonotonicTime sent, const absl::Status& answered) {
   const bool was_busy =
       (!answered.ok() || !call.reply.status.ok()) && core_.env.transport.BusyUntil(attempt.owner) > sent;
-  // The owner is there, but a queue between the nodes is full. The sender has to slow down, and no term has to change.
+  // A full queue between the nodes means that the owner is alive. The sender must slow down, and the term can stay.
   const bool is_unsent = was_busy && IsQueueFull(answered) && !call.in_doubt;
   if (is_unsent || (call.request.op == ClientOp::kQuery && absl::IsResourceExhausted(answered))) {
     Refuse(call, answered);

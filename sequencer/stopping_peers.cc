@@ -12,9 +12,9 @@ namespace henge {
 namespace {
 
 constexpr char kStopNotice[] = "stop";
-// The peer has closed its connections by then, and may be back.
+// A stop notice expires after this time. The peer has closed its connections by then, and may have restarted.
 constexpr Duration kStopNoticeLife = std::chrono::milliseconds(1500);
-// A node has at most so many shards, and each serves one of the first partitions.
+// A notice goes to each of this many first partitions. That reaches every shard, as no node has more shards.
 constexpr uint16_t kStopNoticePartitions = 64;
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
 #include "sequencer/entries/window_reads.h"
@@ -12,9 +13,9 @@ namespace henge {
 namespace {
 
 constexpr Duration kPatrolPause = std::chrono::milliseconds(50);
-// An entry that nobody waits for is left to its sequencer for longer than a round takes.
+// If nobody waits for a pending entry, its sequencer gets this long to settle it. That is longer than a vote round.
 constexpr Duration kOrphanAfter = std::chrono::seconds(3);
-// Each owner gives those before it in the list this much time, so that they don't stand against each other.
+// Each owner waits this long per owner before it in the list, so that the owners don't compete for the term.
 constexpr Duration kOwnerHeadStart = std::chrono::milliseconds(100);
 constexpr int kSettleAttemptsMax = 256;
 constexpr size_t kWindowLoadsMax = 128;
@@ -56,7 +57,7 @@ Task<void> EntrySettler::LoadAll() {
     for (const auto& [partition, loading] : loads) {
       const absl::Status loaded = co_await loading;
       if (!loaded.ok()) Track(partition);
-      // The sequencer of an entry from before the start has had its time.
+      // An entry from before this process started is overdue already, so its wait is skipped.
       if (unsettled_.contains(partition)) Track(partition).since -= kOrphanAfter;
     }
     next_unread_ = next;
@@ -81,7 +82,8 @@ void EntrySettler::OnChange(PartitionId partition) {
   if (holder().OldestPending(partition) == 0 && !unsettled_.contains(partition)) return;
   Unsettled& unsettled = Track(partition);
   TellWaiters(partition, unsettled);
-  // Each write to a spread bucket passes here. The patrol would find the same later, with cold caches.
+  // Every write to a spread bucket passes here. Erasing at once is cheaper than in the patrol, whose CPU caches are
+  // cold.
   if (!patrol_checks_ && IsDone(partition, unsettled)) unsettled_.erase(partition);
 }
 
@@ -90,7 +92,7 @@ bool EntrySettler::IsDone(PartitionId partition, const Unsettled& unsettled) con
   return !unsettled.holds_reaping || holder().Slots(partition).newest().IsAtRest();
 }
 
-// They go on in a later step, because this may run inside a write.
+// Posts the callbacks of the waiters that are finished. They must not run inline, because the caller may be in a write.
 void EntrySettler::TellWaiters(PartitionId partition, Unsettled& unsettled) {
   if (unsettled.waiters.empty()) return;
   const uint64_t oldest = holder().OldestPending(partition);
@@ -154,7 +156,7 @@ int EntrySettler::FirstPending(PartitionId from) const {
 
 bool EntrySettler::Drain(PartitionId partition, Era era) {
   if (!active_ || !core_.ring->IsOwner(partition, core_.self)) return true;
-  // The leader of the round asks again.
+  // The load isn't awaited, because the leader of the reaping round asks again.
   LoadWindow(holder(), partition);
   if (holder().Close(partition, era)) return true;
   Track(partition).holds_reaping = true;
@@ -187,14 +189,15 @@ bool EntrySettler::IsDue(PartitionId partition, const Unsettled& unsettled) cons
   const std::span<const MemberId> owners = core_.ring->Owners(partition);
   const auto self = std::ranges::find(owners, core_.self);
   if (self == owners.end() || !holder().IsLoaded(partition)) return false;
-  Duration patience = unsettled.waiters.empty() ? kOrphanAfter : PeerReach::kSilence;
+  Duration timeout = unsettled.waiters.empty() ? kOrphanAfter : PeerReach::kSilence;
   if (std::ranges::any_of(owners, [this](MemberId owner) { return core_.large.IsBusy(owner); })) {
-    patience += kOrphanAfter;
+    timeout += kOrphanAfter;
   }
-  return core_.env.clock.Now() >= unsettled.since + patience + kOwnerHeadStart * (self - owners.begin());
+  return core_.env.clock.Now() >= unsettled.since + timeout + kOwnerHeadStart * (self - owners.begin());
 }
 
-// A takeover unloads the keys of a sequencer that may be alive, so it comes last.
+// Tries to settle the partition, cheapest way first. A takeover comes last, because it unloads the keys of a sequencer
+// that may be alive.
 Task<void> EntrySettler::Attempt(PartitionId partition) {
   Unsettled& unsettled = unsettled_.at(partition);
   unsettled.in_attempt = true;
@@ -211,6 +214,7 @@ Task<void> EntrySettler::Attempt(PartitionId partition) {
     const bool has_majority = co_await TakeOver(partition);
     unsettled.lacks_majority = !has_majority && is_stuck();
   }
+  HENGE_CHECK(attempts_ > 0);
   --attempts_;
   unsettled.in_attempt = false;
   unsettled.holds_reaping = false;
@@ -219,8 +223,8 @@ Task<void> EntrySettler::Attempt(PartitionId partition) {
 }
 
 Task<void> EntrySettler::ApplyPrevious(PartitionId partition) {
-  const EntryWindow slots = holder().Slots(partition);
-  const EntryHeader* const previous = slots.Find(slots.newest().previous);
+  const EntryWindow window = holder().Slots(partition);
+  const EntryHeader* const previous = window.Find(window.newest().previous);
   if (previous == nullptr || holder().OldestPending(partition) != previous->batch.id) co_return;
   absl::StatusOr<Entry> entry = co_await FetchEntry(&core_, core_.self, partition, previous->slot());
   if (!entry.ok() || entry->header.batch != previous->batch) co_return;
@@ -238,7 +242,8 @@ Task<bool> EntrySettler::TakeOver(PartitionId partition) {
   const Votes probe = co_await probing;
   if (!probe.status.ok()) co_return probe.refused;
   if (const KeyLoaderPtr loader = tenures_.Of(partition); loader != nullptr) {
-    // A tenure that serves alone ends by itself now, and the one that has sent the entry is only slow.
+    // Neither tenure needs ending: one that serves alone ends once a majority answers, and the entry's own is only
+    // slow.
     Tenure& tenure = loader->tenure();
     if (tenure.alone() || tenure.term() == TermOf(holder().Slots(partition).newest().ballot)) co_return true;
     tenure.End();

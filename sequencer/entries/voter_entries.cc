@@ -1,4 +1,5 @@
-// The votes of a holder on entries: it reports them to a new term, takes them, and applies their batches (T41 to T43).
+// The part of the Voter that handles entries. It reports them to a new term, stores them, and applies their batches
+// (T41 to T43).
 #include <utility>
 
 #include "core/model/messages/ballots.h"
@@ -6,7 +7,8 @@
 
 namespace henge {
 
-// A term that knows no entries would miss pending batches. Each majority of it meets a holder that refuses it here.
+// Refuses a vote whose kind doesn't fit the cluster version. A sequencer that knows no entries would miss pending
+// batches, and each of its majorities includes a holder that refuses it here.
 absl::Status Voter::CheckLevelOf(VoteKind kind) const {
   const bool keeps_entries = ring_->state().level >= kLevelOfWholeBatches;
   if (kind == VoteKind::kRecall && keeps_entries) {
@@ -46,7 +48,7 @@ void Voter::TakeEntry(Vote&& vote) {
   });
 }
 
-// A majority has the batch, whatever has become of its term. Only the answer depends on the promise.
+// Applies the batch even if its term has ended, because a majority has it. Only the reply depends on the promise.
 void Voter::Settle(Vote&& vote) {
   absl::StatusOr<EntryMessage> message = EntryMessage::Decode(std::exchange(vote.request.object, {}));
   if (!message.ok()) return vote.done(message.status());

@@ -38,7 +38,7 @@ struct SequencerCore {
     voter.AskWhoIsBusy([this](MemberId member) { return large.IsBusy(member); });
   }
 
-  // As IsAbandoned, also for a call that another node has sent.
+  // Returns whether the client has given up on `call`. Unlike IsAbandoned(), it also covers a forwarded call.
   bool HasClientLeft(const SequencedCall& call) const {
     return IsAbandoned(call, env.clock.Now()) || (MayBeginLate(call) && withdrawn.Has(call.write_id));
   }
@@ -61,7 +61,7 @@ struct SequencerCore {
   BatchReplica& batches;
   const decltype(VoterPlace::ask_replica) ask_replica;
   const ReapBooks& reaping;
-  RingPtr ring;  // read again after every wait
+  RingPtr ring;  // Any wait may replace the ring, so read it again afterwards.
   Voter voter;
   PeerReach reach;
   PeerLists lists;
@@ -69,8 +69,8 @@ struct SequencerCore {
   WithdrawnJobs withdrawn;
   HolderProcesses processes;
   SequencerMetrics metrics;
-  RequestAges rounds;                                 // a new age for each ring (P25)
-  std::deque<std::pair<uint64_t, Closure>> settling;  // each waits for the rounds up to an age
+  RequestAges rounds;  // Tracks the vote rounds in flight. Each new ring begins a new age (P25).
+  std::deque<std::pair<uint64_t, Closure>> settling;  // Each closure runs once all rounds up to its age have ended.
   size_t unstored_hint_bytes = 0;
   bool draining = false;
   CommandRunner runner{[this] { return env.clock.Now(); }};
@@ -78,7 +78,7 @@ struct SequencerCore {
   std::function<SubscriberCountsPtr()> subscribers = [] { return std::make_shared<const SubscriberCounts>(); };
 };
 
-// The reply of an attempt that did nothing, and asked no quorum about the key.
+// Returns the reply to an attempt that changed nothing, and asked no quorum about the key.
 inline ClientReply NotRun(absl::Status why) {
   return {.status = std::move(why), .outcome = MutationOutcome::kNotApplied};
 }

@@ -12,17 +12,17 @@
 namespace henge {
 namespace {
 
-// A confirmation goes to as few holders as suffice. After this long it goes to the others, too.
+// A confirmation first goes only to a quorum. After this delay it goes to the other holders too.
 constexpr Duration kConfirmHedgeDelay = std::chrono::milliseconds(10);
-// A holder that has not answered is asked again after this long, and then after twice as long.
+// A holder that has not answered is asked again after this delay, which doubles each time.
 constexpr Duration kAskAgainDelay = std::chrono::milliseconds(100);
-// A read for a retry waits so long for the holders beyond its quorum, because they may remember further back.
+// A read for a retry waits this long for the holders beyond its quorum, because they may remember older writes.
 constexpr Duration kRecallLinger = std::chrono::milliseconds(100);
-// A holder that loses its disk is rebuilt from the others, so a write that it has acknowledged must be on this node's
-// disk by then. No disk is replaced and rebuilt in this time. Acknowledgements that have waited longer don't count
-// (T9).
+// Another holder's ack counts only if this node's own write follows within this time (T9). A holder that loses its disk
+// is rebuilt from the others, so the write must be on this node's disk by then. No disk is replaced and rebuilt this
+// fast.
 constexpr Duration kEarlyAckLife = std::chrono::milliseconds(250);
-// A second copy of a larger batch could overflow the queue in which the first one waits.
+// A larger batch isn't resent to a silent holder: the second copy could overflow the queue in which the first waits.
 constexpr size_t kRepeatedBytesMax = 2 * kValueBytesMax;
 
 }  // namespace
@@ -87,14 +87,15 @@ void VoteRound::AskTheRest() {
 }
 
 void VoteRound::Ask(size_t index) {
-  // T30: a batch is on this node's disk only if another holder knows of it.
+  // This node stores a batch only after another holder has, so that no batch exists on the sequencer alone (T30).
   HENGE_CHECK(index != 0 || !CarriesBatch() || holders_.size() == 1 ||
               std::ranges::count(holders_, State::kAgreed, &Holder::state) > 0);
   holders_[index].state = State::kAsked;
   Send(index, request_);
 }
 
-// Also after the round's end, so that a holder that has missed one entry lacks no records.
+// Sends the previous batch to a holder that lacks it. This also runs after the round has ended, so that a holder that
+// has missed one entry gets all records.
 void VoteRound::SendPrevious(size_t index) {
   if (holders_[index].gets_large_batch) return;
   VoteRequest settle{request_.key, request_.epoch, request_.era, VoteKind::kSettle, request_.term, options_.previous()};
@@ -140,16 +141,16 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
   if (index == 0 && options_.own_answer) std::exchange(options_.own_answer, nullptr)(reply.ok() && reply->granted);
   if (index != 0 && !reply.ok() && holder.state != State::kAgreed && options_.missed) options_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
-  // The queue to a busy holder makes room, so it is asked again.
+  // The queue to a busy holder will drain, so the holder is asked again later.
   if (IsQueueFull(reply.status()) && core_.large.IsBusy(holder.member)) {
     holder.state = State::kNotAsked;
     return;
   }
-  // Only the process that has taken the entry is known to have it.
+  // A holder that has restarted since the round began may have lost the entry, so it gets the entry again.
   if (std::exchange(holder.reports, false) && reply.ok() && reply->remembers < core_.env.clock.Now() - begun_) {
     return Ask(index);
   }
-  // The round's own timer is due, too, and notes all who are late.
+  // The round's own timer is about to fire, and it notes all late holders together.
   const MonotonicTime due = deadline_ - PeerLists::kDeadlineSpread;
   if (absl::IsDeadlineExceeded(reply.status()) && core_.env.clock.Now() >= due) return;
   if (reply.ok() && request_.kind == VoteKind::kAsk) votes_.heard.push_back(holder.member);
@@ -256,12 +257,13 @@ void VoteRound::OnDue() {
   if (request_.object.size() >= kBulkItemBytes && AwaitsBusyHolder(/*first=*/1)) {
     core_.large.NoteSlowTransfer(request_.key.partition);
   }
-  // A candidate has no term to confirm.
+  // A candidate has no term to confirm yet.
   if (is_slow && request_.term != Term() && request_.kind != VoteKind::kPromise) ConfirmTerm();
   WakeAfter(is_slow ? kAskAgainDelay : std::max(2 * pause_, kAskAgainDelay));
 }
 
-// This node counts only once it was asked: its own work must not hide that nobody answers.
+// Returns whether a busy holder, from index `first` on, has yet to answer. This node counts only once it was asked, so
+// that its own work doesn't hide that nobody answers.
 bool VoteRound::AwaitsBusyHolder(size_t first) const {
   return std::any_of(holders_.begin() + first, holders_.end(), [this](const Holder& holder) {
     const bool is_open =
@@ -274,7 +276,7 @@ bool VoteRound::ShouldAskAgain(const Holder& holder) const {
   if (holder.state == State::kNotAsked) return true;
   if (holder.state == State::kAgreed || pause_ < kAskAgainDelay) return false;
   const bool is_large = request_.object.size() > kRepeatedBytesMax;
-  // A holder that has refused a large batch would only fill the link with it again, while the others wait.
+  // Resending a large batch to a holder that refused it would fill the link while a busy holder still needs it.
   if (holder.state == State::kFailed) return request_.object.size() < kLargeMessageBytes || !AwaitsBusyHolder();
   return !is_large && !core_.large.IsBusy(holder.member);
 }
@@ -294,7 +296,7 @@ void VoteRound::Finish(bool met) {
   if (timer_.has_value()) core_.env.executor.Cancel(*std::exchange(timer_, std::nullopt));
   votes_.agreed = static_cast<uint32_t>(std::ranges::count(holders_, State::kAgreed, &Holder::state));
   if (!met) votes_.status = absl::UnavailableError(Describe());
-  // Calls to silent holders keep this object for a while.
+  // Frees the body early, because calls to silent holders keep this object alive for a while.
   std::string().swap(request_.object);
   age_.reset();
   if (!met) options_.own_answer = nullptr;

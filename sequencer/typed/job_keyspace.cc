@@ -19,9 +19,10 @@ namespace {
 constexpr size_t kUndoBytesMax = size_t{128} << 20;
 constexpr size_t kLongUndoBytesMax = size_t{768} << 20;
 constexpr size_t kWritesBetweenPauses = 64;
-// No further command of a job begins once it has changed or holds so much.
+// A job begins no further command once it has changed, or holds, this many bytes.
 constexpr size_t kJobBytesUsual = size_t{1} << 20;
-// A key that lapses is written whole. Beyond so many changes a read leaves that to the next one, or to the sweep.
+// A key that lapses is rewritten whole. Once a job has changed this many bytes, it leaves expired keys to a later read
+// or to the sweep.
 constexpr size_t kLapseBytesMax = size_t{4} << 20;
 constexpr size_t kChangeHeaderBytes = 64;
 constexpr size_t kPrefetchedKeysMax = 32;
@@ -64,7 +65,7 @@ JobKeyspace::~JobKeyspace() {
   }
 }
 
-// Most commands have their key in the second word.
+// Prefetches by the second word of each command, which is the key of most commands.
 void JobKeyspace::Prefetch(std::span<const CommandWords> commands) {
   absl::InlinedVector<const LoadedKey*, kPrefetchedKeysMax> found;
   for (const CommandWords& words : commands.first(std::min(commands.size(), kPrefetchedKeysMax))) {
@@ -167,7 +168,7 @@ bool JobKeyspace::Pause() {
 
 bool JobKeyspace::Resume(absl::Status may_go_on) {
   interruption_ = std::move(may_go_on);
-  // A repair has brought a record of a key that the run has read.
+  // If a repair has changed a key that the run has read, the command must run again.
   if (interruption_.ok() && std::exchange(news_, tenure_.keys.news()) != news_ && !lacks_keys_) {
     lacks_keys_ = !std::ranges::all_of(used_, [this](const Use& use) { return tenure_.keys.IsLoaded(*use.key); });
     if (lacks_keys_) Abort("ERR the command runs again");
@@ -183,7 +184,8 @@ void JobKeyspace::NoteSlotOf(const LoadedKey& key) {
   crosses_slots_ = key.key.bucket != first_key_->key.bucket || slot_of(key) != slot_of(*first_key_);
 }
 
-// A spread bucket runs a script in the slot of the keys that it names, or in slot 0. It may use other keys than those.
+// A spread bucket runs a script in the slot of its declared keys, or else in slot 0. The script may use undeclared
+// keys, so the keys that it really used are compared too.
 bool JobKeyspace::CrossedSlots(std::span<const CommandWords> commands) const {
   if (first_call_ == nullptr || !first_bucket_->tablets.is_together()) return false;
   if (!job_.transaction && first_call_->Has(CommandSpec::kSplits)) return false;
@@ -255,7 +257,7 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
   } else if (!MayUseSlotOf(key, name_.partition)) {
     Abort(CrossSlotError(bucket_->name));
   } else if (counted_keys_ >= keys_max && !tenure_.keys.WasUsedIn(run_, name_)) {
-    // A key that the command has seen must not vanish under it.
+    // Only new keys exceed the limit, because a key that the command has already seen must not vanish.
     Exceed(absl::StrCat("ERR a command, transaction or script may use at most ", keys_max, " keys",
                         counted_keys_ > used_.size() ? ", and fewer with long names" : ""));
   } else {
@@ -289,7 +291,7 @@ LoadedKey& JobKeyspace::UseNamedKey() {
   return stand_ins_[name_];
 }
 
-// The table of the loaded keys may have those of a later tenure by now.
+// Searches only the run's own keys, because the table of loaded keys may belong to a later tenure by this time.
 LoadedKey& JobKeyspace::FindUsed() {
   if (const auto stand_in = stand_ins_.find(name_); stand_in != stand_ins_.end()) return stand_in->second;
   if (used_by_name_.empty()) {
@@ -334,7 +336,7 @@ bool JobKeyspace::MayLapse() const {
          state.level >= kLevelOfWholeBatches;
 }
 
-// A key expires by a write, so that no sequencer with a slower clock shows it again (T18).
+// Expiry is recorded by a write, so that a sequencer with a slower clock can't show the key again (T18).
 LoadedKey& JobKeyspace::Read(std::string_view key) {
   LoadedKey& found = Held(key);
   if (!found.head.HasExpired(now_ms()) || found.HeldType() == KeyType::kNone) {
@@ -364,7 +366,7 @@ bool JobKeyspace::CheckComplete(const LoadedKey& key) {
   return key.complete();
 }
 
-// At the end of a command, so that one which removes more than it adds always works.
+// Checks the sizes of collections only at the end of a command, so that a command that shrinks one always succeeds.
 void JobKeyspace::CheckGrowth() {
   const size_t bytes_max = tenure_.keys.collection_bytes_max();
   for (const Undo& before : std::span(undo_).subspan(first_undo_)) {
@@ -398,7 +400,7 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
   if (aborted()) return;
   Write(found, [&] {
     const int64_t expires_at_ms = bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms);
-    // The key is new to the client, but another site may yet renew its fields.
+    // The client sees a new key, so it gets a new expiry. The hidden fields stay, as another site may yet renew them.
     if (found.hides_all_fields()) found.head.SetExpiry(write_, expires_at_ms);
     const uint64_t former = found.head.created.first;
     const bool creates = found.type() != type;
@@ -443,7 +445,7 @@ void JobKeyspace::SetExpiry(std::string_view key, int64_t expires_at_ms) {
   CheckSize();
 }
 
-// Of a key that has only now come into memory, the last write is all that is known.
+// A key that was only just loaded has no recorded use, so its last write stands in for the last use.
 std::optional<KeyUse> JobKeyspace::UseOf(std::string_view key) {
   const LoadedKey& found = Read(key);
   if (found.use.is_known()) return found.use;

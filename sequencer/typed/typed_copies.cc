@@ -1,5 +1,5 @@
-// The part of the TypedSequencer that holds jobs back for swaps and splits (docs/internals/design/0076-swaps.md), and
-// for reaping.
+// The part of the TypedSequencer that delays jobs for swaps and splits (docs/internals/design/0076-swaps.md), and for
+// reaping.
 #include <algorithm>
 #include <utility>
 
@@ -11,11 +11,11 @@
 namespace henge {
 namespace {
 
-// A collection or a long string changes about one record for so many bytes.
+// An estimate for the throttle: a write to a collection or a long string changes one record per this many bytes.
 constexpr size_t kBytesOfChangedRecord = 4096;
-// While a throttle limits the writes, a job takes so many commands of a pipeline.
+// While a throttle limits the writes, a job runs at most this many commands of a pipeline.
 constexpr size_t kThrottledCommandsMax = WriteThrottle::kSmallRecordsMax / 2;
-// The last batches of a tablet keep their keys for a while.
+// The interval between attempts to unload a dropped tablet's keys, which its last batches may still hold.
 constexpr Duration kUnloadPause = std::chrono::seconds(1);
 
 Task<void> TellEnd(StatusCompletions completions, absl::AnyInvocable<void(absl::Status)> done) {
@@ -56,7 +56,7 @@ absl::Status TypedSequencer::CheckThrottle(Job* job, const JobKeyspace& keys) co
   return ThrottledError();
 }
 
-// The delay of one job is bounded, so a deep pipeline has to go in many small ones.
+// The delay of one job is bounded, so the throttle can slow a deep pipeline only if that runs as many small jobs.
 size_t TypedSequencer::CommandsMax(const Job& job) const {
   const WriteThrottle* const throttle = ThrottleOf(job);
   const bool is_limited = throttle != nullptr && throttle->rate().has_value();
@@ -91,7 +91,7 @@ void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<voi
   StatusCompletions commits;
   for (size_t i = 0; i < tablets.size(); ++i) {
     const KeyLoaderPtr loader = tenures_.Of(tablets[i].partition);
-    // A round for each slot would outlast the pause.
+    // A bucket with a tablet per slot skips idle tenures, because a round for each slot would outlast the pause.
     if (loader == nullptr || (tablets.is_per_slot() && loader->tenure().is_idle())) continue;
     commits.push_back(loader->tenure().Commit());
   }

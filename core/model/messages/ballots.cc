@@ -14,7 +14,7 @@ namespace {
 
 using PromiseKeys = std::array<std::array<char, 2>, kPartitionCount>;
 
-// Each partition has four keys of two bytes, because their CRC is a permutation. The greatest one counts.
+// CRC16 permutes the two-byte keys, so each partition has four of them. The greatest is its promise key.
 PromiseKeys FindPromiseKeys() {
   PromiseKeys keys{};
   for (uint32_t number = 0; number <= UINT16_MAX; ++number) {

@@ -1,8 +1,8 @@
 // Ballots, the records that carry them, and the quorum that decides on them
 // (docs/internals/design/0060-linearizable-keys.md).
 //
-// Pure. A ballot is a term above a number. It stands in the place of a version's stamp, so the merge of two records
-// keeps the greater ballot.
+// Pure. A ballot has a term in its upper 32 bits and a sequence number in the lower ones. A record stores it as its
+// version's timestamp, so the merge of two records keeps the greater ballot.
 #pragma once
 
 #include <cstddef>
@@ -17,27 +17,28 @@
 
 namespace henge {
 
-// With it, each ballot fits a signed number of 64 bits.
+// The greatest term. This bound lets every ballot fit a signed 64-bit integer.
 inline constexpr Term kTermMax{INT32_MAX};
 
 constexpr uint64_t BallotOf(Term term, uint32_t number) { return uint64_t{term.value()} << 32 | number; }
 constexpr Term TermOf(uint64_t ballot) { return Term(static_cast<uint32_t>(ballot >> 32)); }
 
-// The record of `key` whose one version is `version`, under `ballot`.
+// Returns a record of `key` that holds only `version`, with `ballot` as its dot and timestamp.
 Object RecordUnder(uint64_t ballot, const RecordKey& key, Sibling version);
 
-// A promise is a record of its partition, whose ballot is the term and the candidate's id. So moves, repairs and the
-// rebuilding of a lost disk copy promises along with the data (T9, T10).
+// Returns the key of the record that holds a partition's promise. That record's ballot is the term and the candidate's
+// id. Moves, repairs and the rebuilding of a lost disk thus copy promises along with the data (T9, T10).
 RecordKey PromiseKey(PartitionId partition);
 
-// The owners, then the other members that hold the partition while it moves.
+// Returns the owners, followed by the other members that hold the partition while it moves.
 std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition);
 
-// How many owners decide. A list that has lost members needs as many as a full one of its own N, or all (T10, P59).
+// Returns how many owners form a quorum: a majority of the partition's N, even if its list has lost members. A list
+// that is shorter than this majority needs all its members (T10, P59).
 size_t QuorumOf(const Ring& ring, PartitionId partition);
 
-// Whether the holders that have agreed are a quorum in both lists of the partition (T10). `whole` are those among `all`
-// that have lost no data. Only they count as owners (T9).
+// Returns whether the agreeing holders, `all`, are a quorum in both lists of a moving partition (T10). `whole` is the
+// subset that has lost no data. Only that subset counts in the list of owners (T9).
 bool IsQuorum(const Ring& ring, PartitionId partition, std::span<const MemberId> whole, std::span<const MemberId> all);
 
 }  // namespace henge

@@ -15,7 +15,7 @@ bool IsAnyOfWords(const std::string& word, std::initializer_list<absl::string_vi
   return std::ranges::any_of(names, [&word](absl::string_view name) { return absl::EqualsIgnoreCase(word, name); });
 }
 
-// The value of an option of XREAD or XREADGROUP, or null. The last one counts.
+// Returns the value of the last option `name` of XREAD or XREADGROUP, or null if the option is absent.
 const std::string* OptionOfStreamRead(std::span<const std::string> words, absl::string_view name) {
   const std::string* value = nullptr;
   for (size_t at = 1; at + 1 < words.size() && !IsAnyOfWords(words[at], {"streams"});) {
@@ -25,7 +25,7 @@ const std::string* OptionOfStreamRead(std::span<const std::string> words, absl::
   return value;
 }
 
-// The sequencer refuses a word that is no timeout.
+// Parses a timeout. An invalid word gives kEndlessWait, which is harmless because the sequencer refuses the command.
 Duration WaitTimeOfWord(const std::string& word, Duration unit) {
   double count = 0;
   const bool ends = absl::SimpleAtod(word, &count) && count > 0 && count * unit < kEndlessWait;
@@ -37,7 +37,7 @@ Duration WaitTimeOfWord(const std::string& word, Duration unit) {
 std::optional<Duration> WaitTimeOf(std::span<const std::string> words) {
   if (words.size() < 3) return std::nullopt;
   const std::string& name = words[0];
-  // Each command of the Redis port passes here.
+  // Every command of the Redis port passes here, so the first letter rules out most of them cheaply.
   if (const char first = absl::ascii_tolower(name[0]); first != 'b' && first != 'x') return std::nullopt;
   if (IsAnyOfWords(name, {"blpop", "brpop", "blmove", "brpoplpush", "bzpopmin", "bzpopmax"})) {
     return WaitTimeOfWord(words.back(), std::chrono::seconds(1));

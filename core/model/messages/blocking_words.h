@@ -1,4 +1,4 @@
-// What the words of a Redis command tell about its waiting. The SDK needs this, too, and has no table of commands.
+// Tells from the words of a Redis command whether and how it blocks. The SDK, which has no command table, uses it too.
 //
 // Pure. The words need not be a valid command.
 #pragma once
@@ -14,14 +14,14 @@
 
 namespace henge {
 
-// Stands for "for ever", and can be added to any clock's time.
+// The timeout that stands for "forever". Adding it to any clock's time doesn't overflow.
 inline constexpr Duration kEndlessWait = std::chrono::years(30);
 
-// How long the command may wait outside a transaction, at most kEndlessWait. None if it never waits.
+// Returns how long the command may block outside a transaction, at most kEndlessWait, or nullopt if it never blocks.
 std::optional<Duration> WaitTimeOf(std::span<const std::string> words);
 
-// Of the commands that wait for one key, those of one kind want the same: if one finds nothing there, all do. The
-// command has `keys` keys, and this is the one at `index`.
+// Returns a hash of what a blocked command waits for in its key number `index`, out of `keys` keys. Waiters on one key
+// with equal hashes want the same thing: if one of them finds nothing, all do.
 uint64_t WaitKindOf(std::span<const std::string> words, size_t index, size_t keys);
 
 }  // namespace henge

@@ -9,16 +9,16 @@ namespace {
 
 constexpr uint8_t kJobFormat = 1;
 
-// In place of the bytes for a listing, and for the need of one, if a mark follows.
+// These values replace the byte that announces a listing, or the need for one, if a listing mark follows.
 constexpr uint8_t kMarkedListing = 2;
 constexpr uint8_t kNeedsMarkedListing = 3;
-// The same if a selection follows the mark.
+// These values replace the same bytes if a KeySelection follows the listing mark.
 constexpr uint8_t kSelectedListing = 3;
 constexpr uint8_t kNeedsSelectedListing = 4;
-// Added to the byte that tells the protocol.
+// `no_touch` and `watch_use` share the byte that holds the RESP version.
 constexpr uint8_t kNoTouchFlag = 2;
 constexpr uint8_t kWatchUseFactor = 4;
-// Added to the byte that tells a transaction.
+// These flags share the byte that says whether the job is a transaction.
 constexpr uint8_t kLongJobFlag = 2;
 constexpr uint8_t kCutJobFlag = 4;
 

@@ -1,9 +1,9 @@
 // Redis commands on their way from a front end to a sequencer, as plain values
 // (docs/internals/design/0070-typed-buckets.md).
 //
-// A front end sends a CommandRequest. Its node divides that into jobs, one for each partition. A job travels with a
-// ClientOp::kCommand or kQuery, so it is admitted, forwarded and retried as any request for a sequencer is. It becomes
-// bytes only when it leaves its node.
+// A front end sends a CommandRequest. Its node divides the request into jobs, one for each partition. A job travels as
+// a ClientOp::kCommand or kQuery, so it is admitted, forwarded and retried like any request for a sequencer. It is
+// encoded only when it leaves its node.
 #pragma once
 
 #include <cstddef>
@@ -30,17 +30,16 @@ using CommandWords = std::vector<std::string>;
 
 enum class RespVersion : uint8_t { kTwo = 2, kThree = 3 };
 
-// The words of one job, and the records that it changes.
+// Bounds the words of one job, and also the records that the job changes.
 inline constexpr size_t kJobBytesMax = size_t{16} << 20;
-// The same for a long job (docs/internals/design/0075-long-jobs.md).
+// These two bound the words and the changed records of a long job (docs/internals/design/0075-long-jobs.md).
 inline constexpr size_t kLongJobBytesMax = size_t{128} << 20;
 inline constexpr size_t kLongJobChangeBytesMax = size_t{192} << 20;
-// A node with little memory takes smaller commands than kLongJobBytesMax. Each `bound` of a long job shrinks in
-// proportion.
+// Scales a long job's `bound` down for a node with little memory, whose `command_bytes_max` is below kLongJobBytesMax.
 constexpr size_t BoundForCommandSize(size_t bound, size_t command_bytes_max) {
   return bound * command_bytes_max / kLongJobBytesMax;
 }
-// The text of the error reply if `what` ("the reply") passes such a bound.
+// Returns the error text for `what` (such as "the reply") exceeding a bound from BoundForCommandSize().
 std::string BeyondCommandSize(const char* what, size_t bytes_max);
 
 // A key under WATCH. The command "WATCH key" answers with its version, as an integer.
@@ -52,11 +51,11 @@ struct KeyVersion {
   bool operator==(const KeyVersion&) const = default;
 };
 
-// What the WATCH commands of a job are for. Each returns the key's version.
+// The purpose of a job's WATCH commands. With every purpose, WATCH returns the key's version.
 enum class WatchUse : uint8_t {
-  kVersion = 0,      // nothing else
-  kTransaction = 1,  // the version of an absent key also tells whether the key has come and gone since
-  kRefill = 2,       // a cache sends the key to all its owners again
+  kVersion = 0,      // only the version is wanted
+  kTransaction = 1,  // an absent key's version also reveals a creation and deletion in between
+  kRefill = 2,       // a cache also sends the key to all its owners again
 };
 
 class ClientPresence;
@@ -65,33 +64,37 @@ struct SlotShare;
 
 // Commands of one client, which take effect in their order.
 struct CommandRequest {
-  std::string bucket = {};  // empty: that of `database`
+  std::string bucket = {};  // If empty, the bucket of `database` is used.
   int database = 0;
   std::vector<CommandWords> commands = {};
-  // They run as one, and have one reply: that of EXEC.
+  // If true, the commands run atomically and have a single reply, that of EXEC.
   bool transaction = false;
-  std::vector<KeyVersion> watched = {};  // of a transaction
+  std::vector<KeyVersion> watched = {};  // The keys that the transaction has under WATCH.
   RespVersion protocol = RespVersion::kTwo;
   Duration budget{0};                     // 0 = the server's default
   std::shared_ptr<ClientWait> wait = {};  // lets the front end stop a blocking command; may be null
-  // Unless it is null, a command about all keys covers only those of these slots. Not for a transaction.
+  // If not null, a command about all keys covers only the keys in these slots. A transaction must not set it.
   std::shared_ptr<const SlotShare> slots = {};
   std::shared_ptr<const ClientPresence> client = {};  // may be null
-  bool no_touch = false;                              // its keys don't count as used (CLIENT NO-TOUCH)
+  bool no_touch = false;  // If true, the commands don't count as uses of their keys (CLIENT NO-TOUCH).
   WatchUse watch_use = WatchUse::kTransaction;
 };
 
 struct CommandReply {
-  // In the request's protocol, for the first commands; at least one. A failure of the cluster is an error reply, too.
+  // The replies to the first commands, at least one, in the request's protocol. Cluster failures are error replies too.
   std::vector<std::string> replies = {};
-  std::vector<CommandWords> rest = {};   // have not run; to be sent again once the client has room for more
-  absl::Status status = {};              // the first failure that is not a command's own, such as a missing quorum
-  bool in_doubt = false;                 // a command that has failed so may have taken effect
-  bool exclusive = true;                 // false: an owner has answered without a majority (T7)
-  std::vector<CommandWords> spent = {};  // of commands that have run, for a port that can use their memory again
+  // The commands that have not run. The port sends them again once the client can take more replies.
+  std::vector<CommandWords> rest = {};
+  // The first failure of the cluster, such as a missing quorum. A command's own error doesn't count.
+  absl::Status status = {};
+  bool in_doubt = false;  // True if a command that met a failure of the cluster may still have taken effect.
+  bool exclusive = true;  // False if an owner has answered without a majority (T7).
+  // The words of the commands that have run, returned so that the port can reuse their memory.
+  std::vector<CommandWords> spent = {};
 };
 
-// Some keys of a together bucket: those in these segments that match one of the patterns, or all if there is none.
+// Selects the keys of a together bucket that lie in the segments [first, end) and match one of `patterns`. Without
+// patterns, every key of those segments matches.
 struct KeySelection {
   static constexpr uint32_t kSegments = 256;
 
@@ -105,13 +108,13 @@ struct KeySelection {
 
 // A bucket that a job may use.
 struct JobDatabase {
-  int number = -1;  // -1: it has none
-  BucketId bucket;  // none: the number belongs to a bucket that the job can't reach
+  int number = -1;  // The Redis database number, or -1 if the bucket has none.
+  BucketId bucket;  // Zero if the number belongs to a bucket that the job can't reach.
   Role role = Role::kNone;
   uint32_t key_events = 0;
-  // Its keys of `listed`, once the job has asked for them.
+  // The bucket's keys that `listed` selects. Set once the job has asked for them with Need::kListing.
   std::optional<std::vector<std::string>> listing = {};
-  uint64_t listing_mark = 0;  // of the result that has asked
+  uint64_t listing_mark = 0;  // Copied from the JobResult that asked for the listing.
   KeySelection listed = {};
 
   bool operator==(const JobDatabase&) const = default;
@@ -121,25 +124,25 @@ struct JobDatabase {
 struct BlockedCommand {
   std::vector<std::string> keys;
   int64_t timeout_ms = 0;   // 0 = for ever
-  CommandWords again = {};  // what to run after a change, unless that is the same words
+  CommandWords again = {};  // The words to run after a change. Empty means the original words.
 
   bool operator==(const BlockedCommand&) const = default;
 };
 
-// The jobs of one blocking command (docs/internals/design/0071-blocking-commands.md).
+// The steps of one blocking command, each of which is a job (docs/internals/design/0071-blocking-commands.md).
 enum class WaitStep : uint8_t {
-  kFirst = 0,   // runs it; if it blocks, it gets a place in the lines of its keys
-  kListen = 1,  // keeps the place, and ends when the waiter is called or after a second; writes nothing
-  kClaim = 2,   // runs it, if it has its turn
-  kLast = 3,    // gives the place up, and runs it once more
+  kFirst = 0,   // runs the command; if it blocks, it gets a place in the lines of its keys
+  kListen = 1,  // keeps the place until the waiter is called or a second passes; writes nothing
+  kClaim = 2,   // runs the command if it is the waiter's turn
+  kLast = 3,    // gives the place up, and runs the command once more
   kLeave = 4,   // gives the place up
 };
 
 struct JobWait {
   WaitStep step = WaitStep::kFirst;
-  uint64_t sender = 0;  // random, for each dispatcher
-  uint64_t number = 0;  // of the command at its sender
-  // From the first result, so that any sequencer can restore the place:
+  uint64_t sender = 0;  // A random id of the dispatcher.
+  uint64_t number = 0;  // Identifies the command within its dispatcher.
+  // `ticket` and `keys` repeat the first step's result, so that any sequencer can restore the waiter's place.
   uint64_t ticket = 0;
   std::vector<std::string> keys = {};
 
@@ -147,8 +150,8 @@ struct JobWait {
 };
 
 struct WaitResult {
-  bool called = false;  // the next step is a claim
-  // Of the first step. Its reply is the one for a wait that ends without a change.
+  bool called = false;  // True if the waiter was called, so that its next step is kClaim.
+  // Only the first step sets `ticket` and `command`. That step's reply is what the client gets if the wait times out.
   uint64_t ticket = 0;
   BlockedCommand command = {};
 
@@ -162,16 +165,17 @@ struct CommandJob {
   bool transaction = false;
   std::vector<KeyVersion> watched = {};
   RespVersion protocol = RespVersion::kTwo;
-  std::optional<JobWait> wait = {};  // only with a single command
-  bool is_long = false;              // likewise, or with a transaction
-  std::string cut = {};              // in place of commands: a CutPart from another site (sites/model/link_message.h)
-  bool no_touch = false;             // as in CommandRequest
+  std::optional<JobWait> wait = {};  // Set only if the job has a single command.
+  bool is_long = false;              // Only a single command or a transaction may be a long job.
+  // An encoded CutPart from another site (sites/model/link_message.h). A job with one has no commands.
+  std::string cut = {};
+  bool no_touch = false;  // See CommandRequest::no_touch.
   WatchUse watch_use = WatchUse::kVersion;
 
   bool operator==(const CommandJob&) const = default;
-  // About what Encode() would give.
+  // Estimates the size of the encoded job.
   size_t Bytes() const;
-  // Read takes all that is left of `in`, into a new job.
+  // Write() appends the job to `out`. Read() consumes all the rest of `in`, and needs a default-constructed job.
   void Write(ByteWriter* out) const;
   void Read(ByteReader* in);
   std::string Encode() const;
@@ -180,22 +184,24 @@ struct CommandJob {
 
 // What a sequencer answers to a job.
 struct JobResult {
-  // Of the first commands. The others have not run: for the reason in `need`, or because the replies are large.
+  // The replies to the job's first commands. The other commands have not run, either because of `need` or because the
+  // replies are already large.
   std::vector<std::string> replies = {};
   // What the next command lacks.
   enum class Need : uint8_t {
     kNothing = 0,
-    kDatabase = 1,  // the one with the number `database`
-    kListing = 2,   // at least the `wanted` keys of that database
+    kDatabase = 1,  // the database with the number `database`
+    kListing = 2,   // a listing with at least the `wanted` keys of `database`
     kLongJob = 5,
-    kSuccessor = 6,  // a bucket of the job is paused, or has given way to another (T47)
+    kSuccessor = 6,  // a bucket of the job is paused, or a successor has replaced it (T47)
   } need = Need::kNothing;
   int database = 0;
   bool exclusive = true;
-  std::optional<WaitResult> wait = {};  // the command has to wait
-  // With kListing: lets the sequencer tell which keys the listing may lack. 0: it takes any listing.
+  std::optional<WaitResult> wait = {};  // Set if the command has to wait.
+  // Accompanies Need::kListing. The job returns the mark with its listing, so that the sequencer can tell which keys
+  // the listing may lack. 0 means that any listing will do.
   uint64_t listing_mark = 0;
-  KeySelection wanted = {};  // only with a mark
+  KeySelection wanted = {};  // Valid only if `listing_mark` is not 0.
 
   bool operator==(const JobResult&) const = default;
   size_t ReplyBytes() const {
@@ -203,7 +209,7 @@ struct JobResult {
     for (const std::string& reply : replies) bytes += reply.size();
     return bytes;
   }
-  // As those of CommandJob.
+  // Write() appends the result to `out`. Read() consumes all the rest of `in`, and needs a default-constructed result.
   void Write(ByteWriter* out) const;
   void Read(ByteReader* in);
   std::string Encode() const;
@@ -215,7 +221,7 @@ struct ChannelMessage {
   std::string channel;
   std::string payload;
   bool sharded = false;  // for SSUBSCRIBE
-  int database = -1;     // of a key event: only a subscriber that may read this database gets it
+  int database = -1;     // A key event's database, or -1. Only subscribers that may read the database get the event.
 
   bool operator==(const ChannelMessage&) const = default;
 };

@@ -1,4 +1,4 @@
-// The key event `expired`. No client's retry makes up for one that is lost, so several parts take care of it. Pure.
+// Predicates for the key event `expired`. No client retry replaces a lost one, so several components guard it. Pure.
 #pragma once
 
 #include "core/model/messages/command_message.h"
@@ -7,12 +7,12 @@
 
 namespace henge {
 
-// Whether a bucket with these Bucket::key_events asks for this event.
+// Returns whether the mask `key_events` of a bucket enables the event `expired`.
 inline bool HasExpiredEvent(uint32_t key_events) {
   return (key_events & KeyEventBit('x')) != 0 && (key_events & (KeyEventBit('K') | KeyEventBit('E'))) != 0;
 }
 
-// Whether each key of the bucket that expires has this event.
+// Returns whether the bucket publishes `expired` for every key that expires.
 inline bool PublishesExpired(const Bucket& bucket) {
   return bucket.typed && !bucket.cache.has_value() && HasExpiredEvent(bucket.key_events);
 }

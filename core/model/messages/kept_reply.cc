@@ -7,7 +7,7 @@
 namespace henge {
 namespace {
 
-// A short reply is its length and up to 15 bytes. These values of the first integer stand for other replies.
+// A short reply is stored as a length byte and up to 15 bytes. Two values of `Stored::first` mark the other cases.
 constexpr uint64_t kReplyNotKept = 0;
 constexpr uint64_t kReplyIsInteger = 16;
 constexpr size_t kKeptReplyBytes = 16;

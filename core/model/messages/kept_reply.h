@@ -1,6 +1,6 @@
-// What the retry of a write to a linearizable key is told (T8), in the two integers that a record keeps for it.
+// The reply to a write of a linearizable key, packed into two integers. The record keeps it for a retry (T8).
 //
-// A pure value. It doesn't say which kind of request it belongs to: the retry knows that.
+// A pure value. It doesn't record whether it answers an operation or a Redis command: the retry knows which.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,14 @@ namespace henge {
 
 class KeptReply {
  public:
-  // As docs/internals/FORMAT.md has them.
+  // The stored form, as docs/internals/FORMAT.md describes it.
   struct Stored {
     uint64_t first = 0;
     int64_t second = 0;
 
     bool operator==(const Stored&) const = default;
   };
-  // As in ClientReply.
+  // The reply to an SDK operation. The fields mean the same as in ClientReply.
   struct OfOperation {
     uint64_t version = 0;
     int64_t number = 0;
@@ -28,12 +28,12 @@ class KeptReply {
   KeptReply() = default;
   explicit KeptReply(Stored stored) : stored_(stored) {}
   explicit KeptReply(OfOperation reply) : stored_{reply.version, reply.number} {}
-  // Of a Redis command. Only an integer or a short reply is kept.
+  // Packs the reply to a Redis command. Only an integer or a reply of up to 15 bytes is kept.
   static KeptReply OfCommand(std::string_view reply);
 
   Stored stored() const { return stored_; }
   OfOperation AsOperation() const { return {stored_.first, stored_.second}; }
-  // None if it was not kept.
+  // Returns the reply to a Redis command, or nullopt if it was too long to keep.
   std::optional<std::string> AsCommand() const;
 
   bool operator==(const KeptReply&) const = default;

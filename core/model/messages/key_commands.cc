@@ -17,11 +17,11 @@
 namespace henge {
 namespace {
 
-// A waiter that has died holds up those behind it for as long as its TTL, but no longer than this.
+// A dead waiter delays the waiters behind it for its TTL, but at most this long.
 constexpr uint64_t kPlaceMsMax = 15'000;
-// A waiter asks so often while its place lasts.
+// A waiter asks this many times within the lifetime of its place.
 constexpr uint64_t kAsksOfPlace = 3;
-// If the two clocks disagree by less, a value keeps the expiry that its writer was told.
+// While the running and the wall clock disagree by less than this, reads report the expiry that the writer was told.
 constexpr int64_t kClocksApartMsMax = 1000;
 
 CommandResult Refused(absl::Status why) {
@@ -40,14 +40,14 @@ void ShowValue(const KeyState& state, SequencerTime now, ClientReply* reply) {
   reply->now_ms = reply->expires_at_ms[0] - left_ms;
 }
 
-// ABORTED, with the value that is there.
+// Returns ABORTED together with the key's current value.
 CommandResult Hindered(const std::string& why, const KeyState& state, SequencerTime now) {
   CommandResult result = Refused(absl::AbortedError(why));
   ShowValue(state, now, &result.reply);
   return result;
 }
 
-// Why the condition of `request` doesn't hold; none if it does.
+// Returns why the condition of `request` fails, or nullopt if it holds.
 std::optional<std::string> Mismatch(const ClientRequest& request, const KeyState& state) {
   if (request.condition == KeyCondition::kNone) return std::nullopt;
   if (request.condition == KeyCondition::kAbsent) {
@@ -114,7 +114,7 @@ CommandResult RunIncrement(const ClientRequest& request, const CommandContext& c
 
 CommandResult RunTouch(const ClientRequest& request, const CommandContext& context, KeyState* state) {
   if (!state->has_value()) return Refused(absl::NotFoundError("no value under this key"));
-  // Its holder counts on the TTL that it was granted.
+  // A lock's holder relies on the TTL that it was granted.
   if (state->holder != 0) {
     return Refused(absl::FailedPreconditionError("the key is a lock, whose TTL only its holder renews"));
   }
@@ -138,7 +138,7 @@ CommandResult QueueForLock(const ClientRequest& request, SequencerTime now, KeyS
     place = waiters.insert(place, {.holder = request.holder});
   }
   result.queued = true;
-  // A waiter that is woken early saves the write, while its place outlasts the next two waits.
+  // A waiter that asks again early causes no write, as long as its place outlasts the next two waits.
   const auto place_ms = static_cast<int64_t>(std::min(request.ttl_ms.value_or(0), kPlaceMsMax));
   result.changed = place->ends_ms - now.running_ms < place_ms - place_ms / static_cast<int64_t>(2 * kAsksOfPlace);
   if (result.changed) place->ends_ms = now.running_ms + place_ms;
@@ -265,9 +265,9 @@ bool ShowsNotRun(const ClientRequest& request, const KeyState& state) {
   return request.condition == KeyCondition::kVersion && request.version == state.version;
 }
 
-// A client that uses an op id again for another write must not get the reply to the first.
+// The id includes a hash of the request, so that a reused op id never returns the reply to a different write.
 OpId WriteIdOf(const ClientRequest& request) {
-  // Two nodes may make different jobs of one request.
+  // A job's contents stay out of the hash, because two nodes may make different jobs of one request.
   if (IsJobOp(request.op))
     return {request.op_id.high ^ Hash64(request.key, Hash64(request.bucket, 0)), request.op_id.low};
   const uint64_t numbers =

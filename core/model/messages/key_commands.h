@@ -17,36 +17,37 @@ namespace henge {
 // The surroundings of one command.
 struct CommandContext {
   SequencerTime now;
-  uint64_t version = 0;        // that a new value gets: above all that the key has had
-  uint64_t bucket_ttl_ms = 0;  // for a value whose command names no expiry; 0 = never
+  uint64_t version = 0;        // The version that a new value gets. It exceeds all earlier versions of the key.
+  uint64_t bucket_ttl_ms = 0;  // The TTL of a value whose command names no expiry. 0 means no expiry.
 };
 
 struct CommandResult {
   ClientReply reply;
-  bool changed = false;        // the state has
-  bool queued = false;         // a kLock that has a place among the waiters
-  std::string job_reply = {};  // of a job whose status is OK: that of its command or transaction
+  bool changed = false;        // True if the command has changed the key's state.
+  bool queued = false;         // True if a kLock has a place among the waiters.
+  std::string job_reply = {};  // The RESP reply to a job's command or transaction. Set if the status is OK.
 };
 
-// INVALID_ARGUMENT for fields that don't fit the operation. `request` is no kPut or kDelete.
+// Returns INVALID_ARGUMENT if a field doesn't fit the operation. `request` must not be a kPut or a kDelete.
 absl::Status CheckCommand(const ClientRequest& request);
 
-// `request` has passed CheckCommand, and `state` has just been through Expire().
+// Applies `request` to `state`. The request must have passed CheckCommand(), and the caller must have called Expire()
+// on the state at `context.now`.
 CommandResult RunCommand(const ClientRequest& request, const CommandContext& context, KeyState* state);
 
-// Whether the command would store a value, so that the disk needs room for it.
+// Returns whether the operation stores a value, and so needs free disk space.
 bool StoresValue(ClientOp op);
-// Whether a second run of the command could have another effect, so that a retry has to find the first one (T8).
+// Returns whether a second run could have a different effect, so that a retry must find the first run's result (T8).
 bool MustRunOnce(ClientOp op);
-// Whether `state` proves by itself that `request` has not changed it yet. Versions never come back.
+// Returns whether `state` alone proves that `request` has not run yet. The proof relies on versions never repeating.
 bool ShowsNotRun(const ClientRequest& request, const KeyState& state);
-// The identity under which the write of `request` is remembered.
+// Returns the id under which the holders remember the write of `request`.
 OpId WriteIdOf(const ClientRequest& request);
 
-// The most that a waiting kLock leaves of its budget, for the turn that grants it the lock and for the reply.
+// A waiting kLock reserves at most this much of its budget for the turn that grants the lock and for the reply.
 inline constexpr Duration kTimeToGrantMax = std::chrono::milliseconds(200);
 
-// How long a kLock waits at most. Its client then asks again, and so keeps its place.
+// Returns how long one kLock request may wait. The client then asks again, which keeps its place in the line.
 Duration LockWaitMax(uint64_t ttl_ms);
 
 }  // namespace henge

@@ -8,14 +8,14 @@
 
 namespace henge {
 
-// The place of a letter is its bit in Bucket::key_events, which is stored.
+// A letter's index is its bit in Bucket::key_events. That mask is stored, so the order must not change.
 inline constexpr std::string_view kKeyEventLetters = "g$lshzxetdnKEm";
 
 constexpr uint32_t KeyEventBit(char letter) { return uint32_t{1} << kKeyEventLetters.find(letter); }
 
-// Nothing if a letter is unknown. 'A' stands for "g$lshzxetd".
+// Parses `letters` into a mask, or returns nullopt for an unknown letter. 'A' stands for "g$lshzxetd".
 std::optional<uint32_t> ParseKeyEvents(std::string_view letters);
-// As CONFIG GET shows them.
+// Formats the mask as CONFIG GET shows it.
 std::string FormatKeyEvents(uint32_t events);
 
 }  // namespace henge

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/byte_codec.h"
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/ballots.h"
@@ -16,7 +17,7 @@ constexpr uint8_t kKeyStateFormat = 1;
 constexpr size_t kWaiterBytesMin = 8 + 1;
 constexpr size_t kWriteBytesMin = 16 + 3;
 constexpr size_t kUsualStateBytes = 128;  // without the value
-// No clock gets there, and sums of a few such times don't overflow.
+// Bounds a decoded time. No clock reaches it, and the sum of a few such times doesn't overflow.
 constexpr uint64_t kTimeMsMax = uint64_t{1} << 56;
 
 void WriteTime(int64_t ms, ByteWriter* out) { out->Varint(static_cast<uint64_t>(std::max<int64_t>(ms, 0))); }
@@ -48,7 +49,7 @@ Object KeyState::ToRecord(const RecordKey& key, int64_t wall_ms) const {
     out.Byte(write.chosen ? 1 : 0);
   }
   out.Raw(value);
-  // Reaping erases a value that nobody asks for any more. The key counts need the time of the write.
+  // The record expires too, so that reaping erases a value that nobody reads again. Key counts need the write's time.
   if (ends_ms != 0) {
     sibling.expires_at_ms = expires_at_ms + kExpiryLateMsMax;
     sibling.touched = static_cast<uint64_t>(std::max<int64_t>(wall_ms, 1)) << HybridClock::kLogicalBits;
@@ -97,7 +98,7 @@ void KeyState::DropValue() {
 
 void KeyState::Adopt(SequencerTime now, uint64_t age_ms) {
   const int64_t passed_ms = written_ms + static_cast<int64_t>(std::min(age_ms, kTimeMsMax));
-  // A time of 0 would mean never.
+  // The result is at least 1, because 0 means "never".
   const auto from_now = [now](int64_t left_ms) { return std::max<int64_t>(now.running_ms + left_ms, 1); };
   if (ends_ms != 0) ends_ms = from_now(std::min(ends_ms - passed_ms, expires_at_ms + kExpiryLateMsMax - now.wall_ms));
   for (LockWaiter& waiter : waiters) waiter.ends_ms = from_now(waiter.ends_ms - passed_ms);
@@ -111,6 +112,7 @@ bool KeyState::Expire(int64_t running_ms) {
 }
 
 void KeyState::SettleWrites(size_t count) {
+  HENGE_CHECK(count <= writes.size());
   const auto end = writes.begin() + static_cast<ptrdiff_t>(count);
   const auto kept = std::remove_if(writes.begin(), end, [](const RecentWrite& write) { return write.chosen; });
   std::for_each(writes.begin(), kept, [](RecentWrite& write) { write.chosen = true; });

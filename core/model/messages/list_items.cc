@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::microseconds;
 
-// A hundred years, so that sums of such times don't overflow.
+// Bounds a time in an item to about 140 years, so that sums of such times don't overflow.
 constexpr uint64_t kItemTimeUsMax = uint64_t{1} << 52;
 
 // The flags of a job.
@@ -212,7 +212,7 @@ ForwardRequest ForwardOf(const SequencedRequest& request, const ForwardTerms& te
   sent.retry_age = terms.retry_age;
   sent.valid_until = terms.valid_until;
   if (IsJobOp(sent.op)) sent.value = request.job.Encode();
-  // Release 0.3 looks for the further readers there.
+  // Release 0.3 expects the number of additional readers in `delta`.
   if (sent.op == ClientOp::kQuery) sent.delta = int64_t{request.readers} - 1;
   return forward;
 }

@@ -1,4 +1,4 @@
-// The forms in which votes and jobs leave their node: as the items of a list, or else as calls of their own.
+// Encodes votes and jobs for other nodes: as the items of a list, or as separate calls.
 //
 // Pure. What comes from a peer is untrusted. docs/internals/FORMAT.md, "Lists", has the bytes.
 #pragma once
@@ -13,7 +13,7 @@
 
 namespace henge {
 
-// INVALID_ARGUMENT for a kind that doesn't exist, or a term or a number of recalled writes that doesn't fit it.
+// Returns INVALID_ARGUMENT for an unknown `kind`, a `term` that doesn't fit the kind, or too many `recalled` writes.
 absl::Status CheckVote(uint32_t kind, Term term, size_t recalled);
 
 void WriteVoteItem(const VoteRequest& vote, ByteWriter* out);
@@ -21,7 +21,7 @@ absl::StatusOr<VoteRequest> ReadVoteItem(const ListItem& item);
 void WriteVoteReply(const VoteReply& reply, ByteWriter* out);
 absl::StatusOr<VoteReply> ReadVoteReply(std::string_view bytes);
 
-// The fields of a request that each attempt at another owner sets anew. They are those of ForwardRequest.
+// The fields of a request that differ between its attempts at other owners. They mean the same as in ForwardRequest.
 struct ForwardTerms {
   bool as_fallback = false;
   bool retry = false;
@@ -31,17 +31,17 @@ struct ForwardTerms {
   std::optional<MonotonicTime> valid_until = {};
 };
 
-// The list has to carry `valid_until`.
+// Encodes a job. The item omits `terms.valid_until`, so the caller must put that time into the ListRequest.
 void WriteJobItem(const SequencedRequest& job, const ForwardTerms& terms, ByteWriter* out);
-// Fills in `job`, and returns `as_fallback`. `valid_until` is that of the list.
+// Decodes `item` into `job`, and returns its flag `as_fallback`. `valid_until` comes from the enclosing list.
 absl::StatusOr<bool> ReadJobItem(const ListItem& item, std::optional<MonotonicTime> valid_until, SequencedRequest* job);
 void WriteJobReply(const SequencedReply& reply, ByteWriter* out);
-// `reply` is new.
+// Decodes the reply to a job into `reply`, which must be default-constructed.
 absl::Status ReadJobReply(std::string_view bytes, SequencedReply* reply);
 
-// A call of its own: for all requests but jobs, and for those too below kLevelOfLists.
+// Wraps `request` as a separate call. Jobs travel this way only below kLevelOfLists, and other requests always do.
 ForwardRequest ForwardOf(const SequencedRequest& request, const ForwardTerms& terms);
-// The same on the other side, for a job.
+// Decodes a job that ForwardOf() has wrapped.
 absl::Status ReadForwardedJob(ClientRequest forwarded, SequencedRequest* job);
 ClientReply ReplyToForwardedJob(SequencedReply reply);
 absl::StatusOr<SequencedReply> ReadReplyToForward(ClientOp op, ClientReply reply);

@@ -7,7 +7,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kStatusMessageBytesMax = 2048;
-// Most lists have several items, so the first one makes room for more.
+// Most lists have several items, so the first Add() reserves this capacity.
 constexpr size_t kListBytesFirst = 1024;
 
 ListItem ReadListItem(ByteReader* in) {
@@ -29,7 +29,7 @@ absl::StatusOr<ItemList> ItemList::Parse(std::string bytes) {
   return list;
 }
 
-// The length has a fixed width, so that the body can be written in its place.
+// The length field has a fixed width, so the body is written in place and its length is filled in afterwards.
 void ItemList::Add(uint32_t number, PartitionId partition, BodyWriter write) {
   HENGE_CHECK(size_ < kListItemsMax && number < kListItemsMax);
   if (size_++ == 0) bytes_.reserve(kListBytesFirst);

@@ -1,8 +1,8 @@
 // Lists: all votes, or all jobs, that one turn sends to one peer (T45,
 // docs/internals/design/0009-lists-and-equal-replicas.md).
 //
-// Pure values. Each item is judged and answered by itself, so the answer to a list may come in several parts.
-// docs/internals/FORMAT.md, "Lists", has the bytes.
+// Pure values. The receiver checks and answers each item separately, so the answer to a list may come in several parts.
+// docs/internals/FORMAT.md, "Lists", describes the encoding.
 #pragma once
 
 #include <cstddef>
@@ -21,30 +21,30 @@
 namespace henge {
 
 inline constexpr size_t kListItemsMax = 1024;
-// No further item joins a list, or a part of its answer, of this size.
+// A list, or one part of its answer, takes no further item once it has reached this size.
 inline constexpr size_t kListBytesUsual = size_t{256} << 10;
 
 struct ListItem {
-  uint32_t number = 0;  // below kListItemsMax; an answer has that of its item
+  uint32_t number = 0;  // Below kListItemsMax. An answer carries the number of its item.
   PartitionId partition;
   std::string_view body;
 };
 
 class ItemList {
  public:
-  // INVALID_ARGUMENT unless the bytes are whole items, and at most kListItemsMax.
+  // Returns INVALID_ARGUMENT unless `bytes` hold only complete items, and at most kListItemsMax of them.
   static absl::StatusOr<ItemList> Parse(std::string bytes);
 
   using BodyWriter = absl::FunctionRef<void(ByteWriter*)>;
   void Add(uint32_t number, PartitionId partition, BodyWriter write);
   void Add(const ListItem& item);
-  // The bodies last until the list changes.
+  // Calls `visit` for each item. The item's body stays valid until the list changes.
   void ForEach(absl::FunctionRef<void(const ListItem&)> visit) const;
 
   size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
   bool full() const { return size_ == kListItemsMax || bytes_.size() >= kListBytesUsual; }
-  // Of the first item.
+  // Returns the partition of the first item. The list must not be empty.
   PartitionId partition() const;
   const std::string& bytes() const { return bytes_; }
   std::string TakeBytes() && { return std::move(bytes_); }
@@ -54,25 +54,25 @@ class ItemList {
   uint32_t size_ = 0;
 };
 
-// The numbers are those on the wire. core/model/messages/list_items.h has the bodies.
+// The values are sent on the wire. core/model/messages/list_items.h encodes the items of each kind.
 enum class ListKind : uint8_t { kVotes = 1, kJobs = 2 };
 
 struct ListRequest {
   ListKind kind = ListKind::kVotes;
-  ItemList items;  // at least one
-  // As in ClientRequest, for those jobs that say so.
+  ItemList items;  // Never empty.
+  // The ClientRequest::valid_until of each job in the list that is flagged as having one.
   std::optional<MonotonicTime> valid_until = {};
-  bool is_large = false;  // it keeps its place among the large messages, whatever its size; not sent
+  bool is_large = false;  // If true, the list queues with the large messages, whatever its size. Not sent.
 };
 
 struct ListReply {
-  ItemList answers;  // each is a status and, if that is OK, the reply
+  ItemList answers;  // Each answer is a status, followed by the reply if the status is OK.
   bool last = true;  // no further part follows
 };
 
 void WriteStatus(const absl::Status& status, ByteWriter* out);
 absl::Status ReadStatus(ByteReader* in);
-// The reply within an answer, or the failure that stands in its place.
+// Returns the reply within `answer`, or the error status that the answer carries instead.
 absl::StatusOr<std::string_view> ReplyInAnswer(std::string_view answer);
 
 }  // namespace henge

@@ -11,22 +11,22 @@
 
 namespace henge {
 
-// As henge.v1.RangeRequest.
+// The fields mean the same as in henge.v1.RangeRequest.
 struct RangeQuery {
   std::string bucket = "default";
   std::string prefix = {};
-  std::string start = {};  // empty = none
-  std::string end = {};    // empty = none
+  std::string start = {};  // empty = no lower bound
+  std::string end = {};    // empty = no upper bound
   bool reverse = false;
   uint32_t limit = 0;       // 0 = the default
   std::string cursor = {};  // sealed; empty = the first page
   uint32_t bytes_max = 0;   // 0 = the default
   Consistency consistency = {};
   Duration budget{0};    // 0 = the default
-  bool patient = false;  // the client asks no other node
+  bool patient = false;  // True if the client won't try another node.
 };
 
-// A key with at least one value. The fields are as in ClientReply.
+// A key with at least one value. The fields mean the same as in ClientReply.
 struct RangeEntry {
   std::string key;
   std::vector<std::string> values;
@@ -37,9 +37,9 @@ struct RangeEntry {
 struct RangeResult {
   absl::Status status;
   std::vector<RangeEntry> entries = {};
-  std::string cursor = {};  // sealed
+  std::string cursor = {};  // The sealed cursor for the next page.
   bool done = false;
-  int64_t now_ms = 0;  // if a value expires: this node's wall time, from which the time left counts
+  int64_t now_ms = 0;  // This node's wall time, from which clients compute the time to live. Set if a value expires.
   ReplyFacts facts = {};
 };
 

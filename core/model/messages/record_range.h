@@ -12,7 +12,7 @@ namespace henge {
 // The most keys in one page of a range.
 inline constexpr uint32_t kRangeKeysMax = 10'000;
 
-// The keys of one bucket from `start` to before `end`. Keys compare as unsigned bytes.
+// The keys of one bucket in [start, end). Keys compare as unsigned bytes.
 struct RecordRange {
   BucketId bucket;
   std::string start;
@@ -22,9 +22,9 @@ struct RecordRange {
 
   bool operator==(const RecordRange&) const = default;
   bool Contains(std::string_view key) const { return start <= key && key < end; }
-  // Whether `a` comes before `b` in the order of this range.
+  // Returns whether `a` comes before `b` in this range's direction.
   bool Before(std::string_view a, std::string_view b) const { return reverse ? b < a : a < b; }
-  // Leaves only the keys that come after `key` in that order.
+  // Shrinks the range to the keys that follow `key` in its direction.
   void ResumeAfter(std::string_view key) {
     if (reverse) {
       end = key;

@@ -8,7 +8,7 @@
 namespace henge {
 namespace {
 
-// Each function returns false at a fault, or at the end of the bytes.
+// Parses RESP recursively. Each method returns false if the input is malformed, which sets fault(), or incomplete.
 class RespValueReader {
  public:
   explicit RespValueReader(std::string_view bytes) : rest_(bytes) {}

@@ -1,6 +1,7 @@
 // A reply of the Redis protocol, RESP2 or RESP3, as a tree.
 //
-// Pure. The parser takes any bytes. It allocates for the elements that are there, never for a length that is claimed.
+// Pure. The parser accepts untrusted bytes. It allocates only for elements that are present, never for a claimed
+// length.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +18,7 @@ namespace henge {
 inline constexpr int kRespDepthMax = 128;
 
 struct RespValue {
-  // Each is the first byte of its encoding. The null string and the null array of RESP2 are kNull.
+  // Each value is the first byte of that kind's encoding. The null string and the null array of RESP2 are kNull.
   enum class Kind : char {
     kNull = '_',
     kSimple = '+',
@@ -35,18 +36,19 @@ struct RespValue {
   };
 
   Kind kind = Kind::kNull;
-  int64_t integer = 0;  // also of a boolean
-  // Also the digits of a double or a big number. A verbatim string begins with its format, such as "txt:".
+  int64_t integer = 0;  // Holds an integer, or a boolean as 0 or 1.
+  // Holds a string, an error, or the digits of a double or big number. A verbatim string begins with its format,
+  // "txt:".
   std::string text = {};
-  std::vector<RespValue> elements = {};  // of a map: key, value, key, value...
+  std::vector<RespValue> elements = {};  // A map alternates keys and values.
 
   bool operator==(const RespValue&) const = default;
 };
 
-// Takes the first reply off `bytes`. Nothing, and `bytes` stay, if it is incomplete. INVALID_ARGUMENT if it is
-// malformed or too deep. Attributes are dropped.
+// Parses the first reply and removes it from `bytes`. Returns nullopt and leaves `bytes` alone if the reply is
+// incomplete. Returns INVALID_ARGUMENT if it is malformed or nested too deeply. Attributes are dropped.
 absl::StatusOr<std::optional<RespValue>> TakeRespValue(std::string_view* bytes);
-// `bytes` must be exactly one reply.
+// Parses `bytes`, which must hold exactly one reply.
 absl::StatusOr<RespValue> ParseRespValue(std::string_view bytes);
 
 }  // namespace henge

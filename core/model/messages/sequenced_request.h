@@ -11,18 +11,18 @@
 namespace henge {
 
 struct SequencedRequest {
-  ClientRequest request;  // of a job: its envelope, without a value
-  CommandJob job = {};    // of a kCommand or a kQuery
-  uint32_t readers = 1;   // the clients that share the reply to a kQuery
-  // The coordinator fills in the rest.
+  ClientRequest request;  // For a job, this is only the envelope, and has no value.
+  CommandJob job = {};    // Set for a kCommand or a kQuery.
+  uint32_t readers = 1;   // The number of clients that share the reply to a kQuery.
+  // The coordinator fills in the fields below.
   RecordKey key = {};
   MonotonicTime deadline = {};
-  int hops = 0;        // how often it has been forwarded
-  bool typed = false;  // its bucket is
+  int hops = 0;        // The number of times that the request has been forwarded.
+  bool typed = false;  // True if the request's bucket is typed.
 };
 
 struct SequencedReply : ClientReply {
-  JobResult result = {};  // of a job whose status is OK
+  JobResult result = {};  // Set for a job whose status is OK.
 };
 
 }  // namespace henge

@@ -14,40 +14,41 @@
 
 namespace henge {
 
-// A write to a linearizable key, with what a retry of it has to be told (T8).
+// A write to a linearizable key, with the reply that a retry of the write must get (T8).
 struct RecentWrite {
   OpId id;
   KeptReply reply = {};
-  bool chosen = false;  // a quorum has held a record with it, so it stays in the key's history
+  bool chosen = false;  // True once a quorum has held a record with this write, which then can't be lost.
 
   bool operator==(const RecentWrite&) const = default;
 };
 
-// The numbers are those on the wire.
+// What a sequencer asks of a holder. The values are sent on the wire.
 enum class VoteKind : uint8_t {
   kAsk = 1,      // would you promise a new term? Changes nothing
   kPromise = 2,  // promise this term, which nobody else has asked for (T1)
   kRead = 3,     // promise this term, then send your record (T3)
   kConfirm = 4,  // have you promised no later term? (T4)
   kWrite = 5,    // store this record, then confirm
-  kRewrite = 6,  // the same for a record with no new value, which a disk takes even if it is nearly full
-  // For typed buckets. Each `object` is a message of sequencer/model/batch_message.h.
+  kRewrite = 6,  // like kWrite, but without a new value, so a nearly full disk accepts it
+  // The next kinds serve typed buckets. Their `object` is a message of sequencer/model/batch_message.h.
   kLoad = 7,    // promise this term, then send these records (T3)
   kBatch = 8,   // store these records at once, unless you have promised a later term (T1, T21)
   kRecall = 9,  // promise this term, then say what earlier terms have left in doubt (T8)
   kAlone = 10,  // store these records of an owner that has no term (T7)
-  // For caches. Each `object` is a message of sequencer/model/cache/cache_message.h.
+  // The next kinds serve caches. Their `object` is a message of sequencer/model/cache/cache_message.h.
   kFetch = 11,  // promise this term, then send your copies of these keys (T25)
   kTouch = 12,  // note that these keys were read, then confirm
-  // For typed buckets, from kLevelOfWholeBatches on. Each `object` is a message of sequencer/entries/holder.
+  // The next kinds serve typed buckets from kLevelOfWholeBatches on. Their `object` is a message of
+  // sequencer/entries/holder.
   kReport = 13,  // promise this term, then send the last entry that you have taken (T42)
   kEntry = 14,   // store this entry as pending, unless you have promised a later term (T41)
   kSettle = 15,  // a majority has this entry: apply it
-  // For caches, from kLevelOfCachePages on.
-  kFetchPages = 16,  // send some pages of this copy if the question names you, and confirm (T64)
+  // The next kind serves caches from kLevelOfCachePages on.
+  kFetchPages = 16,  // send some pages of this copy if the request names you, and confirm (T64)
 };
 
-// The most commands that run on one key at once.
+// The most commands that a sequencer runs on one linearizable key in one turn.
 inline constexpr size_t kTurnCommandsMax = 256;
 
 struct VoteRequest {
@@ -56,8 +57,8 @@ struct VoteRequest {
   Era era;
   VoteKind kind = VoteKind::kAsk;
   Term term;
-  std::string object = {};        // kWrite, kRewrite: canonical bytes
-  std::vector<OpId> recall = {};  // kRead: the writes that are being retried
+  std::string object = {};        // The body that `kind` defines. For kWrite and kRewrite, a record's canonical bytes.
+  std::vector<OpId> recall = {};  // For kRead, the ids of the writes that are being retried.
 
   bool operator==(const VoteRequest&) const = default;
 };
@@ -65,13 +66,13 @@ struct VoteRequest {
 struct VoteReply {
   bool granted = false;
   bool whole = false;  // the callee has lost no data of the partition (T9)
-  Term promised;       // the newest that it knows
-  // The rest answers a kRead.
-  std::string object = {};  // empty: there is no record
-  uint64_t age_ms = 0;      // of the record, by the callee's wall clock
+  Term promised;       // The newest term that the holder knows.
+  // The next four fields answer a kRead.
+  std::string object = {};  // The holder's record, or empty if it has none.
+  uint64_t age_ms = 0;      // The record's age by the holder's wall clock.
   std::vector<RecentWrite> recalled = {};
-  Duration remembers{0};  // it has forgotten no write to the key for so long
-  uint64_t process = 0;   // in any answer, if the callee holds caches: new with each start (T26)
+  Duration remembers{0};  // The holder remembers every write to the key within this past period.
+  uint64_t process = 0;   // A holder of caches sets this id in every reply. It changes at each restart (T26).
 
   bool operator==(const VoteReply&) const = default;
 };

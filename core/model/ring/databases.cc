@@ -12,7 +12,7 @@ namespace {
 
 std::string DefaultDatabaseName(int number) { return absl::StrCat("redis-", number); }
 
-// If SWAPDB has given the usual name another number, it takes the name that belongs to that one.
+// Returns "redis-N" for a new database. If SWAPDB has moved that bucket to number M, it tries "redis-M", and so on.
 std::string NameOfNewDatabase(const ClusterState& state, int number) {
   for (int step = 0; step < kRedisDatabases; ++step) {
     const Bucket* const there = state.FindBucket(DefaultDatabaseName(number));
