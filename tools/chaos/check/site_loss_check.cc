@@ -6,11 +6,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "core/base/check.h"
 
 namespace henge::chaos {
 namespace {
 
-// The acknowledged writes that the final read must show, since nothing can have undone them.
+// Returns the acknowledged writes that the final read must show, because nothing can have undone them.
 Operations LastingWrites(const KeyHistory& key) {
   const Model model = key.operations.front()->model;
   Operations writes = key.operations;
@@ -45,6 +46,7 @@ bool SiteLossCheck::IsInDoubt(const Operation& operation) const {
 }
 
 void SiteLossCheck::JudgeWrite(const KeyHistory& key, const Operation& write) {
+  HENGE_CHECK(key.final_read != nullptr);
   if (write.start >= loss_.time) return;
   const bool lost = !key.final_values.contains(write.value);
   const auto judge = [&](Promise promise, const char* why) {
@@ -70,7 +72,7 @@ void SiteLossCheck::CountRepeatedItems(const KeyHistory& key) {
       if (!IsInDoubt(*taker)) {
         repeated_items_ += taken_in_doubt.erase(value);
       } else if (!taken_in_doubt.insert(value).second) {
-        // The loss explains no item that the lost site itself has handed out twice.
+        // The loss doesn't excuse an item that the lost site itself delivered twice.
         Tally& tally = verdict_.promises[Promise::kQueues];
         tally.Checked();
         tally.Violated(Quote(value) + " has come twice at the lost site", {Find(key.writers, value), taker});
@@ -87,7 +89,7 @@ void SiteLossCheck::JudgeAndExcuse(KeyHistory& key) {
   for (const Operation*& operation : key.operations) {
     if (!IsInDoubt(*operation)) continue;
     Operation& stand_in = verdict_.writes_in_doubt->emplace_back(*operation);
-    stand_in.ending = ResultKind::kUnknown;
+    stand_in.ending = Ending::kUnknown;
     absl::StrAppend(&stand_in.note, stand_in.note.empty() ? "" : "; ", "acknowledged after the recovery point");
     const auto writer = key.writers.find(operation->value);
     if (writer != key.writers.end() && writer->second == operation) writer->second = &stand_in;

@@ -1,4 +1,4 @@
-// Counters, sets and queues (I30, I32, I33).
+// Checks the histories of counters, sets and queues (I30, I32, I33).
 #include <algorithm>
 
 #include "absl/numeric/int128.h"
@@ -27,7 +27,7 @@ struct CounterRange {
 }  // namespace
 
 void CheckCounter(const KeyHistory& key, Tally& tally) {
-  // Before the end, a read may miss any increment: the other side of a network partition may have it.
+  // A read that is not final may miss any increment, which may be on the other side of a network partition.
   CounterRange begun;
   auto next = key.operations.begin();
   for (const Operation* read : key.Acknowledged(Verb::kGet)) {
@@ -86,7 +86,7 @@ void CheckQueue(const KeyHistory& key, Tally& tally) {
   if (missing.empty() || !key.WasReadAtRest(tally)) return;
   size_t unanswered = 0;
   for (const Operation* pop : key.operations) {
-    if (pop->verb != Verb::kPop || pop->ending != ResultKind::kUnknown) continue;
+    if (pop->verb != Verb::kPop || pop->ending != Ending::kUnknown) continue;
     // A pop that a lost site has answered can have taken only the item that it has shown.
     unanswered += pop->values.empty() ? 1 : 0;
     for (const std::string& value : pop->values) delivered.try_emplace(value, pop);
@@ -100,7 +100,8 @@ void CheckQueue(const KeyHistory& key, Tally& tally) {
   }
 }
 
-// A miss is always right. A delete that has found nothing counts, too.
+// Checks that no hit shows a replaced value. A miss is always correct. A delete replaces earlier values even if it
+// found no key.
 void CheckCache(const KeyHistory& key, Tally& tally) {
   Operations writes;
   std::ranges::copy_if(key.operations, std::back_inserter(writes), [](const Operation* one) {
@@ -108,7 +109,7 @@ void CheckCache(const KeyHistory& key, Tally& tally) {
   });
   std::ranges::stable_sort(writes, {}, &Operation::end);
   auto next = writes.begin();
-  const Operation* latest = nullptr;  // to begin, of those that have ended
+  const Operation* latest = nullptr;  // Among the writes that ended before the current read, the one that began last.
   for (const Operation* read : key.operations) {
     if (!read->reads() || !read->ok()) continue;
     for (; next != writes.end() && (*next)->end < read->start; ++next) {

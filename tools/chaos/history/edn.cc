@@ -37,7 +37,7 @@ std::string EdnValue(const Operation& operation, bool answered) {
 std::string EdnFields(const Operation& operation, bool ends) {
   const Signature& names = *SignatureOf(operation);
   const bool empty_pop = operation.verb == Verb::kPop && operation.values.empty();
-  const char* const ending = operation.ending == ResultKind::kUnknown ? "info"
+  const char* const ending = operation.ending == Ending::kUnknown ? "info"
                              : operation.ok() && !empty_pop           ? "ok"
                                                                       : "fail";
   std::string fields =
@@ -53,7 +53,8 @@ std::string EdnFields(const Operation& operation, bool ends) {
   return operation.is_final ? fields + ", :final? true" : fields;
 }
 
-// A process of Jepsen runs one operation at a time, and none after one with an unknown outcome.
+// Returns a Jepsen process number for each operation. A Jepsen process runs one operation at a time, and runs none
+// after an operation with an unknown outcome.
 std::vector<int64_t> EdnProcesses(const History& history) {
   std::vector<int64_t> processes;
   std::map<int64_t, size_t> last_of_client;
@@ -61,7 +62,7 @@ std::vector<int64_t> EdnProcesses(const History& history) {
   for (const Operation& operation : history.operations) {
     const auto [last, is_new] = last_of_client.try_emplace(operation.client, processes.size());
     const Operation& before = history.operations[last->second];
-    const bool goes_on = !is_new && before.ending != ResultKind::kUnknown && before.end < operation.start;
+    const bool goes_on = !is_new && before.ending != Ending::kUnknown && before.end < operation.start;
     processes.push_back(goes_on ? processes[last->second] : next++);
     last->second = processes.size() - 1;
   }
@@ -71,7 +72,7 @@ std::vector<int64_t> EdnProcesses(const History& history) {
 }  // namespace
 
 void ExportEdn(const History& history, const std::function<void(std::string_view)>& write) {
-  // Starts come before the ends of the same instant: such operations count as concurrent.
+  // At the same instant, starts sort before ends, so that operations that touch count as concurrent.
   std::vector<std::tuple<Micros, bool, size_t>> events;
   const auto add = [&events](const auto& span) {
     const size_t number = events.size() / 2;

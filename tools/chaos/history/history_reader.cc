@@ -17,10 +17,10 @@
 namespace henge::chaos {
 namespace {
 
-// Sums of a few times can't overflow, and each JSON library writes such numbers exactly.
+// Bounds the times in a history. Sums of a few such times can't overflow, and every JSON library writes them exactly.
 constexpr int64_t kHistoryTimeMax = int64_t{1} << 53;
 
-// Takes the fields out of one line, and keeps the first mistake.
+// Removes the fields from one line's object as they are read, and remembers the first error.
 class LineFields {
  public:
   explicit LineFields(nlohmann::json object) : object_(std::move(object)) {}
@@ -50,7 +50,7 @@ class LineFields {
 
   std::vector<std::string> Texts(const char* name) {
     const nlohmann::json field = Take(name);
-    if (!field.is_array() && !field.is_null()) Wrong(name, "must be a list");  // Go writes null for an empty one
+    if (!field.is_array() && !field.is_null()) Wrong(name, "must be a list");  // Go writes null for an empty list.
     std::vector<std::string> texts;
     texts.reserve(field.size());
     for (const nlohmann::json& item : field) texts.push_back(AsText(name, item));
@@ -76,7 +76,8 @@ class LineFields {
     status_.Update(absl::InvalidArgumentError(absl::StrCat(Quote(name), " ", why)));
   }
 
-  // A misspelt field would change the verdict, so none may be left.
+  // Returns the first error. A field that nobody has read is an error too, because a misspelt field would change the
+  // verdict.
   absl::Status Done() {
     for (const auto& item : object_.items()) {
       if (!item.value().is_null()) Wrong(item.key(), "is no field of such a line");
@@ -133,7 +134,7 @@ Operation TakeOperation(LineFields& fields) {
                       .end = fields.Time("end"),
                       .model = static_cast<Model>(fields.Choice("model", kModelNames)),
                       .verb = static_cast<Verb>(fields.Choice("op", kVerbNames)),
-                      .ending = static_cast<ResultKind>(fields.Choice("outcome", kResultKindNames)),
+                      .ending = static_cast<Ending>(fields.Choice("outcome", kEndingNames)),
                       .key = fields.Text("key"),
                       .note = fields.OptionalText("note")};
   operation.is_final = operation.reads() && fields.Has("final") && fields.Flag("final");

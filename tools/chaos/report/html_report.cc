@@ -133,14 +133,15 @@ std::string Conclusion(const History& history, const Verdict& verdict) {
                                  : "No violation was found, but a check is undecided";
   return absl::StrFormat("%s: %d operations, of which %d failed and %d had an unknown outcome.", result,
                          history.operations.size(),
-                         std::ranges::count(history.operations, ResultKind::kFailed, &Operation::ending),
-                         std::ranges::count(history.operations, ResultKind::kUnknown, &Operation::ending));
+                         std::ranges::count(history.operations, Ending::kFailed, &Operation::ending),
+                         std::ranges::count(history.operations, Ending::kUnknown, &Operation::ending));
 }
 
 std::string HtmlReport(const History& history, const Verdict& verdict) {
   const std::string title = history.title.empty() ? "A history" : Markup(history.title);
   Timeline timeline = TimelineOf(history, history.origin);
-  if (timeline.rows.size() > 1) timeline.rows.pop_back();  // the load has ended within it, which would look like a drop
+  // The load ended within the last row, which would look like a drop in throughput.
+  if (timeline.rows.size() > 1) timeline.rows.pop_back();
   const double seconds = InSeconds(timeline.step) * static_cast<double>(timeline.rows.size());
   std::string page =
       absl::StrCat(kReportHead, "<title>", title, "</title>\n<h1>", title, R"(</h1><p id="verdict" class=")",

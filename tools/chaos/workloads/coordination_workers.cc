@@ -1,4 +1,4 @@
-// Linearizable registers, locks and watches.
+// The workloads for linearizable registers, locks and watches.
 #include <algorithm>
 #include <optional>
 #include <thread>
@@ -61,7 +61,7 @@ class LockWorker final : public Worker {
   using Worker::Worker;
 
   void Step() override {
-    // Some hold it long enough for a renewal, and for a fault to begin meanwhile.
+    // Some grants are held long enough for a renewal, and for a fault to begin meanwhile.
     const Millis time = session_.Below(40) == 0 ? kLockTtl / 2 : kLockHoldTime;
     Operation grant = session_.Begin(Verb::kAcquire, AnyKey());
     session_.speaks_grpc() ? HoldByGrpc(grant, time) : HoldByResp(grant, time);
@@ -75,9 +75,9 @@ class LockWorker final : public Worker {
     const absl::StatusOr<Lock> lock =
         Lock::Acquire(session_.sdk(), grant.key, {.bucket = session_.call().bucket, .ttl = kLockTtl, .wait = kLockTtl});
     session_.End(grant,
-                 lock.ok()                        ? ResultKind::kOk
-                 : absl::IsAborted(lock.status()) ? ResultKind::kDeclined
-                                                  : ResultKind::kFailed,
+                 lock.ok()                        ? Ending::kOk
+                 : absl::IsAborted(lock.status()) ? Ending::kDeclined
+                                                  : Ending::kFailed,
                  lock.status());
     if (!lock.ok()) return;
     grant.number = static_cast<int64_t>(lock->token());
@@ -89,7 +89,7 @@ class LockWorker final : public Worker {
     }
   }
 
-  // As Redis clients do it. Such a lock has no token, and is not renewed.
+  // Holds a lock as Redis clients do, with SET NX PX. Such a lock has no token, and is not renewed.
   void HoldByResp(Operation& grant, Millis time) {
     const std::string holder = session_.UniqueValue();
     session_.Send(grant, {"SET", grant.key, holder, "NX", "PX", absl::StrCat(kLockTtl.count())});
@@ -113,7 +113,7 @@ class WatchWorker final : public Worker {
   }
 
   void Step() override {
-    // The higher its number, the rarer a key changes. So the last change of some falls into each fault.
+    // Keys with higher numbers change more rarely, so each fault covers the last change of some key.
     const uint64_t among = std::max(1, keys_ >> session_.Below(6));
     const std::string key = absl::StrCat(prefix_, session_.Below(among));
     const bool puts = session_.Below(5) > 0;
@@ -145,7 +145,7 @@ class WatchWorker final : public Worker {
   Operation Look(const std::string& key) const {
     Operation view = session_.Begin(Verb::kSee, key);
     if (const std::optional<std::string> value = copy_->Get(key); value.has_value()) view.values = {*value};
-    session_.End(view, ResultKind::kOk);
+    session_.End(view, Ending::kOk);
     return view;
   }
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "henge/redis.h"
 
@@ -12,28 +13,30 @@ namespace henge::chaos {
 namespace {
 
 constexpr std::chrono::seconds kRespConnectTime{1};
-// Longer than a node's deadline. A command that it holds through a longer outage has an unknown outcome.
+// The timeout for a RESP reply, which exceeds a node's deadline. A command that a node holds through a longer outage
+// has an unknown outcome.
 constexpr std::chrono::seconds kRespReplyTime{6};
-// Then a client tries its own node again. Otherwise all would gather on the nodes that no fault has struck.
+// After this long on another node, a client tries its own node again. Otherwise all clients would gather on the nodes
+// that no fault has struck.
 constexpr std::chrono::seconds kDetourTime{5};
-constexpr int kDetoursMax = 3;  // for one command
+constexpr int kDetoursMax = 3;  // Bounds the connection attempts for one command.
 
 // Henge's and Redis's errors for a command that has not run.
 constexpr std::string_view kRefusals[] = {
     "ERR the command had no effect", "CLUSTERDOWN", "LOADING", "TRYAGAIN", "READONLY", "NOREPLICAS", "MASTERDOWN"};
 
-ResultKind ResultKindOf(Outcome outcome) {
-  return outcome == Outcome::kNotApplied ? ResultKind::kFailed : ResultKind::kUnknown;
+Ending EndingOf(Outcome outcome) {
+  return outcome == Outcome::kNotApplied ? Ending::kFailed : Ending::kUnknown;
 }
 
-// For the replies of both protocols.
+// Stores a gRPC or RESP reply in `operation`, and returns the reply as an integer.
 template <class Reply>
 int64_t TakeReply(const Reply& reply, Operation& operation) {
   if (operation.shows_values()) {
     if (!reply.text.empty()) operation.values.push_back(reply.text);
     for (const Reply& element : reply.elements) operation.values.push_back(element.text);
   } else if (operation.model != Model::kCounter && reply.integer == 0 && reply.text.empty()) {
-    operation.ending = ResultKind::kDeclined;
+    operation.ending = Ending::kDeclined;
   }
   int64_t number = 0;
   return absl::SimpleAtoi(reply.text, &number) ? number : reply.integer;
@@ -57,9 +60,9 @@ Operation Session::Begin(Verb verb, std::string key, std::string value) const {
           .note = options_.note};
 }
 
-void Session::End(Operation& operation, ResultKind ending, const absl::Status& status) const {
+void Session::End(Operation& operation, Ending ending, const absl::Status& status) const {
   operation.end = Now();
-  operation.ending = operation.reads() && ending == ResultKind::kUnknown ? ResultKind::kFailed : ending;
+  operation.ending = operation.reads() && ending == Ending::kUnknown ? Ending::kFailed : ending;
   if (!operation.served()) absl::StrAppend(&operation.note, ": ", status.message());
 }
 
@@ -69,9 +72,9 @@ void Session::End(Operation& operation, const WriteResult& result) const {
                         : operation.verb == Verb::kTouch ? absl::IsNotFound(result.status)
                                                          : false;
   End(operation,
-      result.ok() ? ResultKind::kOk
-      : declined  ? ResultKind::kDeclined
-                  : ResultKindOf(result.outcome),
+      result.ok() ? Ending::kOk
+      : declined  ? Ending::kDeclined
+                  : EndingOf(result.outcome),
       result.status);
   operation.retried = result.facts.attempts > 1;
 }
@@ -91,6 +94,7 @@ void Session::Record(const Operation& operation) {
 }
 
 Operation Session::Run(Verb verb, const std::vector<std::string>& command, std::string value) {
+  HENGE_CHECK(command.size() >= 2);
   Operation operation = Begin(verb, command[1], std::move(value));
   Send(operation, command);
   Record(operation);
@@ -101,7 +105,7 @@ Operation Session::Get(const std::string& key, std::string* context) {
   if (!speaks_grpc()) return Run(Verb::kGet, {"GET", key});
   Operation get = Begin(Verb::kGet, key);
   absl::StatusOr<ReadResult> read = sdk().Get(key, call());
-  End(get, read.ok() ? ResultKind::kOk : ResultKind::kFailed, read.status());
+  End(get, read.ok() ? Ending::kOk : Ending::kFailed, read.status());
   if (read.ok()) get.values = std::move(read->values);
   if (read.ok() && context != nullptr) *context = std::move(read->context);
   Record(get);
@@ -114,17 +118,18 @@ int64_t Session::Send(Operation& operation, const std::vector<std::string>& comm
 
 int64_t Session::SendByGrpc(Operation& operation, const std::vector<std::string>& command) {
   const RedisResult result = Redis(sdk(), {.bucket = options_.bucket}).Execute(command);
-  End(operation, result.ok() ? ResultKind::kOk : ResultKindOf(result.outcome), result.status);
+  End(operation, result.ok() ? Ending::kOk : EndingOf(result.outcome), result.status);
   return result.ok() ? TakeReply(result.value(), operation) : 0;
 }
 
 absl::Status Session::Connect() {
   HENGE_ASSIGN_OR_RETURN(const RespRoute route, options_.route(detours_));
-  // All clients shake hands at once. On a small machine those that gave up early would keep each other from it.
-  const std::chrono::seconds patience = route.tls.ca.empty() ? kRespConnectTime : kRespReplyTime;
-  HENGE_ASSIGN_OR_RETURN(RespConnection connection, RespConnection::Open(route, patience));
+  // All clients run their TLS handshakes at once. On a small machine, early timeouts and retries would keep every
+  // handshake from finishing.
+  const std::chrono::seconds timeout = route.tls.ca.empty() ? kRespConnectTime : kRespReplyTime;
+  HENGE_ASSIGN_OR_RETURN(RespConnection connection, RespConnection::Open(route, timeout));
   HENGE_ASSIGN_OR_RETURN(const RespValue selected,
-                         connection.Call({"SELECT", absl::StrCat(options_.database)}, patience));
+                         connection.Call({"SELECT", absl::StrCat(options_.database)}, timeout));
   if (selected.kind == RespValue::Kind::kError) return absl::UnavailableError(selected.text);
   connection_ = std::move(connection);
   connected_at_ = Now();
@@ -140,17 +145,17 @@ int64_t Session::SendByResp(Operation& operation, const std::vector<std::string>
     const absl::Status connected = Connect();
     detours_ += connected.ok() ? 0 : 1;
     if (connected.ok() || attempt < kDetoursMax) continue;
-    End(operation, ResultKind::kFailed, connected);
+    End(operation, Ending::kFailed, connected);
     return 0;
   }
   const absl::StatusOr<RespValue> reply = connection_->Call(command, kRespReplyTime);
   if (reply.ok() && reply->kind != RespValue::Kind::kError) {
-    End(operation, ResultKind::kOk);
+    End(operation, Ending::kOk);
     return TakeReply(*reply, operation);
   }
   const bool refused =
       reply.ok() && std::ranges::any_of(kRefusals, [&reply](auto text) { return reply->text.starts_with(text); });
-  End(operation, refused ? ResultKind::kFailed : ResultKind::kUnknown,
+  End(operation, refused ? Ending::kFailed : Ending::kUnknown,
       reply.ok() ? absl::UnavailableError(reply->text) : reply.status());
   connection_.reset();  // a client of Sentinel has to ask for the primary again
   return 0;

@@ -1,4 +1,4 @@
-// One client of a run: its connection, by gRPC or by RESP, and its part of the history. One thread uses it.
+// One client of a run: its gRPC or RESP connection, and its part of the history. One thread uses a session.
 #pragma once
 
 #include <cstdint>
@@ -20,12 +20,12 @@ struct SessionOptions {
   uint64_t seed = 1;
   Model model = Model::kValues;
   std::string bucket;
-  int database = 0;           // of the bucket
-  std::optional<Client> sdk;  // none: RESP
-  // For RESP: the way to its own node, or to the one that comes `detours` after it.
+  int database = 0;           // The bucket's Redis database number.
+  std::optional<Client> sdk;  // The gRPC client. Without one, the session speaks RESP.
+  // Returns the RESP route to the node that comes `detours` places after the client's own node.
   std::function<absl::StatusOr<RespRoute>(int detours)> route;
-  std::string note;       // for each operation
-  bool is_final = false;  // its reads are
+  std::string note;       // Copied into the note of each operation.
+  bool is_final = false;  // If true, the session's reads are final reads.
 };
 
 class Session {
@@ -38,25 +38,26 @@ class Session {
   CallOptions call() const { return {.bucket = options_.bucket}; }
   Micros Now() const { return recorder_.Now(); }
   uint64_t Below(uint64_t bound) { return random_.Below(bound); }
-  // No other call of any session returns the same.
+  // Returns a value that no other call, in any session, returns.
   std::string UniqueValue();
 
   Operation Begin(Verb verb, std::string key, std::string value = "") const;
-  // These end `operation`, and put into it what a read shows. Send() also returns an integer reply; a null or a 0
-  // declines a write, unless it is to a counter or a pop.
+  // Send() and End() complete `operation` with its end time and outcome. Send() also runs `command`, stores what a read
+  // shows, and returns the reply as an integer. A reply of null or 0 marks a write as declined, unless the write is a
+  // pop or goes to a counter.
   int64_t Send(Operation& operation, const std::vector<std::string>& command);
   void End(Operation& operation, const WriteResult& result) const;
-  void End(Operation& operation, ResultKind ending, const absl::Status& status = absl::OkStatus()) const;
+  void End(Operation& operation, Ending ending, const absl::Status& status = absl::OkStatus()) const;
   void Record(const Operation& operation);
 
-  // Whole operations, which are recorded.
+  // Run() and Get() each begin, send and record one operation.
   Operation Run(Verb verb, const std::vector<std::string>& command, std::string value = "");
   Operation Get(const std::string& key, std::string* context = nullptr);
 
   const std::set<std::string>& keys() const { return keys_; }
   uint64_t acknowledged_writes() const { return acknowledged_writes_; }
   uint64_t failed_writes() const { return failed_writes_; }
-  // When a write had first waited for a second.
+  // Returns the first time at which a write had been waiting for a second, or Micros::max().
   Micros first_delay() const { return first_delay_; }
   const std::string& last_failure() const { return last_failure_; }
 

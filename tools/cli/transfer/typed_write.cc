@@ -85,7 +85,7 @@ RedisBatch BatchOfRecord(const ImportRecord& record) {
 // Its calls keep it alive.
 class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
  public:
-  TypedWrite(const Client& client, std::string bucket, RetryTimeout patience, const ImportRecord& record,
+  TypedWrite(const Client& client, std::string bucket, Patience patience, const ImportRecord& record,
              bool if_absent, TypedWriteDone done)
       : client_(client),
         bucket_(std::move(bucket)),
@@ -148,7 +148,7 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
 
   const Client& client_;
   const std::string bucket_;
-  RetryTimeout patience_;
+  Patience patience_;
   const std::string key_;
   RedisBatch batch_;
   const bool if_absent_;
@@ -164,7 +164,7 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
 
 }  // namespace
 
-void WriteTypedRecord(const Client& client, const std::string& bucket, RetryTimeout patience,
+void WriteTypedRecord(const Client& client, const std::string& bucket, Patience patience,
                       const ImportRecord& record, bool if_absent, TypedWriteDone done) {
   if (const absl::Status fits = CheckValueSizes(record, /*typed=*/true); !fits.ok()) return done(fits);
   // PEXPIREAT with such a time would delete what the key holds.

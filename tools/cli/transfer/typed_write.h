@@ -15,7 +15,7 @@ namespace henge::cli {
 using TypedWriteDone = std::function<void(const absl::Status&)>;
 
 // `record` has a part or one value. `done` runs once, at once or on an IO thread; `client` must live until then.
-void WriteTypedRecord(const Client& client, const std::string& bucket, RetryTimeout patience,
+void WriteTypedRecord(const Client& client, const std::string& bucket, Patience patience,
                       const ImportRecord& record, bool if_absent, TypedWriteDone done);
 
 }  // namespace henge::cli

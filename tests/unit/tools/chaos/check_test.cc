@@ -61,11 +61,11 @@ TEST_F(HistoryCheckTest, I1AWriteIsShownOrSupersededOrLost) {
   Operation& removal = Add(kDelete, "", {"b"});
   Operation& read = Final();
   EXPECT_EQ(Found(), "");
-  removal.ending = ResultKind::kUnknown;
+  removal.ending = Ending::kUnknown;
   EXPECT_EQ(Found(), "");
-  removal.ending = ResultKind::kFailed;
+  removal.ending = Ending::kFailed;
   EXPECT_EQ(Found(), "no-loss 1 4");
-  second.ending = ResultKind::kUnknown;
+  second.ending = Ending::kUnknown;
   EXPECT_EQ(Found(), "no-loss 1 4") << "a put that is not there has replaced nothing";
   for (const char* shown : {"a", "b"}) {
     read.values = {shown};
@@ -87,9 +87,9 @@ TEST_F(HistoryCheckTest, I7ADeletedValueStaysGoneUnlessItWasSentTwice) {
 }
 
 TEST_F(HistoryCheckTest, I2NoValueComesFromNowhereOrFromTheFuture) {
-  Add(kPut, "a").ending = ResultKind::kFailed;
+  Add(kPut, "a").ending = Ending::kFailed;
   Operation& read = Add(kGet, "", {"z"});
-  Add(kPut, "b").ending = ResultKind::kUnknown;
+  Add(kPut, "b").ending = Ending::kUnknown;
   EXPECT_EQ(Found(), "no-phantom 2");
   read.values = {"a"};
   EXPECT_EQ(Found(), "no-phantom 1 2");
@@ -133,7 +133,7 @@ TEST_F(HistoryCheckTest, I30ACounterLiesBetweenTheSureAndThePossibleSum) {
   Add(kAdd).number = 10;
   Operation& early = Add(kGet);
   for (const auto& [number, ending] :
-       {std::pair{-3, ResultKind::kUnknown}, {2, ResultKind::kUnknown}, {50, ResultKind::kFailed}}) {
+       {std::pair{-3, Ending::kUnknown}, {2, Ending::kUnknown}, {50, Ending::kFailed}}) {
     Add(kAdd).number = number;
     history_.operations.back().ending = ending;
   }
@@ -153,11 +153,11 @@ TEST_F(HistoryCheckTest, I32AMemberStaysUntilItsRemovalAndThenStaysAway) {
   Operation& removal = Add(kRemove, "a");
   Operation& read = Final({"a"});
   EXPECT_EQ(Found(), "sets 1 2 3");
-  removal.ending = ResultKind::kUnknown;
+  removal.ending = Ending::kUnknown;
   EXPECT_EQ(Found(), "");
   read.values = {};
   EXPECT_EQ(Found(), "");
-  removal.ending = ResultKind::kDeclined;
+  removal.ending = Ending::kDeclined;
   EXPECT_EQ(Found(), "sets 1 3");
 }
 
@@ -170,7 +170,7 @@ TEST_F(HistoryCheckTest, I33AnItemComesOnceUnlessTheReplyOfAPopIsLost) {
   EXPECT_EQ(Found(), "queues 1 3 4");
   read.values = {"b"};
   EXPECT_EQ(Found(), "");
-  pop.ending = ResultKind::kUnknown;
+  pop.ending = Ending::kUnknown;
   EXPECT_EQ(Found(), "");
   read.values = {};
   EXPECT_EQ(Found(), "queues 2 4");
@@ -213,9 +213,9 @@ TEST_F(HistoryCheckTest, I35ACacheMayMissButNotShowAReplacedValue) {
   Add(kGet);
   Operation& removal = Add(kDelete);
   Add(kGet, "", {"a"});
-  removal.ending = ResultKind::kDeclined;
+  removal.ending = Ending::kDeclined;
   EXPECT_EQ(Found(), "caches 1 3 4");
-  removal.ending = ResultKind::kUnknown;
+  removal.ending = Ending::kUnknown;
   EXPECT_EQ(Found(), "");
 }
 
@@ -224,14 +224,14 @@ TEST_F(HistoryCheckTest, RefusesWhatItCouldMisjudge) {
   Operation& second = Add(kPut, "a");
   Final({"a"});
   EXPECT_THAT(Found(), HasSubstr("Make each value unique"));
-  second.ending = ResultKind::kFailed;
+  second.ending = Ending::kFailed;
   EXPECT_EQ(Found(), "");
   second.end = seconds(31);
   EXPECT_THAT(Found(), HasSubstr("line 3: the times are out of order"));
 }
 
 TEST_F(HistoryCheckTest, NothingHoldsWithoutATestAndAnObservationCanFailARun) {
-  Add(kPut, "a").ending = ResultKind::kFailed;
+  Add(kPut, "a").ending = Ending::kFailed;
   EXPECT_EQ(Check(history_)->result, Result::kUndecided);
   history_.observations = {{"No node crashes", false}};
   EXPECT_EQ(Check(history_)->result, Result::kViolated);
@@ -249,7 +249,7 @@ TEST_F(HistoryCheckTest, I27AStaleReadIsShownWithTheTwoWrites) {
 TEST_F(HistoryCheckTest, I27UnknownWritesDoNotPileUp) {
   model_ = Model::kRegister;
   for (int i = 0; i < 4 * kOverlappingMax; ++i) {
-    Add(kPut, absl::StrCat(i)).ending = ResultKind::kUnknown;
+    Add(kPut, absl::StrCat(i)).ending = Ending::kUnknown;
     Add(kGet, "", {absl::StrCat(i - i % 2)});
   }
   EXPECT_EQ(Found(), "");
@@ -275,7 +275,7 @@ class BankCheckTest : public HistoryCheckTest {
 };
 
 TEST_F(BankCheckTest, AnUnansweredTransferIsWholeOrAbsent) {
-  Transfer("0", "1", 1).ending = ResultKind::kUnknown;
+  Transfer("0", "1", 1).ending = Ending::kUnknown;
   Transfer("1", "2", 1);
   Operation& audit = Final({"-100 0 1 0", "99 1 0 1", "1 0 1 0"});
   EXPECT_EQ(Found(), "");
@@ -286,8 +286,8 @@ TEST_F(BankCheckTest, AnUnansweredTransferIsWholeOrAbsent) {
 }
 
 TEST_F(BankCheckTest, HalvesThatCancelOutAreFound) {
-  Transfer("0", "1", 1).ending = ResultKind::kUnknown;
-  Transfer("1", "2", 1).ending = ResultKind::kUnknown;
+  Transfer("0", "1", 1).ending = Ending::kUnknown;
+  Transfer("1", "2", 1).ending = Ending::kUnknown;
   Final({"-5 0 1 0", "", "5 0 1 0"});
   EXPECT_EQ(Found(), "whole-transfers 3");
 }
@@ -316,7 +316,7 @@ TEST_F(BankCheckTest, AnAcknowledgedTransferIsNeverLost) {
 }
 
 TEST_F(BankCheckTest, WhatAnAuditHasShownStays) {
-  Transfer("0", "1", 1).ending = ResultKind::kUnknown;
+  Transfer("0", "1", 1).ending = Ending::kUnknown;
   const Operation& first = Add(kGet, "", {"-5 0 1", "5 1 0"});
   Operation& second = Add(kGet, "", {"", ""});
   Final(first.values);
@@ -330,7 +330,7 @@ TEST_F(BankCheckTest, NoTransferCountsTwiceOrAfterItsRefusal) {
   Operation& audit = Final({"-10 0 2", "10 2 0"});
   EXPECT_EQ(Found(), "transfers 2");
   audit.values = {"-5 0 1", "5 1 0"};
-  transfer.ending = ResultKind::kFailed;
+  transfer.ending = Ending::kFailed;
   EXPECT_EQ(Found(), "transfers 2");
 }
 
@@ -362,7 +362,7 @@ TEST_F(HistoryCheckTest, I27AgreesWithATrialOfAllOrders) {
       if (random() % 4 != 0) added.values = {absl::StrCat(random() % 3)};
       added.start = Micros(random() % 10);
       added.end = added.start + Micros(random() % 6);
-      if (random() % 3 == 0) added.ending = ResultKind::kUnknown;
+      if (random() % 3 == 0) added.ending = Ending::kUnknown;
     }
     const bool expected = HasOrder(history_.operations, {});
     ASSERT_EQ(Found().find("linearizable") == std::string::npos, expected) << "seed " << seed;

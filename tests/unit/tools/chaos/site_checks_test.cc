@@ -125,7 +125,7 @@ TEST_F(SiteCheckTest, ASessionLivesWhileItsRenewalsComeInTime) {
   EXPECT_EQ(Found(), "");
   read.values.clear();
   EXPECT_EQ(Found(), "sessions");
-  last.ending = ResultKind::kDeclined;
+  last.ending = Ending::kDeclined;
   EXPECT_EQ(Found(), "sessions");
   first.duration = seconds(21);
   EXPECT_EQ(Found(), "") << "the renewal came too late";

@@ -23,7 +23,7 @@ void SendPace::End(uint64_t bytes, Clock::time_point begun, Clock::time_point no
   }
 }
 
-bool RetryTimeout::Extend(const absl::Status& status) {
+bool Patience::Extend(const absl::Status& status) {
   const bool is_late = absl::IsDeadlineExceeded(status) || (awaits_owners_ && absl::IsUnavailable(status));
   if (!is_late || repeats_ == kRepeatsMax) return false;
   ++repeats_;

@@ -38,12 +38,12 @@ class SendPace {
 
 // The time of one request, which is repeated with twice as much if it runs out. So busy nodes slow a run down, and
 // nodes that don't answer at all still end it.
-class RetryTimeout {
+class Patience {
  public:
   static constexpr int kRepeatsMax = 3;
 
   // A node says UNAVAILABLE of owners that are late, and of those that are gone. With `awaits_owners` that counts, too.
-  RetryTimeout(std::chrono::milliseconds timeout, bool awaits_owners)
+  Patience(std::chrono::milliseconds timeout, bool awaits_owners)
       : timeout_(timeout), awaits_owners_(awaits_owners) {}
 
   std::chrono::milliseconds timeout() const { return timeout_; }
