@@ -1,4 +1,4 @@
-// How a read repairs the replicas that were behind, after its reply. read_round.h declares these functions.
+// Read repair: after its reply, a read updates the replicas that were behind. read_round.h declares these functions.
 #include <memory>
 #include <utility>
 
@@ -17,7 +17,8 @@ void ReadRound::Repair() {
   }
 }
 
-// A replica that answers after the reply may be behind, or may know more than all who were in time.
+// A replica that answers after the client's reply may be behind, or may know more than all replicas that answered in
+// time.
 void ReadRound::OnLateAnswer(size_t index, absl::StatusOr<ReadReply> reply) {
   if (!repairing_) return;
   const int merged_before = merged_;
@@ -34,11 +35,11 @@ void ReadRound::OnLateAnswer(size_t index, absl::StatusOr<ReadReply> reply) {
 
 namespace {
 
-// One repair under way; holds its place in the bounds.
+// One repair in flight. Its ticket counts against the limit on concurrent repairs.
 struct RepairCall {
   CorePtr core;
   MemberId member;
-  Admission::Ticket ticket;  // of `core`
+  Admission::Ticket ticket;  // Issued by `core->repairs`.
 
   void End(const absl::Status& status) const {
     if (status.ok() || core->stopped()) return;

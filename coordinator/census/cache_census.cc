@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <vector>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
@@ -22,6 +23,7 @@ Task<void> GatherCacheAnswers(CacheCalls calls, CacheCensus::Done done) {
 }
 
 Task<void> AnswerForShards(std::vector<Completion<CacheContents>> shards, ControlService::ReplyFn reply) {
+  HENGE_CHECK(!shards.empty());
   CacheContents sum = co_await shards.front();
   for (size_t i = 1; i < shards.size(); ++i) sum.Add(co_await shards[i]);
   reply(sum.Encode());

@@ -11,7 +11,7 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kCensusVersion = 1;
-// Its answer also has the exact counts.
+// Replies of this version also carry the exact count of each tablet.
 constexpr uint8_t kDetailedCensusVersion = 2;
 constexpr Duration kCensusTimeout = std::chrono::milliseconds(500);
 
@@ -46,7 +46,7 @@ absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
     if (owned > 0) of_owners.push_back(totals);
   }
   if (copies == 0) return absl::UnavailableError("no owner of the database answers: start those that are missing");
-  // Where each holds all keys, the median hides a minority that is behind.
+  // If each owner holds all keys, the median ignores a minority of owners that lag behind.
   if (copies == of_owners.size() * kPartitionCount) {
     std::ranges::stable_sort(of_owners, {}, &KeyTotals::live);
     return of_owners[of_owners.size() / 2];

@@ -1,6 +1,6 @@
-// Finds the number of a bucket's keys from the counts that the stores keep, without a scan.
+// KeyCensus computes the number of a bucket's keys from the counters that the stores keep, without a scan.
 //
-// Owned by the node; runs on the control loop. It also answers the same question of other members
+// Owned by the node; runs on the control loop. It also reports this node's counters to other members
 // (ControlKind::kKeyCounts).
 #pragma once
 
@@ -23,33 +23,35 @@ namespace henge {
 
 struct KeyTotals {
   uint64_t live = 0;
-  uint64_t records = 0;   // including deleted and expired keys
-  bool is_exact = false;  // all owners have the same number of live keys in each tablet, and none is about to expire
+  uint64_t records = 0;  // Counts live, deleted and expired keys.
+  // True if all owners count the same number of live keys in each tablet, and no key is about to expire.
+  bool is_exact = false;
 
   bool operator==(const KeyTotals&) const = default;
 };
 
-// What one member holds of a bucket.
+// One member's counts of the keys of a bucket.
 struct HeldKeys {
   KeyTotals totals = {};
-  std::map<PartitionId, uint64_t> exact = {};  // the live keys of the tablets that it owns, where they are no estimate
+  // The number of live keys in each tablet that the member owns and can count exactly.
+  std::map<PartitionId, uint64_t> exact = {};
 };
 
 // Returns the number of the bucket's keys if all owners agree on the exact count of each tablet.
 std::optional<uint64_t> AgreedKeys(const Ring& ring, const Bucket& bucket, const std::map<MemberId, HeldKeys>& held);
 
-// The bucket's keys, by what some members hold. Exact while all replicas are equal and, if the bucket is spread, all
-// members have answered. UNAVAILABLE if no owner has.
+// Estimates the number of the bucket's keys from the counts of the members in `held`. The estimate is exact if all
+// replicas are equal and, for a spread bucket, all members have answered. Returns UNAVAILABLE if `held` has no owner.
 absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
                                        const std::map<MemberId, KeyTotals>& held);
 
 class KeyCensus : public ControlService {
  public:
-  // It may wait for writes that are under way, until the deadline.
+  // Counts this node's keys of a bucket. It may wait until `deadline` for writes in flight.
   using CountHere = std::function<Task<HeldKeys>(BucketId, MonotonicTime deadline)>;
   KeyCensus(Clock& clock, ReplicaCaller& members, CountHere count_here);
 
-  // `done` runs once, on the loop.
+  // Receives the result of Count(). It runs once, on the control loop.
   using Done = absl::AnyInvocable<void(absl::StatusOr<KeyTotals>)>;
   void Count(RingPtr ring, LivenessPtr liveness, BucketId bucket, Done done);
 

@@ -1,4 +1,4 @@
-// The bodies of ControlKind::kChannels (docs/internals/FORMAT.md, "Channels"). Plain values.
+// The requests and replies of ControlKind::kChannels (docs/internals/FORMAT.md, "Channels"). All are plain values.
 #pragma once
 
 #include <cstddef>
@@ -17,15 +17,16 @@
 
 namespace henge {
 
-// All queues and subscribers of a node share one copy.
+// All queues and subscribers of a node share one copy of a message.
 using ChannelMessagePtr = std::shared_ptr<const ChannelMessage>;
 
-// The room that it takes in a queue.
+// Returns the memory that `message` takes in a queue.
 inline size_t QueuedBytes(const ChannelMessage& message) {
   return sizeof(message) + message.channel.size() + message.payload.size();
 }
 
-// The changes of a member's subscriptions since its call with the sequence `base`, or all of them if that is 0.
+// A member's subscriber counts that have changed since its call with sequence number `base`. If `base` is 0, `counts`
+// starts afresh and replaces all earlier counts.
 struct SubscriberNews {
   uint64_t base = 0;
   std::vector<ChannelCount> counts = {};
@@ -36,33 +37,40 @@ struct SubscriberNews {
 struct ChannelCall {
   enum class Op : uint8_t {
     kPublish = 0,
-    kWake = 1,     // the sender has a subscriber again
-    kCount = 2,    // the subscribers of each of `names`
-    kList = 3,     // the names with subscribers that match the only one of `names`
-    kAddress = 4,  // of the Redis ports
-    // From release level 4 on:
-    kKeepScripts = 5,  // `names` are their texts
-    kFindScripts = 6,  // `names` are their SHA-1; the answer has the texts of those that it knows
+    kWake = 1,     // Announces that the sender has a subscriber again.
+    kCount = 2,    // Counts the subscribers of each of `names`.
+    kList = 3,     // Lists the names with subscribers that match the pattern `names[0]`.
+    kAddress = 4,  // Asks for the addresses of the Redis ports.
+    // The operations on scripts need release level 4.
+    kKeepScripts = 5,  // Stores the scripts whose texts are `names`.
+    kFindScripts = 6,  // Returns the texts of the known scripts whose SHA-1 digests are `names`.
     kFlushScripts = 7,
-    // From release level 5 on:
-    kSentinel = 8,      // the only one of `names` is a SentinelNote, in the answer too
-    kRoster = 9,        // likewise a RosterNote
-    kSubscribers = 10,  // has `news`
-    // The others are PortQuestions. `session` is the id of a client.
-    kSummary = 11,           // the answer's name is a MemberSummary
-    kListClients = 12,       // `names` are filters with their values; the answer's name has the lines
-    kKillClients = 13,       // likewise, and the client is spared; the answer counts the others
-    kUnblockClient = 14,     // with any name, its command fails; the answer counts it
-    kFindClient = 15,        // the answer counts it if its user is the first name
-    kInvalidate = 16,        // likewise, and the client drops the keys that follow, or all
-    kListSlowCommands = 17,  // `sequence` bounds the answer's names, and its count is of all; a name selects a user
+    // All operations below need release level 5.
+    kSentinel = 8,      // Exchanges SentinelNotes, in `names[0]` of the call and of the answer.
+    kRoster = 9,        // Exchanges RosterNotes, in `names[0]` of the call and of the answer.
+    kSubscribers = 10,  // Delivers `news`.
+    // PortQuestions answers the operations below. In them, `session` is the id of a client.
+    kSummary = 11,  // Returns a MemberSummary as the answer's first name.
+    // Lists the clients that match the filters and values in `names`. The answer's name holds the lines.
+    kListClients = 12,
+    // Kills the clients that match the filters in `names`, except client `session`, and counts them.
+    kKillClients = 13,
+    // Unblocks the client, with an error if `names` is not empty. The answer counts the client if it was blocked.
+    kUnblockClient = 14,
+    kFindClient = 15,  // Counts the client if it exists and its user is `names[0]`.
+    // Acts like kFindClient, and tells the client to drop the keys that follow `names[0]`, or all keys if none follow.
+    kInvalidate = 16,
+    // Returns at most `sequence` entries of the slow log as names, and counts all entries. A name in the call selects
+    // one user's entries.
+    kListSlowCommands = 17,
     kResetSlowLog = 18,
-    kConfigure = 19,  // `names` are settings with their values
-    kMonitor = 20,    // the answer has the commands since the client's last call
+    kConfigure = 19,  // Applies the settings and values in `names`.
+    kMonitor = 20,    // Returns the commands that have run since the client's last call.
   };
 
   Op op = Op::kPublish;
-  // Of kPublish. The sequence rises within a session, so that no batch counts twice or after a later one.
+  // Identify the batch of a kPublish. The sequence rises within a session, so the receiver can drop a batch that it has
+  // already seen, or that arrives after a later one.
   uint64_t session = 0;
   uint64_t sequence = 0;
   std::vector<ChannelMessagePtr> messages = {};
@@ -81,9 +89,10 @@ struct ChannelCall {
 };
 
 struct ChannelAnswer {
-  bool quiet = false;                 // it has no subscriber, and sends kWake if it gets one within kQuietTime
-  bool too_many = false;              // for kList and kMonitor
-  std::vector<uint32_t> counts = {};  // for each message or name
+  // True if the receiver has no subscriber. It promises to send kWake if it gets one within kQuietTime.
+  bool quiet = false;
+  bool too_many = false;              // True if the result of kList or kMonitor was too large.
+  std::vector<uint32_t> counts = {};  // Holds one count for each message or name of the call.
   std::vector<std::string> names = {};
 
   std::string Encode() const;

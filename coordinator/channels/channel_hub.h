@@ -1,8 +1,8 @@
-// Pub/sub across the members, and what else their Redis ports ask each other.
+// ChannelHub runs pub/sub across the members, and carries the other questions that their Redis ports ask each other.
 //
-// A message goes to each member that may have subscribers. One that has none answers "quiet", and is spared for
-// kQuietTime. If it gets a subscriber sooner, it wakes those that it has told so, or lets that time pass, before it
-// confirms the subscription. So delivery needs no lasting state about other members.
+// A message goes to each member that may have subscribers. A member without subscribers answers "quiet", and gets no
+// messages for kQuietTime. If it gains a subscriber sooner, it wakes the senders before it confirms the subscription,
+// or else waits until that time has passed. Delivery therefore needs no durable state about other members.
 //
 // Owned by the node; control loop only. A callback may run inside the call, and must not call the hub.
 #pragma once
@@ -35,11 +35,11 @@ struct ChannelFigures : FigureSet {
   Gauge patterns{this, "henge_pubsub_patterns", "Patterns with a subscriber on this node."};
 };
 
-// Where clients reach the Redis ports of a member, each as HOST:PORT or empty.
+// The addresses at which clients reach the Redis ports of a member. Each is HOST:PORT or empty.
 struct RespEndpoint {
-  std::string plain = {};    // it answers for all keys
-  std::string cluster = {};  // it answers for its own slots
-  std::string outside = {};  // the same port, for clients beyond the member's network
+  std::string plain = {};    // The plain port, which answers for all keys.
+  std::string cluster = {};  // The cluster port, which answers for the member's own slots.
+  std::string outside = {};  // The cluster port's address for clients outside the member's network.
 
   bool operator==(const RespEndpoint&) const = default;
 };
@@ -51,15 +51,16 @@ class ScriptStore {
   virtual ~ScriptStore() = default;
 
   virtual void Keep(const std::string& body) = 0;
-  // `sha` is in any case of letters. `body` may be null.
+  // Returns true if the script with digest `sha` is known, and copies its text to `body` unless that is null. `sha` is
+  // case-insensitive.
   virtual bool Find(const std::string& sha, std::string* body) = 0;
   virtual void Clear() = 0;
 };
 
-// Of the scripts in one answer.
+// Maximum total size of the scripts in one answer to kFindScripts.
 inline constexpr size_t kFoundScriptBytesMax = size_t{4} << 20;
 
-// Whom a question is about.
+// Selects whether a question covers all members or only this node.
 enum class ChannelScope : uint8_t { kCluster, kNode };
 
 class ChannelHub : public ControlService {
@@ -67,48 +68,51 @@ class ChannelHub : public ControlService {
   template <class Result>
   using Done = absl::AnyInvocable<void(Result)>;
 
-  // Questions leave out the members for which `is_dead` holds.
+  // The hub sends no questions to members for which `is_dead` returns true.
   ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring, std::function<bool(MemberId)> is_dead,
              size_t subscription_bytes_max = kSubscribersBytesMax);
 
   void UpdateRing(RingPtr ring);
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
-  // Any thread.
+  // Returns the hub's metrics. Any thread may call it.
   const ChannelFigures& figures() const { return figures_; }
   SubscriberDirectory& directory() { return directory_; }
   PortQuestions& questions() { return questions_; }
 
-  // After `done`, the subscriber gets all that is published on any member in reach. It may get messages before.
+  // Adds subscriptions to `names`. Once `done` has run, the subscriber gets every message published on a reachable
+  // member. It may get messages earlier.
   void Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind, std::vector<std::string> names,
                  Done<absl::StatusOr<SubscriptionSteps>> done);
-  // Without names: all of that kind.
+  // Ends the subscriptions to `names`, or all subscriptions of `kind` if `names` is empty.
   SubscriptionSteps Unsubscribe(uint64_t subscriber, ChannelKind kind, std::vector<std::string> names);
   void Forget(uint64_t subscriber);
   void Publish(std::vector<ChannelMessage> messages, Publication::Done done = nullptr);
 
-  // To the subscribers of this node alone.
+  // Delivers `message` only to the subscribers of this node.
   void PublishHere(ChannelMessage message) { Deliver(std::make_shared<const ChannelMessage>(std::move(message))); }
 
-  // The other members, without the dead.
+  // Returns the other members that are not known to be dead.
   std::set<MemberId> LivingPeers() const;
 
-  // These cover the members that answer within kChannelTimeout.
+  // Count(), List() and FindAddresses() cover the members that answer within kChannelTimeout.
   void Count(ChannelKind kind, std::vector<std::string> names, Done<std::vector<int64_t>> done,
              ChannelScope scope = ChannelScope::kCluster);
   void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done,
             ChannelScope scope = ChannelScope::kCluster);
   void FindAddresses(Done<RespAddresses> done);
-  // Brings the note of a SentinelBoard to another member, from release level 5 on. One without a board answers "".
+  // Sends a SentinelBoard's note to `member`, and passes its answer to `done`. A member without a board answers "".
+  // Needs release level 5.
   void AskSentinel(MemberId member, std::string note, Done<absl::StatusOr<std::string>> done);
-  // The same for a RosterKeeper, with this member and `members`.
+  // Sends a RosterKeeper's note to this node and to `members`, and passes their answers to `done`. Needs release level
+  // 5.
   void AskRosters(std::string note, const std::set<MemberId>& members, Done<std::map<MemberId, std::string>> done);
-  // `op` is one about scripts. The scripts that are found are kept here, too. Before release level 4, no other member
-  // is asked.
+  // Runs the script operation `op` on all members, and stores on this node the scripts that they return. Below release
+  // level 4 it runs only on this node.
   void AskAboutScripts(ChannelCall::Op op, std::vector<std::string> names, Closure done);
 
-  // That of this node. Empty: it has no Redis port, or shuts down.
+  // Sets the Redis addresses that this node reports. They are empty if it has no Redis port or is shutting down.
   void Advertise(RespEndpoint endpoint) { endpoint_ = std::move(endpoint); }
-  // `scripts` outlives the loop.
+  // Lets other members use this node's `scripts`, which must outlive the loop.
   void ShareScripts(ScriptStore* scripts) { scripts_ = scripts; }
   void ServeSentinels(std::function<std::string(const std::string& note)> board) { sentinel_ = std::move(board); }
   void ServeRosters(std::function<std::string(const std::string& note)> keeper) { roster_ = std::move(keeper); }
@@ -116,9 +120,10 @@ class ChannelHub : public ControlService {
  private:
   using Answers = std::map<MemberId, ChannelAnswer>;
   struct Peer {
-    std::shared_ptr<ChannelLink> link;  // null until the first message
-    MonotonicTime spares_until{};       // it may send this node no messages
-    // Of its last batch.
+    std::shared_ptr<ChannelLink> link;  // Null until the first message is published.
+    // Until this time the peer may withhold messages, since this node has answered "quiet".
+    MonotonicTime spares_until{};
+    // Identify the last batch received from the peer.
     uint64_t session = 0;
     uint64_t sequence = 0;
   };
@@ -137,17 +142,18 @@ class ChannelHub : public ControlService {
   ShardEnvironment env_;
   const std::function<bool(MemberId)> is_dead_;
   const MonotonicTime started_at_;
-  std::map<MemberId, Peer> peers_;  // none while the cluster's level has no channels
+  std::map<MemberId, Peer> peers_;  // Empty while the cluster version has no pub/sub.
   SubscriberTable table_;
   SubscriberDirectory directory_;
   PortQuestions questions_{self_, env_, is_dead_};
+  // The number of peers that are being woken.
   size_t waking_ = 0;
-  std::vector<Closure> confirmations_;  // wait until no peer is being woken
+  std::vector<Closure> confirmations_;  // Confirm subscriptions once `waking_` is 0.
   RespEndpoint endpoint_;
-  ScriptStore* scripts_ = nullptr;  // null without a Redis port
+  ScriptStore* scripts_ = nullptr;  // Null without a Redis port.
   bool shares_scripts_ = false;
-  std::function<std::string(const std::string&)> sentinel_;  // null without a Redis port
-  std::function<std::string(const std::string&)> roster_;    // likewise
+  std::function<std::string(const std::string&)> sentinel_;  // Null without a Redis port.
+  std::function<std::string(const std::string&)> roster_;    // Null without a Redis port.
   std::vector<Done<RespAddresses>> wanting_addresses_;
   ChannelFigures figures_;
 };

@@ -2,15 +2,16 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/messages/expired_events.h"
 
 namespace henge {
 namespace {
 
 constexpr size_t kChannelBatchBytes = size_t{1} << 20;
-// Longer than publishers wait, so that a pause of the member loses nothing.
+// Timeout of one batch. It is longer than publishers wait, so that a short pause of the member loses no message.
 constexpr Duration kChannelBatchTime = std::chrono::seconds(5);
-// A member that has missed so many batches in a row has failed, and is not merely slow.
+// After this many consecutive timeouts the member counts as failed rather than slow, and batches are not retried.
 constexpr int kChannelTimeoutsMax = 24;
 
 }  // namespace
@@ -45,7 +46,8 @@ void ChannelLink::SendBatch() {
   Transmit();
 }
 
-// The member knows a repeated batch by its sequence.
+// Returns true if the batch has timed out and holds an `expired` event. A retry is safe, because the member recognizes
+// a repeated batch by its sequence number.
 bool ChannelLink::MustRepeat() const {
   if (!silent_ || timeouts_ >= kChannelTimeoutsMax) return false;
   for (size_t i = 0; i < in_flight_; ++i) {
@@ -55,15 +57,16 @@ bool ChannelLink::MustRepeat() const {
 }
 
 void ChannelLink::Transmit() {
+  HENGE_CHECK(in_flight_ > 0 && in_flight_ <= queue_.size());
   ChannelCall call{.session = session_, .sequence = sequence_};
   for (size_t i = 0; i < in_flight_; ++i) call.messages.push_back(queue_[i].message);
   woken_ = false;
   const MonotonicTime now = env_.clock.Now();
-  const TimerId patience =
+  const TimerId timeout =
       env_.executor.RunAt(now + kChannelTimeout, [self = shared_from_this()] { self->ReleasePublishers(); });
   env_.transport.Call(member_, call.Encode(), now + kChannelBatchTime,
-                      [self = shared_from_this(), patience, now](const absl::StatusOr<PeerReply>& reply) {
-                        self->env_.executor.Cancel(patience);
+                      [self = shared_from_this(), timeout, now](const absl::StatusOr<PeerReply>& reply) {
+                        self->env_.executor.Cancel(timeout);
                         self->OnAnswer(ChannelAnswer::Decode(reply), now);
                       });
 }

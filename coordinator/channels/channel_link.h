@@ -1,6 +1,6 @@
-// Brings the published messages of this node to one other member: in order, at most once, one batch at a time.
+// ChannelLink sends this node's published messages to one other member: in order, at most once, one batch at a time.
 //
-// Owned by the ChannelHub, and by its own call; control loop only.
+// The ChannelHub and the call in flight share its ownership; control loop only.
 #pragma once
 
 #include <chrono>
@@ -12,19 +12,20 @@
 
 #include "absl/functional/any_invocable.h"
 #include "coordinator/channels/channel_call.h"
+#include "core/base/check.h"
 #include "core/base/figures.h"
 #include "core/runtime/environment.h"
 
 namespace henge {
 
-// A member without subscribers gets no messages for so long, unless it wakes the sender.
+// How long a member that has no subscribers gets no messages, unless it wakes the sender.
 inline constexpr Duration kQuietTime = std::chrono::seconds(1);
-// How long a client waits for a member that is silent.
+// How long a client waits for a member that doesn't answer.
 inline constexpr Duration kChannelTimeout = std::chrono::seconds(1);
-// Beyond it, the queue to a member takes only messages whose publishers wait for it.
+// Capacity of the queue to one member. A full queue accepts only messages whose publishers wait for the delivery.
 inline constexpr size_t kChannelQueueBytesMax = size_t{16} << 20;
 
-// The messages of one publisher, until each member has counted their receivers.
+// Sums the receivers of one publisher's messages over all members. `done` runs when the last hold is released.
 struct Publication {
   using Done = absl::AnyInvocable<void(std::vector<int64_t> receivers)>;
 
@@ -33,30 +34,31 @@ struct Publication {
   size_t holds = 1;
 
   void Release() {
+    HENGE_CHECK(holds > 0);
     if (--holds == 0) done(std::move(receivers));
   }
 };
 
 class ChannelLink : public std::enable_shared_from_this<ChannelLink> {
  public:
-  // `dropped` outlives the loop.
+  // `dropped` must outlive the loop.
   ChannelLink(ShardEnvironment environment, MemberId member, Counter& dropped)
       : env_(environment), member_(member), session_(env_.random.Next64()), dropped_(dropped) {}
 
-  // `publication` is null if nobody waits.
+  // Queues `messages`, unless the member is quiet. `publication` is null if no publisher waits for the counts.
   void Send(const std::vector<ChannelMessagePtr>& messages, const std::shared_ptr<Publication>& publication);
-  // The member has a subscriber again.
+  // Resumes sending, because the member has a subscriber again.
   void Wake();
 
  private:
   struct Queued {
     ChannelMessagePtr message;
     std::shared_ptr<Publication> publication;
-    size_t index;  // in it
+    size_t index;  // The message's position in `publication->receivers`.
   };
 
   void SendBatch();
-  // Sends the batch in flight, perhaps once more.
+  // Sends the current batch, for the first time or as a retry.
   void Transmit();
   bool MustRepeat() const;
   void OnAnswer(const absl::StatusOr<ChannelAnswer>& answer, MonotonicTime sent_at);
@@ -69,11 +71,11 @@ class ChannelLink : public std::enable_shared_from_this<ChannelLink> {
   uint64_t sequence_ = 0;
   std::deque<Queued> queue_;
   size_t bytes_ = 0;
-  size_t in_flight_ = 0;  // at the front of the queue
-  int timeouts_ = 0;      // in a row
+  size_t in_flight_ = 0;  // The number of messages in the current batch. They are at the front of `queue_`.
+  int timeouts_ = 0;      // The number of consecutive calls that have timed out.
   MonotonicTime quiet_until_{};
-  bool woken_ = false;   // since the batch left, so its answer may be older than the subscriber
-  bool silent_ = false;  // publishers don't wait until it answers again
+  bool woken_ = false;   // True if a Wake() came after the batch was sent. A "quiet" answer may then be out of date.
+  bool silent_ = false;  // True while the member is late. Publishers don't wait for it until it answers again.
 };
 
 }  // namespace henge

@@ -1,4 +1,5 @@
-// What a member adds to the INFO of another one (docs/internals/FORMAT.md, "Channels"). Plain values.
+// The counts that one member contributes to another member's INFO (docs/internals/FORMAT.md, "Channels"). All are plain
+// values.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +20,9 @@ struct MemberSummary {
 
     static auto Fields(auto& m) { return std::tie(m.bucket, m.live); }
   };
-  // From kLevelOfDetailedCounts on, it travels beside the summary.
+  // The counts of expiring keys. They are encoded separately from the summary, from kLevelOfDetailedCounts on.
   struct Expiries {
-    std::vector<ExpiringKeys> of_keys = {};  // for each of `keys`; empty if the member has not told
+    std::vector<ExpiringKeys> of_keys = {};  // Parallel to `keys`. Empty if the member has not sent them.
 
     static auto Fields(auto& m) { return std::tie(m.of_keys); }
   };
@@ -31,7 +32,7 @@ struct MemberSummary {
   uint64_t blocked_clients = 0;
   uint64_t tracking_clients = 0;
   uint64_t subscribed_clients = 0;
-  std::vector<Keys> keys = {};  // its copies, for each Redis database that it knows
+  std::vector<Keys> keys = {};  // The member's own copies in each Redis database that it knows.
   Expiries expiries = {};
 
   static auto Fields(auto& m) {
@@ -39,13 +40,13 @@ struct MemberSummary {
   }
 };
 
-// Of the members that have answered.
+// The summary of each member that has answered.
 using ClusterSummary = std::map<MemberId, MemberSummary>;
 
-// The estimated number of a database's keys. None only if a majority of the owners of each tablet says that it is
-// empty, since tools that copy a Redis skip each database that INFO leaves out.
+// Estimates the number of a database's keys. Returns nullopt only if a majority of the owners of each tablet reports no
+// keys. Tools that copy a Redis skip each database that INFO omits, so a doubtful one is reported with 0 keys.
 std::optional<uint64_t> KeysOfDatabase(const ClusterSummary& summary, const Ring& ring, const Bucket& bucket);
-// Returns those with an expiry among so many `keys` of the database, by their share in the members' copies.
+// Estimates how many of the database's `keys` have an expiry, from their share in the members' copies.
 ExpiringKeys ExpiringKeysOfDatabase(const ClusterSummary& summary, BucketId bucket, uint64_t keys);
 
 }  // namespace henge

@@ -1,7 +1,7 @@
-// The questions by which one Redis port answers for the clients and the keys of all members.
+// PortQuestions lets one Redis port answer for the clients and the keys of all members, by asking their ports.
 //
-// None needs a quorum or fails: its result has the members that have answered in time. Below kLevelOfSharedClients
-// that is this node alone.
+// A question needs no quorum and never fails: its result covers the members that have answered in time. Below
+// kLevelOfSharedClients it covers only this node.
 //
 // Owned by the ChannelHub; control loop only.
 #pragma once
@@ -20,18 +20,18 @@
 
 namespace henge {
 
-// Connecting clients and health checks send INFO, so it waits only so long for a member.
+// How long INFO waits for a member. The timeout is short because connecting clients and health checks send INFO.
 inline constexpr Duration kSummaryTimeout = std::chrono::milliseconds(250);
 
 using PortAnswers = std::map<MemberId, ChannelAnswer>;
 using PortAnswerFn = absl::AnyInvocable<void(ChannelAnswer)>;
 
-// A node's Redis port, as the other members see it. It is called on the control loop.
+// The interface through which a node's Redis port answers the questions. Its methods are called on the control loop.
 class PortService {
  public:
   virtual ~PortService() = default;
 
-  // Any thread may run `done`.
+  // Answers `question` for this node. `done` may run on any thread.
   virtual void Answer(const ChannelCall& question, PortAnswerFn done) = 0;
   virtual void CountClients(MemberSummary* summary) = 0;
 };
@@ -45,15 +45,15 @@ class PortQuestions {
       : self_(self), env_(environment), is_dead_(std::move(is_dead)) {}
 
   void UpdateMembers(const ClusterState& state);
-  // Both before the loop runs. `port` outlives it.
+  // Both setters must be called before the loop runs. `port` must outlive the loop.
   void CountKeysWith(CountKeys count) { count_keys_ = std::move(count); }
   void AnswerWith(PortService* port) { port_ = port; }
 
-  // Asks all members, or `only` one.
+  // Sends `question` to all members, or only to the member `only` if that is set.
   void Ask(const ChannelCall& question, std::optional<MemberId> only, Done done);
-  // The callers that come during one round share the next.
+  // Collects the summaries of all members. Callers that arrive during a round share the next round.
   void Summarize(absl::AnyInvocable<void(ClusterSummary)> done);
-  // For this node.
+  // Answers `question` for this node alone.
   void Answer(const ChannelCall& question, PortAnswerFn done);
 
  private:
@@ -64,10 +64,11 @@ class PortQuestions {
   ShardEnvironment env_;
   const std::function<bool(MemberId)> is_dead_;
   CountKeys count_keys_ = [](auto done) { done(MemberSummary()); };
-  PortService* port_ = nullptr;  // null without a Redis port
+  PortService* port_ = nullptr;  // Null without a Redis port.
   std::vector<MemberId> peers_;
-  std::map<MemberId, MonotonicTime> silent_until_;  // summaries don't wait for these
-  bool tells_expiries_ = false;                     // to other members
+  // Summaries don't wait for a member until this time, since its last call timed out.
+  std::map<MemberId, MonotonicTime> silent_until_;
+  bool tells_expiries_ = false;  // True if summaries for other members include the counts of expiring keys.
   bool summarizing_ = false;
   std::vector<absl::AnyInvocable<void(ClusterSummary)>> wanting_summary_;
 };

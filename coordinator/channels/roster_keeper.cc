@@ -21,7 +21,8 @@ void RosterKeeper::Read(const std::set<MemberId>& members, ChannelHub::Done<Cens
 }
 
 void RosterKeeper::Write(SlotRoster roster, const std::set<MemberId>& members, ChannelHub::Done<Census> done) {
-  // A change that reaches more members beats a concurrent one of a member that is cut off.
+  // The version rises by the number of members reached, so this change beats a concurrent one by a member that is cut
+  // off.
   Adopt({.stamp = {stamp_.version + members.size(), host_.run}, .roster = std::move(roster)});
   Exchange(Note(/*with_roster=*/true), members, std::move(done));
 }
@@ -56,7 +57,7 @@ void RosterKeeper::Exchange(std::string note, const std::set<MemberId>& members,
       census.runs.emplace(member, theirs->run);
       if (member != host_.self && theirs->has_clients) census.others_have_clients = true;
     }
-    // By way of the loop, since the hub's callbacks must not call it.
+    // `done` is posted to the loop because it may call the hub, which the hub's callbacks must not do.
     loop_.Post([census = std::move(census), done = std::move(done)]() mutable { done(std::move(census)); });
   };
   hub_.AskRosters(std::move(note), members, std::move(conclude));

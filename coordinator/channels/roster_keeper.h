@@ -1,5 +1,5 @@
-// A member's copy of the slot roster. The members compare their copies whenever a client needs one, and that
-// with the greatest stamp wins.
+// RosterKeeper holds a member's copy of the slot roster. The members compare their copies whenever a client needs the
+// roster, and the copy with the greatest stamp wins.
 //
 // Owned by the Redis port, and outlives the loop; control loop only.
 #pragma once
@@ -20,9 +20,9 @@ class RosterKeeper {
     MemberId self;
     uint64_t run = 0;
     std::function<bool()> has_clients;
-    std::function<void()> on_change;  // of the roster
+    std::function<void()> on_change;  // Runs after the roster has changed.
   };
-  // Of the members that have answered.
+  // What an exchange has learned about the members that answered.
   struct Census {
     PortRuns runs = {};
     bool others_have_clients = false;
@@ -33,10 +33,11 @@ class RosterKeeper {
   RosterKeeper& operator=(const RosterKeeper&) = delete;
 
   const SlotRoster& roster() const { return roster_; }
-  // For the member's next process, which passes it to Restore() before any other call.
+  // Serializes the roster for the member's next process, which passes it to Restore() before any other call.
   std::string Save() const { return Note(/*with_roster=*/true); }
   void Restore(const std::string& saved);
-  // These need release level 5. At `done`, roster() is the newest of `members`, so a concurrent change may have won.
+  // Read() and Write() exchange rosters with `members`, and need release level 5. When `done` runs, roster() is the
+  // newest roster among them, so a concurrent change may have replaced the one written.
   void Read(const std::set<MemberId>& members, ChannelHub::Done<Census> done);
   void Write(SlotRoster roster, const std::set<MemberId>& members, ChannelHub::Done<Census> done);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/ring/databases.h"
 
 namespace henge {
@@ -12,8 +13,10 @@ SentinelNote SentinelNoteOrEmpty(const std::string& bytes) {
   return DecodeMessage<SentinelNote>(bytes, "a sentinel's note").value_or(SentinelNote{});
 }
 
-// The sequencer of database 0 saves its clients a hop. `serving` is not empty.
+// Chooses the master among `serving`, which must not be empty. Prefers the sequencer of database 0, which saves clients
+// a network hop.
 MemberId BestSentinelMaster(const Ring& ring, const std::map<MemberId, std::string>& serving) {
+  HENGE_CHECK(!serving.empty());
   const Bucket* const first = FindDatabase(ring.state(), 0);
   const PartitionId home =
       first != nullptr ? first->tablets.PartitionOfSlot(0) : HomeOfBucket(DatabaseName(ring.state(), 0));
@@ -51,14 +54,15 @@ bool SentinelBoard::LacksPreviousNotes(const std::set<MemberId>& members) const 
   return std::ranges::any_of(members, [this](MemberId one) { return !previous_.contains(one) && host_.reaches(one); });
 }
 
-// A client comes here only once its usual sentinel hangs, and then it is too late to ask that one.
+// Fetches the missing notes ahead of need. A client turns to this member only when its usual sentinel hangs, and then
+// it is too late to ask that sentinel for its note.
 void SentinelBoard::FetchPreviousNotes() {
   if (fetching_ || !LacksPreviousNotes(hub_.LivingPeers())) return;
   fetching_ = true;
   Exchange("", [this](const Notes&) { fetching_ = false; });
 }
 
-// Here and below, answers come by way of the loop, since the hub's callbacks must not call it.
+// This function and Ask() post their answers to the loop, because the hub's callbacks must not call the hub.
 void SentinelBoard::ExchangeAddresses(ChannelHub::Done<Notes> done) {
   hub_.FindAddresses([this, done = std::move(done)](const RespAddresses& addresses) mutable {
     Notes notes;
@@ -94,7 +98,7 @@ void SentinelBoard::Ask(const std::shared_ptr<Round>& round, MemberId member, co
 void SentinelBoard::TakeAnswer(Round& round, MemberId member, const absl::StatusOr<std::string>& answer) {
   round.missing.erase(member);
   if (!answer.ok()) {
-    // An unknown member that is out of reach stays unknown, so that its note is fetched when it comes.
+    // An unknown member that is unreachable stays unknown, so that its note is fetched once it is reachable.
     if (previous_.contains(member) || host_.reaches(member)) previous_[member].last_call_failed = true;
     return;
   }
@@ -131,8 +135,8 @@ SentinelBoard::Notes SentinelBoard::WithPreviousNotes(const Round& round) const 
   for (const auto& [member, previous] : previous_) {
     if (!round.missing.contains(member) || !host_.reaches(member)) continue;
     const bool is_master = member == master_.member;
-    if (is_master && previous.last_call_failed) continue;  // Stands() goes by the others then.
-    // A replica that hasn't heard of the reader would fail its check of the role.
+    if (is_master && previous.last_call_failed) continue;  // Stands() then relies on the other members' notes.
+    // A replica that hasn't heard of the reader would fail the reader's check of its role.
     const bool is_fit = !previous.last_call_failed && (is_master || !round.has_reader);
     notes[member] = {.address = previous.address,
                      .serves = previous.serves && is_fit,
@@ -150,7 +154,7 @@ bool SentinelBoard::Stands(const Notes& notes) const {
   if (const auto its = notes.find(master_.member); its != notes.end()) {
     return its->second.serves && its->second.address == master_.address;
   }
-  // This member may be the only one that misses it, as just after its own return.
+  // This member may be the only one that can't reach the master, for example just after its own restart.
   return std::ranges::any_of(
       notes, [this](const auto& one) { return one.second.master == master_ && one.second.reaches_master; });
 }

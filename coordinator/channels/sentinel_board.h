@@ -1,13 +1,14 @@
-// Which member Sentinel's clients are to take for the master, and which for its replicas.
+// SentinelBoard decides which member Sentinel's clients treat as the master, and which as its replicas.
 //
 // Any member serves any key, so two masters do no harm, and no consensus is needed. But each change makes clients
-// reconnect. So the members keep the latest appointment in memory, and exchange it whenever a client asks. It stands
-// until its member says that it serves no key, or no member that answers can reach it. Only a member that hears from a
-// majority makes a new one, so neither a restart nor the end of a network partition brings a former master back.
+// reconnect. The members therefore keep the latest appointment in memory, and exchange it whenever a client asks. An
+// appointment stands until the master reports that it serves no keys, or until no answering member can reach it. Only a
+// member that hears from a majority makes a new appointment. So neither a restart nor the end of a network partition
+// brings a former master back.
 //
-// Clients give a sentinel little time. So while the appointment stands and a majority has answered, a member that is
-// late counts with its previous note. A board fetches the notes that it lacks as soon as any member is asked. A new
-// appointment waits for all members, or for their timeouts.
+// Clients give a sentinel little time. While the appointment stands and a majority has answered, the board therefore
+// uses a late member's previous note. It fetches the notes that it lacks as soon as any member is asked. A new
+// appointment waits until all members have answered or timed out.
 //
 // Owned by the Redis port, and outlives the loop; control loop only.
 #pragma once
@@ -26,13 +27,13 @@
 
 namespace henge {
 
-// How long the other members are awaited once a majority has answered. Two such waits fit into a timeout of 100 ms,
-// which is common among Sentinel's clients.
+// How long the board waits for the remaining members once a majority has answered. Two such waits fit into 100 ms, a
+// common timeout among Sentinel's clients.
 inline constexpr Duration kSentinelGracePeriod = std::chrono::milliseconds(40);
 
-// The greater of two wins.
+// Names the member that acts as master. Of two appointments, the greater one wins.
 struct MasterAppointment {
-  uint64_t epoch = 0;  // 0: none has been made
+  uint64_t epoch = 0;  // 0 if no master has been appointed.
   MemberId member = {};
   std::string address = {};
 
@@ -40,31 +41,33 @@ struct MasterAppointment {
   static auto Fields(auto& m) { return std::tie(m.epoch, m.member, m.address); }
 };
 
-// What a member says of itself, in a question and in an answer alike (docs/internals/FORMAT.md, "Channels").
+// A member's report of its own state. Questions and answers both carry one (docs/internals/FORMAT.md, "Channels").
 struct SentinelNote {
   MasterAppointment master = {};
   bool reaches_master = false;
   std::string address = {};
   bool serves = false;
-  std::string reader = {};            // of a question: the client that is being sent to the replicas, if any
-  std::string sentinel_address = {};  // of its sentinel port, if it has one
+  std::string reader = {};            // In a question: the client that is being sent to the replicas, if any.
+  std::string sentinel_address = {};  // The address of the member's sentinel port, if it has one.
 
   static auto Fields(auto& m) {
     return field::List(m.master, m.reaches_master, m.address, m.serves, m.reader, field::LastIfAny(m.sentinel_address));
   }
 };
 
-// What this member tells a client.
+// The roles that this member reports to a client.
 struct SentinelRoles {
   MasterAppointment master = {};
-  std::map<MemberId, std::string> replicas = {};   // the addresses of the others that serve
-  std::map<MemberId, std::string> sentinels = {};  // of all that have answered, with this one
-  bool serves = false;                             // this member does; otherwise it may be cut off, and names no master
-  std::map<MemberId, std::string> sentinel_ports = {};  // of this one and those others that have such a port
+  std::map<MemberId, std::string> replicas = {};  // The addresses of the serving members other than the master.
+  // The addresses of all members that have answered, including this one.
+  std::map<MemberId, std::string> sentinels = {};
+  bool serves = false;  // True if this member serves keys. Otherwise it may be cut off, and reports no master.
+  // The addresses of the members' sentinel ports, including this member's.
+  std::map<MemberId, std::string> sentinel_ports = {};
 };
 
 struct SentinelQuestion {
-  std::string reader = {};  // as in SentinelNote
+  std::string reader = {};  // The client that is being sent to the replicas, if any.
   bool makes_first_appointment = true;
 };
 
@@ -72,25 +75,26 @@ class SentinelBoard {
  public:
   struct Host {
     MemberId self;
-    std::string address;  // of its plain Redis port
+    std::string address;  // The address of this member's plain Redis port.
     std::function<RingPtr()> ring;
     std::function<bool()> serves;
-    std::function<bool(MemberId)> reaches;  // another member
-    // Runs for each question of any member. `is_replica`: the master is another member, and in reach.
+    std::function<bool(MemberId)> reaches;  // Returns whether this member can reach another one.
+    // Runs for each question from any member. `is_replica` is true if the master is another member, and is reachable.
     std::function<void(bool is_replica, const std::string& reader)> on_question;
-    std::string sentinel_address = {};  // empty without a sentinel port
+    std::string sentinel_address = {};  // Empty without a sentinel port.
   };
 
   SentinelBoard(Host host, ChannelHub& hub, Executor& loop, Clock& clock);
   SentinelBoard(const SentinelBoard&) = delete;
   SentinelBoard& operator=(const SentinelBoard&) = delete;
 
-  // Asks the members. Before release level 5 nobody is appointed, and the master is the best member that answers.
+  // Asks the members, and passes the resulting roles to `done`. Below release level 5 no master is appointed: the best
+  // member that answers is reported as master.
   void Find(SentinelQuestion question, ChannelHub::Done<SentinelRoles> done);
   const MasterAppointment& master() const { return master_; }
 
  private:
-  // A member without a Redis port has an empty one.
+  // The note of each member. A member without a Redis port has an empty note.
   using Notes = std::map<MemberId, SentinelNote>;
 
   // One exchange of notes, shared by its calls and its timer.
@@ -99,12 +103,12 @@ class SentinelBoard {
 
     ChannelHub::Done<Notes> done;
     bool has_reader = false;
-    std::set<MemberId> missing = {};  // their calls have neither returned nor failed
+    std::set<MemberId> missing = {};  // The members whose calls are still in flight.
     Notes notes = {};
     Phase phase = Phase::kAwaitingMajority;
   };
 
-  // The last known state of a member. Calls that end after their round update it, too.
+  // The last known state of a member. A reply that arrives after its round has finished still updates it.
   struct Previous {
     std::string address;
     bool serves = false;

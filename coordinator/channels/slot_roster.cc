@@ -2,16 +2,20 @@
 
 #include <algorithm>
 #include <utility>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
 constexpr uint8_t kRosterNoteVersion = 1;
-// Clients choose the names. The clients of further libraries get the common listers.
+// Bounds the number of libraries in the roster, since clients choose their names. Clients of further libraries get the
+// common listers.
 constexpr size_t kAudiencesMax = 32;
 
-// It doesn't look at the ring, so that nodes with different rings agree.
+// Divides the slots that have no lister evenly among `listers`. It ignores the ring, so that nodes with different rings
+// agree.
 void DealOutUnlistedSlots(SlotsOfMembers* listers) {
+  HENGE_CHECK(!listers->empty());
   SlotSet unlisted = SlotSet().set();
   std::vector<SlotSet*> hands;
   for (auto& [member, slots] : *listers) {
@@ -51,7 +55,7 @@ SlotsOfMembers SlotRoster::Listers(const PortRuns& runs) const {
   for (const Entry& entry : entries) {
     const auto reached = runs.find(entry.member);
     if (reached == runs.end() || entry.rank == 0) continue;
-    // ioredis forgets a node whose connection breaks, without asking for a new map.
+    // Restarted nodes rank last, because ioredis forgets a node whose connection breaks and fetches no new map.
     const bool has_restarted = reached->second != entry.run;
     by_seniority[{has_restarted, entry.rank}].emplace(entry.member, entry.listed);
   }
@@ -67,7 +71,7 @@ SlotsOfMembers SlotRoster::ListersFor(const Audience& audience, const PortRuns& 
   if (known.empty()) return Listers(runs);
   SlotsOfMembers listers = Listers(known);
   if (!listers.empty()) return listers;
-  // They have returned, and no client has asked for a map since.
+  // The known nodes have returned from an absence, and no client has fetched a map since.
   for (const auto& [member, run] : known) listers.try_emplace(member);
   DealOutUnlistedSlots(&listers);
   return listers;
@@ -94,8 +98,8 @@ void SlotRoster::NoteAudience(const std::string& library, bool forgets, const Sl
   };
   if (forgets) audience->forgets = true;
   audience->known = in_map(audience->known);
-  // No node is in all of their maps. An old node is missing only from those of its absences, and a newcomer from all
-  // before its join, too.
+  // No node is in all maps of this library, so the nodes of its first map are the best choice. An old node is missing
+  // only from the maps of its absences. A newer node is also missing from all maps before it joined.
   if (audience->known.empty()) audience->known = in_map(audience->first);
   if (audience->known.empty() || audience->forgets) audience->known = std::move(all);
 }

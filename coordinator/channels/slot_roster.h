@@ -1,7 +1,8 @@
-// Which node lists which slots for clients of Redis Cluster (docs/internals/design/0079-slot-roster.md).
+// The slot roster records which node lists which slots for clients of Redis Cluster
+// (docs/internals/design/0079-slot-roster.md).
 //
-// Such a client sends KEYS to the nodes of its slot map, however old that is. So the slots stay with the nodes that are
-// in every map which clients have got: the listers.
+// Such a client sends KEYS to the nodes of its slot map, however old the map is. The slots therefore stay with the
+// nodes that are in every map that clients have received. These nodes are the listers.
 //
 // Pure values.
 #pragma once
@@ -22,10 +23,10 @@ namespace henge {
 
 using SlotSet = std::bitset<kPartitionCount>;
 using SlotsOfMembers = std::map<MemberId, SlotSet>;
-// The members whose cluster port is in reach, each with a number that is new at each of its starts.
+// Maps each member whose cluster port is reachable to its run: a number that changes at each start of the member.
 using PortRuns = std::map<MemberId, uint64_t>;
 
-// The lengths of the stretches of absent and of present slots, in turn.
+// Encodes a SlotSet as the lengths of its stretches of absent and of present slots, alternating.
 template <>
 struct FieldCodec<SlotSet> {
   static void Write(const SlotSet& slots, ByteWriter* out);
@@ -36,39 +37,41 @@ struct SlotRoster {
   struct Entry {
     MemberId member;
     uint64_t run = 0;
-    uint64_t rank = 0;  // the lower, the longer it has been in all maps; 0 if the last map lacked it
+    // A lower rank means that the member has been in all maps for longer. 0 if the last map lacked the member.
+    uint64_t rank = 0;
     SlotSet listed = {};
-    SlotSet ever = {};  // all that it has listed, or has had in any map
+    SlotSet ever = {};  // Every slot that the member has ever listed, or has had in a map.
 
     bool operator==(const Entry&) const = default;
     static auto Fields(auto& m) { return field::List(m.member, field::Fixed(m.run), m.rank, m.listed, m.ever); }
   };
 
-  // The clients of one library. Their maps may lack the listers, after those have all been away.
+  // The clients of one client library. Their maps may lack the listers, if all listers have been away at some time.
   struct Audience {
-    std::string library;               // empty for the clients that name none
-    bool forgets = false;              // they drop a node whose connection breaks
-    std::vector<MemberId> first = {};  // the nodes of their first map
-    std::vector<MemberId> known = {};  // those that may list for them
+    std::string library;               // Empty for the clients that name no library.
+    bool forgets = false;              // True if the clients drop a node whose connection breaks.
+    std::vector<MemberId> first = {};  // The nodes of the first map that the clients received.
+    std::vector<MemberId> known = {};  // The nodes that may list slots for these clients.
 
     bool operator==(const Audience&) const = default;
     static auto Fields(auto& m) { return field::List(m.library, m.forgets, m.first, m.known); }
   };
 
   std::vector<Entry> entries = {};
-  bool lasting = false;  // some client may have a map, but no connection
+  bool lasting = false;  // True if some client may hold a map without holding a connection.
   std::vector<Audience> audiences = {};
 
-  // Gives each slot to one of the listers. Empty if the last map has none of `runs`.
+  // Assigns each slot to one lister. Returns an empty map if no member of `runs` was in the last map.
   SlotsOfMembers Listers(const PortRuns& runs) const;
-  // The same among the nodes that `audience` knows, if any is in reach.
+  // Like Listers(), but chooses among the nodes that `audience` knows, if any of them is reachable.
   SlotsOfMembers ListersFor(const Audience& audience, const PortRuns& runs) const;
-  // Whether each lister has restarted or is out of reach, which has ended its connections.
+  // Returns true if every lister has restarted or is unreachable, and so has lost its connections.
   bool HasLostAllListers(const PortRuns& runs) const;
   SlotSet SlotsEverOf(MemberId member) const;
-  // Before a client gets `map`. It has all slots, and only members of `runs` that have some.
+  // Records `map` before a client receives it. `map` must cover all slots, and each of its members must be in `runs`
+  // and have a slot.
   void Announce(const SlotsOfMembers& map, const PortRuns& runs);
-  // After that, for each library whose clients get it.
+  // Records that clients of `library` receive `map`. Call it after Announce(), once for each library.
   void NoteAudience(const std::string& library, bool forgets, const SlotsOfMembers& map);
 
   bool operator==(const SlotRoster&) const = default;
@@ -77,18 +80,18 @@ struct SlotRoster {
 
 struct RosterStamp {
   uint64_t version = 0;
-  uint64_t author = 0;  // its run
+  uint64_t author = 0;  // The run of the member that wrote the roster.
 
   auto operator<=>(const RosterStamp&) const = default;
   static auto Fields(auto& m) { return field::List(m.version, field::Fixed(m.author)); }
 };
 
-// What two Redis ports tell each other, both as the question and as the answer.
+// The message by which two Redis ports compare their rosters. It serves as question and as answer.
 struct RosterNote {
   uint64_t run = 0;
-  bool has_clients = false;  // at its cluster port
+  bool has_clients = false;  // True if the sender has clients at its cluster port.
   RosterStamp stamp = {};
-  std::optional<SlotRoster> roster = {};  // if the receiver may lack it
+  std::optional<SlotRoster> roster = {};  // Present if the receiver may lack this roster.
 
   std::string Encode() const;
   static absl::StatusOr<RosterNote> Decode(std::string_view bytes);

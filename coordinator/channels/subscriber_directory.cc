@@ -79,9 +79,9 @@ void SubscriberDirectory::Send(MemberId member, Feed& feed) {
   }
   feed.in_flight = true;
   TickLater();
-  // Nobody waits for a member that has failed, so a slow link may take its time then.
-  const Duration patience = feed.failing ? kDirectorySilentTicksMax * kDirectoryTick : kChannelTimeout;
-  env_.transport.Call(member, feed.call->Encode(), env_.clock.Now() + patience,
+  // Nobody waits for a member whose last call failed, so the retry gets a timeout long enough for a slow link.
+  const Duration timeout = feed.failing ? kDirectorySilentTicksMax * kDirectoryTick : kChannelTimeout;
+  env_.transport.Call(member, feed.call->Encode(), env_.clock.Now() + timeout,
                       [this, member](const absl::StatusOr<PeerReply>& reply) { OnAnswer(member, reply.status()); });
 }
 
@@ -120,7 +120,7 @@ absl::Status SubscriberDirectory::Receive(MemberId from, const ChannelCall& call
   }
   Recount(std::move(changed));
   if (!heard.counts.empty()) TickLater();
-  // A new process has none of this node's counts.
+  // A sender that has restarted has none of this node's counts.
   if (const auto feed = feeds_.find(from); !same_process && feed != feeds_.end()) {
     if (!own_.empty()) feed->second.due = true;
     feed->second.failing = feed->second.failing && feed->second.in_flight;
@@ -129,8 +129,9 @@ absl::Status SubscriberDirectory::Receive(MemberId from, const ChannelCall& call
   return absl::OkStatus();
 }
 
-// Members take names at the same time, and some may have a larger budget. Beyond a margin for that, this node leaves
-// further names out of its counts. Their subscribers still get all messages.
+// Records one count of another member. The names may exceed `bytes_max_`, because members accept subscriptions
+// concurrently and some may have a larger budget. Beyond a margin of one half, this node leaves new names out of its
+// counts. Their subscribers still get all messages.
 void SubscriberDirectory::Hear(const ChannelCount& count, Heard* heard) {
   Counts::key_type name(count.kind, count.name);
   if (count.subscribers == 0) {

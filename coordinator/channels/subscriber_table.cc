@@ -3,13 +3,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "redis/glob.h"
 
 namespace henge {
 
-absl::Status SubscriberTable::CheckRoom(uint64_t id, ChannelKind kind, const std::vector<std::string>& names,
-                                        size_t all_names_bytes_max) const {
+absl::Status SubscriberTable::CheckCapacity(uint64_t id, ChannelKind kind, const std::vector<std::string>& names,
+                                            size_t all_names_bytes_max) const {
   const bool patterns = kind == ChannelKind::kPattern;
   const size_t name_bytes_max = patterns ? kChannelPatternBytesMax : kChannelNameBytesMax;
   const ByName& known = by_name_[static_cast<size_t>(kind)];
@@ -44,7 +45,7 @@ absl::Status SubscriberTable::CheckRoom(uint64_t id, ChannelKind kind, const std
 
 absl::StatusOr<SubscriptionSteps> SubscriberTable::Add(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
                                                        std::vector<std::string> names, size_t all_names_bytes_max) {
-  HENGE_RETURN_IF_ERROR(CheckRoom(subscriber->id(), kind, names, all_names_bytes_max));
+  HENGE_RETURN_IF_ERROR(CheckCapacity(subscriber->id(), kind, names, all_names_bytes_max));
   const auto index = static_cast<size_t>(kind);
   SubscriptionSteps steps;
   for (std::string& name : names) {
@@ -70,6 +71,7 @@ SubscriptionSteps SubscriberTable::Remove(uint64_t id, ChannelKind kind, std::ve
   for (std::string& name : names) {
     if (entry.names[index].erase(name) > 0) {
       const auto at = by_name_[index].find(name);
+      HENGE_CHECK(at != by_name_[index].end());
       at->second.erase(id);
       if (at->second.empty()) {
         by_name_[index].erase(at);

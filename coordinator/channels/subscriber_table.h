@@ -1,4 +1,4 @@
-// The subscribers of one node, by channel and by pattern.
+// SubscriberTable holds the subscribers of one node, indexed by channel and by pattern.
 //
 // Owned by the ChannelHub; control loop only.
 #pragma once
@@ -18,19 +18,19 @@
 
 namespace henge {
 
-// Has room for the channel of the longest key's events.
+// Maximum length of a channel name. It is large enough for the event channel of the longest key.
 inline constexpr size_t kChannelNameBytesMax = size_t{8} << 10;
 inline constexpr size_t kChannelPatternBytesMax = 256;
-// Different patterns on one node. Each message is compared with all of them.
+// Maximum number of distinct patterns on one node. Each message is compared with all of them.
 inline constexpr size_t kChannelPatternsMax = 8192;
-// The memory of subscriptions: of one subscriber, and of all.
+// Maximum memory of the subscriptions of one subscriber, and of all subscribers of a node.
 inline constexpr size_t kSubscriberBytesMax = size_t{32} << 20;
 inline constexpr size_t kSubscribersBytesMax = size_t{128} << 20;
-// The names that one node lists.
+// Maximum total size of the names that one node returns from List().
 inline constexpr size_t kChannelListBytesMax = size_t{8} << 20;
 
-// Returns the memory of one subscription, or of a name that another member's subscribers have. Either takes two copies
-// of the name, and three nodes of trees.
+// Returns the memory of one subscription, or of one name that another member's subscribers use. Either takes two copies
+// of the name and three tree nodes.
 inline size_t BytesOfSubscription(const std::string& name) {
   constexpr size_t kTreeNodesBytes = 224;
   return 2 * name.size() + kTreeNodesBytes;
@@ -40,13 +40,14 @@ class Subscriber {
  public:
   virtual ~Subscriber() = default;
 
-  // Unique in its node.
+  // Returns an id that is unique within the node.
   virtual uint64_t id() const = 0;
-  // `pattern` is null if it has named the channel itself. It must neither block nor call the table.
+  // Hands `message` to the subscriber. `pattern` is the pattern that matched, or null for a subscription to the channel
+  // itself. Must neither block nor call the table.
   virtual void Deliver(const ChannelMessagePtr& message, const std::string* pattern) = 0;
 };
 
-// The subscriptions of one subscriber, by ChannelKind.
+// The number of one subscriber's subscriptions of each ChannelKind.
 using SubscriptionCounts = std::array<size_t, kChannelKinds>;
 
 struct SubscriptionStep {
@@ -61,20 +62,20 @@ class SubscriberTable {
   size_t subscribers() const { return subscribers_.size(); }
   size_t names(ChannelKind kind) const { return by_name_[static_cast<size_t>(kind)].size(); }
 
-  // Takes all names, or none if that would pass a limit. All different names of this node may take
-  // `all_names_bytes_max`.
+  // Subscribes to all `names`, or to none if that would exceed a limit. `all_names_bytes_max` bounds the memory of all
+  // distinct names on this node.
   absl::StatusOr<SubscriptionSteps> Add(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
                                         std::vector<std::string> names, size_t all_names_bytes_max = SIZE_MAX);
-  // Without names: all of that kind.
+  // Ends the subscriptions to `names`, or all subscriptions of `kind` if `names` is empty.
   SubscriptionSteps Remove(uint64_t id, ChannelKind kind, std::vector<std::string> names);
 
   struct Delivered {
     uint32_t receivers = 0;
-    bool complete = true;  // false: kChannelMatchStepsMax has left some patterns out
+    bool complete = true;  // False if some patterns were skipped because of kChannelMatchStepsMax.
   };
   Delivered Deliver(const ChannelMessagePtr& message) const;
   uint32_t Count(ChannelKind kind, const std::string& name) const;
-  // None if they are too many, or the pattern is too costly.
+  // Returns the subscribed names that match `pattern`, or nullopt if they are too many or the pattern is too costly.
   std::optional<std::vector<std::string>> List(ChannelKind kind, const std::string& pattern) const;
 
  private:
@@ -87,13 +88,14 @@ class SubscriberTable {
   };
   using ByName = std::map<std::string, std::map<uint64_t, Subscriber*>>;
 
-  absl::Status CheckRoom(uint64_t id, ChannelKind kind, const std::vector<std::string>& names,
-                         size_t all_names_bytes_max) const;
+  absl::Status CheckCapacity(uint64_t id, ChannelKind kind, const std::vector<std::string>& names,
+                             size_t all_names_bytes_max) const;
 
   std::map<uint64_t, Entry> subscribers_;
   std::array<ByName, kChannelKinds> by_name_;
+  // The memory of all subscriptions.
   size_t bytes_ = 0;
-  size_t name_bytes_ = 0;  // as bytes_, but each name counts once
+  size_t name_bytes_ = 0;  // The memory of all subscribed names, counting each name once.
 };
 
 }  // namespace henge

@@ -8,6 +8,7 @@
 #include "coordinator/dispatch/give_back.h"
 #include "coordinator/dispatch/held_job.h"
 #include "coordinator/dispatch/job_sending.h"
+#include "core/base/check.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/slot.h"
@@ -18,11 +19,11 @@
 namespace henge {
 namespace {
 
-// Enough to wait in vain at each silent owner, and then for one that serves alone.
+// Timeout of a listen. It suffices to wait in vain for each silent owner, and then for an owner that serves alone.
 constexpr Duration kListenBudget = std::chrono::seconds(15);
-// The place lapses by itself soon after.
+// Timeout of a leave. It can be short, because the command's place in the line soon expires by itself.
 constexpr Duration kLeaveBudget = std::chrono::seconds(1);
-// A client that has closed only its side, as netcat does, still gets a reply that takes no longer.
+// A reply that takes less time than this is sent even to a client that has closed its sending side, as netcat does.
 constexpr Duration kPromptReplyTime = std::chrono::seconds(1);
 constexpr Duration kGiveBackBudget = std::chrono::seconds(60);
 
@@ -43,7 +44,8 @@ bool Needs(const SequencedReply& reply, JobResult::Need need) { return reply.sta
 
 absl::Status ClientGoneError() { return absl::CancelledError("the client has stopped waiting"); }
 
-// Sends the job to where its key lies after a conversion or a split. False if it was flushed or dropped instead.
+// Redirects the job to its key's new place after a conversion or a split. Returns false if the bucket was flushed or
+// dropped instead.
 bool FollowKey(const ClusterState& state, Bucket* former, ClientRequest* envelope, CommandJob* job) {
   const Bucket* const bucket = state.FindBucket(envelope->bucket);
   if (bucket == nullptr || bucket->lasting_id() != former->lasting_id()) return false;
@@ -56,7 +58,8 @@ bool FollowKey(const ClusterState& state, Bucket* former, ClientRequest* envelop
   return true;
 }
 
-// `job` and `envelope` are those of the blocking command, and `reply` is what its client has missed.
+// Puts back the elements that a blocking command has taken. `job` and `envelope` belong to that command, and `reply` is
+// the reply that its client has missed.
 Task<void> GiveBackElements(DispatchCore* core, Bucket bucket, ClientRequest envelope, CommandJob job,
                             std::string reply) {
   job.commands = CommandsToGiveBack(job.commands.front(), reply);
@@ -89,6 +92,7 @@ BlockingRun::BlockingRun(DispatchCall& call, const Bucket& bucket, RoutedJob rou
       bucket_(bucket),
       routed_(std::move(routed)),
       wait_(wait == nullptr ? std::make_shared<ClientWait>() : std::move(wait)) {
+  HENGE_CHECK(routed_.job.commands.size() == 1);
   if (core_.wait_sender == 0) core_.wait_sender = core_.env.random.Next64();
   routed_.job.wait = JobWait{.sender = core_.wait_sender, .number = ++core_.last_wait};
   core_.waits.emplace(core_.last_wait, wait_);
@@ -97,7 +101,7 @@ BlockingRun::BlockingRun(DispatchCall& call, const Bucket& bucket, RoutedJob rou
     if (listening_.has_value()) {
       std::exchange(listening_, std::nullopt)->Set(std::nullopt);
     } else {
-      SendAside(WaitStep::kLeave);  // ends a claim that has come ahead of its turn
+      SendAside(WaitStep::kLeave);  // Ends a claim that has arrived ahead of its turn.
     }
   });
 }
@@ -188,7 +192,7 @@ Task<JobResult> BlockingRun::Try(WaitStep step) {
   call_.RenewDeadline();
   ClientRequest envelope = Prepare(step);
   if (step == WaitStep::kFirst) call_.NameClient(&envelope);
-  CommandJob job = routed_.job;  // a leave may be prepared meanwhile
+  CommandJob job = routed_.job;  // A copy, because a leave may change `routed_.job` meanwhile.
   SequencedReply reply;
   do {
     NameJob(core_, &envelope);
@@ -199,7 +203,7 @@ Task<JobResult> BlockingRun::Try(WaitStep step) {
   } while (Needs(reply, JobResult::Need::kLongJob) && !std::exchange(job.is_long, true));
   if (Needs(reply, JobResult::Need::kSuccessor)) co_return co_await AwaitSuccessor();
   const bool may_have_written = routed_.writes && reply.outcome != MutationOutcome::kNotApplied;
-  // The reason for the stop decides the reply.
+  // If the wait was stopped, Run() replies with the reason for the stop rather than with this failure.
   const bool stopped = IsDisplaced() || (step != WaitStep::kFirst && wait_->reason() != ClientWait::Reason::kNone);
   if (stopped && !reply.status.ok() && !may_have_written) co_return NotCalledYet();
   co_return ResultOf(std::move(reply), may_have_written);

@@ -1,5 +1,5 @@
-// Runs one blocking command, as a series of jobs: it listens until the sequencer calls it, and then claims its turn
-// (docs/internals/design/0071-blocking-commands.md).
+// BlockingRun runs one blocking command as a series of jobs. It listens until the sequencer calls the command, and then
+// claims its turn (docs/internals/design/0071-blocking-commands.md).
 //
 // Lives in the request's coroutine, on the dispatcher's loop.
 #pragma once
@@ -13,44 +13,47 @@
 
 namespace henge {
 
-// A blocking command keeps this state when its bucket gives way to another, so that its client notices nothing.
+// The state that a blocking command keeps when another bucket replaces its bucket, so that its client notices nothing.
 struct BlockedState {
   MonotonicTime begun;
-  // From the first step that has found nothing:
+  // The fields below are set by the first step, if it finds nothing to return.
   std::optional<WaitResult> place = {};
-  std::string timed_out = {};  // the reply for a wait that ends without a change
+  std::string timed_out = {};  // The reply to send if the wait times out.
 };
 
 class BlockingRun {
  public:
-  // `routed` has one command, for the typed bucket `bucket`. `wait` may be null.
+  // `routed` must hold exactly one command, for the typed bucket `bucket`. `wait` may be null.
   BlockingRun(DispatchCall& call, const Bucket& bucket, RoutedJob routed, std::shared_ptr<ClientWait> wait);
   ~BlockingRun();
   BlockingRun(const BlockingRun&) = delete;
   BlockingRun& operator=(const BlockingRun&) = delete;
 
-  // The command's reply. Once. None if it has had no effect, and must go on from `state` in its database's new bucket.
+  // Returns the command's reply. Returns nullopt if the command has had no effect, and must continue from `state` in
+  // its database's new bucket. Call it only once.
   Task<std::optional<std::string>> Run(BlockedState* state);
 
  private:
   using Answer = Completion<std::optional<SequencedReply>>;
 
-  // Each result has `wait`, or else the command's reply.
+  // Try() and Listen() run one step. The result has `wait` if the command must keep waiting, or else its reply.
   Task<JobResult> Try(WaitStep step);
   Task<JobResult> Listen(MonotonicTime until);
-  // Has no reply unless it has failed.
+  // Waits until the bucket's pause has ended. The result has a reply only if that wait fails.
   Task<JobResult> AwaitSuccessor();
   JobResult ResultOf(SequencedReply reply, bool may_have_written);
-  // Passes the command's reply on, or gives back what it has taken. `at_once`: it has not kept its client waiting.
+  // Returns the command's reply, or gives back the elements that it has taken if the client has gone. `at_once` is true
+  // if the command has not kept its client waiting.
   Task<std::string> Deliver(std::string reply, bool at_once);
 
   // Sets the step of the job, and returns its envelope.
   ClientRequest Prepare(WaitStep step);
-  // For a step that writes nothing, so that nobody has to await its end.
+  // Sends `step` in the background. The step must write nothing, since nobody has to await its end.
   Answer SendAside(WaitStep step);
-  // None while the command may go on waiting.
+  // Returns the reply that ends the wait, or nullopt while the command may keep waiting.
   std::optional<std::string> ReplyIfStopped(const std::string& timed_out);
-  // Another bucket has taken the number of the database, as in a restore.
+  // Returns true if the key has moved: its tablet has split, or another bucket has taken the database's number, as in a
+  // restore.
   bool IsDisplaced() const;
 
   DispatchCall& call_;

@@ -1,4 +1,5 @@
-// How the dispatcher of a shard reaches the other shards, the control loop and the cluster.
+// CommandCluster is the interface through which a shard's dispatcher reaches the other shards, the control loop and the
+// cluster.
 //
 // Implemented by the node. All calls and their callbacks run on the dispatcher's loop.
 #pragma once
@@ -29,22 +30,22 @@ class CommandCluster {
  public:
   virtual ~CommandCluster() = default;
 
-  // As Coordinator::HandleJob, at the shard of the call's key. Its request has been in this node since `entered_at`.
+  // Runs Coordinator::HandleJob at the shard of the call's key. `entered_at` is when the request reached this node.
   virtual void SendJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done) = 0;
   virtual void Scan(ScanQuery query, ScanCoordinator::Done done) = 0;
   virtual void CountKeys(BucketId bucket, KeyCensus::Done done) = 0;
   virtual void AskCaches(CacheQuestion question, CacheCensus::Done done) = 0;
-  // After OK the dispatcher's ring has the database, whoever has made it.
+  // Creates database `number` unless it exists. After OK the dispatcher's ring has the database.
   virtual void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) = 0;
-  // The same for the bucket of the functions.
+  // Creates the bucket of the Redis functions unless it exists. After OK the dispatcher's ring has the bucket.
   virtual void CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)> done) = 0;
-  // As SwapDriver::Flush. After true the dispatcher's ring has the successor.
+  // Runs SwapDriver::Flush. If the result is true, the dispatcher's ring has the bucket's successor.
   virtual void SwapForEmpty(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) = 0;
-  // As SwapDriver::Exchange. After OK the dispatcher's ring has the new numbers.
+  // Runs SwapDriver::Exchange. After OK the dispatcher's ring has the new numbers.
   virtual void ExchangeNumbers(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
 
-// What all requests of one dispatcher share. It outlives them.
+// The state that all requests of one dispatcher share. It outlives the requests.
 struct DispatchCore {
   const CoordinatorOptions options;
   const ShardEnvironment env;
@@ -52,14 +53,15 @@ struct DispatchCore {
   RingPtr ring;
   bool draining = false;
   HotKeys hot_keys = {};
-  std::vector<std::string_view> keys = {};                // of some commands, within one step; kept for its memory
-  std::shared_ptr<const FunctionCatalog> functions = {};  // as last read; may be null
+  // Scratch space for the keys of commands. Its contents are valid only until the next suspension.
+  std::vector<std::string_view> keys = {};
+  std::shared_ptr<const FunctionCatalog> functions = {};  // The functions as last read. May be null.
   MonotonicTime functions_read_at = {};
-  // Of the blocking commands, as in JobWait:
+  // Identify blocking commands in JobWait: this dispatcher's random id, and the number of its latest wait.
   uint64_t wait_sender = 0;
   uint64_t last_wait = 0;
-  std::map<uint64_t, std::shared_ptr<ClientWait>> waits = {};  // by their numbers
-  TaskScope jobs = {};                                         // that run beside each other, or beside a wait
+  std::map<uint64_t, std::shared_ptr<ClientWait>> waits = {};  // The waits in progress, by number.
+  TaskScope jobs = {};  // Runs the jobs that are concurrent with each other or with a wait.
 };
 
 }  // namespace henge

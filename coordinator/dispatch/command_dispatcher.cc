@@ -17,7 +17,8 @@
 namespace henge {
 namespace {
 
-// The sequencer knows an earlier attempt by the op id and the key.
+// Returns the envelope for an operation's job. It keeps the op id and the key, by which the sequencer recognizes an
+// earlier attempt.
 ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bucket, const RecordKey& route) {
   const bool mutates = IsMutation(request.op);
   return {.op = mutates ? ClientOp::kCommand : ClientOp::kQuery,
@@ -112,7 +113,7 @@ ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Statu
   return reply;
 }
 
-// Only the key's former partition could tell what has become of that attempt.
+// Only the key's former partition could tell the outcome of an attempt from before the conversion.
 bool CommandDispatcher::MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const {
   const auto converted = converted_at_.find(bucket.lasting_id());
   return converted != converted_at_.end() && MayHaveRunBy(request, converted->second);
@@ -183,7 +184,7 @@ Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientReq
   }
   place.now_ms = wall_ms();
   if (answer.status.ok()) {
-    answer.retry_after_ms = 0;  // to an SDK it would mean an overload
+    answer.retry_after_ms = 0;  // An SDK would take a delay for a sign of overload.
     AnswerOperation(request, place, replies, &answer);
   } else if (request.retry && IsMutation(request.op)) {
     NoteEarlierAttempt(&answer);

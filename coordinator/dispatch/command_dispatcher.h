@@ -1,7 +1,7 @@
-// Serves the Redis commands of clients: it finds their bucket, divides them into jobs for the sequencers, and puts the
-// replies together. Operations on single keys of typed buckets become jobs here, too.
+// CommandDispatcher serves the Redis commands of clients. It finds their bucket, divides them into jobs for the
+// sequencers, and assembles the replies. It also turns SDK operations on single keys of typed buckets into jobs.
 //
-// One for each shard, on its loop; owned by the node. It serves the keys of all shards.
+// The node owns one dispatcher for each shard, which runs on that shard's loop. Each serves the keys of all shards.
 #pragma once
 
 #include <map>
@@ -18,47 +18,52 @@ namespace henge {
 class ReadBatcher;
 struct ArrivedRequest;
 
-// The partition that the first command of `request` probably uses.
+// Returns the partition that the first command of `request` probably uses.
 PartitionId FirstPartitionOf(const CommandRequest& request, const ClusterState& state);
 
 class CommandDispatcher {
  public:
-  // `cluster` outlives it.
+  // `cluster` must outlive the dispatcher.
   CommandDispatcher(CoordinatorOptions options, ShardEnvironment environment, CommandCluster& cluster, RingPtr ring);
   ~CommandDispatcher();
 
-  // `reply` runs once, perhaps within the call. `waited`: as for Coordinator::Handle.
+  // Handle() runs `reply` exactly once, perhaps before it returns. `waited` is how long the request has been in this
+  // node.
   using ReplyFn = absl::AnyInvocable<void(CommandReply)>;
   void Handle(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited, ReplyFn reply);
 
-  // Whether the bucket of `request` is typed.
+  // Returns true if the bucket of `request` is typed.
   bool Takes(const ClientRequest& request) const;
-  // Only for a request that it takes, and that the door has admitted.
+  // Serves an SDK operation. Takes(request) must be true, and the Door must have admitted the request.
   void HandleOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
 
-  // It notes the keys of commands. The shard adds those of other requests.
+  // Returns the shard's hot keys. The dispatcher records the keys of commands, and the shard those of other requests.
   HotKeys& hot_keys() { return core_.hot_keys; }
 
   void UpdateRing(RingPtr ring);
-  // Refuses new requests. `idle` runs when the last one has been answered; until then `cluster` must go on serving.
+  // Refuses new requests, and runs `idle` once the last request has been answered. `cluster` must keep serving until
+  // then.
   void Drain(Closure idle);
 
  private:
   Task<void> Serve(ArrivedRequest arrived);
   Task<void> ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
-  // None if it has to be tried again, since its bucket was paused.
+  // Makes one attempt at an operation. Returns nullopt if its bucket was paused and the caller should try again.
   Task<std::optional<ClientReply>> TryOperation(const ClientRequest* asked, MonotonicTime deadline, Duration waited);
   bool MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const;
-  // Where the operation goes: to its key's partition, and first to the former ones at which it may have run (T60).
+  // Returns the routes to try, in order: the former partitions in which an earlier attempt may have run, and then the
+  // key's current partition (T60).
   std::vector<RecordKey> RoutesOf(const ClientRequest& request, const Bucket& bucket) const;
-  // Whether it is a write of which an earlier attempt may have run by then.
+  // Returns true if `request` is the retry of a write whose earlier attempt may have run at or before `time`.
   bool MayHaveRunBy(const ClientRequest& request, MonotonicTime time) const;
   ClientReply Refused(const ClientRequest& request, absl::Status why) const;
 
   DispatchCore core_;
   bool any_typed_ = false;
-  std::map<BucketId, MonotonicTime> converted_at_;  // at the latest; by the lasting ids
-  std::map<PartitionId, MonotonicTime> split_at_;   // likewise, of the last tablet that has left each partition
+  // When this dispatcher learned of each bucket's last conversion, by lasting id. The conversion happened no later.
+  std::map<BucketId, MonotonicTime> converted_at_;
+  // When this dispatcher learned of the last split that took a tablet out of each partition.
+  std::map<PartitionId, MonotonicTime> split_at_;
   const std::unique_ptr<ReadBatcher> reads_;
   TaskScope requests_;
 };

@@ -1,7 +1,7 @@
-// The rights of a CommandRequest's client. Its buckets are known only as its commands run, so the door can't decide
-// beforehand.
+// CommandRights holds the access rights of a CommandRequest's client. The request's buckets become known only as its
+// commands run, so the Door can't check the rights in advance.
 //
-// Made by the door, and owned by the request; any thread.
+// The Door creates it, and the request owns it; any thread.
 #pragma once
 
 #include <string_view>
@@ -16,7 +16,8 @@ class CommandRights {
   virtual ~CommandRights() = default;
 
   virtual Role RoleIn(std::string_view bucket) const = 0;
-  // The audit log hears of each denial, and of each use of Role::kAdmin.
+  // Returns OK if the client has the role that `need` names. The audit log records each denial, and each use of
+  // Role::kAdmin.
   virtual absl::Status Check(const Need& need) const = 0;
 };
 

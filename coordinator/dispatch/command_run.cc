@@ -10,6 +10,7 @@
 #include "coordinator/dispatch/database_commands.h"
 #include "coordinator/dispatch/function_commands.h"
 #include "coordinator/dispatch/job_waves.h"
+#include "core/base/check.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/shared_buckets.h"
@@ -55,7 +56,7 @@ Task<CommandReply> CommandRun::Run() {
   }
   if (commands.empty()) commands.emplace_back();
   while (next() < commands.size() && reply_bytes_ < kRequestReplyBytesMax && !wait_failed_) {
-    // A wait must not hold back the replies before it.
+    // A blocking command starts a new request, so that its wait doesn't hold back the replies before it.
     if (next() > 0 && Blocks(commands[next()])) break;
     FindBucket();
     const RoutedList plain = PlainCommands();
@@ -127,14 +128,15 @@ std::optional<std::string> CommandRun::Refusal(const CommandSpec* spec, const Co
 CommandRun::RoutedList CommandRun::PlainCommands() {
   RoutedList plain;
   if (bucket_ == nullptr || bucket_->linearizable()) return plain;
-  // A command for administrators goes to the audit log.
+  // The role is capped so that commands for administrators run alone, where the audit log records them.
   const Role role = std::min(call_.rights().RoleIn(bucket_->name), Role::kWrite);
   plain.reserve(std::min(request_.commands.size() - next(), kWaveCommandsMax));
   std::vector<std::string_view>& keys = call_.core().keys;
   keys.clear();
   size_t bytes = 0;
   bool one_route = true;
-  // A wave holds all its replies at once. A wave of reads can stop early, so it may be longer if it has few jobs.
+  // A wave keeps all its replies in memory at once, which limits its length. A wave of reads can stop early, so it may
+  // be longer if it has few jobs.
   bool may_stop_early = bucket_->tablets.size() <= kWaveCommandsMax;
   size_t long_replies = 0;
   for (size_t i = next(); i < request_.commands.size(); ++i) {
@@ -161,6 +163,7 @@ CommandRun::RoutedList CommandRun::PlainCommands() {
 }
 
 Task<void> CommandRun::RunInOneJob(std::span<const Routed> commands) {
+  HENGE_CHECK(bucket_ != nullptr && !commands.empty());
   RoutedJob routed{std::string(commands.front().route), call_.JobIn(*bucket_)};
   routed.job.commands.reserve(commands.size());
   for (size_t i = 0; i < commands.size(); ++i) routed.Add(*commands[i].spec, std::move(request_.commands[next() + i]));
@@ -206,7 +209,7 @@ Task<void> CommandRun::RunBlocking(Routed command) {
   BlockingRun run(call_, *bucket_, std::move(routed), request_.wait);
   if (!blocked_.has_value()) blocked_.emplace().begun = call_.core().env.clock.Now();
   std::optional<std::string> reply = co_await run.Run(&*blocked_);
-  if (!reply.has_value()) co_return;  // it is still the next command
+  if (!reply.has_value()) co_return;  // The command stays next, and Run() retries it.
   Answer(*std::move(reply));
   wait_failed_ = !call_.reply().status.ok();
 }
@@ -217,9 +220,10 @@ Task<void> CommandRun::AwaitResumption(const Bucket* paused) {
   if (!resumed.ok()) Answer(call_.Fail(resumed));
 }
 
-// Such a command reads the stores, so no sequencer tells it of a swap or a split. It only reads or deletes, and can run
-// again.
+// Runs a command on all keys of a database. Such a command reads the stores directly, so no sequencer tells it of a
+// swap or a split. It only reads or deletes, so it can run again if one of these has made it fail.
 Task<void> CommandRun::RunOnDatabase(DatabaseCommand command) {
+  HENGE_CHECK(bucket_ != nullptr);
   const Bucket* paused = IsPaused(ring_->state(), bucket_->id) ? bucket_ : nullptr;
   if (const Bucket* const splitting = FindSplittingBucket(ring_->state()); splitting != nullptr && paused == nullptr) {
     const bool meets_others = SpecOfWords(request_.commands[next()])->name == "flushall";
@@ -250,7 +254,7 @@ Task<void> CommandRun::RunAlone() {
   if (std::optional<std::string> refusal = Refusal(spec, words); refusal.has_value())
     co_return Answer(*std::move(refusal));
   if (bucket_ == nullptr) {
-    // The command is checked again: the database may turn out to have another name, and so other roles.
+    // Run() checks the command again afterwards: the database may turn out to have another name, and so other roles.
     const absl::Status opened = co_await OpenBucket();
     if (!opened.ok()) Answer(call_.Fail(opened));
     co_return;
@@ -275,7 +279,8 @@ Task<void> CommandRun::RunAlone() {
     const Routed only{spec, *route};
     co_await RunInOneJob(std::span(&only, 1));
   } else if (IsPaused(ring_->state(), bucket_->id)) {
-    // The parts of a command stay in the bucket where it begins, which may have lost its number by now (T63).
+    // The parts of a command stay in the bucket in which it starts. A paused bucket may be losing its database number,
+    // so the command waits (T63).
     co_await AwaitResumption(bucket_);
   } else if (spec->Has(CommandSpec::kSplits)) {
     Answer(co_await RunInParts(&call_, bucket_, spec, std::move(words)));
@@ -284,7 +289,7 @@ Task<void> CommandRun::RunAlone() {
   }
 }
 
-// The sequencer checks the roles in the databases that the transaction selects.
+// Runs the request as one transaction. The sequencer checks the roles for any other database that it selects.
 Task<void> CommandRun::RunTransaction() {
   if (std::optional<std::string> denial = Denial("exec", Role::kRead); denial.has_value())
     co_return Answer(*std::move(denial));

@@ -1,6 +1,7 @@
-// Runs the commands of one request, in their order within each partition (T38).
+// CommandRun runs the commands of one request. Commands for the same partition run in the client's order (T38).
 //
-// Lives in the request's coroutine, on the dispatcher's loop. The commands that have a reply are always the first ones.
+// Lives in the request's coroutine, on the dispatcher's loop. The commands that have a reply always form a prefix of
+// the request.
 #pragma once
 
 #include <cstddef>
@@ -18,19 +19,19 @@
 
 namespace henge {
 
-// A request begins no further command once its replies are this large.
+// A request starts no further command once its replies have reached this size.
 inline constexpr size_t kRequestReplyBytesMax = size_t{1} << 20;
-// A job takes no further command beyond this size.
+// Maximum total size of the commands that share a job.
 inline constexpr size_t kSharedJobBytesMax = size_t{1} << 20;
 
-// The bucket that `request` names; null if `state` has none.
+// Returns the bucket that `request` names, or null if `state` has no such bucket.
 const Bucket* BucketOfRequest(const CommandRequest& request, const ClusterState& state);
 
 class CommandRun {
  public:
   CommandRun(DispatchCore& core, const CommandRights& rights, CommandRequest request, Duration waited);
 
-  // Once.
+  // Runs the commands, and returns their replies. Call it only once.
   Task<CommandReply> Run();
 
  private:
@@ -45,16 +46,18 @@ class CommandRun {
   void Answer(std::string reply);
   void AnswerAll(std::vector<std::string> replies);
   void FindBucket();
-  // Why there is no bucket for commands, unless it is a database that can be created.
+  // Creates the request's database if it doesn't exist. Returns an error if the request has no bucket that serves
+  // commands.
   Task<absl::Status> OpenBucket();
   size_t JobBytesMax() const;
-  // The error reply to a command that can't run, or to a client without the role.
+  // Refusal() returns the error reply for a command that can't run, and Denial() for a client that lacks `role`. Both
+  // return nullopt if the command may run.
   std::optional<std::string> Refusal(const CommandSpec* spec, const CommandWords& words);
   std::optional<std::string> Denial(std::string_view command, Role role);
-  // The commands from the next one on that need no more than a job.
+  // Returns the consecutive commands, from the next one on, that an ordinary job can run without further preparation.
   RoutedList PlainCommands();
 
-  // These may end without a reply, if the bucket has to be looked up again.
+  // The functions below may finish without adding a reply. Run() then looks the bucket up again, and retries.
   Task<void> AwaitResumption(const Bucket* paused);
   Task<void> RunTransaction();
   Task<void> RunOnDatabase(DatabaseCommand command);
@@ -62,18 +65,19 @@ class CommandRun {
   Task<void> RunBlocking(Routed command);
   Task<void> RunInOneJob(std::span<const Routed> commands);
   Task<void> RunInWave(std::span<const Routed> commands);
-  // A read is the only command that may run again.
+  // Returns true if `command` only reads. No other command may run twice.
   static bool OnlyReads(const Routed& command) {
     return command.spec->role < Role::kWrite && command.spec->keys.counted_at == 0;
   }
 
   DispatchCall call_;
   CommandRequest request_;
-  std::optional<BlockedState> blocked_;  // only the first command of a request may block
+  // The state of a blocking command. Only the first command of a request may block.
+  std::optional<BlockedState> blocked_;
   RingPtr ring_;
-  const Bucket* bucket_ = nullptr;  // in ring_; null unless it serves commands
+  const Bucket* bucket_ = nullptr;  // Points into `ring_`. Null if the bucket doesn't exist or doesn't serve commands.
   size_t reply_bytes_ = 0;
-  bool wait_failed_ = false;  // the commands behind it must not run
+  bool wait_failed_ = false;  // True if a blocking command has failed. The commands after it must not run.
 };
 
 }  // namespace henge

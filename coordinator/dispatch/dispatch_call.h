@@ -1,4 +1,5 @@
-// What the commands of one request share: the client's rights, the deadline, and the account of failures.
+// DispatchCall holds what the commands of one request share: the client's rights, the deadline, and the record of
+// failures.
 //
 // Lives in the request's coroutine, on the dispatcher's loop.
 #pragma once
@@ -19,65 +20,68 @@
 
 namespace henge {
 
-// Of a reply that the dispatcher puts together: that of KEYS, SCAN, or an MGET of several partitions.
+// Maximum size of a reply that the dispatcher assembles itself: for KEYS, SCAN, or an MGET over several partitions.
 inline constexpr size_t kJoinedReplyBytesMax = size_t{64} << 20;
-// Between two looks at a client that waits through an outage.
+// How often a request that waits through an outage checks whether its client is still there.
 inline constexpr Duration kOutagePollInterval = std::chrono::milliseconds(50);
-// Begins the Redis port's error for a command that a passing condition has kept from running.
+// The prefix of the Redis port's error for a command that a transient condition has kept from running.
 inline constexpr char kTryAgainError[] = "TRYAGAIN the command had no effect: ";
 
 class DispatchCall {
  public:
-  // `waited`: how long the request has been in this node.
+  // `waited` is how long the request has been in this node.
   DispatchCall(DispatchCore& core, const CommandRights& rights, const CommandRequest& request, Duration waited);
 
   DispatchCore& core() const { return core_; }
   const CommandRights& rights() const { return rights_; }
   RespVersion protocol() const { return protocol_; }
-  // As in CommandRequest; null for all slots.
+  // Returns the slots that the request covers (CommandRequest::slots), or null for all slots.
   const SlotShare* slots() const { return slots_.get(); }
   CommandReply& reply() { return reply_; }
 
   MonotonicTime deadline() const { return deadline_; }
-  // A client without a budget has the default one for each step, so that a long pipeline or FLUSHDB can end.
+  // Records that a step has succeeded. A client without its own budget gets the default budget anew for each step, so
+  // that a long pipeline or FLUSHDB can finish.
   void NoteProgress(bool exclusive);
-  // The end of the client's whole budget, however long that is.
+  // Returns the time at which the client's whole budget ends, however long the budget is.
   MonotonicTime ends_at() const { return ends_at_; }
-  // For a command that may wait: from now on each step has the default budget, within the client's.
+  // Gives this step and each later one the default budget, but no time beyond ends_at(). Commands that block use it.
   void RenewDeadline();
   // Gives the present step the time of a long job, unless the client has a budget of its own.
   void AllowLongJob();
-  // Only the first job has waited in a queue.
+  // Returns the request's time in queues on the first call, and 0 afterwards: only the first job has waited.
   Duration TakeWaited() { return std::exchange(waited_, Duration{0}); }
 
   bool for_redis_port() const;
-  // Whether the present step may go on waiting for the end of an outage, and whether its client still does.
+  // MayWait() returns whether the present step may keep waiting for the end of an outage. ClientWaits() returns whether
+  // the client is still waiting.
   bool MayWait() const;
   bool ClientWaits() const;
-  // Whether the present step was held up, and its client has left (T51).
+  // Returns true if the present step was delayed and its client has left meanwhile. The step must then not write (T51).
   bool IsAbandoned() const { return client_ != nullptr && client_->HasLeft(core_.env.clock.Now() - ready_at_); }
-  // Lets the sequencer ask the same before a write begins.
+  // Attaches the client to `envelope`, so that the sequencer can check whether it has left before a write begins.
   void NameClient(ClientRequest* envelope) const {
     if (IsMutation(envelope->op)) envelope->client = client_;
     envelope->ready_at = ready_at_;
   }
-  // For a step that has failed without an effect. True, after a pause and with a new deadline, if it should be
-  // repeated.
+  // Decides whether to retry a step that has failed with `why` and had no effect. If so, pauses, sets a new deadline
+  // and returns true.
   Task<bool> PauseToRepeat(absl::Status why);
 
-  // For a job whose sequencer needs a successor. Ends once none of its buckets is paused here, but not at once.
+  // Waits until none of the buckets of `job` is paused on this node, and for at least one poll interval. Call it when
+  // the sequencer has answered Need::kSuccessor.
   Task<absl::Status> AwaitSuccessor(const CommandJob* job);
 
-  // Notes the failure, and returns it as an error reply. In doubt, its code is never one after which Redis clients
-  // repeat a command by themselves (T40).
+  // Records the failure, and returns it as an error reply. If `in_doubt`, the reply never has a code that makes Redis
+  // clients retry the command by themselves (T40).
   std::string Fail(const absl::Status& why, bool in_doubt = false);
-  // The reply to a write in several steps, of which one has ended with the reply `error`.
+  // Returns the error reply for a write of several steps, one of which has failed with the reply `error`.
   std::string FailInPart(std::string_view error);
 
-  // A job without commands, in which `bucket` is selected.
+  // Returns a job without commands, in which `bucket` is selected.
   CommandJob JobIn(const Bucket& bucket) const;
   JobDatabase DatabaseOf(const Bucket& bucket) const;
-  // Creates the database if nobody has. After OK, core().ring has it.
+  // Creates database `number` unless it exists. After OK, core().ring has the database.
   Task<absl::Status> OpenDatabase(int number);
 
  private:
@@ -86,26 +90,27 @@ class DispatchCall {
   const RespVersion protocol_;
   const bool no_touch_;
   const WatchUse watch_use_;
-  bool one_deadline_;  // for all steps
+  bool one_deadline_;  // True if all steps share one deadline.
   const MonotonicTime ends_at_;
   Duration waited_;
   MonotonicTime deadline_;
-  const std::shared_ptr<ClientWait> wait_;  // may be null
+  const std::shared_ptr<ClientWait> wait_;  // May be null.
   const std::shared_ptr<const SlotShare> slots_;
   MonotonicTime step_began_;
-  const std::shared_ptr<const ClientPresence> client_;  // may be null
-  MonotonicTime ready_at_ = step_began_ - waited_;      // the last progress while its client was there
+  const std::shared_ptr<const ClientPresence> client_;  // May be null.
+  MonotonicTime ready_at_ = step_began_ - waited_;      // When the request last made progress with its client present.
   CommandReply reply_;
 };
 
-// The deadline of a request with `budget`, 0 for the default, that has been in this node for `waited`.
+// Returns the deadline of a request that has been in this node for `waited`. A `budget` of 0 selects the default.
 MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duration waited);
 absl::Status DrainingError();
-// A command on all keys runs again after this error.
+// Returns the error for a tablet that has split under a command on all keys. Such a command then runs again.
 absl::Status TabletSplitError();
-// As DispatchCall::AwaitSuccessor, while `may_wait` returns true.
+// Waits until none of the buckets of `job` is paused on this node. Fails once `may_wait` returns false or the node
+// drains.
 Task<absl::Status> AwaitEndOfPause(DispatchCore* core, const CommandJob* job, std::function<bool()> may_wait);
-// The error reply beyond kJoinedReplyBytesMax.
+// Returns the error reply for a result larger than kJoinedReplyBytesMax.
 std::string ReplyTooLarge(const char* advice);
 
 }  // namespace henge

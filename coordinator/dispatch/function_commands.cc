@@ -19,11 +19,11 @@
 namespace henge {
 namespace {
 
-// The message of an error is the reply's text.
+// Edits the libraries in place. If it fails, the message of its status is the text of the error reply.
 using LibrariesChange = std::function<absl::Status(Libraries*)>;
 using NewLibraries = std::vector<std::shared_ptr<const StoredLibrary>>;
 
-// Of a change that others have come ahead of.
+// Maximum number of attempts at a change that keeps losing to concurrent changes.
 constexpr int kFunctionChangeTries = 32;
 
 std::string ReplyOfRefusal(const absl::Status& why) { return ErrorReply(std::string(why.message())); }
@@ -57,7 +57,8 @@ Task<absl::StatusOr<NewLibraries>> ReadNewLibraries(DispatchCall* call, std::vec
   co_return libraries;
 }
 
-// A client of Redis Cluster sends each change to all nodes, so at the cluster port it may find its own change made.
+// Returns true at the cluster port. A client of Redis Cluster sends each change to all nodes, so it may find its own
+// change already made.
 bool MayRepeat(const DispatchCall& call) { return call.slots() != nullptr; }
 
 absl::Status AddNewLibraries(const NewLibraries& added, bool replaces, bool may_repeat, Libraries* libraries) {

@@ -1,6 +1,6 @@
-// FUNCTION with its subcommands, and the part of FCALL that finds the function.
+// Implements FUNCTION with its subcommands, and the part of FCALL that looks up the function.
 //
-// On the dispatcher's loop. All pointers and spans must last until the task has ended.
+// Runs on the dispatcher's loop. All pointers and spans must stay valid until the task has ended.
 #pragma once
 
 #include <cstddef>
@@ -13,12 +13,13 @@
 
 namespace henge {
 
-// Returns the reply.
+// Runs a FUNCTION command, and returns its reply.
 Task<std::string> RunFunctionCommand(DispatchCall* call, const CommandWords* words);
 
-// Whether no sequencer can run the command as it is. The words have been checked.
+// Returns true if the command needs the stored libraries, so that no sequencer can run it as it is. `words` must have
+// passed CheckWords.
 bool LacksLibrary(const CommandSpec& spec, const CommandWords& words);
-// Gives each FCALL among `commands` the text of its library, up to a FUNCTION, or until that has added over
+// Adds the text of its library to each FCALL in `commands`. Stops at a FUNCTION command, or once it has added more than
 // `bytes_max`. Returns an error reply if the libraries can't be read.
 Task<std::optional<std::string>> AddLibraries(DispatchCall* call, std::span<CommandWords> commands, size_t bytes_max);
 

@@ -15,8 +15,8 @@ namespace {
 
 absl::Status AsReply(const std::string& reply) { return absl::AbortedError(reply); }
 
-// One transaction, whatever the client's role in the bucket is. Returns the elements of its reply, or none if a watched
-// key has changed.
+// Runs `commands` as one transaction in the bucket of the functions, whatever role the client has there. Returns the
+// elements of the reply, or no elements if a watched key has changed.
 Task<absl::StatusOr<std::vector<RespValue>>> RunOnFunctions(DispatchCall* call, std::vector<CommandWords> commands,
                                                             std::vector<KeyVersion> watched) {
   for (;;) {
@@ -47,7 +47,8 @@ Task<absl::StatusOr<std::vector<RespValue>>> RunOnFunctions(DispatchCall* call, 
   }
 }
 
-// Whoever may write the bucket can put anything there. What is no library is left out.
+// Builds the libraries from the stored hash. Fields that hold no valid library are skipped, since any client that may
+// write the bucket can store anything there.
 Task<absl::StatusOr<Libraries>> LibrariesOf(DispatchCore* core, std::vector<RespValue> fields) {
   const FunctionCatalogPtr former = core->functions;
   Libraries libraries;
@@ -59,11 +60,11 @@ Task<absl::StatusOr<Libraries>> LibrariesOf(DispatchCore* core, std::vector<Resp
       libraries[name] = former->libraries.at(name);
       continue;
     }
-    // On a busy machine a sound library may run out of time once.
+    // On a busy machine even a valid library may time out once, so it gets a second attempt.
     absl::StatusOr<FunctionLibrary> read = co_await reader.Read(text);
     if (absl::IsDeadlineExceeded(read.status())) read = co_await reader.Read(text);
     if (absl::IsResourceExhausted(read.status())) {
-      // The next command goes on from here.
+      // The libraries read so far are cached, so that the next command continues from here.
       core->functions = std::make_shared<const FunctionCatalog>(FunctionCatalog{BucketId(), 0, std::move(libraries)});
       co_return AsReply(ErrorReply("TRYAGAIN this node has not read all libraries of functions yet"));
     }

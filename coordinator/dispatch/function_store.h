@@ -1,6 +1,8 @@
-// The libraries of Redis functions. They lie in a bucket of their own, so they are as durable as keys, and in backups.
+// Reads and writes the libraries of Redis functions. They are stored in a bucket of their own, so they are as durable
+// as keys, and backups include them.
 //
-// On the dispatcher's loop, which keeps what it has read for a moment. All pointers must last until the task has ended.
+// Runs on the dispatcher's loop, and caches what it has read for kFunctionsKeptFor. All pointers must stay valid until
+// the task has ended.
 #pragma once
 
 #include <chrono>
@@ -18,7 +20,8 @@
 
 namespace henge {
 
-// A dispatcher calls functions for so long after it has read them. So a change waits as long before its reply.
+// How long a dispatcher uses the functions that it has read. A change waits this long before it replies, so that later
+// calls see it on every node.
 inline constexpr Duration kFunctionsKeptFor = std::chrono::milliseconds(100);
 inline constexpr size_t kLibrariesBytesMax = size_t{8} << 20;
 
@@ -26,18 +29,20 @@ struct StoredLibrary {
   std::string text;
   FunctionLibrary library;
 };
-using Libraries = std::map<std::string, std::shared_ptr<const StoredLibrary>>;  // by name
+using Libraries = std::map<std::string, std::shared_ptr<const StoredLibrary>>;  // Keyed by the library's name.
 
-// Runs the bodies of the libraries that one command reads, within one budget. The loop serves others between them.
+// Runs the bodies of the libraries that one command reads, within one budget of time and memory. It lets the loop serve
+// other requests between libraries.
 class LibraryReader {
  public:
   static constexpr Duration kTimeMax = std::chrono::seconds(2);
-  // Of the names and descriptions that they register.
+  // Maximum total size of the names and descriptions that the libraries register.
   static constexpr size_t kRegisteredBytesMax = size_t{32} << 20;
 
   explicit LibraryReader(const ShardEnvironment& env) : env_(env), engine_([&env] { return env.clock.Now(); }) {}
 
-  // The message of an error is the reply's text. RESOURCE_EXHAUSTED: the budget is used up.
+  // Runs the library `text`, and returns the functions that it registers. An error's message is the text of the error
+  // reply. Returns RESOURCE_EXHAUSTED once the budget is used up.
   Task<absl::StatusOr<FunctionLibrary>> Read(std::string_view text);
 
  private:
@@ -48,20 +53,21 @@ class LibraryReader {
   size_t bytes_ = 0;
 };
 
-// Immutable.
+// An immutable snapshot of all libraries.
 struct FunctionCatalog {
   BucketId bucket;
-  int64_t version = 0;  // as for WATCH
+  int64_t version = 0;  // The version of the key that stores the libraries, as WATCH reports it.
   Libraries libraries = {};
 
-  // In any case of letters. Nulls if there is no such function.
+  // Looks up `function`, ignoring case. Returns two nulls if there is no such function.
   std::pair<const StoredLibrary*, const LibraryFunction*> Find(std::string_view function) const;
 };
 using FunctionCatalogPtr = std::shared_ptr<const FunctionCatalog>;
 
-// The message of an error is a whole reply, here and below. It may return what was read up to `age` ago.
+// Returns the libraries, perhaps from a read up to `age` ago. An error's message is a complete RESP reply.
 Task<absl::StatusOr<FunctionCatalogPtr>> ReadFunctions(DispatchCall* call, Duration age);
-// False if somebody else has changed them since `before` was read.
+// Replaces the libraries of `before` with `after`. Returns false if another client has changed them since `before` was
+// read. An error's message is a complete RESP reply.
 Task<absl::StatusOr<bool>> WriteFunctions(DispatchCall* call, const FunctionCatalog* before, const Libraries* after);
 
 }  // namespace henge

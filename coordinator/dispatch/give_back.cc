@@ -13,11 +13,13 @@
 namespace henge {
 namespace {
 
-// An item that has left the destination has found another taker.
+// Moves an item back to its source list. If the item has left the destination, another client has taken it, and the
+// script does nothing.
 constexpr char kMoveBackScript[] = R"(
 if redis.call('lrem', KEYS[2], ARGV[2], ARGV[3]) == 1 then redis.call(ARGV[1], KEYS[1], ARGV[3]) end)";
 
-// The arguments are the group and the ids. If the group has read on, they stay pending, for XAUTOCLAIM.
+// Makes a group's entries unread again. ARGV holds the group and the entries' ids. If the group has read further, the
+// entries stay pending, where XAUTOCLAIM finds them.
 constexpr char kUnreadScript[] = R"(
 for _, fields in ipairs(redis.call('xinfo', 'groups', KEYS[1])) do
   local group = {}
@@ -35,14 +37,16 @@ void AppendLeafTexts(const RespValue& value, std::vector<std::string>* texts) {
   for (const RespValue& element : value.elements) AppendLeafTexts(element, texts);
 }
 
-// `popped` is the key, and then the items in the order of their pops.
+// Returns the push that undoes a pop from a list. `popped` holds the key, and then the items in the order of their
+// pops.
 CommandWords PushBack(bool left, std::vector<std::string> popped) {
   std::reverse(popped.begin() + 1, popped.end());
   popped.insert(popped.begin(), left ? "lpush" : "rpush");
   return popped;
 }
 
-// `popped` is the key, and then each member with its score. One that was added again keeps its newer score.
+// Returns the ZADD that undoes a pop from a sorted set. `popped` holds the key, and then each member with its score. A
+// member that was added again meanwhile keeps its newer score.
 CommandWords AddBack(std::vector<std::string> popped) {
   CommandWords add = {"zadd", std::move(popped[0]), "nx"};
   for (size_t i = 1; i + 1 < popped.size(); i += 2) {
@@ -64,7 +68,7 @@ std::vector<CommandWords> UnreadEntries(const CommandWords& words, const RespVal
     group = words[at + 1];
     at += 2;
   }
-  // Another id reads entries that the consumer had before.
+  // An id other than ">" re-reads entries that the consumer already had, so there is nothing to undo.
   const auto ids = std::span(words).last((words.size() - at) / 2);
   if (std::ranges::count(ids, ">") != std::ssize(ids)) return {};
   std::vector<CommandWords> commands;

@@ -1,4 +1,5 @@
-// Undoes a blocking command whose reply has reached nobody (docs/internals/design/0071-blocking-commands.md). Pure.
+// Undoes a blocking command whose reply has not reached its client (docs/internals/design/0071-blocking-commands.md).
+// The function is pure.
 #pragma once
 
 #include <string_view>
@@ -8,8 +9,8 @@
 
 namespace henge {
 
-// The commands that put back what the blocking command `words` has taken, by its `reply` in either protocol. They use
-// only its keys. None if it has taken nothing.
+// Returns the commands that put back what the blocking command `words` has taken, according to its `reply` in RESP2 or
+// RESP3. They use only that command's keys. The result is empty if the command has taken nothing.
 std::vector<CommandWords> CommandsToGiveBack(const CommandWords& words, std::string_view reply);
 
 }  // namespace henge

@@ -12,8 +12,8 @@
 namespace henge {
 namespace {
 
-// A held job must begin so soon after the last look at its client, who may give up and send the command again. The time
-// doubles with each attempt, so that a slow sequencer gets enough.
+// A held job must begin within this time of the last check that its client is there, because the client may give up and
+// send the command again. The time doubles with each attempt, so that a slow sequencer gets enough.
 constexpr Duration kHeldJobBeginTime = std::chrono::milliseconds(300);
 
 bool IsOverloadReply(const ClientReply& reply) { return !reply.status.ok() && reply.retry_after_ms > 0; }
@@ -22,7 +22,8 @@ bool IsPassingReply(const ClientReply& reply) { return IsPassing(reply.status) |
 
 bool AddsEachTime(const CommandWords& words) { return FindKeyCommand(words[0])->Has(CommandSpec::kAddsEachTime); }
 
-// Many clients repeat a command after a timeout of their own. So one that would add twice tells its doubt at once
+// Returns true if a write with an unknown outcome may be held until the outcome is known. Many clients retry a command
+// after their own timeout. A command that would then add twice is not held, and reports its unknown outcome at once
 // (T40).
 bool MayAwaitOutcome(const CommandJob& job, const ClientReply& reply) {
   return WasNeverAlone(reply.status) && (job.transaction || std::ranges::none_of(job.commands, AddsEachTime));
@@ -41,7 +42,7 @@ Task<void> ProbePartition(DispatchCore* core, ClientRequest envelope, CommandJob
   }
 }
 
-// A probe has no effect, so it may outlast the client.
+// Pings the job's partition in the background. The probe has no effect, so it may outlast the client.
 Completion<PartitionService> BeginProbe(DispatchCore& core, const ClientRequest& envelope, const CommandJob& job) {
   Completion<PartitionService> served;
   ClientRequest query{.op = ClientOp::kQuery, .bucket = envelope.bucket, .key = envelope.key, .patient = true};
@@ -51,10 +52,10 @@ Completion<PartitionService> BeginProbe(DispatchCore& core, const ClientRequest&
   return served;
 }
 
-// False if the wait has to end before the job's partition answers.
+// Waits until the job's partition answers. Returns false if the wait has to end first.
 Task<bool> AwaitPartition(DispatchCall* call, const ClientRequest* envelope, const CommandJob* job) {
   DispatchCore& core = call->core();
-  // An element that was popped for a client who has gone must be found, so that it can be given back.
+  // A blocking command in doubt is awaited even without its client: an element that it has popped must be given back.
   const bool needs_client = !envelope->retry || !job->wait.has_value();
   const auto may_wait = [call, needs_client] { return call->MayWait() && (!needs_client || call->ClientWaits()); };
   while (may_wait()) {
@@ -64,7 +65,8 @@ Task<bool> AwaitPartition(DispatchCall* call, const ClientRequest* envelope, con
       if (!may_wait()) co_return false;
     } while (!probe.is_set());
     const PartitionService served = co_await probe;
-    // Only a majority can end a doubt. The client's next commands need not wait for that, unless it blocks anyway.
+    // Only a majority can tell an unknown outcome. The client's next commands shouldn't wait for a majority, unless
+    // this command blocks anyway.
     if (served == PartitionService::kAlone && envelope->retry && !job->wait.has_value()) co_return false;
     if (served != PartitionService::kNone) co_return true;
   }
@@ -81,7 +83,7 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
                              MonotonicTime first_sent, SequencedReply failure) {
   DispatchCore& core = call->core();
   SequencedReply reply = std::move(failure);
-  // The client of a cache has a better way than to wait.
+  // Jobs for a cache are never held: its client can fetch the data from the source instead of waiting.
   const Bucket* const bucket = core.ring->state().FindBucket(envelope.bucket);
   const bool holds = bucket != nullptr && !bucket->cache.has_value();
   Duration begin_time = TakesLong(*job) ? core.options.budget_max / 2 : kHeldJobBeginTime;
@@ -106,7 +108,7 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
     begin_time = std::min(2 * begin_time, budget);
   }
   if (envelope.retry && !reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
-  // An overload passes, unlike the full disk that has the same code.
+  // An overload is transient, unlike a full disk, which has the same code. UNAVAILABLE tells the two apart.
   if (IsOverloadReply(reply) && call->for_redis_port()) reply.status = absl::UnavailableError(reply.status.message());
   co_return reply;
 }

@@ -13,23 +13,23 @@
 namespace henge {
 namespace {
 
-// A first selection goes beyond the wanted segments until it has found or passed so many keys.
+// A listing continues past the wanted segments until it has this many matching keys, or has read kPassedKeysUsual keys.
 constexpr size_t kSelectedKeysUsual = 1000;
 constexpr size_t kPassedKeysUsual = 50'000;
-// A script that goes on gets so many times the segments that it had, so that it runs only a few times.
+// A script that scans past its listing gets this many times as many segments, so that it is rerun only a few times.
 constexpr uint32_t kSelectionGrowth = 8;
 constexpr size_t kSelectionPatternsMax = 64;
-// A larger listing takes so long to send and to sort that its job is long.
+// A listing with more keys takes so long to send and to sort that its job counts as a long job.
 constexpr size_t kShortListingKeysMax = 20'000;
 
 Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int number, CommandJob* job) {
   const std::string name = DatabaseName(call->core().ring->state(), number);
   absl::Status status = call->rights().Check({"select", Role::kRead, name});
-  // A database that the job could not reach anyway is not created for it.
+  // A database is created only if the job could reach it, which needs the same home partition.
   if (status.ok() && selected->tablets.home() == HomeOfBucket(name)) status = co_await call->OpenDatabase(number);
   if (!status.ok()) co_return status;
   const Bucket* other = FindDatabase(call->core().ring->state(), number);
-  // Both may have split since the job was made.
+  // Both buckets may have split since the job was made, so the current tablets are compared.
   if (const Bucket* const present = call->core().ring->state().FindBucket(selected->id)) selected = present;
   const bool in_reach =
       other != nullptr && other->typed && selected->typed && other->tablets.HasTabletsOf(selected->tablets);
@@ -37,7 +37,7 @@ Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int n
   co_return absl::OkStatus();
 }
 
-// What a job needs that has had a listing, and now wants `wanted`.
+// Returns the selection for a job that was given the listing `had`, and now asks for `wanted`. The result covers both.
 KeySelection Widened(const KeySelection& had, KeySelection wanted) {
   if (had.patterns.empty() || had.patterns.size() >= kSelectionPatternsMax) wanted.patterns.clear();
   for (const std::string& pattern : had.patterns) {
@@ -56,7 +56,7 @@ absl::Status ListingTooLarge(size_t keys_max, size_t bytes_max) {
                    " bytes of their names: run one page of SCAN in each script, or send the command alone"));
 }
 
-// Lists the keys of `database->listed`, and may extend its end.
+// Lists the keys that `database->listed` selects. It may extend the end of that range.
 Task<absl::Status> AddListing(DispatchCall* call, JobDatabase* database) {
   const RingPtr ring = call->core().ring;
   const Bucket* bucket = ring->state().FindBucket(database->bucket);

@@ -13,8 +13,9 @@ namespace {
 constexpr std::chrono::milliseconds kClientDelayMax(2000);
 constexpr std::chrono::milliseconds kRepeatMarginMax(500);
 
-// A write that has succeeded may ask its client to slow down, for a copy (T61) or for the reaping. The wait is here,
-// since other nodes would take a sequencer that waits for a silent one.
+// Wraps `done` so that it runs after the delay that a successful write asks of its client. Such delays let a bucket's
+// copy (T61) or the reaping catch up. The dispatcher waits instead of the sequencer, because other nodes would take a
+// waiting sequencer for a silent one.
 JobDone AfterClientDelay(DispatchCore* core, SequencedCallPtr call, MonotonicTime deadline, JobDone done) {
   return [core, call = std::move(call), deadline, done = std::move(done)](SequencedCall& ended) mutable {
     if (!ended.reply.status.ok() || ended.reply.retry_after_ms == 0) return done(ended);
@@ -31,7 +32,7 @@ bool KnowsBucketsOf(const CommandJob& job, const ClusterState& state) {
   });
 }
 
-// `since`: the first sending of this envelope.
+// Sends a copy of the envelope and the job. `since` is the time since the envelope was first sent.
 Completion<SequencedReply> SendCopy(DispatchCore& core, const ClientRequest& envelope, const CommandJob& job,
                                     Duration since, MonotonicTime deadline, Duration waited) {
   auto call = std::make_shared<SequencedCall>();
@@ -53,7 +54,7 @@ void SendCall(DispatchCore& core, SequencedCallPtr call, MonotonicTime deadline,
     call->reply.outcome = MutationOutcome::kNotApplied;
     return done(*call);
   }
-  call->request.budget = deadline - now + waited;  // the coordinator takes the wait off again
+  call->request.budget = deadline - now + waited;  // The coordinator subtracts `waited` again.
   if (IsMutation(call->request.op)) done = AfterClientDelay(&core, call, deadline, std::move(done));
   core.cluster.SendJob(std::move(call), now - waited, std::move(done));
 }
@@ -68,7 +69,7 @@ Task<SequencedReply> RepeatWhileRefused(DispatchCore* core, const ClientRequest*
     const Duration asked = std::chrono::milliseconds(std::clamp<int64_t>(reply.retry_after_ms, 0, INT32_MAX));
     const MonotonicTime again =
         clock.Now() + std::max(asked, PauseBeforeRepeat(/*refused=*/true, repeats, Duration{0}));
-    // A copy that has no time for its answer would turn a clean refusal into an unknown outcome.
+    // A retry that has no time for its reply would turn a clean refusal into an unknown outcome.
     const Duration margin = std::min<Duration>(kRepeatMarginMax, (deadline - sent) / 8);
     co_await SleepUntil(core->env.executor, again + margin < deadline ? again : deadline);
     if (clock.Now() >= deadline) break;

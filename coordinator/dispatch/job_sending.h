@@ -1,27 +1,29 @@
-// Takes one job to its sequencer. On the dispatcher's loop.
+// Sends one job to its sequencer. Runs on the dispatcher's loop.
 //
-// All pointers must last until the task has ended.
+// All pointers must stay valid until the task has ended.
 #pragma once
 
 #include "coordinator/dispatch/command_cluster.h"
 
 namespace henge {
 
-// Sends the call once, with the time until `deadline`. `done` may run inside.
+// Sends `call` once, with a budget that ends at `deadline`. `done` may run before this function returns.
 void SendCall(DispatchCore& core, SequencedCallPtr call, MonotonicTime deadline, Duration waited, JobDone done);
 
-// `reply` is that of the job's first sending, at `sent`. Sends it again while the sequencer's node doesn't know its
-// buckets yet and, if the envelope is patient, while a node has no room for it.
+// Resends a refused job, and returns the last reply. `reply` answers the first attempt, made at `sent`. It retries
+// while the sequencer's node doesn't know the job's buckets yet and, if the envelope is patient, while a node is
+// overloaded.
 Task<SequencedReply> RepeatWhileRefused(DispatchCore* core, const ClientRequest* envelope, const CommandJob* job,
                                         MonotonicTime sent, MonotonicTime deadline, SequencedReply reply);
-// Both of these, with a copy of `job`.
+// Sends a copy of `job`, retries as RepeatWhileRefused() does, and returns the last reply.
 Task<SequencedReply> SendJob(DispatchCore* core, const ClientRequest* envelope, const CommandJob* job,
                              MonotonicTime deadline, Duration waited);
 
-// Whether it gets the time of a long job: it is one, or its bytes take long on a slow link.
+// Returns true if `job` needs the budget of a long job: it is marked long, or it is large enough to take long on a slow
+// link.
 inline bool TakesLong(const CommandJob& job) { return job.is_long || job.Bytes() > 2 * kValueBytesMax; }
 size_t RepliesOwed(const CommandJob& job);
-// Takes the result out of the reply, unless that is a failure. It has at most as many replies as `job` can have.
+// Moves the result out of `reply`, or returns the reply's error. The result has at most RepliesOwed(job) replies.
 absl::StatusOr<JobResult> ResultOfJob(const CommandJob& job, SequencedReply* reply);
 
 }  // namespace henge

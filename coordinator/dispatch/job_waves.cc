@@ -21,7 +21,7 @@
 namespace henge {
 namespace {
 
-// FLUSHALL needs one for each database, and a takeover makes all of them useless.
+// Maximum number of listings for one job. FLUSHALL needs one for each database, and a takeover invalidates them all.
 constexpr int kListingsOfJobMax = 4 * kRedisDatabases;
 
 void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
@@ -29,6 +29,7 @@ void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
   if (routed->job.transaction || (replies.size() == commands.size() && routed->spent.empty())) {
     routed->spent = std::exchange(commands, {});
   } else {
+    HENGE_CHECK(replies.size() <= commands.size());
     const auto unanswered = commands.begin() + std::ssize(replies);
     std::move(commands.begin(), unanswered, std::back_inserter(routed->spent));
     commands.erase(commands.begin(), unanswered);
@@ -62,7 +63,8 @@ void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJ
   TakeReplies(std::move(errors), routed);
 }
 
-// The commands of a job that has not run may lie in several partitions after a conversion or a split.
+// Runs the remaining commands of `routed` in `successor`. They are routed anew, since a conversion or a split may have
+// put their keys into several partitions.
 Task<void> RunInSuccessor(DispatchCall* call, const Bucket* successor, RoutedJob* routed) {
   std::vector<CommandWords> commands = std::exchange(routed->job.commands, {});
   std::vector<RoutedJob> jobs;
@@ -94,8 +96,9 @@ Task<void> RunInSuccessor(DispatchCall* call, const Bucket* successor, RoutedJob
   }
 }
 
-// A nearly full disk refuses a whole job for one command that stores data, but the others must go on. Leaves the first
-// command in the job, and those behind it that would be refused with it. False if that is all of them.
+// Splits a job that a nearly full disk has refused. One command that stores data makes the disk refuse the whole job,
+// but the other commands must still run. Keeps in the job the first command, or the leading commands that store data,
+// and moves the rest to `held_back`. Returns false if the job stays whole.
 bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<CommandWords>* held_back) {
   const bool is_full = absl::IsResourceExhausted(reply.status) && reply.retry_after_ms == 0;
   if (!is_full || reply.outcome != MutationOutcome::kNotApplied || job->transaction) return false;
@@ -108,7 +111,8 @@ bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<Com
   return true;
 }
 
-// A listing reads the stores, so no sequencer tells it of a flush or a conversion.
+// Returns true if a bucket of `job` is paused or dropped. A listing reads the stores directly, so no sequencer tells it
+// of a flush or a conversion.
 bool MeetsSwap(const ClusterState& state, const CommandJob& job) {
   return std::ranges::any_of(job.databases, [&state](const JobDatabase& database) {
     // A database that the job can't reach has no bucket.
@@ -173,8 +177,10 @@ void JobWave::TakeResult(RoutedJob* routed, JobResult result) {
   TakeReplies(std::move(result.replies), routed);
 }
 
-// This object may be gone after the last job has ended.
+// The last call resumes the coroutine that owns this wave, which may destroy the wave. The completion is therefore
+// copied.
 void JobWave::EndJob() {
+  HENGE_CHECK(open_ > 0);
   if (--open_ == 0) Completion<bool>(ended_).Set(true);
 }
 
@@ -223,7 +229,8 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
     }
     if (result->need != JobResult::Need::kSuccessor) {
       call_.NoteProgress(result->exclusive);
-      // A listing is true only for the command that has asked for it, and a long job has only one.
+      // The job keeps only its first command: a listing is valid only for the command that asked for it, and a long job
+      // holds a single command.
       if (result->need != JobResult::Need::kDatabase && RepliesOwed(job) > 1) {
         held_back.insert(held_back.begin(), std::make_move_iterator(job.commands.begin() + 1),
                          std::make_move_iterator(job.commands.end()));
@@ -266,14 +273,14 @@ Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
   if (status.ok() && goal_ == Goal::kFirstReplies) co_return false;
   const Bucket* const successor = state.FindBucket(bucket_.name);
   if (status.ok() && successor != nullptr && successor->lasting_id() == bucket_.lasting_id()) {
-    // The flush of a cache's tablet has no key by which to find the halves.
+    // FLUSHDB on a cache's tablet has no key by which it could be routed to the halves of a split.
     if (bucket_.cache.has_value() && job.commands.front().front() == "flushdb") {
       FailJob(call_, TabletSplitError(), /*in_doubt=*/false, routed);
       co_return false;
     }
     if (!successor->tablets.HasTabletsOf(bucket_.tablets)) {
       Bucket present = *successor;
-      present.key_events = bucket_.key_events;  // a flush has none
+      present.key_events = bucket_.key_events;  // Keeps a flush's key events turned off.
       co_await RunInSuccessor(&call_, &present, routed);
       co_return false;
     }
@@ -294,7 +301,7 @@ Task<std::vector<std::string>> FinishPipeline(DispatchCall* call, std::vector<Ro
                                               const CommandPlaces* places) {
   std::vector<std::string> replies(places->size());
   RoutedJob rest{.route = {}, .job = {}, .follows_number = true};
-  std::vector<size_t> of_rest;  // the place of each of its commands in the pipeline
+  std::vector<size_t> of_rest;  // The position in the pipeline of each command of `rest`.
   for (size_t i = 0; i < places->size(); ++i) {
     RoutedJob& routed = (*jobs)[(*places)[i].first];
     const size_t place = (*places)[i].second;
@@ -340,7 +347,8 @@ Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const Com
     co_await RunWave(call, bucket, &jobs);
     for (RoutedJob& job : jobs) {
       std::string& reply = job.replies.front();
-      // The limits of one job hold for each slot (T56). A command that its sequencer has refused has had no effect.
+      // The limits of a job apply to each slot, not to a whole tablet (T56). A part that its sequencer has refused had
+      // no effect, so it is retried slot by slot.
       const bool was_refused = reply.starts_with("-ERR") && call->reply().status.ok() && !job.spent.empty();
       if (was_refused && !by_slot && bucket->tablets.is_ranged())
         reply = co_await RunInParts(call, bucket, spec, std::move(job.spent.front()), /*by_slot=*/true);

@@ -1,7 +1,7 @@
-// Runs the jobs of one request beside each other, and gives them what their sequencers ask for. On the dispatcher's
-// loop.
+// A wave runs the jobs of one request concurrently, and supplies what their sequencers ask for. It runs on the
+// dispatcher's loop.
 //
-// All pointers must last until the wave or the task has ended.
+// All pointers must stay valid until the wave or the task has ended.
 #pragma once
 
 #include <cstddef>
@@ -17,50 +17,54 @@
 
 namespace henge {
 
-// The commands, or parts of one, that a request has under way in different partitions. In tablets, only those count
-// that may have long replies.
+// Maximum number of commands, or parts of one command, that a request has in flight in different partitions. In a
+// bucket with tablets, only commands that may have long replies count.
 inline constexpr size_t kWaveCommandsMax = 32;
 
 struct RoutedJob {
   std::string route;
-  CommandJob job;  // the commands that have no reply yet
+  CommandJob job;  // Holds the commands that have no reply yet.
   bool writes = false;
-  bool shares_read = true;  // all its commands may
+  bool shares_read = true;  // True if every command may share its read with equal ones.
   std::vector<std::string> replies = {};
-  std::vector<CommandWords> spent = {};  // as in CommandReply
-  // After a SWAPDB, whole commands go to their database's new bucket. The parts of one command stay together (T63).
+  std::vector<CommandWords> spent = {};  // The commands that have run, for CommandReply::spent.
+  // True if the job follows its database number to the new bucket after a SWAPDB. Only whole commands do so: the parts
+  // of one command must stay in one bucket (T63).
   bool follows_number = false;
-  bool has_lost_number = false;  // so it has stopped, and FinishPipeline() runs the rest
+  bool has_lost_number = false;  // True if a SWAPDB has stopped the job. FinishPipeline() runs its remaining commands.
 
   void Add(const CommandSpec& spec, CommandWords words);
 };
 
-// Lives in the coroutine that awaits it. If the cluster fails, each command of a job gets an error.
+// Runs several jobs concurrently. It lives in the coroutine that awaits it. If a job fails in the cluster, each of its
+// commands gets an error reply.
 class JobWave {
  public:
   enum class Goal : uint8_t {
-    kFirstReplies,  // of at least one command of each job; of none if the bucket has given way to another
+    kFirstReplies,  // Each job gets at least one reply, or none if another bucket has replaced its bucket.
     kAllReplies,
   };
 
-  // Each of `jobs`, of which there is at least one, has a command or is a transaction.
+  // `jobs` must not be empty, and each job must have a command or be a transaction.
   JobWave(DispatchCall& call, const Bucket& bucket, std::span<RoutedJob> jobs, Goal goal)
       : call_(call), bucket_(bucket), jobs_(jobs), goal_(goal), open_(jobs.size()) {}
 
-  // Once.
+  // Sends all jobs, and returns a completion that is set when the last has ended. Call it only once.
   Completion<bool> Run();
 
  private:
   void FillEnvelope(const RoutedJob& routed, ClientRequest* envelope) const;
-  // The job travels in the call, and comes back with it.
+  // Makes the first attempt at a job. The job moves into the call, and OnReply() moves it back.
   void Send(RoutedJob* routed);
   void OnReply(RoutedJob* routed, SequencedCall& sent);
   void TakeResult(RoutedJob* routed, JobResult result);
-  // For a job that its first sending, which has had `id`, has not ended.
+  // Continues a job that its first attempt has not finished. That attempt had the op id `id` and the reply `first`.
   Task<void> Continue(RoutedJob* routed, OpId id, SequencedReply first);
-  // Gets the replies of at least one command. `first` is the reply to a sending of `envelope`, if there has been one.
+  // Sends the job until at least one more command has a reply. `first` is the reply to `envelope`, if it was already
+  // sent.
   Task<void> Advance(RoutedJob* routed, ClientRequest envelope, std::optional<SequencedReply> first);
-  // For a job that needs a successor. False if it is not to be sent again.
+  // Waits for the end of a pause, and redirects the job to the successor of its bucket. Returns true if the caller
+  // should send the job again.
   Task<bool> FollowSuccessor(RoutedJob* routed);
   void EndJob();
 
@@ -68,21 +72,24 @@ class JobWave {
   const Bucket& bucket_;
   const std::span<RoutedJob> jobs_;
   const Goal goal_;
+  // The number of jobs that have not ended.
   size_t open_;
   MonotonicTime begun_;
   Completion<bool> ended_;
 };
 
-// Runs all jobs to their ends.
+// Runs `jobs` as a wave with Goal::kAllReplies.
 Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs);
-// For each command of a pipeline: its job, and its place there.
+// Holds for each command of a pipeline the index of its job, and its index within that job.
 using CommandPlaces = std::vector<std::pair<size_t, size_t>>;
 // Returns the replies of a pipeline whose wave has ended with Goal::kAllReplies. If a SWAPDB has stopped some jobs,
-// their commands run in the new bucket. So do all reads behind those, so that none shows the former one (T63).
+// their commands run in the new bucket. All later reads run there again too, so that none of them shows the former
+// bucket (T63).
 Task<std::vector<std::string>> FinishPipeline(DispatchCall* call, std::vector<RoutedJob>* jobs,
                                               const CommandPlaces* places);
 
-// Runs a command that splits, with a job for each route, or for each slot.
+// Runs a command with the trait kSplits, and returns its reply. It uses one job for each route or, if `by_slot`, for
+// each slot.
 Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words,
                              bool by_slot = false);
 

@@ -30,7 +30,7 @@ void KeyWalk::SkipOtherSlots() {
   if (share == nullptr || bucket_.tablets.is_together() || done()) return;
   const uint32_t from = segment_ / kPartitionSegments;
   const std::optional<Tablet> present = bucket_.tablets.TabletIn(PartitionId(static_cast<uint16_t>(from)));
-  if (!present.has_value()) return;  // the scan finds the successors of a tablet that has just split
+  if (!present.has_value()) return;  // The tablet has just split; the scan finds its successors.
   const uint32_t slot = share->NextFrom(present->first_slot);
   const uint32_t next = slot < kPartitionCount ? bucket_.tablets.PartitionOfSlot(slot).value() : kPartitionCount;
   if (next != from) GoTo(next * kPartitionSegments);
@@ -43,7 +43,8 @@ void KeyWalk::GoTo(uint32_t segment) {
   query_.cursor = SealScanCursor(cursor, call_.core().ring->cluster());
 }
 
-// A scan reads past the sequencer, so a job has to wait in its place until a complete cut is applied (S32).
+// Waits until a complete cut from another site has been applied, so that the walk doesn't see a part of it (S32). A
+// scan bypasses the sequencer, so a small job does the waiting.
 Task<absl::Status> KeyWalk::AwaitStagedCut() {
   const bool has_one_writer = bucket_.role == SiteRole::kReader || bucket_.role == SiteRole::kOnlyWriter;
   if (!has_one_writer || !bucket_.tablets.is_together()) co_return absl::OkStatus();
@@ -65,7 +66,7 @@ Task<KeyWalk::Page> KeyWalk::Next() {
       SkipOtherSlots();
     }
     if (page.ok() || bucket_.cache.has_value()) co_return page;
-    // The node has too many scans under way.
+    // RESOURCE_EXHAUSTED means that the node has too many scans in flight, which is transient.
     if (absl::IsResourceExhausted(page.status()) && call_.for_redis_port()) {
       page = absl::UnavailableError(page.status().message());
     }
@@ -99,11 +100,11 @@ Task<KeyWalk::Page> KeyWalk::ReadPage() {
   core.cluster.Scan(query_, [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
   absl::StatusOr<ScanResultPage> page = co_await read;
   if (!page.ok()) co_return page.status();
-  // A scan goes by the name, which another bucket may have by now.
+  // A scan names its bucket by name, and another bucket may have taken that name meanwhile.
   if (core.ring->state().IsDropped(bucket_.id)) co_return absl::NotFoundError("the bucket was dropped");
   call_.NoteProgress(/*exclusive=*/!page->below_quorum);
   query_.cursor = std::move(page->cursor);
-  // Small pages skip the other buckets of a shared partition at less cost.
+  // Pages stay small while they meet other buckets of the partition, because small pages skip those more cheaply.
   const uint32_t bytes_max = page->passed_others ? query_.bytes_max : kPageBytesMax;
   query_.bytes_max = std::min(2 * query_.bytes_max, bytes_max);
   segment_ = page->segments_done;

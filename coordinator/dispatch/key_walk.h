@@ -1,9 +1,9 @@
-// Lists the keys of a database page by page: from quorum scans, or from the holders of a cache. In a sloppy bucket it
-// goes on without a majority, unless that is a shared together bucket with one writer. If the call is about some slots,
-// it lists only their keys.
+// KeyWalk lists the keys of a database page by page, from quorum scans or from the holders of a cache. In a sloppy
+// bucket it continues without a majority, unless the bucket is shared, together and has one writer. If the call covers
+// only some slots, it lists only their keys.
 //
-// Lives in a request's coroutine, on the dispatcher's loop. Keys come by tablets, in the order of their segments.
-// The walk of a cache fails if the tablet splits that it is reading.
+// Lives in a request's coroutine, on the dispatcher's loop. Keys come tablet by tablet, in the order of their segments.
+// The walk of a cache fails if the tablet that it is reading splits.
 #pragma once
 
 #include <cstdint>
@@ -18,15 +18,15 @@ class KeyWalk {
   static constexpr uint32_t kPageBytesMin = uint32_t{4} << 10;
   static constexpr uint32_t kPageBytesMax = uint32_t{256} << 10;
 
-  // Begins at the segment `from`, as RingSegmentOf() counts them. The first page reads about `bytes` of records, and
-  // later ones more. The pointers outlive the walk.
+  // Starts at segment `from`, numbered as by RingSegmentOf(). The first page reads about `bytes` of records, and later
+  // pages read more. The pointers must outlive the walk.
   KeyWalk(DispatchCall* call, const Bucket* bucket, uint32_t from = 0, uint32_t bytes = kPageBytesMin);
 
-  // The records have no values. A page may be empty.
+  // One page of keys. Its records have no values, and it may be empty.
   using Page = absl::StatusOr<std::vector<ScanRecord>>;
   Task<Page> Next();
 
-  // All keys of the segments before this one have been listed.
+  // Returns the first segment whose keys have not all been listed.
   uint32_t segment() const { return segment_; }
   bool done() const { return segment_ >= kRingSegments; }
 
@@ -34,7 +34,7 @@ class KeyWalk {
   Task<absl::Status> AwaitStagedCut();
   Task<Page> ReadPage();
   Task<Page> ReadCachePage();
-  // Takes the bucket's present tablets.
+  // Updates the tablets of `bucket_` from the current ring.
   void FollowSplits();
   void SkipOtherSlots();
   void GoTo(uint32_t segment);

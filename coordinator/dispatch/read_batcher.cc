@@ -6,6 +6,7 @@
 #include "coordinator/dispatch/command_routes.h"
 #include "coordinator/dispatch/command_run.h"
 #include "coordinator/dispatch/job_sending.h"
+#include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/model/messages/key_events.h"
 #include "core/runtime/timer_await.h"
@@ -13,11 +14,11 @@
 namespace henge {
 namespace {
 
-// The words of a read are copied into the job, and a larger one gains nothing from its neighbours.
+// Maximum size of a batched read. Its words are copied into the job, and a larger read gains nothing from batching.
 constexpr size_t kBatchedReadBytesMax = 1024;
 
-// Returns null unless the request is one valid read that may run twice. A client with a budget of its own may not have
-// the time for that.
+// Returns the command's spec if the request is one valid read that may run twice, or else null. A client with its own
+// budget is excluded, since it may lack the time for a second run.
 const CommandSpec* SpecOfSingleRead(const CommandRequest& request) {
   if (request.commands.size() != 1 || request.transaction || request.no_touch || request.budget != Duration{0})
     return nullptr;
@@ -58,10 +59,11 @@ bool ReadBatcher::TryToAdd(ArrivedRequest* arrived) {
     requests_.Spawn(Serve(std::move(batch)));
     return true;
   }
-  // The job names the bucket as the ring of its first read has it, and a later read may rely on a newer one.
+  // The job uses the ring of its first read, but a later read may depend on a newer ring.
   if (open->second->ring != core_.ring) return false;
   std::vector<Read>& reads = open->second->reads;
-  // The coordinator runs the equal reads of a hot key only once, which is cheaper still.
+  // A second read of the same key stays out: the coordinator runs equal reads of a hot key only once, which is cheaper
+  // still.
   if (std::ranges::find(reads, key_hash, &Read::key_hash) != reads.end()) return false;
   reads.reserve(kReadsMax);
   reads.push_back({std::move(*arrived), spec, key_hash});
@@ -94,7 +96,7 @@ Task<void> ReadBatcher::Serve(Batch batch) {
     Answer(batch, batch.reads[answered], std::move(reply), now);
   }
   if (answered < batch.reads.size()) paused_until_ = now + kPauseAfterFailure;
-  // This task waits for the others, so that a node that stops answers them first.
+  // This task waits for the reads that run alone, so that a node that shuts down answers them first.
   std::vector<Completion<bool>> ends(batch.reads.size() - answered);
   for (const Completion<bool>& end : ends)
     core_.jobs.Spawn(RunAndTell(serve_alone_(std::move(batch.reads[answered++].arrived)), end));
@@ -103,6 +105,7 @@ Task<void> ReadBatcher::Serve(Batch batch) {
 
 Completion<std::optional<JobResult>> ReadBatcher::Send(const Batch& batch, MonotonicTime now) {
   const Bucket& bucket = *batch.bucket;
+  HENGE_CHECK(!batch.reads.empty());
   const Duration waited = batch.reads.front().arrived.waited;
   auto call = std::make_shared<SequencedCall>();
   call->request.op = ClientOp::kQuery;

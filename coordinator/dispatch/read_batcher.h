@@ -1,8 +1,8 @@
-// Lets the single reads that several connections send in one turn share a job, if they go to the same partition.
+// ReadBatcher combines into one job the single reads that several connections send to the same partition in one turn.
 //
-// The job begins after all of them have arrived, so each sees every write that was acknowledged before it (T4). A read
-// to which the job brings no reply soon runs again by itself, and only that run reports a failure. So a key that is
-// still loading delays the others for a moment at most.
+// The job begins after all its reads have arrived, so each read sees every write that was acknowledged before it (T4).
+// A read that gets no reply within kTimeout runs again by itself, and only that run reports a failure. A key that is
+// still loading therefore delays the other reads only briefly.
 //
 // Owned by a CommandDispatcher; runs on its loop.
 #pragma once
@@ -26,28 +26,28 @@
 
 namespace henge {
 
-// A request of a client, with all that the dispatcher needs to serve it.
+// A client's request, with everything that the dispatcher needs to serve it.
 struct ArrivedRequest {
   CommandRequest request;
   std::unique_ptr<const CommandRights> rights;
-  Duration waited;  // in this node, before it came to the dispatcher
+  Duration waited;  // The request's time in this node before it reached the dispatcher.
   absl::AnyInvocable<void(CommandReply)> reply;
 };
 
 class ReadBatcher {
  public:
   static constexpr size_t kReadsMax = 64;
-  // The reads of a batch wait so long for their common job.
+  // How long the reads of a batch wait for their common job.
   static constexpr Duration kTimeout = std::chrono::milliseconds(20);
-  // If a job leaves a read without its reply, no batch begins for so long. Otherwise a slow cluster, or one with large
-  // values, would send most reads twice.
+  // How long batching stays off after a job has left a read without a reply. Otherwise a slow cluster, or one with
+  // large values, would send most reads twice.
   static constexpr Duration kPauseAfterFailure = std::chrono::seconds(1);
 
-  // Each batch is a task of `requests`. `serve_alone` serves a read that its batch has not answered.
+  // Each batch runs as a task in `requests`. `serve_alone` serves a read that its batch has not answered.
   ReadBatcher(DispatchCore& core, TaskScope& requests, std::function<Task<void>(ArrivedRequest)> serve_alone)
       : core_(core), requests_(requests), serve_alone_(std::move(serve_alone)) {}
 
-  // Returns whether a batch has taken the request. Otherwise it is unchanged.
+  // Moves the request into a batch and returns true, or leaves it unchanged and returns false.
   bool TryToAdd(ArrivedRequest* arrived);
 
  private:
@@ -61,7 +61,7 @@ class ReadBatcher {
   struct Batch {
     Destination destination;
     RingPtr ring;
-    const Bucket* bucket;  // in `ring`
+    const Bucket* bucket;  // Points into `ring`.
     std::vector<Read> reads = {};
   };
 
@@ -72,7 +72,8 @@ class ReadBatcher {
   DispatchCore& core_;
   TaskScope& requests_;
   const std::function<Task<void>(ArrivedRequest)> serve_alone_;
-  absl::flat_hash_map<Destination, Batch*> open_;  // in the frames of their tasks, until the turn ends or they are full
+  // The batches that still accept reads: until the turn ends or they are full. Each lives in the frame of its task.
+  absl::flat_hash_map<Destination, Batch*> open_;
   std::optional<MonotonicTime> paused_until_;
 };
 

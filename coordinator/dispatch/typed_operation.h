@@ -1,4 +1,5 @@
-// Turns a get, put or other operation on a key of a typed bucket into a job, and its replies into a ClientReply. Pure.
+// Turns a get, put or other operation on a key of a typed bucket into a job, and the job's replies into a ClientReply.
+// The functions are pure.
 //
 // Each mutation is one command or transaction, so that the sequencer runs it once for all attempts (T8). The
 // context of a get holds the key's version for WATCH. Only a mutation with if_unchanged compares it.
@@ -16,19 +17,20 @@
 
 namespace henge {
 
-// Where and when an operation runs.
+// The bucket, the cluster and the time in which an operation runs.
 struct OperationPlace {
   const Bucket& bucket;
   ClusterId cluster;
   int64_t now_ms = 0;
   uint32_t owners = kReplicasDefault;
-  ReleaseLevel level = kKnownLevels.newest;  // of the cluster
+  ReleaseLevel level = kKnownLevels.newest;  // The cluster version.
 };
 
-// INVALID_ARGUMENT for what a typed bucket doesn't serve; OUT_OF_RANGE for an expiry that has passed.
+// Returns the job for `request`. Fails with INVALID_ARGUMENT for an operation that typed buckets don't support, and
+// with OUT_OF_RANGE for an expiry in the past.
 absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const OperationPlace& place);
 
-// Fills in `reply`, whose facts stay, from all `replies` to that job.
+// Fills in `reply` from the `replies` to the job of JobOfOperation(). Keeps `reply->facts`.
 void AnswerOperation(const ClientRequest& request, const OperationPlace& place, const std::vector<std::string>& replies,
                      ClientReply* reply);
 

@@ -12,7 +12,7 @@
 namespace henge {
 namespace {
 
-// The partitions that a flush or a listing has under way.
+// Maximum number of partitions in which a flush or a listing has jobs in flight.
 constexpr size_t kCacheWaveJobs = 128;
 
 Completion<CacheAnswers> AskAboutCache(DispatchCall* call, const CacheQuestion& question) {
@@ -26,7 +26,8 @@ size_t SilentOwners(const Ring& ring, PartitionId partition, const CacheAnswers&
   return std::ranges::count_if(ring.Owners(partition), [&answers](MemberId owner) { return !answers.contains(owner); });
 }
 
-// A partition is spared only if all its owners, under the same cluster state, say that it is not in use.
+// Returns the partitions that may hold keys. A partition is skipped only if all its owners report it unused, under this
+// node's version of the cluster state.
 std::vector<PartitionId> PartitionsToFlush(const Ring& ring, CacheAnswers answers) {
   std::erase_if(answers, [&ring](const auto& answer) { return answer.second.version != ring.version(); });
   std::vector<bool> in_use(kPartitionCount);
@@ -46,11 +47,12 @@ absl::Status CacheOutOfReach() {
 
 using SegmentKeys = std::set<std::pair<uint32_t, std::string>>;
 
-// The keys that any member holds, up to where all lists are complete.
+// Returns the keys that any member holds, from `*segment` up to the first segment at which some member's list ends.
+// Advances `*segment` past them.
 absl::StatusOr<SegmentKeys> HeldCacheKeys(const Ring& ring, const Bucket& cache, const CacheAnswers& answers,
                                           uint32_t* segment) {
   const auto first = static_cast<uint16_t>(*segment / kPartitionSegments);
-  // The partition of the next tablet may be any other.
+  // A page ends with its tablet, because the next tablet may lie in any partition.
   const uint32_t limit = cache.tablets.is_ranged() ? (first + 1) * kPartitionSegments : kRingSegments;
   CacheContents all{.end = limit};
   for (const auto& [member, contents] : answers) all.Add(contents);
@@ -81,7 +83,8 @@ Task<absl::StatusOr<KeyTotals>> CountCache(DispatchCall* call, const Bucket* cac
   co_return EstimateKeys(*call->core().ring, *cache, held);
 }
 
-// Only the sequencer can tell whether a copy is a hit.
+// The members' lists give only candidates. The sequencer is asked for each key's type, since only it can tell whether a
+// copy is still valid.
 Task<absl::StatusOr<std::vector<ScanRecord>>> ListCache(DispatchCall* call, const Bucket* cache, uint32_t keys,
                                                         uint32_t* segment) {
   const Completion<CacheAnswers> asking =

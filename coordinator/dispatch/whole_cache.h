@@ -1,6 +1,6 @@
 // Counts, lists and flushes a cache, which has no records to scan (docs/internals/design/0080-caches.md).
 //
-// On the dispatcher's loop. The pointers last until the task has ended.
+// Runs on the dispatcher's loop. The pointers must stay valid until the task has ended.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +12,12 @@
 namespace henge {
 
 Task<absl::StatusOr<KeyTotals>> CountCache(DispatchCall* call, const Bucket* cache);
-// About `keys` keys with their types, in whole segments from `*segment` on, which it moves to the next one.
+// Returns about `keys` keys with their types, in whole segments from `*segment` on. Advances `*segment` to the first
+// segment that was not listed.
 Task<absl::StatusOr<std::vector<ScanRecord>>> ListCache(DispatchCall* call, const Bucket* cache, uint32_t keys,
                                                         uint32_t* segment);
-// Returns the reply. A together cache is emptied whole, whatever slots the call is about.
+// Deletes the keys of the cache, and returns the reply. A together cache is emptied completely, whatever slots the call
+// covers.
 Task<std::string> FlushCache(DispatchCall* call, const Bucket* cache);
 
 }  // namespace henge

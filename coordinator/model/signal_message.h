@@ -1,7 +1,8 @@
-// The bodies of ControlKind::kSignals: a node with watchers asks a member which of their keys have changed (T28).
+// The requests and replies of ControlKind::kSignals, by which a node with watchers asks a member which watched keys
+// have changed (T28).
 //
-// Values with one encoding (docs/internals/FORMAT.md, "Signals"). The member holds a poll until it has something to
-// tell.
+// All are values with a canonical encoding (docs/internals/FORMAT.md, "Signals"). The member holds a poll until it has
+// something to report.
 #pragma once
 
 #include <chrono>
@@ -18,13 +19,13 @@
 
 namespace henge {
 
-// A member answers after this long, even if nothing has changed.
+// A member answers a poll after this time, even if nothing has changed.
 inline constexpr Duration kPollHold = std::chrono::seconds(5);
 
-// The keys that a watch is about.
+// The keys that a watch covers.
 struct WatchScope {
   BucketId bucket;
-  bool prefix = false;  // all keys that begin with `key`
+  bool prefix = false;  // If true, the scope has all keys that begin with `key`.
   std::string key;
 
   auto operator<=>(const WatchScope&) const = default;
@@ -32,15 +33,15 @@ struct WatchScope {
 };
 
 struct SignalPoll {
-  uint64_t subscription = 0;  // random, drawn by the caller
+  uint64_t subscription = 0;  // A random id that the caller draws.
   WatchScope scope;
-  uint64_t session = 0;   // of the last answer; 0 at first
-  uint64_t sequence = 0;  // of the last answer
-  bool ends = false;      // the caller wants no more
+  uint64_t session = 0;   // The session of the last answer, or 0 in the first poll.
+  uint64_t sequence = 0;  // The sequence number of the last answer.
+  bool ends = false;      // True if the caller ends the subscription.
 
   bool operator==(const SignalPoll&) const = default;
   std::string Encode() const;
-  // INVALID_ARGUMENT for malformed bytes; FAILED_PRECONDITION for another version.
+  // Returns INVALID_ARGUMENT for malformed bytes, and FAILED_PRECONDITION for another version of the format.
   static absl::StatusOr<SignalPoll> Decode(std::string_view bytes);
   static auto Fields(auto& m) {
     return field::List(field::Fixed(m.subscription), m.scope, field::Fixed(m.session), m.sequence, m.ends);
@@ -48,7 +49,7 @@ struct SignalPoll {
 };
 
 struct SignalAnswer {
-  uint64_t session = 0;  // another one than in the poll: changes before now may be missing (T29)
+  uint64_t session = 0;  // If this differs from the poll's session, earlier changes may have been missed (T29).
   uint64_t sequence = 0;
   std::vector<std::string> keys;
 
@@ -59,7 +60,7 @@ struct SignalAnswer {
   bool IsWellFormed() const;
 };
 
-// A stored key with the tag that stands for all tablets in the prefix of a scope.
+// Replaces the partition tag of a stored key with the wildcard tag, which stands for all tablets in a scope's prefix.
 inline std::string InAnyTablet(std::string stored) { return stored.replace(0, kPartitionTagBytes, "{}{}"); }
 
 }  // namespace henge

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <utility>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
-// Of the containers, for each key and each value.
+// Estimated memory that the containers add for each key and for each value.
 constexpr size_t kWatchedKeyOverheadBytes = 256;
 constexpr size_t kWatchedValueOverheadBytes = 32;
 
@@ -20,6 +21,7 @@ size_t BytesOfWatched(const WatchedKey& change) {
 
 void WatchedKeys::Remove(uint64_t number) {
   const auto change = changes_.find(number);
+  HENGE_CHECK(change != changes_.end());
   bytes_ -= BytesOfWatched(*change->second);
   numbers_.erase(change->second->key);
   changes_.erase(change);
@@ -57,7 +59,8 @@ std::vector<std::string> WatchedKeys::Keys() const {
   return keys;
 }
 
-// A key that changes during a snapshot moves to the end. So a snapshot ends only where the changes do.
+// A key that changes during a snapshot moves to the end of `changes_`. A snapshot is therefore complete only when the
+// cursor has passed all changes.
 WatchNews WatchedKeys::Next(Cursor* cursor, size_t bytes_max) const {
   WatchNews news;
   if (cursor->stage == Cursor::Stage::kNew || std::max(cursor->told, cursor->snapshot) < forgotten_) {

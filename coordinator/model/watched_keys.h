@@ -1,7 +1,7 @@
-// The present values of the keys in one scope, in the order of their changes.
+// WatchedKeys holds the current values of the keys in one scope, in the order of their changes.
 //
-// A pure value. A watcher is only a cursor into it, so one that reads slowly takes no memory: it skips the values that
-// were replaced meanwhile. If it falls behind the deletes that are kept, it gets a new snapshot (T29).
+// It is a pure value. A watcher is only a cursor into it, so a slow watcher takes no memory: it skips the values that
+// were replaced meanwhile. A watcher that falls behind the oldest retained delete gets a new snapshot (T29).
 #pragma once
 
 #include <cstddef>
@@ -17,8 +17,8 @@
 namespace henge {
 
 struct WatchedValue {
-  std::vector<std::string> values;  // none: the key is deleted or has expired
-  uint64_t version = 0;             // in a linearizable bucket
+  std::vector<std::string> values;  // Empty if the key is deleted or has expired.
+  uint64_t version = 0;             // Set only in a linearizable bucket.
 
   bool operator==(const WatchedValue&) const = default;
 };
@@ -30,9 +30,10 @@ struct WatchedKey {
 
 // One message to a watcher.
 struct WatchNews {
-  bool begins_snapshot = false;  // before `changes`
+  bool begins_snapshot = false;  // True if a snapshot begins before `changes`.
   std::vector<std::shared_ptr<const WatchedKey>> changes;
-  bool ends_snapshot = false;  // after them. Keys that it has not named since its begin have no value
+  // True if a snapshot ends after `changes`. Keys that the snapshot has not named have no value.
+  bool ends_snapshot = false;
 
   bool empty() const { return !begins_snapshot && !ends_snapshot && changes.empty(); }
 };
@@ -41,39 +42,42 @@ class WatchedKeys {
  public:
   static constexpr size_t kDeletesKept = 1024;
 
-  // How far one watcher has come.
+  // The position of one watcher.
   struct Cursor {
     enum class Stage : uint8_t { kNew, kInSnapshot, kCurrent } stage = Stage::kNew;
-    uint64_t told = 0;      // the number of a change
-    uint64_t snapshot = 0;  // the last change before its snapshot. Deletes up to it are no news
+    uint64_t told = 0;  // The number of the last change that the watcher has passed.
+    // The number of the last change before the watcher's snapshot. Deletes up to that change are not reported.
+    uint64_t snapshot = 0;
   };
 
   explicit WatchedKeys(size_t deletes_kept = kDeletesKept) : deletes_kept_(deletes_kept) {}
 
-  // Returns whether that is a change.
+  // Sets the value of `key`. Returns true if the value has changed.
   bool Set(const std::string& key, WatchedValue value);
-  // Null if the key has no value.
+  // Returns the value of `key`, or null if it has none.
   const WatchedValue* Find(const std::string& key) const;
-  // Those with a value.
+  // Returns the keys that have a value.
   std::vector<std::string> Keys() const;
 
-  // The next changes for `cursor`: as many as fit `bytes_max`, and at least one. Empty if it is up to date.
+  // Returns the next changes for `cursor`, and advances it: as many as fit into `bytes_max`, but at least one. The
+  // result is empty if the cursor is up to date.
   WatchNews Next(Cursor* cursor, size_t bytes_max) const;
 
-  // How many there have been.
+  // Returns the number of changes so far.
   uint64_t changes() const { return last_; }
-  // The memory that it takes, about.
+  // Returns the approximate memory that this object takes.
   size_t bytes() const { return bytes_; }
 
  private:
   void Remove(uint64_t number);
 
   size_t deletes_kept_;
-  std::map<std::string, uint64_t> numbers_;  // of each key's last change
+  std::map<std::string, uint64_t> numbers_;  // The number of each key's last change.
   absl::btree_map<uint64_t, std::shared_ptr<const WatchedKey>> changes_;
-  std::deque<uint64_t> deletes_;  // ascending; some keys have been written again
+  // The numbers of the retained deletes, ascending. Some of their keys may have been written again.
+  std::deque<uint64_t> deletes_;
   uint64_t last_ = 0;
-  uint64_t forgotten_ = 0;  // the last delete that is no longer kept
+  uint64_t forgotten_ = 0;  // The number of the last delete that was discarded.
   size_t bytes_ = 0;
 };
 

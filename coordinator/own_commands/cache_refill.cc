@@ -16,22 +16,24 @@ namespace henge {
 namespace {
 
 constexpr Duration kRefillRetryPause = std::chrono::milliseconds(250);
-// A node becomes ready without its copies once it could get none for so long.
+// A node becomes ready without its copies once the refill has made no progress for this long.
 constexpr Duration kRefillStallTime = std::chrono::seconds(10);
-// A large collection arrives after the reply. But a node with less memory than the others never holds all keys, so a
-// cache waits for late ones only for this time in all.
+// Total time for which the refill of a cache waits for resent keys. A large collection arrives after its job's reply,
+// so some waiting is needed. The limit exists because a node with less memory than the others never holds all keys.
 constexpr Duration kLateKeysTimeMax = std::chrono::seconds(30);
 constexpr Duration kLateKeysPause = std::chrono::milliseconds(50);
-// The copy is complete after so many polls that have found nothing. The second one shows who has stood still.
+// The copy is complete after this many polls have found nothing. It takes two polls to see which copies have stood
+// still.
 constexpr int kQuietPolls = 2;
 constexpr Duration kQuickPollPause = std::chrono::milliseconds(100);
 constexpr Duration kPollPause = std::chrono::seconds(2);
-// A node that keeps missing writes is overloaded. After so many passes in a row it counts as complete, and rests
-// between further ones for a multiple of their time.
+// A node that keeps missing writes is overloaded. After this many consecutive passes its copy counts as complete. It
+// then rests after each further pass for kPassRestFactor times the duration of the pass.
 constexpr int kPassesInARowMax = 5;
 constexpr int kPassRestFactor = 9;
 constexpr size_t kResentKeysMax = 512;
-// A sequencer of release 0.5 puts all keys of a job into one batch, however large they are.
+// The limit is lower for a sequencer of release 0.5, which puts all keys of a job into one batch, however large they
+// are.
 constexpr size_t kResentKeysOfOlderMax = 16;
 
 std::bitset<kPartitionCount> OwnedPartitionsOf(const Ring& ring, BucketId id, MemberId member) {
@@ -44,7 +46,7 @@ std::bitset<kPartitionCount> OwnedPartitionsOf(const Ring& ring, BucketId id, Me
   return owned;
 }
 
-// The copy of a conversion has no name yet, and no jobs.
+// Returns true for a cache that clients can use. The target of a conversion has no name yet, and takes no jobs.
 bool IsServedCache(const Bucket* bucket) {
   return bucket != nullptr && bucket->cache.has_value() && !bucket->name.empty();
 }
@@ -121,7 +123,7 @@ Task<void> CacheRefill::Poll(BucketId id) {
   if (ring_->state().level < kLevelOfCacheGaps) co_return;
   const MonotonicTime now = parts_.env.clock.Now();
   CacheQuestion question{.bucket = id, .recent_s = UINT32_MAX};
-  // The margin covers the rounding, and the time for which a question is under way.
+  // kPollPause is added as a margin for the rounding to seconds, and for the question's time in flight.
   if (progress.polled_at.has_value())
     question.recent_s = static_cast<uint32_t>((now - *progress.polled_at + kPollPause) / std::chrono::seconds(1));
   const Completion<CacheAnswers> asking = Ask(question);
@@ -134,7 +136,8 @@ Task<void> CacheRefill::Poll(BucketId id) {
       member == parts_.self ? progress.gaps.NoteOwn(one) : progress.gaps.NoteOfOther(one);
     }
   }
-  // A member that is back has not told of the time in which it was away.
+  // A member that has just returned has not reported on the time of its absence, so the next poll asks about all
+  // partitions.
   const bool has_newcomer = progress.polled_at.has_value() && !std::ranges::includes(progress.answering, answering);
   progress.polled_at = has_newcomer ? std::nullopt : std::optional(now);
   progress.answering = std::move(answering);
@@ -161,7 +164,8 @@ Task<void> CacheRefill::RunPass(BucketId id) {
   }
 }
 
-// The reply to a job says only that a majority has its keys. So the lists are compared again.
+// The reply to a resend says only that a majority has the keys. The lists are therefore compared again, until this node
+// has them too.
 Task<absl::StatusOr<uint32_t>> CacheRefill::CopyPage(BucketId id, uint32_t segment) {
   const ShardEnvironment& env = parts_.env;
   Progress& progress = running_.at(id);
@@ -172,7 +176,8 @@ Task<absl::StatusOr<uint32_t>> CacheRefill::CopyPage(BucketId id, uint32_t segme
     const MonotonicTime begun = env.clock.Now();
     const absl::StatusOr<std::vector<std::string>> sent = co_await Resend(id, std::move(page->missing));
     if (!sent.ok()) co_return sent.status();
-    // A sequencer takes a key for absent if one of its holders is slow to answer.
+    // Keys that a majority lists are awaited too: a sequencer reports a key as absent if one of its holders answers
+    // slowly.
     std::set<std::string> awaited = std::move(page->of_majority);
     awaited.insert(sent->begin(), sent->end());
     if (awaited.empty() || progress.waited >= kLateKeysTimeMax) break;
@@ -180,7 +185,7 @@ Task<absl::StatusOr<uint32_t>> CacheRefill::CopyPage(BucketId id, uint32_t segme
     page = co_await ListMissing(id, segment);
     if (!page.ok()) co_return page.status();
     end = std::min(end, page->end);
-    // Other keys were written meanwhile, and so are on their way.
+    // Any other missing key was written meanwhile, and so is already on its way.
     std::erase_if(page->missing, [&awaited](const std::string& key) { return !awaited.contains(key); });
     if (pause > Duration{0}) progress.waited += env.clock.Now() - begun;
     progress.advanced_at = env.clock.Now();
@@ -205,7 +210,8 @@ Task<absl::StatusOr<CacheRefill::Page>> CacheRefill::ListMissing(BucketId id, ui
   }
   const std::vector<std::string>& own_keys = answers[parts_.self].keys;
   const std::set<std::string_view> held(own_keys.begin(), own_keys.end());
-  std::map<std::pair<uint32_t, std::string_view>, size_t> missing;  // with the number of their holders
+  // Maps each missing key to the number of owners that hold it.
+  std::map<std::pair<uint32_t, std::string_view>, size_t> missing;
   for (const auto& [member, contents] : answers) {
     for (const std::string& key : contents.keys) {
       const PartitionId partition = PartitionOf(key);

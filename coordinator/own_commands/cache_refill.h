@@ -1,8 +1,9 @@
-// Gets this node a copy of each key of a cache that it owns and lacks: after its start, after it has gained a
-// partition, and after it has missed writes (docs/internals/design/0080-caches.md).
+// CacheRefill fetches the cached keys that this node owns but lacks: after its start, after it has gained a partition,
+// and after it has missed writes (docs/internals/design/0080-caches.md).
 //
 // Owned by the node; runs on the control loop. It compares the members' lists of keys page by page, and has the
-// sequencers write the missing keys again. So the copies come in ordinary batches, and the rules for those hold.
+// sequencers write the missing keys again. The copies thus arrive in ordinary batches, and follow the rules for
+// batches.
 #pragma once
 
 #include <bitset>
@@ -22,7 +23,7 @@ namespace henge {
 
 class CacheRefill {
  public:
-  // All are of the control loop, and outlive the refill.
+  // The refill's dependencies. All belong to the control loop, and must outlive the refill.
   struct Parts {
     MemberId self;
     ShardEnvironment env;
@@ -32,54 +33,56 @@ class CacheRefill {
   };
   explicit CacheRefill(Parts parts) : parts_(std::move(parts)) {}
 
-  // Begins to copy the partitions that this node did not own under the ring before, or all at the first call.
+  // Starts copying the partitions that this node has gained since the previous ring. The first call covers all its
+  // partitions.
   void UpdateRing(RingPtr ring);
   void Stop() { stopped_ = true; }
-  // Returns whether keys may still be missing. A copy that has been failing for some time doesn't count, though it
-  // goes on.
+  // Returns true while keys may still be missing. A refill that has been failing for some time keeps running, but
+  // doesn't count here.
   bool IsCopying() const;
 
  private:
   struct Progress {
-    std::bitset<kPartitionCount> due;  // the partitions that the next pass takes
+    std::bitset<kPartitionCount> due;  // The partitions that the next pass compares.
     MonotonicTime advanced_at = {};
-    Duration waited{0};  // for keys that were sent again and have not arrived
-    // The dead owners that a pass had to do without, and their partitions. These are due again once one is back.
+    Duration waited{0};  // The total time spent waiting for resent keys to arrive.
+    // The dead owners that a pass could not ask, and their partitions. The partitions become due again when one of
+    // these owners returns.
     std::set<MemberId> skipped_owners;
     std::bitset<kPartitionCount> skipped;
-    int passes = 0;       // since the copy was last complete
-    int quiet_polls = 0;  // that have found nothing since the last pass, up to kQuietPolls
-    // Of the polls:
+    int passes = 0;       // The number of passes since the copy was last complete.
+    int quiet_polls = 0;  // The number of polls without findings since the last pass, up to kQuietPolls.
+    // The fields below carry state from one poll to the next.
     CacheGaps gaps;
     std::set<MemberId> answering;
-    std::optional<MonotonicTime> polled_at;  // none: the next poll asks about all partitions
+    std::optional<MonotonicTime> polled_at;  // If unset, the next poll asks about all partitions.
   };
-  // The keys that this node lacks, from the segment that was asked for to before `end`.
+  // The keys that this node lacks, from the requested segment up to, but excluding, segment `end`.
   struct Page {
-    std::vector<std::string> missing;        // ascending by segment
-    std::set<std::string> of_majority = {};  // those of them that a majority of the owners lists
+    std::vector<std::string> missing;        // Sorted by segment.
+    std::set<std::string> of_majority = {};  // The missing keys that a majority of the owners lists.
     uint32_t end = 0;
   };
 
-  // Returns null once there is nothing to do for the cache.
+  // Returns the cache `id`, or null if it is no longer served or the refill has stopped.
   const Bucket* FindCache(BucketId id) const;
-  // Runs for as long as the cache exists.
+  // Polls and refills the cache for as long as it exists.
   Task<void> Refill(BucketId id);
   // Compares and copies the partitions that are due.
   Task<void> RunPass(BucketId id);
-  // Makes the partitions due in which this node has missed writes, or has had to skip an owner that is back.
+  // Marks as due the partitions in which this node has missed writes, or has skipped an owner that has since returned.
   Task<void> Poll(BucketId id);
   Completion<CacheAnswers> Ask(const CacheQuestion& question) const;
-  // Copies the keys from `segment` on, as far as one page goes. Returns the first segment behind the page.
+  // Copies one page of keys from `segment` on. Returns the first segment after the page.
   Task<absl::StatusOr<uint32_t>> CopyPage(BucketId id, uint32_t segment);
   Task<absl::StatusOr<Page>> ListMissing(BucketId id, uint32_t segment);
   absl::Status CheckOwnersAnswered(PartitionId partition, const CacheAnswers& answers, Progress* progress) const;
-  // Returns the keys that exist.
+  // Has the sequencers send `keys` to their owners again. Returns the keys that exist.
   Task<absl::StatusOr<std::vector<std::string>>> Resend(BucketId id, std::vector<std::string> keys);
 
   const Parts parts_;
   RingPtr ring_;
-  std::map<BucketId, Progress> running_;  // each has a Refill(), which erases it
+  std::map<BucketId, Progress> running_;  // Each entry has one running Refill(), which erases the entry when it ends.
   bool stopped_ = false;
   TaskScope tasks_;
 };

@@ -12,9 +12,9 @@ namespace henge {
 namespace {
 
 constexpr uint32_t kSweepPageBytes = uint32_t{128} << 10;
-// After a pass or a failure.
+// Minimum pause after a whole pass over the bucket, or after a failure.
 constexpr Duration kSweepPause = std::chrono::seconds(1);
-// A sweep rests so many times as long as it has worked, but no longer than kSweepRestMax.
+// After each page a sweep rests this many times as long as it has worked, but at most kSweepRestMax.
 constexpr int kSweepRestFactor = 9;
 constexpr Duration kSweepRestMax = std::chrono::seconds(5);
 

@@ -1,8 +1,9 @@
-// Finds the expired keys of databases that publish the event `expired`, and touches them. Their sequencer then deletes
-// them and publishes the event. By itself it has timers only for the keys in its memory (T18).
+// ExpirySweep finds the expired keys of databases that publish the event `expired`, and touches them. Their sequencer
+// then deletes them and publishes the event. The sweep is needed because a sequencer has timers only for the keys in
+// its memory (T18).
 //
-// Owned by the node; runs on the control loop. The first live owner of a database sweeps it. If two do, each key still
-// has one event.
+// Owned by the node; runs on the control loop. The first live owner of a database sweeps it. If two owners sweep at
+// once, each key still has only one event.
 #pragma once
 
 #include <functional>
@@ -15,7 +16,7 @@ namespace henge {
 
 class ExpirySweep {
  public:
-  // All of the control loop, and they outlive the sweep.
+  // The sweep's dependencies. All belong to the control loop, and must outlive the sweep.
   struct Parts {
     MemberId self;
     ShardEnvironment env;
@@ -25,16 +26,16 @@ class ExpirySweep {
   };
   explicit ExpirySweep(Parts parts) : parts_(std::move(parts)) {}
 
-  // Also starts the sweep.
+  // Adopts `ring`, and starts a sweep for each bucket that needs one.
   void UpdateRing(RingPtr ring);
   void Stop() { stopped_ = true; }
 
  private:
-  // Null if the bucket needs no sweep any more.
+  // Returns the bucket `id`, or null if it no longer needs a sweep.
   const Bucket* ToSweep(BucketId id) const;
   bool IsSweeperOf(const Bucket& bucket) const;
   Task<void> Sweep(BucketId id);
-  // Returns where to go on; empty at the end of the bucket.
+  // Sweeps one page. Returns the cursor of the next page, or an empty string at the end of the bucket.
   Task<absl::StatusOr<std::string>> SweepPage(std::string bucket, std::string cursor);
 
   const Parts parts_;

@@ -1,6 +1,6 @@
 // The commands that a node sends for its own work. They may read all buckets.
 //
-// They run on the loop of the dispatcher, which outlives them.
+// They run on the dispatcher's loop. The dispatcher must outlive them.
 #pragma once
 
 #include <span>
@@ -14,21 +14,22 @@
 
 namespace henge {
 
-// Makes the sequencers use these keys of a typed bucket. They then delete those that have expired (T18), and empty the
-// pages of deleted collections (T15).
+// Makes the sequencers load `keys` of a typed bucket. The sequencers then delete the keys that have expired (T18), and
+// empty the pages of deleted collections (T15).
 Task<absl::Status> TouchKeys(CommandDispatcher* dispatcher, std::string bucket, std::vector<std::string> keys);
 
-// Makes the sequencers send these keys of a cache to all their owners again, and returns those that exist. That counts
-// as no use of them. Before kLevelOfWatchUses a key is sent only if an owner has restarted since its last write.
+// Makes the sequencers send `keys` of a cache to all their owners again, and returns the keys that exist. This doesn't
+// count as a use of the keys. Below kLevelOfWatchUses a key is sent only if an owner has restarted since its last
+// write.
 Task<absl::StatusOr<std::vector<std::string>>> ResendCachedKeys(CommandDispatcher* dispatcher, std::string cache,
                                                                 std::span<const std::string> keys);
 
-// The fields and the expiry of a hash at one instant; no fields if the key is absent. UNAVAILABLE if the commands fail,
-// as for a key of another type.
+// Reads the fields and the expiry of a hash atomically. An absent key has no fields. Returns UNAVAILABLE if the
+// commands fail, for example on a key of another type.
 Task<absl::StatusOr<TypedValue>> ReadHashAtSequencer(CommandDispatcher* dispatcher, std::string bucket, std::string key,
                                                      Duration budget);
 
-// The reply of PTTL for each key of a database, or 0 where it has failed.
+// Returns the reply of PTTL for each of `keys` in a database, or 0 for a key whose command failed.
 Task<std::vector<int64_t>> ReadTtls(CommandDispatcher* dispatcher, int database, std::vector<std::string> keys);
 
 }  // namespace henge

@@ -18,11 +18,12 @@ auto QuestionOfRead(const ClientRequest& read) {
 }
 
 bool AreEqualReads(SharedReads::Read a, SharedReads::Read b) {
-  // The operations are equal then, so both or none have a job.
+  // Equal requests have the same operation, so either both have a job or neither has.
   return QuestionOfRead(*a.request) == QuestionOfRead(*b.request) && (a.job == nullptr || *a.job == *b.job);
 }
 
-// Larger replies have to wait for room at their connections, one by one.
+// Returns true for a small, successful reply. Larger replies have to wait for buffer space at their connections, one by
+// one.
 bool MayShareReply(const ClientReply& reply, const JobResult* result) {
   size_t bytes = 0;
   for (const std::string& value : reply.values) bytes += value.size();
@@ -32,7 +33,8 @@ bool MayShareReply(const ClientReply& reply, const JobResult* result) {
 
 }  // namespace
 
-// Jobs that begin and end alike are nearly always equal, and Join() compares them whole.
+// Only the first command and the last word of a job are hashed. Jobs that agree in these are nearly always equal, and
+// Join() compares them in full.
 uint64_t SharedReads::HashOf(Read read) {
   const ClientRequest& request = *read.request;
   if (request.op != ClientOp::kGet && !request.repeatable) return 0;
@@ -59,7 +61,7 @@ std::optional<Completion<SharedReads::Share>> SharedReads::Join(uint64_t hash, R
   Group& group = waiting_->try_emplace(hash, Group{read, deadline}).first->second;
   if (!AreEqualReads(group.question, read)) return std::nullopt;
   Completion<Share> share = group.reads.emplace_back();
-  // The one with the least time runs, so that no other waits beyond its own.
+  // The read with the earliest deadline runs, so that no other read waits beyond its own deadline.
   if (deadline < group.deadline) {
     group.deadline = deadline;
     std::swap(group.reads.front(), group.reads.back());

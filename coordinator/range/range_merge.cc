@@ -26,7 +26,7 @@ absl::StatusOr<MergedRange> MergeRangePages(std::vector<ScanReply> pages, const 
   }
   std::ranges::stable_sort(
       all, [&range](const ScannedRecord* a, const ScannedRecord* b) { return range.Before(a->key.key, b->key.key); });
-  const std::string* taken = nullptr;  // the bytes that were merged last
+  const std::string* taken = nullptr;  // The encoded object that was merged last.
   for (ScannedRecord* item : all) {
     const bool is_known = taken != nullptr && merged.records.back().key == item->key;
     if (is_known && *taken == item->object) continue;

@@ -1,7 +1,6 @@
 // Merges the pages that several replicas have sent for one range (P56).
 //
-// Pure. Each page is complete up to its cursor. So the merge is complete up to the first of these cursors, and stops
-// there.
+// The function is pure. Each page is complete up to its cursor, so the merge stops at the earliest of the cursors.
 #pragma once
 
 #include <string>
@@ -15,13 +14,13 @@
 namespace henge {
 
 struct MergedRange {
-  std::vector<MergedRecord> records;  // in the order of the range, deleted and expired ones included
-  std::string last;                   // unless `done`: the last key that all pages cover
+  std::vector<MergedRecord> records;  // In the order of the range. Includes deleted and expired records.
+  std::string last;                   // The last key that all pages cover. Unused if `done`.
   bool done = false;
 };
 
-// A record that can't be decoded is left out, as its store would have done (P35). INTERNAL if a page has a key or a
-// cursor outside of `range`.
+// Merges `pages`. Skips a record that can't be decoded, as its store would have done (P35). Returns INTERNAL if a page
+// has a key or a cursor outside of `range`.
 absl::StatusOr<MergedRange> MergeRangePages(std::vector<ScanReply> pages, const RecordRange& range,
                                             ConflictPolicy conflict);
 

@@ -1,7 +1,7 @@
 // Serves one page of a range (RunRange of get_operation.h).
 //
-// A round reads as many records as the page has room for. If some of them are deleted or expired, further rounds read
-// more. Their number is bounded, so a page may be short or empty, and its cursor then says how far it has come.
+// A round reads as many records as fit into the page. If some of them are deleted or expired, further rounds read more.
+// The number of rounds is bounded, so a page may be short or empty. Its cursor then tells how far the read has come.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -21,7 +21,8 @@ namespace henge {
 namespace {
 
 constexpr int kRangeRoundsMax = 5;
-// Each further round asks for so many times the records of the one before, and for a few hundred in any case.
+// Each further round asks for kRangeGrowth times as many records as the previous one, and for at least
+// kFurtherRecordsMin.
 constexpr uint32_t kRangeGrowth = 4;
 constexpr uint32_t kFurtherRecordsMin = 256;
 
@@ -31,7 +32,7 @@ size_t WireBytesOf(const RangeEntry& entry) {
   return bytes;
 }
 
-// One page under way. It lives in the frame of RunRange.
+// Builds one page of a range. It lives in the frame of RunRange.
 class RangePage {
  public:
   RangePage(CorePtr core, PeerHandler& replicas, RangePlan plan, RangeResult* result)
@@ -43,7 +44,8 @@ class RangePage {
     for (int round = 0; round < kRangeRoundsMax; ++round) {
       absl::StatusOr<MergedRange> merged = co_await ReadPatiently();
       if (!merged.ok() && round == 0) co_return merged.status();
-      // The client gets what the earlier rounds have found, and the error with its next page.
+      // If a later round fails, the client gets the records found so far. It meets the error when it asks for the next
+      // page.
       if (!merged.ok() || !Take(*std::move(merged)) || core_->env.clock.Now() >= last_round_by) break;
       open_.ResumeAfter(last_);
       open_.limit = std::clamp(open_.limit * kRangeGrowth, kFurtherRecordsMin, kRangeKeysMax);
@@ -53,7 +55,8 @@ class RangePage {
   }
 
  private:
-  // Repeats a round that has found no quorum, if the client can't ask another node.
+  // Runs Read(), and retries a first round that has found no quorum if the request is patient: its client can't ask
+  // another node.
   Task<absl::StatusOr<MergedRange>> ReadPatiently() {
     std::optional<Admission::Ticket> place;
     for (int repeats = 0;; ++repeats) {
@@ -69,13 +72,13 @@ class RangePage {
   }
 
   Task<absl::StatusOr<MergedRange>> Read() {
-    ReadBudget::Ticket room;
+    ReadBudget::Ticket reservation;
     const size_t bytes = size_t{plan_.bytes_max} * static_cast<size_t>(plan_.read.quorum);
-    if (!core_->reading.Cover(&room, bytes)) {
+    if (!core_->reading.Cover(&reservation, bytes)) {
       const auto turn = AwaitRoom(core_->reading, bytes, nullptr, plan_.read.deadline);
       absl::StatusOr<ReadBudget::Ticket> given = co_await turn;
       if (!given.ok()) co_return given.status();
-      room = *std::move(given);
+      reservation = *std::move(given);
     }
     const PartitionId partition = plan_.read.key.partition;
     for (Era era = core_->EraOf(partition);;) {
@@ -83,7 +86,7 @@ class RangePage {
       request.bytes_max = plan_.bytes_max;
       request.era = era;
       request.range = open_;
-      // The lists of a move may have changed places since the request chose its R (P59).
+      // A move may have swapped the partition's two lists of owners since the request chose its R (P59).
       plan_.read.quorum = core_->ring->QuorumOfRound(partition, plan_.read.quorum);
       RangeRound round(core_, replicas_, plan_.read, std::move(request));
       const absl::Status status = co_await round.Run();
@@ -97,7 +100,7 @@ class RangePage {
     }
   }
 
-  // The facts of a page are those of its round with the fewest owners.
+  // Records the facts of `round`. A page reports the facts of its round with the fewest owners.
   void NoteFacts(const RangeRound& round) {
     ReplyFacts& facts = result_.facts;
     const auto owners = static_cast<uint32_t>(round.owners_answered());
@@ -110,7 +113,7 @@ class RangePage {
     facts.without_owner = owners == 0 && !plan_.read.strict;
   }
 
-  // Returns whether the page has room for more, and more may follow.
+  // Adds the live records of `merged` to the page. Returns true if the page is not full and the range has more keys.
   bool Take(MergedRange merged) {
     const int64_t now_ms = core_->env.clock.WallNow().time_since_epoch().count();
     for (MergedRecord& record : merged.records) {
@@ -125,7 +128,7 @@ class RangePage {
 
   bool IsFull() const { return result_.entries.size() >= plan_.keys.limit || bytes_ >= plan_.bytes_max; }
 
-  // False if the reply would become too large for gRPC.
+  // Adds one record to the page. Returns false instead if the reply would become too large for gRPC.
   bool Add(const MergedRecord& record, const VisibleSiblings& visible, int64_t now_ms) {
     RangeEntry entry{.key = record.key.key,
                      .values = {},
@@ -143,10 +146,10 @@ class RangePage {
   const CorePtr core_;
   PeerHandler& replicas_;
   RangePlan plan_;
-  RecordRange open_;  // what the next round reads
+  RecordRange open_;  // The part of the range that the next round reads.
   RangeResult& result_;
-  std::string last_;  // the last key that the page covers; empty until a round has covered one
-  size_t bytes_ = 0;  // of the entries
+  std::string last_;  // The last key that the page covers. Empty until a round has covered a key.
+  size_t bytes_ = 0;  // The size of the page's entries on the wire.
 };
 
 }  // namespace

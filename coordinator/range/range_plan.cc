@@ -5,6 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/byte_codec.h"
+#include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/release_level.h"
@@ -61,8 +62,10 @@ absl::Status CheckHasRanges(const ClusterState& state, const std::string& name) 
   return CheckFeature("a range", kLevelOfRanges, state.level);
 }
 
-// The least key behind all that begin with `prefix`. Its hash tag ends with '}', so there is one.
+// Returns the least key that is greater than all keys with `prefix`. Such a key exists, because the prefix contains the
+// '}' of its hash tag.
 std::string KeyBehindPrefix(std::string prefix) {
+  HENGE_CHECK(!prefix.empty());
   while (prefix.back() == '\xff') prefix.pop_back();
   prefix.back() = static_cast<char>(static_cast<uint8_t>(prefix.back()) + 1);
   return prefix;
@@ -79,7 +82,7 @@ uint64_t IdentityOf(ClusterId cluster, const RecordRange& keys) {
   return Hash64(bytes, kRangeCursorSeed);
 }
 
-// The last key of the page before.
+// Validates the cursor `sealed`, and returns the last key of the previous page.
 absl::StatusOr<std::string_view> OpenRangeCursor(const RangePlan& plan, std::string_view sealed) {
   const std::string_view body = sealed.substr(0, sealed.size() - std::min(sealed.size(), kRangeChecksumBytes));
   ByteReader in(body);

@@ -1,7 +1,7 @@
-// The checks of a client's request for a range, and the cursors of its pages.
+// Validates a client's request for a range, and encodes the cursors of its pages.
 //
-// Pure. The request is untrusted input. Each error says what was wrong and what to do. A cursor has a format byte, a
-// hash of the range that it belongs to, the last key of its page, and a checksum.
+// The functions are pure. The request is untrusted input, and each error says what was wrong and what to do. A cursor
+// consists of a format byte, a hash of its range, the last key of its page, and a checksum.
 #pragma once
 
 #include <cstdint>
@@ -20,18 +20,18 @@ inline constexpr uint32_t kRangeBytesDefault = uint32_t{1} << 20;
 inline constexpr uint32_t kRangeBytesMax = uint32_t{2} << 20;
 
 struct RangePlan {
-  CheckedRequest read;     // as for a get of the prefix
-  RecordRange keys;        // those behind the cursor; the limit is that of the client's page
-  uint32_t bytes_max = 0;  // the page ends once it has as much
-  uint64_t identity = 0;   // a hash of the cluster, the bucket, the bounds and the order
+  CheckedRequest read;     // The quorum and the deadline, as for a get of the prefix.
+  RecordRange keys;        // The keys after the cursor. Its limit is the size of the client's page.
+  uint32_t bytes_max = 0;  // The page ends once it holds this many bytes.
+  uint64_t identity = 0;   // A hash of the cluster, the bucket, the bounds and the order.
 };
 
-// Errors as CheckRequest, and INVALID_ARGUMENT for a prefix without a hash tag, a bad bound or cursor, or a bucket that
-// is not versioned. FAILED_PRECONDITION before kLevelOfRanges.
+// Validates `query`, and returns its plan. Fails as CheckRequest does, with FAILED_PRECONDITION below kLevelOfRanges,
+// and with INVALID_ARGUMENT for a prefix without a hash tag, a bad bound or cursor, or a bucket that is not versioned.
 absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring, const CoordinatorOptions& options,
                                     MonotonicTime now);
 
-// The cursor of a page that ends with `last`.
+// Returns the cursor of a page whose last key is `last`.
 std::string SealRangeCursor(const RangePlan& plan, std::string_view last);
 
 }  // namespace henge

@@ -4,9 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/pacing/patience.h"
+#include "coordinator/pacing/timeout.h"
 #include "coordinator/probe.h"
 #include "coordinator/replies.h"
+#include "core/base/check.h"
 #include "core/model/quorum/attempt_book.h"
 #include "core/runtime/timer_await.h"
 
@@ -29,7 +30,7 @@ Task<absl::Status> RangeRound::Run() {
     if (!timed_out && AskMore()) continue;
     const int owners_in_reach = Count(/*owners=*/true, State::kLate, State::kAnswered);
     const int in_reach = owners_in_reach + Count(/*owners=*/false, State::kLate, State::kAnswered);
-    // The owners that are in time may first answer, so that the error and the facts don't blame them.
+    // The round fails only after the punctual owners have answered, so that the error and the facts don't blame them.
     const bool is_futile =
         (owners_in_reach == 0 || in_reach < read_.quorum) && Count(/*owners=*/true, State::kAsked, State::kAsked) == 0;
     if (timed_out || is_futile) {
@@ -46,7 +47,7 @@ int RangeRound::Count(bool owners, State from, State to) const {
       sources_, [&](const Source& one) { return one.is_owner == owners && one.state >= from && one.state <= to; }));
 }
 
-// An owner that is only slow is waited for, since it knows more than any fallback.
+// The round waits for an owner that is merely slow, since an owner knows more than any fallback.
 bool RangeRound::IsMet() const {
   const int owners = owners_answered();
   if (owners >= read_.quorum) return true;
@@ -63,10 +64,11 @@ void RangeRound::AddOwners() {
   for (const MemberId owner : owners) sources_.push_back({.member = owner, .is_owner = true});
 }
 
-// A hint lies with one of the first fallbacks in reach, so a large cluster is not searched.
+// Adds at most as many fallbacks as there are owners. Hints lie with the first reachable fallbacks, so there is no need
+// to search a large cluster.
 void RangeRound::AddFallbacks() {
   std::vector<MemberId> fallbacks = core_->ring->Fallbacks(request_.partition);
-  // The ring may have changed since the round began, and no member counts twice.
+  // The ring may have changed since the round began, and no member may count twice.
   std::erase_if(fallbacks, [this](MemberId m) { return std::ranges::count(sources_, m, &Source::member) > 0; });
   std::ranges::stable_sort(fallbacks, {}, [this](MemberId m) { return core_->StandingOf(m); });
   fallbacks.resize(std::min(fallbacks.size(), sources_.size()));
@@ -104,6 +106,7 @@ bool RangeRound::AskNext(bool owner) {
 }
 
 void RangeRound::Note(size_t index, absl::StatusOr<PeerReply> reply) {
+  HENGE_CHECK(index < sources_.size());
   Source& source = sources_[index];
   if (source.member != core_->options.self) core_->OnReply(source.member, reply.status());
   ScanReply* const page = reply.ok() ? std::get_if<ScanReply>(&*reply) : nullptr;
@@ -126,13 +129,13 @@ MonotonicTime RangeRound::Review() {
     if (source.state != State::kAsked && source.state != State::kLate) continue;
     const MemberId member = source.member;
     const Duration p95 = core_->health.HedgeDelay(member);
-    const std::optional<Duration> patience =
+    const std::optional<Duration> timeout =
         PatienceBeforeLeaving(core_->SeenOf(member), core_->Dead(member), /*at_once=*/false, p95);
-    if (patience.has_value() && now >= source.sent_at + *patience) {
+    if (timeout.has_value() && now >= source.sent_at + *timeout) {
       source.state = State::kLeft;
       continue;
     }
-    if (patience.has_value()) wake = std::min(wake, source.sent_at + *patience);
+    if (timeout.has_value()) wake = std::min(wake, source.sent_at + *timeout);
     const MonotonicTime late_at = source.sent_at + PatienceWith(p95);
     if (now < late_at) wake = std::min(wake, late_at);
     if (now >= late_at && source.is_owner && member != core_->options.self && !std::exchange(source.is_probed, true)) {

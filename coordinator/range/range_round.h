@@ -1,9 +1,9 @@
-// Asks the replicas of one partition for their pages of a range, until the answers make a quorum (P57).
+// RangeRound asks the replicas of one partition for their pages of a range, until the answers form a quorum (P57).
 //
-// Loop-affine. A round lives in the frame of its request, and answers that come after its end are dropped. It asks R
-// owners, this node first. Another owner joins one that fails or is late. In a sloppy round, a fallback takes the place
-// of an owner that has failed or is out of reach, and lists its hints. A page takes longer than a get, so a late page
-// is no strike: a probe judges its replica (P39).
+// A round lives in the frame of its request, on the shard's loop. Answers that arrive after its end are dropped. It
+// asks R owners, this node first, and one more owner for each that fails or is late. In a sloppy round, a fallback
+// replaces an owner that has failed or is unreachable, and lists its hints. A page takes longer than a get, so a late
+// page doesn't count as a strike. The round probes that replica instead (P39).
 #pragma once
 
 #include <cstddef>
@@ -23,27 +23,28 @@ namespace henge {
 
 class RangeRound {
  public:
-  // `replicas` answers for this node. `read` outlives the round.
+  // `replicas` serves the calls to this node. `read` must outlive the round.
   RangeRound(CorePtr core, PeerHandler& replicas, const CheckedRequest& read, ScanRequest request);
 
-  // UNAVAILABLE if the quorum is out of reach, and DEADLINE_EXCEEDED if the time runs out first. Call it once.
+  // Runs the round. Returns UNAVAILABLE if no quorum is reachable, and DEADLINE_EXCEEDED if the time runs out first.
+  // Call it only once.
   Task<absl::Status> Run();
 
-  // These tell the state at the end of Run().
+  // The accessors below report the state at the end of Run().
   std::vector<ScanReply> TakePages();
   int owners_answered() const { return Count(/*owners=*/true, State::kAnswered, State::kAnswered); }
   int fallbacks_answered() const { return Count(/*owners=*/false, State::kAnswered, State::kAnswered); }
-  // The newest era of all answers, if it is newer than the request's and another answer lacks it. That answer may then
-  // come from an old copy, which refuses a request with the newer era (P24).
+  // Returns the newest era among the answers, if it is newer than both the request's era and that of another answer.
+  // The other answer may then come from an old copy, which will refuse a request with the newer era (P24).
   std::optional<Era> RaisedEra() const;
 
  private:
-  // The order matters to Count(): the round relies on the later states more.
+  // Count() depends on the order of the states: the later the state, the more the round relies on the replica.
   enum class State : uint8_t {
     kIdle,
     kFailed,
-    kLeft,  // out of reach; it counts again if it answers
-    kLate,  // another owner may be asked beside it
+    kLeft,  // The replica is unreachable. It counts again if it answers.
+    kLate,  // The replica is late, so another owner may be asked in addition.
     kAsked,
     kAnswered,
   };
@@ -56,7 +57,7 @@ class RangeRound {
     ScanReply page = {};
     absl::Status error = {};
   };
-  // Where the callbacks leave the answers, so that none of them refers to the round.
+  // Receives the answers from the callbacks, so that no callback refers to the round itself.
   struct Inbox {
     std::vector<std::pair<size_t, absl::StatusOr<PeerReply>>> answers;
     Completion<bool> news;
@@ -65,11 +66,11 @@ class RangeRound {
   int Count(bool owners, State from, State to) const;
   void AddOwners();
   void AddFallbacks();
-  // Asks further replicas while too few are relied on. Returns whether it has asked any.
+  // Asks one more replica if the round relies on too few. Returns true if it has asked one.
   bool AskMore();
   bool AskNext(bool owner);
   void Note(size_t index, absl::StatusOr<PeerReply> reply);
-  // Finds the replicas that are late or out of reach, and returns when to look again.
+  // Marks the replicas that are late or unreachable. Returns the time of the next review.
   MonotonicTime Review();
   bool IsMet() const;
   std::string Describe() const;
@@ -79,7 +80,7 @@ class RangeRound {
   const CheckedRequest& read_;
   const ScanRequest request_;
   std::vector<Source> sources_;
-  bool has_fallbacks_ = false;  // they are in `sources_`, or the round may use none
+  bool has_fallbacks_ = false;  // True once the fallbacks are in `sources_`, or if the round may use none.
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();
 };
 

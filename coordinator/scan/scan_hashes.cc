@@ -1,6 +1,6 @@
-// The part of a scan that puts hashes and bitmaps together from their pages. It reads records, so it needs no sequencer
-// and takes none of its memory. Each batch also writes the head: if that is the same afterwards, the pages are of one
-// instant.
+// The part of ScanCoordinator that assembles hashes and bitmaps from their pages. It reads the records directly, so it
+// needs no sequencer and takes none of its memory. Each batch that changes a page also writes the key's head. If the
+// head is unchanged after the pages were read, they form a consistent snapshot.
 #include <algorithm>
 #include <utility>
 
@@ -17,11 +17,12 @@
 namespace henge {
 namespace {
 
-// Each field counts with so many bytes beside its name and value.
+// The overhead that each field counts in addition to its name and value.
 constexpr size_t kScannedFieldBytes = 16;
-// No hash has more pages unless its key has been larger. This bounds the reads for one key.
+// Bounds the reads for one key. A hash that fits into a reply has more pages only if its key was once larger.
 constexpr uint32_t kScannedPagesMax = 8192;
-// The pages that are read at once. Their number begins low and doubles, because each may hold a large value.
+// Bounds on the number of pages that are read at once. The number starts low and doubles, because each page may hold a
+// large value.
 constexpr uint32_t kHashWindowMin = 4;
 constexpr uint32_t kHashWindowMax = 64;
 
@@ -38,10 +39,10 @@ absl::Status FailureOfHash(const std::string& key, const absl::Status& why) {
 
 }  // namespace
 
-// The fields of a hash, as its pages come in.
+// Collects the fields of a hash, or the pieces of a bitmap, as its pages arrive.
 class ScannedHash {
  public:
-  // `head` counts pages.
+  // Starts with the key's `head`, which must be that of a key with pages.
   absl::Status Begin(const Object& head, int64_t now_ms) {
     bytes_ = head.EncodedSize();
     return key_.AbsorbHead(head, now_ms).status();
@@ -53,13 +54,14 @@ class ScannedHash {
       bytes_ += page.EncodedSize();
     }
     if (!IsTooLarge()) return absl::OkStatus();
-    // Records also hold stamps, and perhaps the members of a deleted collection.
+    // The encoded size overestimates: records also hold stamps, and perhaps the members of a deleted collection. So the
+    // live fields are counted exactly.
     bytes_ = 0;
     for (const Element* field : All()) bytes_ += field->name().size() + field->value().size();
     return absl::OkStatus();
   }
 
-  // A record of a scan has no place for the expiry of a field.
+  // Returns true if any field has an expiry, which a ScanRecord can't represent.
   bool HasExpiringFields() const { return key_.collection->members().expiring() > 0; }
   std::string Text() const { return ReadOfText(key_, 0, SizeOfText(key_)); }
 
@@ -68,7 +70,7 @@ class ScannedHash {
     return bytes_ + key_.collection->members().size() * kScannedFieldBytes > kScannedValueBytesMax;
   }
 
-  // In the order of their creation.
+  // Returns the fields in the order of their creation.
   std::vector<std::pair<std::string, std::string>> Fields() const {
     using Placed = std::pair<uint64_t, const Element*>;
     std::vector<Placed> all;
@@ -92,12 +94,12 @@ class ScannedHash {
   }
 
   TypedKey key_;
-  size_t bytes_ = 0;  // of names and values, or more
+  size_t bytes_ = 0;  // An upper bound on the size of all names and values.
 };
 
 Task<absl::Status> ScanCoordinator::FillHashes(const Scan* scan, ScanResultPage* page) {
   std::vector<ScanRecord> found = std::exchange(page->records, {});
-  std::string last;  // the stored key of the last record that is done
+  std::string last;  // The stored key of the last finished record.
   size_t bytes = 0;
   for (ScanRecord& record : found) {
     std::string stored = std::string(scan->tag) + record.key;
@@ -150,7 +152,7 @@ Task<absl::StatusOr<std::optional<TypedValue>>> ScanCoordinator::ReadWhole(const
   const absl::StatusOr<std::vector<Object>> after = co_await ReadRecords(scan, key, 0, 1);
   if (!after.ok()) co_return after.status();
   const Bucket* const bucket = ring_->state().FindBucket(key.bucket);
-  // The pieces of a busy bitmap are those of the instants at which each was read.
+  // A bitmap that changed meanwhile is returned anyway. Each piece shows the moment at which it was read.
   if (value->in_pieces && ReadTypedValue(after->front(), now_ms).value_or(TypedValue()).in_pieces) {
     value->text = hash.Text();
     value->in_pieces = false;
@@ -164,7 +166,7 @@ Task<absl::StatusOr<std::optional<TypedValue>>> ScanCoordinator::ReadWhole(const
     value = absl::UnavailableError("a hash has changed while it was read: try again");
   }
   if (!value.ok()) co_return value.status();
-  value->pages = 0;  // none is left to read
+  value->pages = 0;  // All pages have been read.
   co_return std::optional(*std::move(value));
 }
 

@@ -1,4 +1,4 @@
-// What the source files of ScanCoordinator share. Ranges use the same bounds for their pages.
+// Declarations that the source files of ScanCoordinator share. The pages of ranges use the same size limits.
 #pragma once
 
 #include <cstddef>
@@ -15,11 +15,11 @@ namespace henge {
 
 // By default, gRPC's clients refuse a larger message.
 inline constexpr size_t kGrpcMessageBytes = size_t{4} << 20;
-// The rest is for the cursor and the other fields.
+// Maximum size of a page's records on the wire. The rest of the message is for the cursor and the other fields.
 inline constexpr size_t kPageWireBytesMax = kGrpcMessageBytes - 2 * kKeyBytesMax;
-// At most, for the tags and lengths of a record or of a value, with its expiry.
+// An upper bound on the Protobuf tags and lengths of one record or one value, including its expiry.
 inline constexpr size_t kFieldWireBytes = 16;
-// A larger string or hash comes without its value or its fields.
+// A scan returns a larger string or hash without its value or its fields.
 inline constexpr size_t kScannedValueBytesMax = size_t{3} << 20;
 
 struct ScanCoordinator::Scan {
@@ -28,7 +28,7 @@ struct ScanCoordinator::Scan {
   std::string prefix;
   ScanShare share;
   uint32_t bytes_max = 0;
-  uint32_t quorum = 0;  // 0 = a majority
+  uint32_t quorum = 0;  // 0 means a majority.
   bool patient = false;
   bool strict = false;
   bool linearizable = false;
@@ -39,14 +39,15 @@ struct ScanCoordinator::Scan {
   bool typed = false;
   TabletMap tablets;
   uint32_t conversions = 0;
-  std::string_view tag;  // before each key of the page, and before `prefix`. A page has the keys of one listed tablet
+  // The partition tag that begins `prefix` and each stored key of the page. A page has the keys of one listed tablet.
+  std::string_view tag;
   MonotonicTime deadline;
 };
 
 size_t WireBytesOf(const ScanRecord& record);
 
-// Without its key. None if a client would see no value. The members are omitted if `value` counts pages, or has fields
-// that expire.
+// Converts `value` into a ScanRecord without a key. Returns nullopt if a client would see no value. The members are
+// omitted if `value` has pages, or has fields that expire.
 std::optional<ScanRecord> ShowTyped(TypedValue value, int64_t now_ms, bool with_expired);
 
 }  // namespace henge

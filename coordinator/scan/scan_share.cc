@@ -44,7 +44,7 @@ ScanCursor ScanShare::Confine(ScanCursor cursor, const TabletMap& tablets) const
   if (!tablet.has_value()) return cursor;
   if (tablet->first_slot >= end_) return end;
   if (tablet->last_slot >= first_) return cursor;
-  // The share's first tablet may hold keys that the scan had passed before a split, so `passed` stays.
+  // `cursor.passed` is kept: the share's first tablet may hold keys that the scan had passed before a split.
   cursor.partition = tablets.PartitionOfSlot(first_).value();
   cursor.in_partition.clear();
   return cursor;

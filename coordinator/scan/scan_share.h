@@ -1,7 +1,7 @@
-// The share of a bucket that one scan reads: that of its part, and of the hash tag in its prefix.
+// ScanShare is the portion of a bucket that one scan reads: the scan's part, narrowed to the hash tag in its prefix.
 //
-// A pure value. The parts of a spread bucket are ranges of slots, so a split of its tablets moves no key to another
-// part. A together bucket lies in one partition, and its parts are ranges of that partition's segments.
+// It is a pure value. The parts of a spread bucket are ranges of slots, so a split of its tablets moves no key to
+// another part. A together bucket lies in one partition, and its parts are ranges of that partition's segments.
 #pragma once
 
 #include <cstdint>
@@ -20,27 +20,28 @@ static_assert(kScanPartsMax == kPartitionCount, "each part has a slot");
 
 class ScanShare {
  public:
-  // The whole of a spread bucket.
+  // Makes the share that covers a whole spread bucket.
   ScanShare() = default;
-  // INVALID_ARGUMENT if there is no such part.
+  // Returns the share of `part`, or INVALID_ARGUMENT if there is no such part.
   static absl::StatusOr<ScanShare> Of(ScanPart part, std::string_view prefix, bool is_together);
 
   ScanPart part() const { return part_; }
-  // In a bucket with a tablet for each slot: the partition behind the last one of the share.
+  // Returns the partition after the share's last one. Meaningful only in a bucket with a tablet for each slot.
   int end_partition() const { return static_cast<int>(end_); }
 
-  // Moves a cursor that stands before the share to its start, and one behind it to the end of the ring. The cursor
-  // names one of `tablets`, or the end.
+  // Moves a cursor that lies before the share to the share's start, and a cursor after the share to the end of the
+  // ring. `cursor` must name one of `tablets`, or the end.
   ScanCursor Confine(ScanCursor cursor, const TabletMap& tablets) const;
-  // `key` is the client's key of the record `stored`.
+  // Returns true if the record `stored` belongs to the share. `key` is that record's key as the client knows it.
   bool Has(const RecordKey& stored, std::string_view key) const;
-  // How far a scan has come through its part, of kPartitionCount. It stands at `slot`, and at `segment` of a partition.
+  // Returns the progress of a scan through its part, from 0 to kPartitionCount. The scan is at `slot`, and at `segment`
+  // within a partition.
   uint32_t Progress(uint32_t slot, uint32_t segment) const;
 
  private:
   ScanPart part_;
   bool by_segments_ = false;
-  // Slots, or segments.
+  // The share is the range [first_, end_): of segments if `by_segments_`, and otherwise of slots.
   uint32_t first_ = 0;
   uint32_t end_ = kPartitionCount;
 };

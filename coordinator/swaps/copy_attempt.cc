@@ -14,18 +14,21 @@ namespace henge {
 namespace {
 
 constexpr Duration kCopyRetryPause = std::chrono::milliseconds(250);
-// The pause begins once a round has found no more changes than this, and has copied them within this time.
+// The pause begins once a round has found at most kChangesOfPauseMax changes, and has copied them within
+// kRoundBeforePauseMax.
 constexpr uint64_t kChangesOfPauseMax = 1024;
 constexpr Duration kRoundBeforePauseMax = std::chrono::seconds(1);
-// A pause that has failed has cost the clients much, so the next one waits.
+// Minimum time from a failed pause to the next one. Each pause holds up the bucket's clients.
 constexpr Duration kTimeBetweenPauses = std::chrono::seconds(10);
 constexpr Duration kLastChangesTime = kPauseTimeMax - std::chrono::milliseconds(750);
-// The changes that an owner may keep before it slows writes down. Towards the end, each round lowers that bound (T61).
+// The number of uncopied changes at which an owner starts to slow writes down. After the first pass each round lowers
+// this bound, so that the copy catches up (T61).
 constexpr uint64_t kBacklogOfFirstPass = 8192;
 constexpr uint64_t kBacklogStep = kChangesOfPauseMax / 2;
-// The owners adjust their delays at each call, so a round of large values has calls in between.
+// The owners adjust their write delays only when they are called. A slow round of large values therefore calls them at
+// least this often.
 constexpr Duration kTimeBetweenCallsMax = std::chrono::milliseconds(500);
-// So many rounds of changes may come between two pages.
+// Maximum number of rounds of changes between two pages.
 constexpr int kRoundsOfPageMax = 3;
 
 }  // namespace
@@ -71,8 +74,8 @@ Task<absl::Status> CopyAttempt::Run() {
       if (counts.value_or(false)) co_return absl::OkStatus();
       status = counts.status();
     }
-    const bool lacks_room = plan_.split() != nullptr && absl::IsResourceExhausted(status);
-    if (absl::IsFailedPrecondition(status) || lacks_room) co_return status;
+    const bool lacks_space = plan_.split() != nullptr && absl::IsResourceExhausted(status);
+    if (absl::IsFailedPrecondition(status) || lacks_space) co_return status;
     const bool rests = clock.Now() < next_pause_;
     if (!status.ok() || !rests) progress_.waits_for = std::string(status.message());
     if (!status.ok() || rests) backlog_max_ = kBacklogOfFirstPass;
@@ -90,7 +93,7 @@ Completion<absl::StatusOr<SwapAnswer>> CopyAttempt::Ask(const Owner& owner, Swap
   return parts_.Ask(owner.id, call, deadline);
 }
 
-// T48: all owners note changes before the first key is read.
+// Makes all owners track changes. This must precede the first read, or a concurrent write could be missed (T48).
 Task<absl::Status> CopyAttempt::Track() {
   const MonotonicTime deadline = plan_.StepDeadline();
   for (size_t i = 0; i < owners_.size(); ++i) {
@@ -103,15 +106,15 @@ Task<absl::Status> CopyAttempt::Track() {
   co_return absl::OkStatus();
 }
 
-// Changes wait while they are few, so that a hot key is not copied again and again. Pages get a third of the time at
-// least.
+// Copies one page of the first pass, and perhaps some changes. Changes wait while they are few, so that a hot key is
+// not copied again and again. Pages get at least a third of the time.
 Task<absl::Status> CopyAttempt::CopyNextPage() {
   if (absl::Status read = co_await copier_->ReadPage(); !read.ok()) co_return read;
   Clock& clock = parts_.env.clock;
   const MonotonicTime begun = clock.Now();
   const uint64_t least = begun < next_changes_ ? UINT64_MAX : kBacklogOfFirstPass / 2;
   for (int rounds = 0; rounds < kRoundsOfPageMax; ++rounds) {
-    // This also shows that no owner has restarted, perhaps on an old disk, before it gave the page.
+    // The call also proves that no owner restarted, perhaps on an old disk, before it sent the page.
     const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges, MonotonicTime::max(), least);
     if (!changes.ok()) co_return changes.status();
     if (*changes < least) break;
@@ -196,7 +199,8 @@ Task<absl::StatusOr<bool>> CopyAttempt::Finish() {
   co_return counts;
 }
 
-// T48: first no member can change a key any more. Only then is a round without changes the last one.
+// Copies the last changes during the pause. It first makes sure that no member can change a key any more. Only then
+// does a round without changes prove that the copy is complete (T48).
 Task<absl::Status> CopyAttempt::CopyLastChanges(uint64_t pause) {
   const MonotonicTime deadline = parts_.env.clock.Now() + kLastChangesTime;
   SwapCall call = plan_.Call(SwapStep::kQuiet);

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
@@ -14,7 +15,7 @@ namespace henge {
 
 namespace {
 
-// Each of their owners may answer with over a MiB.
+// Maximum number of partitions in one read. Each owner of each partition may answer with over a MiB.
 constexpr size_t kPartitionsOfItemRead = 32;
 
 Task<absl::StatusOr<std::vector<SwapAnswer>>> AwaitSwapAnswers(
@@ -30,8 +31,10 @@ Task<absl::StatusOr<std::vector<SwapAnswer>>> AwaitSwapAnswers(
   co_return answers;
 }
 
-// Adds the newest copy of each key for which all owners have answered. False if their copies differ.
+// Appends to `items` the newest copy of each key for which all owners have answered. Returns false if the owners'
+// copies differ.
 bool AddNewestItems(std::vector<SwapAnswer> answers, size_t quorum, std::vector<CopiedKey>* items) {
+  HENGE_CHECK(!answers.empty());
   size_t count = SIZE_MAX;
   for (const SwapAnswer& answer : answers) count = std::min(count, answer.items.size());
   bool agree = true;
@@ -57,7 +60,7 @@ Task<absl::Status> ItemCopier::ReadPage() {
   const PartitionId source = plan_.partition(segments_ / kPartitionSegments);
   const uint32_t first = source.value() * kPartitionSegments;
   const CacheQuestion question{plan_.source.id, first + segments_ % kPartitionSegments, CacheQuestion::kKeysMax};
-  // The partitions of single slots follow each other, so they share a page.
+  // With a tablet for each slot the partitions are consecutive, so one page may span several of them.
   CacheContents all{.end = plan_.source.tablets.is_per_slot() ? kRingSegments : first + kPartitionSegments};
   std::set<MemberId> owners;
   for (uint32_t p = source.value(); p < all.end / kPartitionSegments; ++p) {
@@ -107,7 +110,8 @@ Task<absl::Status> ItemCopier::CopyChanged(ChangedKeys* keys, MonotonicTime late
   co_return absl::OkStatus();
 }
 
-// T64: only within one term does each copy follow from all that have a lower ballot.
+// A pass continues only within one term, because only there does each copy build on all copies with a lower ballot
+// (T64).
 bool ItemCopier::BeginStep(CopiedKey* item) {
   const auto found = passes_.find(item->key);
   if (found == passes_.end()) return true;
@@ -155,7 +159,8 @@ Task<absl::StatusOr<std::vector<CopiedKey>>> ItemCopier::Read(const ChangedKeys*
     if (!answers.ok()) co_return answers.status();
     const size_t quorum = QuorumOf(*plan_.first_ring, partition);
     const bool agree = AddNewestItems(*std::move(answers), quorum, &items);
-    // No pause has time for a term in each slot. A batch in doubt shows as a difference, and its outcome as a change.
+    // With a tablet for each slot, the pause is too short to settle every partition. Only partitions whose owners
+    // differ are settled, here. A batch in doubt shows as such a difference, and its outcome then arrives as a change.
     if (!agree && plan_.source.tablets.is_per_slot()) settling.push_back(AskToSettle(partition, /*pause=*/0, deadline));
   }
   auto waiting = AwaitSwapAnswers(std::move(settling));
@@ -172,7 +177,8 @@ Completion<absl::StatusOr<SwapAnswer>> ItemCopier::AskToSettle(PartitionId parti
   return parts_.Ask(plan_.first_ring->Owners(partition).front(), call, deadline);
 }
 
-// A cache has no entries that would tell its holders of a batch in doubt.
+// The sequencers must settle each batch in doubt, because a cache has no entries that would tell its holders of such a
+// batch.
 Task<absl::Status> ItemCopier::Settle(uint64_t pause, MonotonicTime deadline) {
   if (plan_.source.tablets.is_per_slot()) co_return absl::OkStatus();
   Calls calls;
@@ -206,8 +212,8 @@ Task<absl::Status> ItemCopier::Send(std::vector<CopiedKey> items, MonotonicTime 
   co_return stored.status();
 }
 
-// An item's CAS value is a ballot of the source, which no later write may get again. After a conversion,
-// TenureCaches::NextCas sees to that.
+// Raises the terms of a split's targets above the source's. An item's CAS value is a ballot of the source, and no later
+// write may get the same value. After a conversion, TenureCaches::NextCas guarantees this instead.
 Task<absl::Status> ItemCopier::HandOver(bool is_last, MonotonicTime deadline) {
   if (!is_last || plan_.copy.has_value()) co_return absl::OkStatus();
   TermFence fence(parts_.ring, std::bind_front(&ReplicaCaller::Call, &parts_.members));

@@ -1,7 +1,7 @@
-// Copies the items of a cache into the targets of its split or conversion (T62).
+// ItemCopier copies the items of a cache into the targets of its split or conversion (T62).
 //
-// Owned by a CopyAttempt, on the control loop. Items don't merge. So all owners of a target must take each call, and in
-// the order of the calls.
+// Owned by a CopyAttempt; runs on the control loop. Items don't merge, so all owners of a target must accept every
+// call, in the order of the calls.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,10 @@ namespace henge {
 
 class ItemCopier : public KeyCopier {
  public:
-  // Both outlive it.
+  // `plan` and `progress` must outlive the copier.
   ItemCopier(const CopyPlan& plan, ConversionProgress* progress) : plan_(plan), progress_(*progress) {}
 
-  // A page has only the names of its keys. They are copied as changed ones are.
+  // Reads only the names of a page's keys. SendPage() then copies them like changed keys.
   Task<absl::Status> ReadPage() override;
   Task<absl::Status> SendPage() override;
   bool has_read_all() const override { return segments_ == plan_.partitions() * kPartitionSegments && listed_.empty(); }
@@ -28,30 +28,31 @@ class ItemCopier : public KeyCopier {
 
  private:
   using Calls = std::vector<Completion<absl::StatusOr<SwapAnswer>>>;
-  // A large collection is copied in passes of several steps. Each takes the pages that have changed since the one
-  // before began, so the last one is short.
+  // The progress of a large collection, which is copied in passes of several steps. Each pass takes the pages that have
+  // changed since the previous pass began, so the last pass is short.
   struct Pass {
     uint64_t since = 0;
-    uint64_t begun = 0;   // the ballot of its first step
-    uint64_t newest = 0;  // no target has a page of a later ballot
+    uint64_t begun = 0;   // The ballot of the pass's first step.
+    uint64_t newest = 0;  // No target has a page with a later ballot.
     uint32_t next_page = 0;
   };
 
-  // Before the item is sent. False if its pages don't fit those that the targets have; its copy then begins again.
+  // Prepares `item` for sending. Returns false if its pages don't match those that the targets have; its copy then
+  // restarts.
   bool BeginStep(CopiedKey* item);
-  // After all targets have it. Returns whether the key is copied.
+  // Records that all targets have received `item`. Returns true if its key is now completely copied.
   bool EndStep(const CopiedKey& item);
 
   Completion<absl::StatusOr<SwapAnswer>> AskToSettle(PartitionId partition, uint64_t pause,
                                                      MonotonicTime deadline) const;
-  // Reads some of the keys as a new term would (T25).
+  // Reads some of `keys` as a new term would: the newest copy of each key that a majority holds (T25).
   Task<absl::StatusOr<std::vector<CopiedKey>>> Read(const ChangedKeys* keys, MonotonicTime deadline);
   Task<absl::Status> Send(std::vector<CopiedKey> items, MonotonicTime deadline);
 
   const CopyPlan& plan_;
   const SwapParts& parts_ = plan_.parts;
   ConversionProgress& progress_;
-  uint32_t segments_ = 0;  // that are listed, in the order of the plan's partitions
+  uint32_t segments_ = 0;  // The number of segments listed so far, in the order of the plan's partitions.
   ChangedKeys listed_;
   std::map<RecordKey, Pass> passes_;
   uint64_t stores_ = 0;

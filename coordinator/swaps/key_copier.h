@@ -1,7 +1,7 @@
-// The part of a CopyAttempt that reads keys and stores their copies: records, or the items of a cache.
+// KeyCopier is the part of a CopyAttempt that reads keys and stores their copies: records, or the items of a cache.
 //
-// Owned by the attempt, on the control loop. FAILED_PRECONDITION ends the attempt. After any other error the same step
-// may be tried again.
+// Owned by the attempt; runs on the control loop. FAILED_PRECONDITION ends the attempt. After any other error the same
+// step may be retried.
 #pragma once
 
 #include <cstdint>
@@ -16,44 +16,46 @@ namespace henge {
 // The source and the targets of one attempt.
 struct CopyPlan {
   const SwapParts& parts;
-  Bucket source;                    // of a split: any of its buckets
-  std::optional<Bucket> copy = {};  // of a conversion
+  Bucket source;                    // In a split, any one of the buckets that split together.
+  std::optional<Bucket> copy = {};  // The target bucket of a conversion. Unset in a split.
   RingPtr first_ring = parts.ring();
   uint64_t number = parts.env.random.Next64();
   std::vector<PartitionId> tracked = TrackedPartitions();
 
   const TabletSplit* split() const { return copy.has_value() ? nullptr : source.tablets.split(); }
-  // The partitions that are read.
+  // Returns the number of source partitions.
   size_t partitions() const { return copy.has_value() ? source.tablets.size() : 1; }
   PartitionId partition(size_t index) const;
-  // Those whose owners know of the attempt, and must stay the same.
+  // Returns the partitions whose owners take part in the attempt. Their owners must not change while it runs.
   std::vector<PartitionId> TrackedPartitions() const;
 
   SwapCall Call(SwapStep step) const;
   absl::Status CheckGoesOn() const;
-  // Each step has its own time, up to `latest`.
+  // Returns the deadline for a step that starts now. It is no later than `latest`.
   MonotonicTime StepDeadline(MonotonicTime latest = MonotonicTime::max()) const;
 };
 
-// Each with the owners at which it has changed.
+// Maps each changed key to the owners at which it has changed.
 using ChangedKeys = std::map<RecordKey, std::vector<MemberId>>;
 
 class KeyCopier {
  public:
   virtual ~KeyCopier() = default;
 
-  // The first pass over all keys. Each page is read, and then sent.
+  // The first pass over all keys calls ReadPage() and then SendPage(), until has_read_all().
   virtual Task<absl::Status> ReadPage() = 0;
   virtual Task<absl::Status> SendPage() = 0;
   virtual bool has_read_all() const = 0;
-  // Whether a later page has this key, so that its change needs no copy of its own.
+  // Returns true if a later page will contain `key`, so that a change of the key needs no separate copy.
   virtual bool IsAhead(const RecordKey& /*key*/) const { return false; }
 
-  // Copies the first of the keys, and takes them out.
+  // Copies some keys from the front of `keys`, and removes them from it.
   virtual Task<absl::Status> CopyChanged(ChangedKeys* keys, MonotonicTime latest) = 0;
-  // The source is quiet in this pause. After OK its owners know of all batches that may count.
+  // Called during `pause`, once the source is quiet. After OK, the source's owners know every batch that may have been
+  // committed.
   virtual Task<absl::Status> Settle(uint64_t /*pause*/, MonotonicTime /*deadline*/) { co_return absl::OkStatus(); }
-  // After OK the sequencers of the targets may serve what has been sent. `is_last`: the source runs no more commands.
+  // Prepares the targets: after OK their sequencers may serve the copies sent so far. `is_last` is true if the source
+  // runs no more commands.
   virtual Task<absl::Status> HandOver(bool is_last, MonotonicTime deadline) = 0;
 };
 

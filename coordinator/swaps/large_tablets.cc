@@ -9,20 +9,21 @@
 namespace henge {
 namespace {
 
-// The store has a partition's records in the order of a hash, so its first ones are a fair sample.
+// Bounds on one sample. The store orders a partition's records by a hash, so the first records are a fair sample.
 constexpr uint64_t kSampledBytesMax = uint64_t{64} << 20;
 constexpr size_t kSampledRecordsMax = 200'000;
 constexpr uint32_t kSamplePageBytes = uint32_t{256} << 10;
 constexpr Duration kSamplePageTime = std::chrono::seconds(5);
-// A sample is taken again after this time, or once the tablet's size has changed by this part.
+// A tablet is sampled again after kSampleLife, or once its size has changed by 1/kChangedPartOfTablet.
 constexpr Duration kSampleLife = std::chrono::minutes(10);
 constexpr uint64_t kChangedPartOfTablet = 8;
-// A split copies the whole tablet. That is worth it only if the smaller target gets this part of the size limit.
+// A split copies the whole tablet. It pays only if the smaller target gets at least the size limit divided by this
+// number.
 constexpr uint64_t kSmallestPartOfLimit = 8;
 
 struct TabletSample {
-  SlotSizes sizes;     // of the buckets that have this very tablet
-  uint64_t bytes = 0;  // of all spread buckets in the partition, as the size of a tablet counts them
+  SlotSizes sizes;     // Counts only the buckets that have exactly this tablet.
+  uint64_t bytes = 0;  // Counts all spread buckets in the partition, as the size of a tablet does.
 
   void Add(const ClusterState& state, const Tablet& tablet, const ScannedRecord& record) {
     const Bucket* const bucket = state.FindBucket(ListedBucketOf(record.key.bucket));
@@ -53,7 +54,7 @@ Task<void> LargeTablets::Update(RingPtr ring) {
         continue;
       }
       Finding finding{bucket.id, tablet, bytes, parts_.env.clock.Now()};
-      // After a failure the next update tries again.
+      // A failed sample is retried by the next update.
       const absl::Status sampled = co_await Sample(ring, &finding);
       if (sampled.ok()) found.push_back(std::move(finding));
     }
@@ -75,7 +76,7 @@ Task<absl::Status> LargeTablets::Sample(RingPtr ring, Finding* finding) const {
                    .epoch = ring->Epoch(partition),
                    .cursor = {},
                    .bytes_max = kSamplePageBytes,
-                   .for_exchange = true,  // else it has no pages of collections
+                   .for_exchange = true,  // Includes the pages of collections.
                    .era = parts_.era(partition)};
   TabletSample sample;
   for (size_t records = 0; records < kSampledRecordsMax && sample.bytes < kSampledBytesMax;) {

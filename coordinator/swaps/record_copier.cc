@@ -16,7 +16,8 @@
 namespace henge {
 namespace {
 
-// Pages grow while they are sent within this time, and have too few records to hold a loop up.
+// The page size doubles while pages are sent within kQuickPageTime and have fewer records than this. More records would
+// block a loop for too long.
 constexpr size_t kRecordsOfGrowingPage = 2048;
 constexpr Duration kQuickPageTime = std::chrono::seconds(1);
 constexpr uint32_t kCopyPageBytesMax = uint32_t{2} << 20;
@@ -32,7 +33,8 @@ bool IsMajorityOf(std::span<const MemberId> list, std::span<const MemberId> have
 
 }  // namespace
 
-// An owner answers a client's scan only if its copy is whole, and not that of an old disk (P15, P24).
+// The probe is a client's scan, which an owner answers only if its copy is complete and doesn't come from an old disk
+// (P15, P24).
 Task<absl::Status> RecordCopier::Probe(PartitionId partition, MonotonicTime deadline) const {
   const ScanRequest probe{.partition = partition,
                           .epoch = plan_.first_ring->Epoch(partition),
@@ -48,7 +50,7 @@ Task<absl::Status> RecordCopier::Probe(PartitionId partition, MonotonicTime dead
   co_return absl::OkStatus();
 }
 
-// From all owners, since one of them may have served alone.
+// Reads one page from all owners rather than from a quorum, since one owner may have served alone.
 Task<absl::StatusOr<MergedPage>> RecordCopier::ReadTablet(size_t tablet, std::string cursor) {
   const MonotonicTime deadline = plan_.StepDeadline();
   const PartitionId partition = plan_.partition(tablet);
@@ -60,7 +62,7 @@ Task<absl::StatusOr<MergedPage>> RecordCopier::ReadTablet(size_t tablet, std::st
                          .epoch = plan_.first_ring->Epoch(partition),
                          .cursor = std::move(cursor),
                          .bytes_max = page_bytes_,
-                         .for_exchange = true,  // else it has no pages of collections
+                         .for_exchange = true,  // Includes the pages of collections.
                          .era = parts_.era(partition)};
   for (const MemberId owner : plan_.first_ring->Owners(partition)) calls.push_back(parts_.Call(owner, scan, deadline));
   std::vector<ScanReply> pages;
@@ -126,7 +128,7 @@ bool RecordCopier::IsAhead(const RecordKey& key) const {
 }
 
 Task<absl::Status> RecordCopier::CopyChanged(ChangedKeys* keys, MonotonicTime latest) {
-  // A split goes on when one of its buckets is flushed or dropped.
+  // A split continues when one of its buckets is flushed or dropped, so that bucket's keys are skipped.
   std::erase_if(*keys, [ring = parts_.ring()](const auto& one) { return ring->state().IsDropped(one.first.bucket); });
   absl::StatusOr<std::vector<MergedRecord>> records = co_await ReadChanged(keys, plan_.StepDeadline(latest));
   absl::Status status = records.status();
@@ -140,8 +142,8 @@ Task<absl::Status> RecordCopier::CopyChanged(ChangedKeys* keys, MonotonicTime la
   co_return status;
 }
 
-// Each record may be large, so their number follows the size of the last ones. If the leader is an owner, the
-// others send only the records that differ from its own.
+// Records may be large, so the number read at once adapts to the size of the previous read. If this node is an owner,
+// it reads its own copies first, and the other owners send only the records that differ.
 Task<absl::StatusOr<std::vector<MergedRecord>>> RecordCopier::ReadChanged(const ChangedKeys* keys,
                                                                           MonotonicTime deadline) {
   std::vector<MergedRecord> records;
@@ -199,6 +201,7 @@ std::optional<CopiedKey> RecordCopier::CopyOf(MergedRecord record, const Cluster
 
 RecordCopier::Sending RecordCopier::BeginSending(const Ring& ring, std::vector<CopiedKey> copies,
                                                  MonotonicTime deadline) const {
+  HENGE_CHECK(!copies.empty());
   Sending sending{copies.front().key};
   const PartitionId partition = sending.first.partition;
   SwapCall call = plan_.Call(SwapStep::kStore);
@@ -224,15 +227,17 @@ RecordCopier::Sending RecordCopier::BeginSending(const Ring& ring, std::vector<C
 }
 
 Task<absl::Status> RecordCopier::Send(std::vector<MergedRecord> records, MonotonicTime deadline) {
-  // A late copy must not meet a successor that has begun to reap.
+  // Nothing is sent once the attempt has ended: the successor may have begun to reap, and a late copy could revive a
+  // deleted key.
   if (absl::Status goes_on = plan_.CheckGoesOn(); !goes_on.ok()) co_return goes_on;
   const RingPtr ring = parts_.ring();
   const ClusterState& state = ring->state();
   std::vector<Sending> all;
-  std::map<PartitionId, std::pair<size_t, std::vector<CopiedKey>>> open;  // each batch with its bytes
+  // The open batch of each partition, with its size in bytes.
+  std::map<PartitionId, std::pair<size_t, std::vector<CopiedKey>>> open;
   size_t count = 0;
   for (MergedRecord& record : records) {
-    // A new bucket may have joined the split.
+    // A bucket that this node doesn't know yet may have joined the split.
     if (record.key.bucket != kPromiseBucket && ListedBucketOf(record.key.bucket) >= state.next_bucket_id)
       co_return absl::UnavailableError("this node has yet to learn of a bucket");
     std::optional<CopiedKey> copy = CopyOf(std::move(record), state);
@@ -254,7 +259,8 @@ Task<absl::Status> RecordCopier::Send(std::vector<MergedRecord> records, Monoton
       const absl::StatusOr<PeerReply> reply = co_await call;
       if (reply.ok()) have.push_back(holder);
       failure.Update(reply.status());
-      // No repair could bring the records to a full disk later, and the source will be erased.
+      // A full disk fails the step even if a majority has the records: no repair could deliver them later, and the
+      // source will be erased.
       if (absl::IsResourceExhausted(reply.status())) co_return reply.status();
     }
     const bool is_safe = IsMajorityOf(ring->Owners(sending.first.partition), have) &&

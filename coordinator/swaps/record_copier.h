@@ -1,7 +1,7 @@
-// Copies the records of stored buckets, tombstones included. They merge, so a copy that comes late or twice does no
-// harm.
+// RecordCopier copies the records of stored buckets, tombstones included. Records merge, so a copy that arrives late or
+// twice does no harm.
 //
-// Owned by a CopyAttempt, on the control loop.
+// Owned by a CopyAttempt; runs on the control loop.
 #pragma once
 
 #include <map>
@@ -16,7 +16,7 @@ namespace henge {
 
 class RecordCopier : public KeyCopier {
  public:
-  // Both outlive it.
+  // `plan` and `progress` must outlive the copier.
   RecordCopier(const CopyPlan& plan, ConversionProgress* progress) : plan_(plan), progress_(*progress) {}
 
   Task<absl::Status> ReadPage() override;
@@ -29,24 +29,25 @@ class RecordCopier : public KeyCopier {
  private:
   static constexpr uint32_t kPageBytesMin = uint32_t{128} << 10;
 
-  // Of the next page.
+  // The position at which the next page starts.
   struct Position {
     size_t tablet = 0;
     std::string cursor = {};
     size_t segment = 0;
   };
-  // Records of one partition, on their way to its holders.
+  // The calls in flight that carry records of one partition to its holders.
   struct Sending {
     RecordKey first;
     std::vector<std::pair<MemberId, Completion<absl::StatusOr<PeerReply>>>> calls = {};
   };
 
-  // OK if each owner's copy is whole.
+  // Returns OK if every owner has a complete copy of `partition`.
   Task<absl::Status> Probe(PartitionId partition, MonotonicTime deadline) const;
   Task<absl::StatusOr<MergedPage>> ReadTablet(size_t tablet, std::string cursor);
-  // Reads the first of the records, each from the owners at which it has changed.
+  // Reads records from the front of `keys`, each from the owners at which it has changed.
   Task<absl::StatusOr<std::vector<MergedRecord>>> ReadChanged(const ChangedKeys* keys, MonotonicTime deadline);
-  // None if the record is of another bucket, or has no place in the copy.
+  // Returns `record` under its key in the target. Returns nullopt if it belongs to another bucket, or the target can't
+  // hold its key.
   std::optional<CopiedKey> CopyOf(MergedRecord record, const ClusterState& state);
   Sending BeginSending(const Ring& ring, std::vector<CopiedKey> copies, MonotonicTime deadline) const;
   Task<absl::Status> Send(std::vector<MergedRecord> records, MonotonicTime deadline);
@@ -55,15 +56,16 @@ class RecordCopier : public KeyCopier {
   const CopyPlan& plan_;
   const SwapParts& parts_ = plan_.parts;
   ConversionProgress& progress_;
-  // A copy with a partition for each slot has nothing to batch. It is also the only one that release 0.4 makes.
+  // False if the target has a partition for each slot, which leaves nothing to batch. That is also the only kind of
+  // copy that release 0.4 makes.
   const bool sends_batches_ = !plan_.copy.has_value() || !plan_.copy->tablets.is_per_slot();
   TermFence fence_{parts_.ring, std::bind_front(&ReplicaCaller::Call, &parts_.members)};
   Position sent_;
   Position read_;
-  std::vector<MergedRecord> page_;  // between the two
+  std::vector<MergedRecord> page_;  // The records from `sent_` to `read_`.
   uint32_t page_bytes_ = kPageBytesMin;
   size_t records_of_read_ = 16;
-  std::map<std::string, Object> misfits_;  // the keys that the copy has no place for
+  std::map<std::string, Object> misfits_;  // The keys that the target bucket can't hold.
 };
 
 }  // namespace henge

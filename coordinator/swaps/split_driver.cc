@@ -14,9 +14,9 @@ namespace henge {
 namespace {
 
 constexpr Duration kSplitPollInterval = std::chrono::seconds(1);
-// Between two looks at the sizes, and after a split could not begin.
+// Time between two checks of the tablets' sizes. A split that could not start is retried at the next check.
 constexpr Duration kSplitRetryPause = std::chrono::seconds(5);
-// Each cancelled split uses up two partitions (T59).
+// The pause after a cancelled split is long, because each such split uses up two partitions for good (T59).
 constexpr Duration kPauseAfterCancelledSplit = std::chrono::seconds(30);
 constexpr Duration kCapacityCheckTimeout = std::chrono::seconds(2);
 // Bounds what a member's answer can make this node allocate.
@@ -26,7 +26,7 @@ std::string TabletInWords(const SplitStatus& split) {
   return absl::StrCat("slots ", split.tablet.first_slot, "-", split.tablet.last_slot, " of ", split.bucket);
 }
 
-// The first living owner tells of a split whose leader is down.
+// Returns the status of a split whose leader is down, if this node is the first live owner and so has to report it.
 std::optional<SplitStatus> StatusWithoutLeader(const SwapParts& parts, const Ring& ring, const Bucket& bucket) {
   const Tablet& source = bucket.tablets.split()->source;
   const std::span<const MemberId> owners = ring.Owners(source.partition);
@@ -55,7 +55,7 @@ void SplitDriver::Look() {
 Task<void> SplitDriver::Watch() {
   const ShardEnvironment& env = parts_.env;
   StateVersion seen;
-  for (MonotonicTime next_look;;) {
+  for (MonotonicTime next_check;;) {
     co_await SleepUntil(env.executor, env.clock.Now() + kSplitPollInterval);
     const RingPtr ring = parts_.ring();
     const ClusterState& state = ring->state();
@@ -75,8 +75,8 @@ Task<void> SplitDriver::Watch() {
       }
     }
     const bool has_news = state.moves.empty() && std::exchange(seen, state.version) != state.version;
-    if (!has_news && env.clock.Now() < next_look) continue;
-    next_look = env.clock.Now() + kSplitRetryPause;
+    if (!has_news && env.clock.Now() < next_check) continue;
+    next_check = env.clock.Now() + kSplitRetryPause;
     co_await CheckTablets(ring);
   }
   wanted_.reset();
@@ -119,7 +119,7 @@ Task<absl::Status> SplitDriver::LearnShards(RingPtr ring) {
   co_return absl::OkStatus();
 }
 
-// Takes the largest tablet of each bucket that a split can help.
+// Returns the largest tablet of each bucket, among the tablets that a split can make smaller.
 std::vector<SplitDriver::Candidate> SplitDriver::FindTooLarge() const {
   std::vector<Candidate> candidates;
   for (const LargeTablets::Finding& found : large_.findings()) {
@@ -165,7 +165,7 @@ Task<void> SplitDriver::BeginOneOf(RingPtr ring, std::vector<Candidate> candidat
       waiting = SplitStatus{ring->state().FindBucket(candidate.bucket)->name, candidate.tablet};
       waiting->progress.waits_for = std::string(begun.message());
     }
-    if (!absl::IsFailedPrecondition(begun)) break;  // the reason is not that of one bucket
+    if (!absl::IsFailedPrecondition(begun)) break;  // The error would stop the other candidates too.
   }
   if (waiting.has_value() && !wanted_.has_value()) {
     parts_.env.tracer.Event(Severity::kInfo, "SplitWaits",
@@ -179,7 +179,7 @@ Task<absl::Status> SplitDriver::Begin(RingPtr ring, Candidate candidate) {
   const absl::StatusOr<ClusterState> next =
       BeginSplit(ring->state(), bucket.id, candidate.tablet.partition, shards_, candidate.goal, candidate.middle);
   if (!next.ok()) co_return next.status();
-  const absl::Status status = co_await CheckRoom(ring, *next->FindSplit(), !bucket.cache.has_value());
+  const absl::Status status = co_await CheckCapacity(ring, *next->FindSplit(), !bucket.cache.has_value());
   if (!status.ok()) co_return status;
   const Completion<absl::Status> proposing =
       parts_.Propose([next](const ClusterState& state) -> absl::StatusOr<ClusterState> {
@@ -189,8 +189,9 @@ Task<absl::Status> SplitDriver::Begin(RingPtr ring, Candidate candidate) {
   co_return co_await proposing;
 }
 
-// Each half may get all of the source's bytes.
-Task<absl::Status> SplitDriver::CheckRoom(RingPtr ring, TabletSplit split, bool needs_disk) const {
+// Checks that all members are ready, and that the targets' owners have disk space. Either target may get all the
+// source's bytes.
+Task<absl::Status> SplitDriver::CheckCapacity(RingPtr ring, TabletSplit split, bool needs_disk) const {
   const MonotonicTime deadline = parts_.env.clock.Now() + kCapacityCheckTimeout;
   SwapCall call{.step = SwapStep::kRoom, .source = BucketId(), .partition = split.source.partition};
   Task<absl::Status> asking = parts_.AskAll(call, deadline);
@@ -217,7 +218,7 @@ const Bucket* SplitDriver::ToSplit(const Ring& ring) const {
 
 Task<void> SplitDriver::Lead() {
   const ShardEnvironment& env = parts_.env;
-  // The shards get the state first.
+  // Even the first attempt yields to the loop, so that the shards get the new state before it starts.
   for (Duration pause{0};;) {
     co_await SleepUntil(env.executor, env.clock.Now() + pause);
     const RingPtr ring = parts_.ring();
@@ -251,7 +252,8 @@ Task<void> SplitDriver::Lead() {
   leads_ = false;
 }
 
-// T47: this is safe at any time, since the split's last step needs that very pause.
+// Ends a pause that has outlasted kPauseTimeMax, in case its leader is gone. This is safe at any time: the split's last
+// step names this pause, and fails if it has ended (T47).
 Task<void> SplitDriver::EndIfLeft(TabletSplit paused) {
   const ShardEnvironment& env = parts_.env;
   for (Duration wait = kPauseTimeMax;; wait = kTimeBetweenAttempts) {

@@ -1,7 +1,8 @@
-// Begins the splits of tablets, and leads them (docs/internals/design/0078-splits.md).
+// SplitDriver starts the splits of tablets, and leads them (docs/internals/design/0078-splits.md).
 //
 // Owned by the node; runs on the control loop. The first owner of a tablet watches its size, and leads its split. The
-// first member of the cluster watches whether tablets are too coarse. Without tablets there is no timer.
+// first member of the cluster watches whether tablets are too coarse for an even load. While no bucket has tablets, the
+// driver runs no timer.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +20,8 @@
 namespace henge {
 
 struct SplitOptions {
-  uint64_t tablet_bytes_max = uint64_t{2} << 30;  // of its records, before compression
-  bool follows_cluster = true;                    // false: only its size makes a tablet split
+  uint64_t tablet_bytes_max = uint64_t{2} << 30;  // Maximum size of a tablet's records, before compression.
+  bool follows_cluster = true;  // If false, tablets split only because of their size, and not to even out the load.
 };
 
 struct SplitMetrics : FigureSet {
@@ -31,20 +32,20 @@ struct SplitMetrics : FigureSet {
 
 class SplitDriver {
  public:
-  // `shards` and `bytes_of` are about this node.
+  // `shards` is this node's number of shards, and `bytes_of` measures this node's store.
   SplitDriver(SwapParts parts, SplitOptions options, int shards, LargeTablets::BytesFn bytes_of)
       : parts_(std::move(parts)),
         follows_cluster_(options.follows_cluster),
         shards_(shards),
         large_(parts_, options.tablet_bytes_max, std::move(bytes_of)) {}
 
-  // To be called with each new state, and with the first.
+  // Starts the tasks that the cluster state calls for. Call it for the first state and for each new one.
   void Look();
   void Stop() { parts_.stopped = true; }
 
-  // Of the split that this node leads, or else of the one that it wants to begin.
+  // Returns the status of the split that this node leads, or else of the split that it waits to start.
   std::optional<SplitStatus> status() const { return led_.has_value() ? led_ : wanted_; }
-  // Returns those in the tablets of which this node is the first owner.
+  // Returns the oversized slots in the tablets of which this node is the first owner.
   std::vector<LargeSlot> LargeSlots() const;
   const SplitMetrics& metrics() const { return metrics_; }
 
@@ -53,22 +54,23 @@ class SplitDriver {
     BucketId bucket;
     Tablet tablet;
     SplitGoal goal;
-    uint16_t middle = 0;  // as in TabletSplit
+    uint16_t middle = 0;  // The slot at which to split, as in TabletSplit::middle.
   };
 
   Task<void> Watch();
-  // Begins a split if a tablet needs one.
+  // Starts a split if a tablet needs one.
   Task<void> CheckTablets(RingPtr ring);
   bool WatchesBalance(const ClusterState& state) const;
-  // Asks the members for their numbers of shards, unless it has done so under this state.
+  // Asks the members for their numbers of shards, once for each version of the cluster state.
   Task<absl::Status> LearnShards(RingPtr ring);
   std::vector<Candidate> FindTooLarge() const;
   const std::vector<Candidate>& FindTooCoarse(const ClusterState& state);
-  // Unless `ready` is OK, it only reports that the first candidate waits.
+  // Starts the split of the first candidate that can split. If `ready` is not OK, only reports that the first candidate
+  // waits.
   Task<void> BeginOneOf(RingPtr ring, std::vector<Candidate> candidates, absl::Status ready);
   Task<absl::Status> Begin(RingPtr ring, Candidate candidate);
-  Task<absl::Status> CheckRoom(RingPtr ring, TabletSplit split, bool needs_disk) const;
-  // Null unless this node leads the split under way.
+  Task<absl::Status> CheckCapacity(RingPtr ring, TabletSplit split, bool needs_disk) const;
+  // Returns a bucket of the split in progress if this node leads that split, or else null.
   const Bucket* ToSplit(const Ring& ring) const;
   Task<void> Lead();
   Task<void> EndIfLeft(TabletSplit paused);
@@ -76,18 +78,18 @@ class SplitDriver {
   SwapParts parts_;
   const bool follows_cluster_;
   ShardCounts shards_;
-  StateVersion shards_in_;  // all members of this version have told theirs
+  StateVersion shards_in_;  // The state version for which all members have reported their shards.
   LargeTablets large_;
   SplitMetrics metrics_;
   bool watches_ = false;
   bool leads_ = false;
   std::optional<SplitStatus> led_;
   std::optional<SplitStatus> wanted_;
-  std::vector<Candidate> coarse_;  // in the state of this version
+  std::vector<Candidate> coarse_;  // The tablets that are too coarse in state version `coarse_in_`.
   StateVersion coarse_in_;
-  std::optional<Candidate> begun_;  // the last one
+  std::optional<Candidate> begun_;  // The last split that this node has started.
   std::set<uint64_t> watched_pauses_;
-  TaskScope tasks_;  // last: its frames go before what they refer to
+  TaskScope tasks_;  // Declared last, so that its coroutines are destroyed before the members that they use.
 };
 
 }  // namespace henge

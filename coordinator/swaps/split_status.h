@@ -1,4 +1,4 @@
-// The status of a tablet's split, and what keeps a tablet from splitting, for operators. Plain values.
+// Plain values that show operators the status of a tablet's split, and what keeps a tablet from splitting.
 #pragma once
 
 #include <cstdint>
@@ -10,18 +10,19 @@
 namespace henge {
 
 struct SplitStatus {
-  std::string bucket;  // others with the same tablets may take part
+  std::string bucket;  // Other buckets with the same tablets may take part in the split too.
   Tablet tablet;
   bool has_begun = false;
-  ConversionProgress progress = {};  // it also says what the split waits for
+  ConversionProgress progress = {};  // Also says what the split is waiting for.
 };
 
-// A slot that has nearly all bytes of a tablet above the size limit, so that no split can help.
+// A slot that holds nearly all bytes of an oversized tablet, so that no split can help.
 struct LargeSlot {
   std::string bucket;
   uint16_t slot = 0;
-  std::string tag;     // with most of its bytes; it is part of a client's keys, so it stays out of the log
-  uint64_t bytes = 0;  // estimated
+  // The hash tag with most of the slot's bytes. It is part of clients' keys, so it must not be logged.
+  std::string tag;
+  uint64_t bytes = 0;  // The estimated size of the slot.
 };
 
 }  // namespace henge

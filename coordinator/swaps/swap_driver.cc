@@ -59,7 +59,7 @@ const Bucket* SwapDriver::ToConvert(const Ring& ring, BucketId source) const {
 
 Task<void> SwapDriver::Lead(BucketId source) {
   const ShardEnvironment& env = parts_.env;
-  // The shards get the state first.
+  // Even the first attempt yields to the loop, so that the shards get the new state before it starts.
   for (Duration pause{0};; pause = kTimeBetweenAttempts) {
     co_await SleepUntil(env.executor, env.clock.Now() + pause);
     const RingPtr ring = parts_.ring();
@@ -75,7 +75,8 @@ Task<void> SwapDriver::Lead(BucketId source) {
   leading_.erase(source);
 }
 
-// T47: this is safe at any time, since the swap needs that very pause.
+// Ends a pause that has outlasted kPauseTimeMax, in case its leader is gone. This is safe at any time: the swap names
+// this pause, and fails if it has ended (T47).
 Task<void> SwapDriver::EndIfLeft(BucketId source, uint64_t pause) {
   const ShardEnvironment& env = parts_.env;
   co_await SleepUntil(env.executor, env.clock.Now() + kPauseTimeMax);
@@ -97,7 +98,7 @@ Task<void> SwapDriver::RunFlush(BucketId bucket, absl::AnyInvocable<void(absl::S
       [bucket, pause](const ClusterState& state) { return PauseBucket(state, bucket, BucketId(), pause); });
   absl::Status status = co_await pausing;
   if (!status.ok()) co_return done(false);
-  // T47: a member that doesn't know the pause could go on taking writes for the source.
+  // All members must confirm the pause. A member that doesn't know it could keep accepting writes for the source (T47).
   Task<absl::Status> asking =
       parts_.AskAll({SwapStep::kQuiet, bucket, pause}, parts_.env.clock.Now() + kSwapAnswerTime);
   status = co_await asking;
@@ -116,7 +117,8 @@ Task<void> SwapDriver::RunExchange(NumberExchange sides, absl::AnyInvocable<void
   absl::Status status = co_await pausing;
   if (absl::IsAborted(status) || absl::IsFailedPrecondition(status)) co_return done(std::move(status));
   if (!status.ok()) co_return done(ExchangeLacksMember(status));
-  // T63: both pauses have come with one state, so a member that knows the first one knows both.
+  // Asking about one pause suffices: both came with the same cluster state, so a member that knows one knows both
+  // (T63).
   Task<absl::Status> asking =
       parts_.AskAll({SwapStep::kQuiet, sides[0].bucket, sides[0].pause}, parts_.env.clock.Now() + kSwapAnswerTime);
   const absl::Status known = co_await asking;
@@ -129,7 +131,7 @@ Task<void> SwapDriver::RunExchange(NumberExchange sides, absl::AnyInvocable<void
     const bool has_failed = HasExchangeFailed(parts_.ring()->state(), sides);
     co_return done(has_failed ? absl::AbortedError(status.message()) : absl::UnknownError(status.message()));
   }
-  // A member that misses this still has the pause, and so lets its clients wait.
+  // A failure is ignored: a member that misses this news still knows the pause, so its clients merely wait.
   Task<absl::Status> telling = parts_.AskAll({SwapStep::kSwapped, sides[0].bucket, NextExchange(sides)},
                                              parts_.env.clock.Now() + kSwapAnswerTime);
   [[maybe_unused]] const absl::Status told = co_await telling;

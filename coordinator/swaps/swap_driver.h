@@ -1,5 +1,6 @@
-// Makes buckets give way to their successors: to an empty one for a flush, or to a copy with another placement
-// (docs/internals/design/0076-swaps.md). The same pause lets two buckets exchange their numbers.
+// SwapDriver replaces buckets with their successors: an empty bucket for a flush, or a copy with another placement for
+// a conversion (docs/internals/design/0076-swaps.md). It also exchanges the numbers of two databases, using the same
+// pause.
 //
 // Owned by the node; runs on the control loop. The first owner of a bucket's first tablet leads its conversion.
 #pragma once
@@ -22,39 +23,43 @@ struct ConversionOrder {
   enum class Action : uint8_t { kLook, kBegin, kCancel };
   Action action = Action::kLook;
   std::string bucket;
-  // The goal, unchecked. Without one, kBegin spreads the bucket, and kLook takes any conversion under way.
+  // The goal of the conversion, not yet validated. If both strings are empty, kBegin spreads the bucket, and kLook
+  // reports any conversion in progress.
   std::string placement = {};
   std::string tablets = {};
-  int shards = 1;  // of this node
+  int shards = 1;  // This node's number of shards.
 };
 
 struct ConversionReport {
   enum class Phase : uint8_t { kTogether, kCopying, kPaused, kSpread };
   Phase phase = Phase::kTogether;
   ConversionProgress progress = {};
-  std::vector<CrossSlotUse> crossed = {};  // at all members that have answered, by command
-  std::vector<std::string> silent = {};    // the names of the others
-  TabletMap tablets = {};                  // that the bucket has now
-  TabletMap goal = {};                     // the same if there is nothing to do
+  // The commands that have crossed slots, summed over the owners that answered.
+  std::vector<CrossSlotUse> crossed = {};
+  std::vector<std::string> silent = {};  // The names of the owners that did not answer.
+  TabletMap tablets = {};                // The bucket's current tablets.
+  TabletMap goal = {};  // The tablets after the conversion. Equals `tablets` if there is nothing to do.
 };
 
 class SwapDriver {
  public:
   explicit SwapDriver(SwapParts parts) : parts_(std::move(parts)) {}
 
-  // To be called with each new state, and with the first.
+  // Starts the tasks that the cluster state calls for. Call it for the first state and for each new one.
   void Look();
   void Stop() { parts_.stopped = true; }
 
-  // True: the bucket has given way to an empty successor. False: it has not, and never will because of this call, so
-  // its keys have to be deleted. An error leaves that open.
+  // Replaces `bucket` with an empty successor. `done` gets true on success. It gets false if this call has not replaced
+  // the bucket and never will, so the caller has to delete the keys. After an error the outcome is unknown.
   void Flush(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done);
-  // For SWAPDB. Only UNKNOWN leaves open whether it has had an effect. ABORTED: another change has come first.
+  // Exchanges the numbers of two databases, for SWAPDB. After UNKNOWN the outcome is open; any other error means no
+  // effect. ABORTED means that another change came first.
   void Exchange(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done);
-  // To begin what is under way or done is no error.
+  // Take() carries out an order, and reports the state of the conversion. It is no error to begin a conversion that is
+  // in progress or finished.
   using ReportDone = absl::AnyInvocable<void(absl::StatusOr<ConversionReport>)>;
   void Take(ConversionOrder order, ReportDone done);
-  // Empty unless this node leads it.
+  // Returns the progress of the conversion of `source`. The result is empty unless this node leads the conversion.
   ConversionProgress ProgressOf(BucketId source) const;
 
  private:
@@ -62,7 +67,7 @@ class SwapDriver {
   Task<void> RunExchange(NumberExchange sides, absl::AnyInvocable<void(absl::Status)> done);
   Task<void> RunOrder(ConversionOrder order, ReportDone done);
   Task<ConversionReport> Report(Bucket bucket);
-  // Null unless this node leads its conversion.
+  // Returns the bucket `source` if this node leads its conversion, or else null.
   const Bucket* ToConvert(const Ring& ring, BucketId source) const;
   Task<void> Lead(BucketId source);
   Task<void> EndIfLeft(BucketId source, uint64_t pause);
@@ -70,7 +75,7 @@ class SwapDriver {
   SwapParts parts_;
   std::map<BucketId, ConversionProgress> leading_;
   std::set<uint64_t> watched_pauses_;
-  TaskScope tasks_;  // last: its frames go before what they refer to
+  TaskScope tasks_;  // Declared last, so that its coroutines are destroyed before the members that they use.
 };
 
 }  // namespace henge

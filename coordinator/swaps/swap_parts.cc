@@ -10,10 +10,11 @@ namespace henge {
 namespace {
 
 constexpr Duration kSwapProposalBudget = std::chrono::seconds(2);
-// The others learn of a swap by themselves, too.
+// Timeout for announcing a swap. It can be short, because the members also learn of the swap by themselves.
 constexpr Duration kSwappedNewsTime = std::chrono::milliseconds(500);
 
-// A full queue passes, unlike the full disk that has the same code.
+// Prefixes the error with the member's name. A full queue becomes UNAVAILABLE: it is transient, unlike a full disk,
+// which has the same code.
 absl::Status FailureOfMember(const std::string& name, const absl::Status& why) {
   return {IsQueueFull(why) ? absl::StatusCode::kUnavailable : why.code(), absl::StrCat(name, ": ", why.message())};
 }

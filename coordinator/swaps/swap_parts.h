@@ -1,4 +1,5 @@
-// The parts that the leader of a swap or a split uses. They belong to the control loop, and outlive their drivers.
+// SwapParts holds the dependencies of the leader of a swap or a split. They belong to the control loop, and outlive the
+// drivers.
 #pragma once
 
 #include <chrono>
@@ -14,7 +15,7 @@
 
 namespace henge {
 
-// After so long each member proposes the end of a pause, in case its leader is gone.
+// After this time each member proposes to end a pause, in case its leader is gone.
 inline constexpr Duration kPauseTimeMax = std::chrono::seconds(3);
 inline constexpr Duration kTimeBetweenAttempts = std::chrono::milliseconds(500);
 
@@ -27,22 +28,24 @@ struct SwapParts {
   std::function<RingPtr()> ring;
   std::function<bool(MemberId)> is_alive;
   std::function<Era(PartitionId)> era;
-  // After OK, ring() has the change.
+  // Proposes a change of the cluster state. After OK, ring() has the change.
   std::function<void(Change, Duration, absl::AnyInvocable<void(absl::Status)>)> propose;
   bool stopped = false;
 
   Completion<absl::Status> Propose(Change change) const;
   Completion<absl::StatusOr<PeerReply>> Call(MemberId member, PeerRequest request, MonotonicTime deadline) const;
-  // An error names the member.
+  // Sends `call` to `member`. The message of an error names the member.
   Completion<absl::StatusOr<SwapAnswer>> Ask(MemberId member, const SwapCall& call, MonotonicTime deadline) const;
-  // All members that may run jobs or keep hints.
+  // Sends `call` to all members that may run jobs or keep hints, and returns the first error.
   Task<absl::Status> AskAll(SwapCall call, MonotonicTime deadline) const;
   absl::Status CheckAllAlive() const;
   bool IsPaused(BucketId source, uint64_t pause) const;
-  // Ends the pause: with the successor if `swaps`, else with the source. True if the source has given way.
-  // UNAVAILABLE if the pause still stands here, and may end either way.
+  // Ends the pause: by switching to the successor if `swaps`, or else by resuming the source. Returns true if the
+  // successor has replaced the source. Returns UNAVAILABLE if this node still sees the pause, which may then end either
+  // way.
   Task<absl::StatusOr<bool>> EndPause(BucketId source, uint64_t pause, bool swaps) const;
-  // The same for the tablet of a split.
+  // Ends the pause of a split: by completing the split if `completes`, or else by resuming the tablet. Returns true if
+  // the split is complete.
   Task<absl::StatusOr<bool>> EndTabletPause(PartitionId split, uint64_t pause, bool completes) const;
 };
 

@@ -4,17 +4,18 @@
 #include <chrono>
 
 #include "coordinator/own_commands/own_commands.h"
+#include "core/base/check.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace {
 
-// A client waits so long for members that don't answer.
+// How long the start of tracking waits for members that don't answer.
 constexpr Duration kTrackingBeginTime = std::chrono::milliseconds(200);
 constexpr size_t kTrackedKeyBytes = 256;
 constexpr size_t kTrackedReaderBytes = 48;
-// A key that lasts longer is read again.
+// A key with a longer TTL is invalidated after this time, so that its client reads it again.
 constexpr int64_t kTrackedTtlMsMax = 86'400'000;
 
 }  // namespace
@@ -87,7 +88,8 @@ void KeyTracker::OnSignals(int number, const std::vector<std::string>& stored) {
   Invalidate(number, keys);
 }
 
-// A client that waits to begin keeps nothing of this database, unless it has read some.
+// Makes the database's clients drop all keys. A client that still waits to begin has cached nothing, and is skipped
+// unless some key has been read.
 void KeyTracker::OnGap(int number) {
   bool any_read = false;
   for (auto key = keys_.lower_bound({number, ""}); key != keys_.end() && key->first.first == number; any_read = true) {
@@ -119,6 +121,7 @@ void KeyTracker::Invalidate(int number, const std::vector<std::string>& keys) {
 }
 
 KeyTracker::Keys::iterator KeyTracker::Forget(Keys::iterator key) {
+  HENGE_CHECK(key != keys_.end());
   if (key->second.expiry.has_value()) env_.executor.Cancel(*key->second.expiry);
   bytes_ -= kTrackedKeyBytes + key->first.second.size() + kTrackedReaderBytes * key->second.readers.size();
   metrics_.keys = keys_.size() - 1;
@@ -145,6 +148,7 @@ void KeyTracker::Track(uint64_t id, int database, const std::vector<std::string>
   }
   if (!own.empty()) clients_.at(id).invalidate(database, std::move(own));
   while (bytes_ > kTrackedBytesMax) {
+    HENGE_CHECK(!keys_.empty());
     const auto next = keys_.upper_bound(last_evicted_);
     last_evicted_ = (next == keys_.end() ? keys_.begin() : next)->first;
     Invalidate(last_evicted_.first, {last_evicted_.second});
@@ -159,7 +163,7 @@ Task<void> KeyTracker::TimeExpiries(int database, std::vector<std::string> keys,
   for (size_t i = 0; i < keys.size(); ++i) {
     const auto tracked = keys_.find({database, keys[i]});
     if (ttls[i] < 0 || tracked == keys_.end() || tracked->second.number != question) continue;
-    // The timer ends with the key's place in the map.
+    // The timer may capture the iterator, because Forget() cancels the timer before it erases the key.
     const std::chrono::milliseconds left(std::min(ttls[i], kTrackedTtlMsMax));
     tracked->second.expiry = env_.executor.RunAt(
         asked + left, [this, tracked] { Invalidate(tracked->first.first, std::vector(1, tracked->first.second)); });

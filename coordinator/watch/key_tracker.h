@@ -1,7 +1,9 @@
-// Tells the clients of Redis's CLIENT TRACKING when a key that they may keep has changed, on whatever node.
+// KeyTracker implements Redis's CLIENT TRACKING: it tells clients when a key that they may have cached has changed, on
+// any node.
 //
-// It subscribes to the signals of all members for each database that a client tracks (T28). After a gap in them, the
-// clients drop all keys (T29). A key that expires changes no record, so the tracker asks for its TTL.
+// For each database that a client tracks, it subscribes to the signals of all members (T28). After a gap in the
+// signals, the clients drop all keys (T29). An expiry changes no record and causes no signal, so the tracker reads each
+// key's TTL and sets a timer.
 //
 // Owned by the node; control loop only.
 #pragma once
@@ -23,7 +25,7 @@
 
 namespace henge {
 
-// Of all tracked keys of a node. Beyond it, some are invalidated although they have not changed.
+// Maximum memory of a node's tracked keys. Beyond it, some keys are invalidated although they have not changed.
 inline constexpr size_t kTrackedBytesMax = size_t{64} << 20;
 
 struct TrackingMetrics : FigureSet {
@@ -32,32 +34,35 @@ struct TrackingMetrics : FigureSet {
 };
 
 struct TrackingClient {
-  std::vector<std::string> prefixes;  // it hears of all keys with these; none: only of those that it has read
-  // Without keys: all. It must not call the tracker.
+  // The client hears of all keys with these prefixes. If there are none, it hears only of the keys that it has read.
+  std::vector<std::string> prefixes;
+  // Tells the client to drop `keys`, or all keys if that is empty. It must not call the tracker.
   std::function<void(int database, std::vector<std::string> keys)> invalidate;
 };
 
 class KeyTracker {
  public:
-  // `members` and `dispatcher` outlive the loop.
+  // `members` and `dispatcher` must outlive the loop.
   KeyTracker(ShardEnvironment environment, ReplicaCaller& members, CommandDispatcher& dispatcher, RingPtr ring)
       : env_(environment), members_(members), dispatcher_(dispatcher), ring_(std::move(ring)) {}
 
-  // Also changes a client. After `ready`, it hears of the changes in `database`.
+  // Starts tracking for client `id`, or replaces its options. Once `ready` has run, the client hears of the changes in
+  // `database`.
   void Begin(uint64_t id, TrackingClient client, int database, Closure ready);
   void End(uint64_t id);
-  // Before the commands run. A client hears of its own writes at once, so that it never reads behind them.
+  // Records the keys of a client's commands, before they run. The client's own writes are invalidated at once, so that
+  // it never reads a cached value older than its write.
   void Track(uint64_t id, int database, const std::vector<std::string>& reads, const std::vector<std::string>& writes);
 
   void UpdateRing(RingPtr ring);
-  // Any thread.
+  // Returns the tracker's metrics. Any thread may call it.
   const TrackingMetrics& metrics() const { return metrics_; }
 
  private:
   struct Tracked {
-    std::set<uint64_t> readers;  // some may have ended
+    std::set<uint64_t> readers;  // The clients that have read the key. Some may have ended.
     std::optional<TimerId> expiry;
-    uint64_t number = 0;  // of the question for its TTL
+    uint64_t number = 0;  // Identifies the request for the key's TTL.
   };
   using Keys = std::map<std::pair<int, std::string>, Tracked>;
   struct Database {
@@ -65,7 +70,7 @@ class KeyTracker {
     std::map<MemberId, std::shared_ptr<SignalFeed>> feeds;
     std::set<uint64_t> clients;
     std::set<uint64_t> with_prefixes;
-    std::multimap<uint64_t, Closure> waiting;  // for the first answers of the feeds
+    std::multimap<uint64_t, Closure> waiting;  // The `ready` callbacks that wait for the feeds' first answers.
   };
 
   Database& Follow(uint64_t id, int database);

@@ -9,7 +9,7 @@
 namespace henge {
 namespace {
 
-// Beyond the time for which a member may hold a poll.
+// Timeout of a poll, in addition to the time for which the member may hold it.
 constexpr Duration kPollAnswerTime = std::chrono::seconds(1);
 constexpr Duration kPollPauseFirst = std::chrono::milliseconds(50);
 constexpr int kPollPauseDoublingsMax = 4;
@@ -47,7 +47,7 @@ void SignalFeed::OnAnswer(absl::StatusOr<PeerReply> reply) {
     env_.executor.RunAt(env_.clock.Now() + pause, [weak = weak_from_this()] {
       if (const std::shared_ptr<SignalFeed> self = weak.lock()) self->Poll();
     });
-    // The read that follows also shows whether this node is the one that is cut off.
+    // The first failure counts as a gap. The read that the gap causes also shows whether this node itself is cut off.
     if (failures_++ == 0) listener_.on_gap();
     return;
   }

@@ -1,6 +1,6 @@
-// The subscription of one scope at one member: polls it for signals, again and again.
+// SignalFeed is the subscription of one scope at one member. It polls the member for signals in a loop.
 //
-// Owned by the scope's topic; runs on the control loop. It calls its listener no more once it is gone.
+// Owned by the scope's topic; runs on the control loop. Once the feed is destroyed, its listener gets no more calls.
 #pragma once
 
 #include <functional>
@@ -18,7 +18,7 @@ class SignalFeed : public std::enable_shared_from_this<SignalFeed> {
  public:
   struct Listener {
     std::function<void(const std::vector<std::string>& keys)> on_signals;
-    // Signals may be missing: the member has begun a session, or has stopped answering (T29).
+    // Runs when signals may have been missed: the member has begun a new session, or has stopped answering (T29).
     std::function<void()> on_gap;
   };
 
@@ -26,9 +26,9 @@ class SignalFeed : public std::enable_shared_from_this<SignalFeed> {
              Listener listener);
 
   void Poll();
-  // Tells the member. It would also find out by itself.
+  // Tells the member that the subscription has ended. Without this call, the subscription would expire there.
   void End();
-  // Whether a poll has ended, with an answer or without.
+  // Returns true once a poll has finished, successfully or not.
   bool tried() const { return tried_; }
 
  private:
@@ -40,7 +40,7 @@ class SignalFeed : public std::enable_shared_from_this<SignalFeed> {
   const Listener listener_;
   SignalPoll poll_;
   bool tried_ = false;
-  int failures_ = 0;  // in a row
+  int failures_ = 0;  // The number of consecutive failed polls.
 };
 
 }  // namespace henge

@@ -1,12 +1,13 @@
 #include "coordinator/watch/signal_service.h"
 
 #include <chrono>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
 constexpr Duration kSignalSweepInterval = std::chrono::seconds(1);
-// Without a poll, a subscription ends after so long.
+// A subscription expires after this time without a poll.
 constexpr Duration kSubscriptionLife = 3 * kPollHold;
 
 size_t BytesOfSignal(const std::string& key) { return key.size() + 64; }
@@ -42,13 +43,14 @@ void SignalService::Serve(MemberId from, std::string body, MonotonicTime, ReplyF
     subscription.bytes -= BytesOfSignal(key);
     bytes_ -= BytesOfSignal(key);
   }
-  // The network may have repeated the poll.
+  // A poll may already be held if the network has duplicated it. The older one is answered without keys.
   if (subscription.held) subscription.held(subscription.last.Encode());
   subscription.held = std::move(reply);
   if (!subscription.changed.empty()) Answer(subscription);
 }
 
 void SignalService::Remove(Subscriptions::iterator at) {
+  HENGE_CHECK(at != subscriptions_.end());
   Subscription& subscription = at->second;
   if (subscription.held) subscription.held(absl::UnavailableError("the subscription has ended"));
   const WatchScope& scope = subscription.scope;
@@ -99,7 +101,7 @@ void SignalService::Answer(Subscription& subscription) {
   std::exchange(subscription.held, nullptr)(subscription.last.Encode());
 }
 
-// The timer's closure is dropped with its loop, which ends before this object does.
+// The timer may capture `this`: its closure is dropped with the loop, which ends before this object is destroyed.
 void SignalService::SweepLater() {
   if (subscriptions_.empty() || std::exchange(sweeps_, true)) return;
   env_.executor.RunAt(env_.clock.Now() + kSignalSweepInterval, [this] {

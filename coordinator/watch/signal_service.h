@@ -1,7 +1,8 @@
-// Tells the nodes that have watchers which of their keys have changed on this node's disk (T28).
+// SignalService tells the nodes that have watchers which of their keys have changed on this node's disk (T28).
 //
-// Owned by the node; runs on the control loop. A signal names a key and nothing else, whatever has changed the record.
-// Subscriptions lie in memory. If one is lost, or its signals take too much room, its next answer has a new session.
+// Owned by the node; runs on the control loop. A signal carries only a key, whatever has changed the record.
+// Subscriptions are kept in memory. If a subscription is lost, or its signals take too much memory, its next answer has
+// a new session.
 #pragma once
 
 #include <cstddef>
@@ -24,26 +25,27 @@ namespace henge {
 class SignalService : public ControlService {
  public:
   static constexpr size_t kSubscriptionsMax = 65'536;
-  // Of the keys that wait to be signalled: for one subscription, and for all.
+  // Maximum memory of the keys that wait to be signalled: for one subscription, and for all together.
   static constexpr size_t kSubscriptionBytesMax = size_t{1} << 20;
   static constexpr size_t kBytesMax = size_t{16} << 20;
 
-  // `watched` outlives this object.
+  // `watched` must outlive this object.
   SignalService(ShardEnvironment environment, WatchedBuckets& watched) : env_(environment), watched_(watched) {}
 
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
-  // These records have changed durably, or these keys of caches. An empty key stands for a flush.
+  // Signals that these records have changed durably, or that these keys of caches have changed. An empty key stands for
+  // a flush.
   void OnChanged(const std::vector<RecordKey>& keys);
-  // Refuses all polls, also those that it holds.
+  // Fails the polls that are being held, and refuses all later polls.
   void Stop();
 
  private:
   using Id = std::pair<MemberId, uint64_t>;
   struct Subscription {
     WatchScope scope;
-    SignalAnswer last;  // kept until a poll shows that it has arrived
+    SignalAnswer last;  // The last answer, kept until a poll shows that it has arrived.
     std::set<std::string> changed;
-    size_t bytes = 0;  // of the keys in both
+    size_t bytes = 0;  // The memory of the keys in `last` and `changed`.
     ReplyFn held;
     MonotonicTime polled_at;
   };
@@ -59,7 +61,7 @@ class SignalService : public ControlService {
   WatchedBuckets& watched_;
   Subscriptions subscriptions_;
   std::set<std::pair<WatchScope, Id>> by_scope_;
-  std::map<size_t, size_t> prefixes_;  // how many there are of each length
+  std::map<size_t, size_t> prefixes_;  // The number of prefix subscriptions for each prefix length.
   size_t bytes_ = 0;
   bool sweeps_ = false;
   bool stopped_ = false;

@@ -1,7 +1,7 @@
-// The watchers of one node, whatever protocol has brought them.
+// WatchHub manages the watchers of one node, for all protocols.
 //
-// Owned by the node; runs on the control loop. Watchers of one scope share a topic. A watcher takes its news when it
-// has room for them, so nothing queues up for one that doesn't read.
+// Owned by the node; runs on the control loop. Watchers of one scope share a topic. A watcher pulls its changes when it
+// can send them, so nothing queues up for a watcher that doesn't read.
 #pragma once
 
 #include <cstddef>
@@ -26,7 +26,7 @@ struct WatchQuery {
 struct WatchLimits {
   size_t watchers_max = 16'384;
   size_t topics_max = 2048;
-  size_t bytes_max = size_t{64} << 20;  // of all watched keys and values
+  size_t bytes_max = size_t{64} << 20;  // Bounds the memory of all watched keys and values.
 };
 
 struct WatchMetrics : FigureSet {
@@ -43,10 +43,12 @@ class WatchHub {
  public:
   WatchHub(WatchLimits limits, WatchSources sources, RingPtr ring);
 
-  // `wake` runs once after each Next() that had no news, when there may be some. It may call this object.
-  // INVALID_ARGUMENT: the key. NOT_FOUND: the bucket. FAILED_PRECONDITION: the cluster version. RESOURCE_EXHAUSTED.
+  // Opens a watcher. After each Next() that returned nothing, `wake` runs once when there may be changes. It may call
+  // the hub. Fails with INVALID_ARGUMENT for a bad key, NOT_FOUND for an unknown bucket, FAILED_PRECONDITION if the
+  // cluster version is too low, and RESOURCE_EXHAUSTED at a limit.
   absl::StatusOr<WatcherId> Open(const WatchQuery& query, std::function<void()> wake);
-  // An error says why the watch has ended. The watcher still has to be closed.
+  // Returns the watcher's next changes, or an error that says why the watch has ended. The caller must still Close()
+  // it.
   absl::StatusOr<WatchNews> Next(WatcherId watcher, size_t bytes_max);
   void Close(WatcherId watcher);
 
@@ -62,8 +64,8 @@ class WatchHub {
     std::shared_ptr<WatchTopic> topic;
     size_t watchers = 0;
     std::set<WatcherId> asleep;
-    uint64_t told = 0;  // WatchedKeys::changes() when they were last woken
-    size_t bytes = 0;   // of bytes_
+    uint64_t told = 0;  // The topic's count of changes when the watchers were last woken.
+    size_t bytes = 0;   // This group's share of `bytes_`.
   };
   struct Watcher {
     std::shared_ptr<Group> group;
@@ -77,7 +79,7 @@ class WatchHub {
   const WatchLimits limits_;
   const WatchSources sources_;
   RingPtr ring_;
-  std::map<WatchScope, std::shared_ptr<Group>> groups_;  // whose topics have not ended
+  std::map<WatchScope, std::shared_ptr<Group>> groups_;  // Holds only the groups whose topics have not ended.
   std::map<WatcherId, Watcher> watchers_;
   uint64_t opened_ = 0;
   size_t bytes_ = 0;

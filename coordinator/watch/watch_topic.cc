@@ -13,17 +13,18 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// The first read waits so long for members that don't answer. One that subscribes later makes the topic read again.
+// How long the first read waits for members that don't answer. If a member answers later, the topic reads again.
 constexpr Duration kSubscribeTime = milliseconds(200);
 constexpr size_t kTopicReadsMax = 32;
 constexpr Duration kTopicReadTimeout = std::chrono::seconds(1);
 constexpr Duration kTopicScanTimeout = std::chrono::seconds(3);
 constexpr Duration kTopicFailurePause = milliseconds(100);
-// Then the watchers are better off at another node.
+// A topic ends once its reads have failed for this long. Its watchers are then better off at another node.
 constexpr Duration kTopicFailingMax = std::chrono::seconds(3);
-// The clock that decides an expiry may be behind the one that has told it.
+// Minimum delay before an expiring key is read again. The clock that decides the expiry may lag behind the clock that
+// reported it.
 constexpr int64_t kExpiryReadPauseMsMin = 10;
-// A wall clock that is set forward ends a value early.
+// Maximum delay before an expiring key is read again. A wall clock that jumps forward makes a value expire early.
 constexpr int64_t kExpiryReadPauseMsMax = 60'000;
 
 size_t BytesOfStale(const std::string& key) { return 2 * (key.size() + 64); }
@@ -58,7 +59,7 @@ void WatchTopic::UpdateRing(RingPtr ring) {
   for (auto at = feeds_.begin(); at != feeds_.end();) {
     const auto feed = at++;
     if (is_wanted(feed->first) && !has_split) continue;
-    // Its last signals may not have come.
+    // The feed's last signals may not have arrived, so the scope is read again.
     scan_wanted_ = true;
     feed->second->End();
     feeds_.erase(feed);
@@ -104,13 +105,14 @@ void WatchTopic::MarkStale(const std::string& key) {
   if (stale_.insert(key).second) listed_bytes_ += BytesOfStale(key);
 }
 
-// A scan and the reads of single keys never overlap, so no value replaces one that was read later.
+// Starts the scan or the reads that are due. A scan never overlaps with reads of single keys, so an older value can't
+// replace a newer one.
 void WatchTopic::GoOn() {
   if (!status_.ok()) return;
   const std::shared_ptr<WatchTopic> self = shared_from_this();
   begun_ = begun_ || std::ranges::all_of(feeds_, [](const auto& feed) { return feed.second->tried(); });
   const bool may_read = begun_ && !paused_ && !scanning_;
-  // The stale keys of one scan come before the next scan. Otherwise frequent gaps would starve them.
+  // The keys left stale by one scan are read before the next scan starts. Otherwise frequent gaps would starve them.
   if (may_read && scan_wanted_ && reading_.empty() && owed_.empty()) {
     scan_wanted_ = false;
     const std::vector<std::string> known = scope_.prefix ? keys_.Keys() : std::vector{scope_.key};
@@ -160,7 +162,8 @@ void WatchTopic::OnPage(ScanResultPage page) {
       Take(record.key, {std::move(record.values)}, record.expires_at_ms, page.now_ms);
       continue;
     }
-    // A scan may show a write that no quorum holds, and only the sequencer knows when a value ends.
+    // A linearizable key is read through its sequencer: a scan may show a write that no quorum holds, and only the
+    // sequencer knows when a value expires.
     const WatchedValue* const known = keys_.Find(record.key);
     if (known == nullptr || known->version != record.version || !record.expires_at_ms.empty()) MarkStale(record.key);
   }
@@ -179,7 +182,8 @@ void WatchTopic::EndScan() {
 void WatchTopic::Read(const std::string& key) {
   reading_.insert(stale_.extract(key));
   listed_bytes_ -= BytesOfStale(key);
-  // Strict, and of a majority whatever the bucket sets, so that no later read shows less (P14).
+  // The read is strict and asks a majority, whatever the bucket's defaults are, so that no later read returns an older
+  // value (P14).
   const auto majority = static_cast<uint32_t>(ring_->Owners(PartitionOf(key)).size() / 2 + 1);
   ClientRequest get{
       .bucket = bucket_.name,

@@ -1,7 +1,7 @@
-// Keeps the values of one scope current, for all watchers of that scope on this node (T28, T29).
+// WatchTopic keeps the values of one scope current, for all watchers of that scope on this node (T28, T29).
 //
-// Owned by the WatchHub; runs on the control loop. It subscribes at the members that may hold the keys. Each signal and
-// each expiry leads to a read that begins after it. After a gap in the signals it reads the whole scope again.
+// Owned by the WatchHub; runs on the control loop. It subscribes at the members that may hold the keys. After each
+// signal and each expiry it starts a new read of the key. After a gap in the signals it reads the whole scope again.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,8 @@
 
 namespace henge {
 
-// How a topic reaches the cluster. All outlives it. The callbacks run on the control loop, never inside the call.
+// The means by which a topic reaches the cluster. They outlive the topic. The callbacks run on the control loop, and
+// never inside the call.
 struct WatchSources {
   ShardEnvironment env;
   ReplicaCaller& members;
@@ -31,17 +32,18 @@ struct WatchSources {
 
 class WatchTopic : public std::enable_shared_from_this<WatchTopic> {
  public:
-  // `on_news` runs when keys() or ready() may have changed, or when status() has. It may end the topic.
+  // `on_news` runs when keys() or ready() may have changed, or when status() has changed. It may end the topic.
   WatchTopic(const WatchSources& sources, WatchScope scope, const Bucket& bucket, std::function<void()> on_news);
 
-  // Also starts the topic.
+  // Adopts `ring`. The first call starts the topic.
   void UpdateRing(RingPtr ring);
   // Stops all work, and frees the values.
   void End(absl::Status why);
 
-  // Whether each key has been read once.
+  // Returns true once each key has been read at least once.
   bool ready() const { return ready_; }
-  // Why it has ended. UNAVAILABLE: its reads have failed for seconds.
+  // Returns OK while the topic runs, or else why it has ended. UNAVAILABLE means that its reads have failed for
+  // seconds.
   const absl::Status& status() const { return status_; }
   const WatchedKeys& keys() const { return keys_; }
   size_t bytes() const { return keys_.bytes() + listed_bytes_; }
@@ -58,30 +60,30 @@ class WatchTopic : public std::enable_shared_from_this<WatchTopic> {
   void Read(const std::string& key);
   void Take(const std::string& key, WatchedValue value, const std::vector<int64_t>& expires_at_ms, int64_t now_ms);
   void ArmExpiry();
-  // Pauses the reads, or ends the topic.
+  // Pauses the reads after a failure, or ends the topic if they have been failing for too long.
   void OnFailure(const absl::Status& why, MonotonicTime asked);
 
   const WatchSources& sources_;
   const WatchScope scope_;
-  Bucket bucket_;  // its tablets follow the ring
+  Bucket bucket_;  // Its tablets are updated with each ring.
   const std::function<void()> on_news_;
   RingPtr ring_;
   absl::Status status_;
   std::map<MemberId, std::shared_ptr<SignalFeed>> feeds_;
   WatchedKeys keys_;
 
-  bool begun_ = false;  // the members have had time to subscribe
+  bool begun_ = false;  // True once all feeds have tried to subscribe, or the time for that has passed.
   bool scan_wanted_ = true;
   bool scanning_ = false;
   bool scanned_ = false;
   bool paused_ = false;
   bool ready_ = false;
-  std::set<std::string> unseen_;  // by the scan under way
-  std::set<std::string> stale_;   // to be read
+  std::set<std::string> unseen_;  // The known keys that the running scan has not returned yet.
+  std::set<std::string> stale_;   // The keys that have to be read again.
   std::set<std::string> reading_;
-  std::set<std::string> owed_;  // stale at the end of the last scan, and not read since
-  std::string read_last_;       // so that each stale key gets its turn
-  size_t listed_bytes_ = 0;     // of stale_
+  std::set<std::string> owed_;  // The keys that were stale when the last scan ended, and have not been read since.
+  std::string read_last_;       // The key read last. Reads continue after it, so that each stale key gets its turn.
+  size_t listed_bytes_ = 0;     // The memory of `stale_`.
   std::optional<MonotonicTime> failing_since_;
 
   std::map<std::string, MonotonicTime> expiries_;

@@ -1,7 +1,7 @@
-// The buckets in which a node signals changes, for its shards to look up after each write.
+// WatchedBuckets is the set of buckets whose changes this node signals. Its shards consult it after each write.
 //
-// Owned by the node. The control loop changes it, and any thread reads it. It may say yes for a bucket that nobody
-// watches.
+// Owned by the node. The control loop changes it, and any thread may read it. Has() may return true for a bucket that
+// nobody watches.
 #pragma once
 
 #include <array>
