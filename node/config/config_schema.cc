@@ -27,8 +27,8 @@ constexpr ConfigKey kSetupSchema[] = {
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.backups.dir; },
      {},
-     "The backup directory (backup.md), preferably on a disk that all nodes share and that is not the data disk. It "
-     "must exist. Or s3://BUCKET/PREFIX. Empty: this node makes no backups."},
+     "The backup directory (docs/guide/backup.md), preferably on a disk that all nodes share and that is not the data "
+     "disk. It must exist. Or s3://BUCKET/PREFIX. Empty: this node makes no backups."},
     {"initial_cluster",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.initial_cluster; },
@@ -51,8 +51,8 @@ constexpr ConfigKey kSetupSchema[] = {
      ConfigKind::kDuration,
      [](NodeConfig& c) { return &c.node.upgrade.delay; },
      {0, 30 * 86'400'000LL},
-     "How long the cluster version stays at the previous release after all members run the new one (upgrade.md). After "
-     "that no member can be downgraded. The shortest time among the members counts."},
+     "How long the cluster version stays at the previous release after all members run the new one "
+     "(docs/guide/upgrade.md). After that no member can be downgraded. The shortest time among the members counts."},
     {"zone",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.zone; },
@@ -85,8 +85,9 @@ constexpr ConfigKey kSetupSchema[] = {
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.resp_listen; },
      {},
-     "HOST:PORT where Redis clients are served (redis.md), with the encryption and access rules of client_listen. "
-     "Empty: nowhere; but a henged without any setting takes 127.0.0.1:6379, or a free port if that is in use."},
+     "HOST:PORT where Redis clients are served (docs/guide/redis.md), with the encryption and access rules of "
+     "client_listen. Empty: nowhere; but a henged without any setting takes 127.0.0.1:6379, or a free port if that is "
+     "in use."},
     {"resp_cluster_listen",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.resp_cluster_listen; },
@@ -103,8 +104,8 @@ constexpr ConfigKey kSetupSchema[] = {
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.memcached_listen; },
      {},
-     "HOST:PORT where Memcached clients are served (caches.md), with the encryption and access rules of client_listen. "
-     "Empty: nowhere."},
+     "HOST:PORT where Memcached clients are served (docs/guide/caches.md), with the encryption and access rules of "
+     "client_listen. Empty: nowhere."},
     {"memcached_bucket",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.memcached_bucket; },
@@ -114,8 +115,8 @@ constexpr ConfigKey kSetupSchema[] = {
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.site_listen; },
      {},
-     "HOST:PORT of the link port, where the nodes of other sites are served (sites.md); 7403 is usual. Set it on all "
-     "nodes of a site. Empty: nowhere, and this node calls no other site."},
+     "HOST:PORT of the link port, where the nodes of other sites are served (docs/guide/sites.md); 7403 is usual. Set "
+     "it on all nodes of a site. Empty: nowhere, and this node calls no other site."},
     {"admin_listen",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.admin_listen; },
@@ -144,9 +145,9 @@ constexpr ConfigKey kSetupSchema[] = {
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.access_file; },
      {},
-     "TOML file that says which clients may read, write and administer which buckets (security.md). All others are "
-     "refused. The node takes changes of the file within seconds, and at once after SIGHUP. Empty: every client may do "
-     "everything."},
+     "TOML file that says which clients may read, write and administer which buckets (docs/guide/security.md). All "
+     "others are refused. The node takes changes of the file within seconds, and at once after SIGHUP. Empty: every "
+     "client may do everything."},
     {"peer_dial",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.peer_dial_text; },
@@ -332,7 +333,7 @@ constexpr ConfigKey kSetupSchema[] = {
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.s3.credentials_file; },
      {},
-     "A file as ~/.aws/credentials. Empty: the keys come from the environment (backup.md)."},
+     "A file as ~/.aws/credentials. Empty: the keys come from the environment (docs/guide/backup.md)."},
     {"s3.ca",
      ConfigKind::kString,
      [](NodeConfig& c) { return &c.s3.ca_file; },

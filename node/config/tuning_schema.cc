@@ -94,7 +94,8 @@ constexpr ConfigKey kTuningSchema[] = {
      [](NodeConfig& c) { return &c.node.exceed_future_stamps; },
      {.choices = "refuse|exceed"},
      "What becomes of a write in a last-writer-wins bucket if a wrong clock has stamped the key's last version in the "
-     "future. refuse: it fails until that time has passed. exceed: it gets a later stamp still; see clocks.md."},
+     "future. refuse: it fails until that time has passed. exceed: it gets a later stamp still; see "
+     "docs/reference/clocks.md."},
     {"scrub.pause",
      ConfigKind::kDuration,
      [](NodeConfig& c) { return &c.node.scrub.pause; },

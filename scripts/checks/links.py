@@ -9,6 +9,9 @@ from .tree import SOURCE_FOLDERS, Finding
 INDEX = "docs/README.md"
 COMMANDS = "docs/reference/cli.md"  # has a heading for each command of `henge`, and all its options
 SETTINGS = "docs/reference/configuration.md"  # has a row for each setting of `henged`, which is an option too
+# The index links each page of these directories. The design notes have numbers instead.
+INDEXED = ("docs/guide/", "docs/reference/", "docs/internals/")
+NOTES = "docs/internals/design/"
 HISTORY = "CHANGELOG.md"  # may name files that are gone
 
 _FENCE = re.compile(r"^(```).*?^\1", re.M | re.S)
@@ -21,6 +24,7 @@ _FOLDERS = (*SOURCE_FOLDERS, "cmake", "deploy", "docs", "scripts", ".ci")
 _EXCERPT = re.compile(r"^<!-- from: (\S+) -->\n```\w*\n(.*?)^```", re.M | re.S)
 _PATH = re.compile(r"(?:%s)/[\w./*-]*" % "|".join(map(re.escape, _FOLDERS)))
 _PAGE_NAME = re.compile(r"[\w-]+\.md")
+_BARE_PAGE = re.compile(r"(?<![\w./*-])[\w-]+\.md\b")
 _COMMAND = re.compile(r"(?:^|[`$(|;&]|sudo |do )\s*(?:[\w./]+/)?(henged?)((?: [^\n`|;&#]*)?)(?=[\n`|;&#])", re.M)
 _OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]+")
 _ACTIONS = {"--config", "--help", "--version", "--check-config", "--print-config", "--print-reference", "--print-events",
@@ -52,6 +56,7 @@ class _Tree:
 
     def __init__(self, root, pages):
         self._root, self._pages, self._anchors = root, pages, {}
+        self.page_names = {os.path.basename(page) for page in pages}
 
     def lacks(self, path, anchor=""):
         """What is missing, as a text; empty if the file and its anchor are there."""
@@ -75,11 +80,11 @@ def _check_links(page, text, tree):
             yield link.start(), f"{missing}: fix the link"
 
 
-def _check_files(page, text, tree):
+def _check_files(text, tree):
     for code in _CODE.finditer(_FENCE.sub(_blank, text)):
         word = code.group(1).split()[0].removeprefix("./")
         if _PAGE_NAME.fullmatch(word):
-            if all(tree.lacks(os.path.join(folder, word)) for folder in (os.path.dirname(page), "docs", "")):
+            if word not in tree.page_names:
                 yield code.start(), f"there is no page {word}: name one that exists"
         # A header and its source may be named as one.
         elif _PATH.fullmatch(word) and (missing := tree.lacks(word)) and tree.lacks(f"{word}.h"):
@@ -124,13 +129,23 @@ def _check_mentions(text, tree):
             yield mention.start(), f"{missing}: name a page that exists"
 
 
-def _check_index(pages, root):
+def _check_bare_names(text, tree):
+    for name in _BARE_PAGE.finditer(text):
+        if name.group(0) not in tree.page_names:
+            yield name.start(), f"there is no page {name.group(0)}: name one that exists"
+
+
+def _check_index(pages):
     index = pages.get(INDEX)
     if index is None:
         return
-    linked = {target.partition("#")[0] for target in _LINK.findall(index)}
+    linked = {os.path.normpath(os.path.join("docs", target.partition("#")[0])) for target in _LINK.findall(index)}
     for page in sorted(pages):
-        if os.path.dirname(page) == "docs" and page != INDEX and os.path.basename(page) not in linked:
+        if not page.startswith("docs/") or page.startswith(NOTES) or page == INDEX:
+            continue
+        if not page.startswith(INDEXED):
+            yield Finding(page, 1, "index", f"move this page into one of {', '.join(INDEXED)}")
+        elif page not in linked:
             yield Finding(page, 1, "index", f"{INDEX} has no link to this page: add one")
 
 
@@ -140,7 +155,7 @@ def check(sources, documents, root):
     for page, text in pages.items():
         found = [*_check_links(page, text, tree), *_check_excerpts(text, sources)]
         if page != HISTORY:
-            found += [*_check_files(page, text, tree), *_check_commands(text, pages)]
+            found += [*_check_files(text, tree), *_check_commands(text, pages)]
         for offset, message in found:
             yield Finding(page, text.count("\n", 0, offset) + 1, "link", message)
     # The texts of the code name pages too. The tests of the checks name planted ones, and golden files those of their release.
@@ -149,6 +164,6 @@ def check(sources, documents, root):
     others |= dict(_other_files(root))
     for path, text in others.items():
         if not path.startswith(("tests/unit/scripts/", "tests/integration/docs/", "tests/golden/0.")):
-            for offset, message in _check_mentions(text, tree):
+            for offset, message in (*_check_mentions(text, tree), *_check_bare_names(text, tree)):
                 yield Finding(path, text.count("\n", 0, offset) + 1, "link", message)
-    yield from _check_index(pages, root)
+    yield from _check_index(pages)

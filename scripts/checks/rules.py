@@ -5,17 +5,17 @@ import re
 from . import rule_index
 from .tree import Finding
 
-RULES = "docs/internals/design/0002-protocol-rules.md"
-HAZARDS = "docs/internals/design/0004-hazards-and-invariants.md"
-TERMS = "docs/internals/design/0060-linearizable-keys.md"
+NOTES = "docs/internals/design/"
+RULES = NOTES + "0002-protocol-rules.md"
+HAZARDS = NOTES + "0004-hazards-and-invariants.md"
+TERMS = NOTES + "0060-linearizable-keys.md"
 # These have further rules with the letter T.
-TYPES = ("docs/internals/design/0070-typed-buckets.md", "docs/internals/design/0072-collections.md", "docs/internals/design/0073-whole-batches.md",
-         "docs/internals/design/0080-caches.md", "docs/internals/design/0009-lists-and-equal-replicas.md",
-         "docs/internals/design/0074-outages.md", "docs/internals/design/0075-long-jobs.md", "docs/internals/design/0076-swaps.md",
-         "docs/internals/design/0077-tablets.md", "docs/internals/design/0078-splits.md")
+TYPES = tuple(NOTES + name for name in (
+    "0009-lists-and-equal-replicas.md", "0070-typed-buckets.md", "0072-collections.md", "0073-whole-batches.md",
+    "0074-outages.md", "0075-long-jobs.md", "0076-swaps.md", "0077-tablets.md", "0078-splits.md", "0080-caches.md"))
 # Letter of the number -> what it numbers, and the page with its table.
 TABLES = {"P": ("protocol rule", RULES), "H": ("hazard", HAZARDS), "I": ("invariant", HAZARDS),
-          "T": ("rule", TERMS), "S": ("rule", "docs/internals/design/0090-sites.md")}
+          "T": ("rule", TERMS), "S": ("rule", NOTES + "0090-sites.md")}
 
 # One number, or several in a row at the head of a test's name: P8, H39_ACut, I15P16AHint. H264, P2p and 0xP7 are none.
 _REFERENCE = re.compile(r"(?<![A-Za-z0-9_])(?:[PHITS][1-9]\d?_?)+(?![a-z0-9])")

@@ -1,4 +1,4 @@
-"""Limits of directory, file and function sizes. A visible list names the exceptions, which may not grow."""
+"""Limits of directory, file and function sizes."""
 
 import os
 import re
@@ -8,7 +8,6 @@ from .tree import SOURCE_FOLDERS, Finding
 DIRECTORY_FILES_MAX = 40
 FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
-ALLOW_LIST = "scripts/checks/size_allowlist.txt"
 
 _SCOPE = re.compile(r"(^|[^\w])(namespace|class|struct|union|extern)\b")
 
@@ -79,33 +78,6 @@ def _close(code, open_at):
     return len(code) - 1
 
 
-def read_allow_list(root):
-    """{("file", path) or ("function", path, name): lines allowed}. Lines: `file PATH LINES`, `function PATH NAME LINES`."""
-    allowed = {}
-    path = os.path.join(root, ALLOW_LIST)
-    if not os.path.exists(path):
-        return allowed
-    with open(path, encoding="utf-8") as file:
-        for line in file:
-            words = line.split("#")[0].split()
-            if words:
-                allowed[tuple(words[:-1])] = int(words[-1])
-    return allowed
-
-
-def _judge(key, size, limit, allowed, unused):
-    """The complaint about something `size` lines long, or None."""
-    bound = allowed.get(key)
-    if size <= limit:
-        return None
-    unused.discard(key)
-    if bound is None:
-        return f"{size} lines, at most {limit}: split it by idea"
-    if size > bound:
-        return f"{size} lines, it grew past the {bound} that {ALLOW_LIST} allows it: split it instead"
-    return None
-
-
 def _check_directories(root):
     for top in (*SOURCE_FOLDERS, "cmake", "deploy", "docs", "scripts"):
         for base, _, names in os.walk(os.path.join(root, top)):
@@ -116,16 +88,11 @@ def _check_directories(root):
 
 def check(sources, root="."):
     yield from _check_directories(root)
-    allowed = read_allow_list(root)
-    unused = set(allowed)
     for source in sources.values():
         lines = len(source.text.rstrip("\n").split("\n"))
-        complaint = _judge(("file", source.path), lines, FILE_LINES_MAX, allowed, unused)
-        if complaint:
-            yield Finding(source.path, 1, "file-size", complaint)
+        if lines > FILE_LINES_MAX:
+            yield Finding(source.path, 1, "file-size", f"{lines} lines, at most {FILE_LINES_MAX}: split it by idea")
         for name, line, size in functions(source.code):
-            complaint = _judge(("function", source.path, name), size, FUNCTION_LINES_MAX, allowed, unused)
-            if complaint:
-                yield Finding(source.path, line, "function-size", f"{name}: {complaint}")
-    for key in sorted(unused):
-        yield Finding(ALLOW_LIST, 1, "stale-allowance", f"'{' '.join(key)}' is short enough now: remove its line")
+            if size > FUNCTION_LINES_MAX:
+                yield Finding(source.path, line, "function-size",
+                              f"{name}: {size} lines, at most {FUNCTION_LINES_MAX}: split it by idea")

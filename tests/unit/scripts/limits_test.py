@@ -37,7 +37,8 @@ class LimitsTest(TreeCase):
     def setUp(self):
         super().setUp()
         self.plant({"core/base/limits.h": HEADER, "node/shards/options.h": OPTIONS,
-                    "docs/README.md": "# Index\n\n[a](limits.md) [b](configuration.md)\n", limits.SETTINGS: SETTINGS})
+                    "docs/README.md": "# Index\n\n[a](reference/limits.md) [b](reference/configuration.md)\n",
+                    limits.SETTINGS: SETTINGS})
         self.plant_rows(ROWS)
 
     def plant_rows(self, rows):

@@ -6,8 +6,9 @@ from support import TreeCase
 
 from checks import links
 
-PAGE = "docs/planted.md"
-INDEX = "# Index\n\n[planted](planted.md), [other](other.md#two-words) [commands](cli.md), [settings](configuration.md)\n"
+PAGE = "docs/guide/planted.md"
+INDEX = ("# Index\n\n[planted](guide/planted.md), [other](guide/other.md#two-words) [commands](reference/cli.md), "
+         "[settings](reference/configuration.md)\n")
 
 
 class LinksTest(TreeCase):
@@ -15,7 +16,7 @@ class LinksTest(TreeCase):
         super().setUp()
         self.plant({links.INDEX: INDEX, PAGE: "", links.COMMANDS: "## henge put\n\n  --ttl DURATION  --help\n",
                     links.SETTINGS: "| `log.file` | |\n",
-                    "docs/other.md": "# Other\n\n## Two `words`\n\n## Again\n\n## Again\n\n```sh\n# no heading\n```\n"})
+                    "docs/guide/other.md": "# Other\n\n## Two `words`\n\n## Again\n\n## Again\n\n```sh\n# no heading\n```\n"})
 
     def assert_broken(self, text, *words, line=1):
         self.assert_clean()
@@ -28,8 +29,8 @@ class LinksTest(TreeCase):
         self.plant({PAGE: ""})
 
     def test_links_and_anchors_must_lead_somewhere(self):
-        self.assert_broken("first\n[x](gone.md)\n", "no docs/gone.md", line=2)
-        self.assert_broken("[x](../core/gone.h)\n", "no core/gone.h")
+        self.assert_broken("first\n[x](gone.md)\n", "no docs/guide/gone.md", line=2)
+        self.assert_broken("[x](../../core/gone.h)\n", "no core/gone.h")
         self.assert_broken("[x](other.md#two-worlds)\n", "no heading for #two-worlds")
         self.assert_broken("[x](other.md#no-heading)\n", "#no-heading")
         self.assert_broken("[x](other.md#again-2)\n", "#again-2")
@@ -57,23 +58,32 @@ class LinksTest(TreeCase):
     def test_pages_that_other_files_name_must_exist(self):
         for path in ("core/model/ring/ring.h", "deploy/alerts.yml", "scripts/planted.py"):
             with self.subTest(path):
-                self.plant({path: "#pragma once\n// see docs/other.md#two-words\n"})
+                self.plant({path: "#pragma once\n// see docs/guide/other.md#two-words\n"})
                 self.assertEqual(self.run_check().stdout, "")
-                self.plant({path: "#pragma once\n// see docs/other.md#three-words\n"})
-                self.assertIn(f"{path}:2: [link] docs/other.md has no heading for #three-words", self.run_check().stdout)
+                self.plant({path: "#pragma once\n// see docs/guide/other.md#three-words\n"})
+                self.assertIn(f"{path}:2: [link] docs/guide/other.md has no heading for #three-words", self.run_check().stdout)
                 self.plant({path: "#pragma once\n"})
 
     def test_the_index_names_each_page(self):
-        self.plant({"docs/lonely.md": "# Lonely\n"})
-        self.assertIn("docs/lonely.md:1: [index]", self.run_check().stdout)
+        for directory in ("guide", "reference", "reference/sdks", "internals"):
+            with self.subTest(directory):
+                self.assert_caught(f"docs/{directory}/lonely.md", "# Lonely\n", "index", "has no link")
+        self.assert_clean({"docs/internals/design/0099-later.md": "# Later\n"})
+
+    def test_a_page_lies_in_one_of_three_directories(self):
+        self.assert_caught("docs/lonely.md", "# Lonely\n", "index", "move this page")
+
+    def test_a_name_without_its_directory_must_lead_to_a_page(self):
+        self.assert_clean({"core/model/ring/help.cc": 'auto help = "See cli.md.";\n'})
+        self.assert_caught("core/model/ring/planted.cc", 'auto help = "See gone.md.";\n', "link", "no page gone.md")
 
     def test_what_is_there_passes(self):
         self.assert_clean({PAGE: """\
             # Here
 
-            [a](other.md), [b](other.md#two-words), [c](#here), [d](../core/model/ring/ring.h), [e](other.md#again-1) and
+            [a](other.md), [b](other.md#two-words), [c](#here), [d](../../core/model/ring/ring.h), [e](other.md#again-1) and
             [f](https://example.org/x.md#y). `core/model/ring/ring.h`, `core/model/ring/ring`, `core/model/*/ring.h`, `other.md`,
-            `/etc/henge/henge.toml`, `data/n1`, `[x](gone.md)`, `henge put a b`, `henge --help`, `build/bin/henge put`,
+            `cli.md`, `/etc/henge/henge.toml`, `data/n1`, `[x](gone.md)`, `henge put a b`, `henge --help`, `build/bin/henge put`,
             `henge put --ttl 5s x -- --y`, `henged --log-file x --check-config`.
 
             ```text

@@ -43,7 +43,8 @@ class RulesTest(TreeCase):
         self.assertIn(f"{rules.RULES}:6: [rules] {NO_HAZARD} has no row", result.stdout)
 
     def test_a_rule_is_stated_once(self):
-        self.assert_caught("docs/design/0099-later.md", f"| **{RULE}** merge | amended |\n", "rules", "state it in one")
+        self.assert_caught("docs/internals/design/0099-later.md", f"| **{RULE}** merge | amended |\n", "rules",
+                           "state it in one")
 
     def test_names_of_tests_hold_references(self):
         for name in (f"{NO_RULE}AMintIsOneStep", f"{NO_HAZARD}_ACutHeals", f"{HAZARD}{NO_RULE}BothAtOnce"):

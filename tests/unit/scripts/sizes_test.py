@@ -1,12 +1,10 @@
-"""Files and functions have a size limit; an allowance for a larger one may only shrink."""
+"""Files and functions have a size limit."""
 
 import unittest
 
 from support import TreeCase
 
 from checks import sizes, tree
-
-ALLOW_LIST = "scripts/checks/size_allowlist.txt"
 
 
 def body(lines):
@@ -27,19 +25,6 @@ class SizesTest(TreeCase):
     def test_a_file_of_five_hundred_lines_passes_and_one_more_is_caught(self):
         self.assert_clean({"storage/records/ok.cc": "int x;\n" * 500})
         self.assert_caught("storage/records/planted.cc", "int x;\n" * 501, "file-size", "501 lines")
-
-    def test_an_allowed_function_may_stay_but_not_grow(self):
-        self.plant({ALLOW_LIST: "function storage/records/long.cc Store::Open 80  # reads as one list\n"})
-        self.assert_clean({"storage/records/long.cc": function("void Store::Open()", 80)})
-        self.plant({"storage/records/long.cc": function("void Store::Open()", 81)})
-        self.assertIn("grew past the 80", self.run_check().stdout)
-
-    def test_an_allowance_that_is_not_needed_must_go(self):
-        self.plant({ALLOW_LIST: "file storage/records/short.cc 600\n", "storage/records/short.cc": "int x;\n"})
-        result = self.run_check()
-        self.assertEqual(result.returncode, 1)
-        self.assertIn("[stale-allowance]", result.stdout)
-        self.assertIn("remove its line", result.stdout)
 
 
 class FunctionsTest(unittest.TestCase):
