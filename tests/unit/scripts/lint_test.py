@@ -82,13 +82,13 @@ class LintTest(unittest.TestCase):
             self.assertEqual(LINT.lint(self.top, []), 1)
         self.assertIn("there is no scripts/moved.py", said.getvalue())
 
-    def tidy(self, *sources):
+    def tidy(self, *sources, with_tests=True):
         """The status and the output, for a build that compiles `sources` as one unit."""
         unit = self.write("build/unity_0_cxx.cxx", "".join(f'#include "{self.top}/{path}"\n' for path in sources))
         self.write("build/compile_commands.json", json.dumps(
             [{"directory": self.top, "file": unit, "command": f"c++ -std=c++20 -I{self.top} -c {unit}"}]))
         with mock.patch.object(TIDY, "TOP", self.top), contextlib.redirect_stdout(io.StringIO()) as said:
-            return TIDY.tidy_new(os.path.join(self.top, "build"), 1), said.getvalue()
+            return TIDY.tidy_new(os.path.join(self.top, "build"), 1, with_tests), said.getvalue()
 
     def test_tidy_judges_a_new_test_but_not_the_older_header_that_it_includes(self):
         self.write("core/old.h", BAD_NAME)
@@ -108,6 +108,16 @@ class LintTest(unittest.TestCase):
         status, said = self.tidy("core/old.cc")
         self.assertEqual(status, 1)
         self.assertIn("core/new.h:1:", said)
+
+    def test_tidy_of_the_product_leaves_out_tests_and_older_files(self):
+        sources = ("core/old.cc", "core/new.cc", "tests/new_test.cc")
+        self.write("core/old.cc", BAD_NAME)
+        self.write("core/new.cc", "")
+        self.write("tests/new_test.cc", BAD_NAME)
+        self.older("core/old.cc")
+        self.assertEqual(self.tidy(*sources, with_tests=False), (0, ""))
+        self.write("core/new.cc", BAD_NAME)
+        self.assertIn("core/new.cc:1:", self.tidy(*sources, with_tests=False)[1])
 
     def test_tidy_refuses_a_new_file_that_nothing_compiles(self):
         self.write("core/forgotten.cc", "")

@@ -46,17 +46,6 @@ class TidyTest(unittest.TestCase):
         self.assertEqual(load_tidy().clang_command(command),
                          "/usr/bin/c++ -DA -I/x -include /b/kept.h -std=c++20 -o a.o -c a.cc")
 
-    def test_the_product_is_every_folder_that_the_build_compiles(self):
-        tidy = load_tidy()
-        with tempfile.TemporaryDirectory() as build:
-            units = [os.path.join(build, folder, "CMakeFiles/x.dir/Unity/unity_0_cxx.cxx")
-                     for folder in ("proto/codec", "node/server", "proto", "proto_gen", "tests/unit/core")]
-            with open(os.path.join(build, "compile_commands.json"), "w", encoding="utf-8") as file:
-                json.dump([{"directory": build, "file": unit, "command": f"c++ -c {unit}"} for unit in units], file)
-            kept = [entry["file"] for entry in tidy.units_of_the_product(build)]
-            self.assertEqual(kept, units[:2])
-            self.assertEqual(tidy.sources_in(kept, build), "/(node|proto)/")
-
     def test_findings_are_errors(self):
         tidy = load_tidy()
         planted = {
