@@ -1,7 +1,7 @@
 # Debian packages, by the names that scripts/setup installs.
 #
 # The programs link gRPC, Protobuf, Abseil and RocksDB statically. These call each other all the time, and each call
-# between shared libraries goes through a table (docs/internals/design/0007-where-the-time-goes.md has the cost). The installed
+# between shared libraries goes through a table (docs/reference/performance.md has the cost). The installed
 # SDK names the packages' own targets, so that its users can choose.
 #
 # Sanitizer builds link them dynamically: the packages' code isn't instrumented, and must not replace code that is.

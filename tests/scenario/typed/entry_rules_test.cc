@@ -72,7 +72,7 @@ class EntryHistory {
   const int c_ = scene_.Owners("k")[2];
 };
 
-TEST(EntryRulesScenario, T41ABatchIsAppliedOnAMajorityBeforeItLeavesTheSlots) {
+TEST(EntryRulesScenario, T41ABatchIsAppliedOnAMajorityBeforeItLeavesTheWindow) {
   EXPECT_EQ(EntryHistory().ChangeTheMajorityAfterAWrite(), "new");
   EXPECT_EQ(EntryHistory(PlantedBug::kUnappliedBatches).ChangeTheMajorityAfterAWrite(), "old");
 }
