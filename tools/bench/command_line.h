@@ -1,4 +1,5 @@
-// The types of CLI11 that our headers name. The library's own headers cost each unit that sees them some seconds.
+// Forward declarations of the CLI11 types that our headers name. Including the library's headers would cost each
+// translation unit some seconds.
 #pragma once
 
 namespace CLI {  // NOLINT(readability-identifier-naming): the library's name

@@ -1,4 +1,5 @@
-// A linearizable bucket of a Henge cluster, through the SDK. A put is a compare-and-set on the key's last version.
+// A benchmark target that reaches a linearizable bucket of a Henge cluster through the SDK. Each put is a
+// compare-and-set on the last version seen of its key.
 #pragma once
 
 #include <string>

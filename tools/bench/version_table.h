@@ -1,4 +1,5 @@
-// The version that a benchmark last saw of each key, for its next compare-and-set. Owned by a target; any thread.
+// The version that a benchmark last saw of each key, which the key's next compare-and-set expects. A target owns the
+// table. It is thread-safe.
 #pragma once
 
 #include <atomic>
@@ -12,12 +13,14 @@ class VersionTable {
  public:
   explicit VersionTable(uint64_t keys) : versions_(keys) {}
 
-  // 0 expects no value. Keys beyond the table are new ones that are written once.
+  // Returns the last version seen of key `index`, or 0 if the key is expected to have no value. Keys beyond the table
+  // are new keys that are written only once.
   uint64_t Of(uint64_t index) const {
     return index < versions_.size() ? versions_[index].load(std::memory_order_relaxed) : 0;
   }
 
-  // A failed comparison is a request like any other, and shows the version for the next one.
+  // Records the version that a compare-and-set has returned. A failed comparison also reveals the version, and counts
+  // as an ordinary request.
   void Note(uint64_t index, bool has_held, uint64_t version) {
     if (index < versions_.size()) versions_[index].store(version, std::memory_order_relaxed);
     if (!has_held) failed_.fetch_add(1, std::memory_order_relaxed);

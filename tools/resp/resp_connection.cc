@@ -102,7 +102,7 @@ absl::Status RespConnection::Encrypt(const RespRoute& route) {
   }
   if (tls_ == nullptr) return absl::ResourceExhaustedError("no memory is left for a connection");
   const std::string host = SplitHostPort(route.address).host;
-  // The proxies of hosted servers choose the database by this name.
+  // The proxies of hosted servers choose the database by the TLS server name.
   if (NumericAddressOf(route.address).empty()) SSL_set_tlsext_host_name(tls_.get(), host.c_str());
   ERR_clear_error();
   if (SSL_set1_host(tls_.get(), host.c_str()) == 1 && SSL_set_fd(tls_.get(), socket_.get()) == 1 &&

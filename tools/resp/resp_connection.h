@@ -1,6 +1,6 @@
-// A blocking connection of a Redis client, in RESP2. One thread uses it.
+// A blocking client connection to a Redis server, in RESP2. One thread uses a connection.
 //
-// hiredis parses the replies. The socket is ours, since Debian 12's hiredis can't speak TLS.
+// hiredis parses the replies. This class handles the socket itself, since Debian 12's hiredis can't speak TLS.
 #pragma once
 
 #include <openssl/types.h>
@@ -22,23 +22,24 @@ namespace henge {
 
 struct RespRoute {
   std::string address;      // HOST:PORT
-  std::string source = {};  // the host that the connection comes from; empty: any
+  std::string source = {};  // The local host to bind the connection to. Empty means any.
   TlsOptions tls = {};
-  bool trusts_system = false;  // TLS with the authorities of this machine, in place of `tls.ca`
+  bool trusts_system = false;  // If true, uses TLS with this machine's certificate authorities instead of `tls.ca`.
 };
 
 class RespConnection {
  public:
   using Words = std::vector<std::string>;
-  using Timeout = std::chrono::milliseconds;  // for each wait
+  using Timeout = std::chrono::milliseconds;  // Bounds each single wait on the socket.
 
-  // With TLS the process must ignore SIGPIPE. INVALID_ARGUMENT: a file of TLS is unusable. UNAUTHENTICATED: the
-  // server's certificate is refused.
+  // Connects along `route`. With TLS, the process must ignore SIGPIPE. Returns INVALID_ARGUMENT if a TLS file is
+  // unusable, and UNAUTHENTICATED if the server's certificate is refused.
   static absl::StatusOr<RespConnection> Open(const RespRoute& route, Timeout timeout);
 
-  // An error of the server is a value. After UNAVAILABLE the commands may have run, and the connection is useless.
+  // Runs one command. An error reply of the server is returned as a value. After UNAVAILABLE, the command may have run,
+  // and the connection is unusable.
   absl::StatusOr<RespValue> Call(const Words& words, Timeout timeout);
-  // Sends all commands before it reads the first reply.
+  // Like Call(), but sends all `commands` before it reads the first reply.
   absl::StatusOr<std::vector<RespValue>> Pipeline(std::span<const Words> commands, Timeout timeout);
 
   bool has_timed_out() const { return has_timed_out_; }
@@ -54,7 +55,7 @@ class RespConnection {
   FileDescriptor socket_;
   std::shared_ptr<SSL> tls_;
   std::shared_ptr<redisReader> reader_;
-  Timeout timeout_{0};  // that the socket has
+  Timeout timeout_{0};  // The timeout currently set on the socket.
   bool has_timed_out_ = false;
 };
 

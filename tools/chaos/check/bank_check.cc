@@ -1,5 +1,5 @@
-// Banks (docs/reference/histories.md, "Banks"). Both accounts of a transfer count it, so each audit shows how many
-// transfers each pair of accounts has had, and whether they are whole.
+// Checks the histories of banks (docs/reference/histories.md, "Banks"). Both accounts of a transfer count it. Each
+// audit therefore shows how many transfers each pair of accounts has had, and whether any was applied by half.
 #include <algorithm>
 #include <array>
 #include <map>
@@ -37,15 +37,16 @@ std::optional<BankAudit> ParseAudit(const Operation& read) {
   return audit;
 }
 
-// An operation has shown that a pair of accounts has had `count` transfers. That of a transfer includes itself.
+// Records that the operation `by` saw `count` transfers between a pair of accounts. A transfer's count includes the
+// transfer itself.
 struct PairSighting {
   const Operation* by = nullptr;
   int64_t count = 0;
 };
 
-// Both lists are in the order of the starts.
+// What is known about one pair of accounts. Both lists are sorted by the start times of the operations.
 struct PairHistory {
-  std::vector<Micros> begun;  // the transfers that may have taken effect
+  std::vector<Micros> begun;  // The start times of the transfers that may have taken effect.
   std::vector<PairSighting> sightings;
 };
 using PairHistories = std::map<AccountPair, PairHistory>;
@@ -82,7 +83,7 @@ void CheckPair(const AccountPair& accounts, const PairHistory& pair, Tally& tall
   std::vector<PairSighting> ended = pair.sightings;
   std::ranges::stable_sort(ended, {}, [](const PairSighting& one) { return one.by->end; });
   auto next = ended.begin();
-  PairSighting highest;  // of those that have ended
+  PairSighting highest;  // The highest count among the operations that ended before the current one began.
   absl::flat_hash_map<int64_t, const Operation*> transfers;
   for (const auto& [by, count] : pair.sightings) {
     for (; next != ended.end() && next->by->end < by->start; ++next) {

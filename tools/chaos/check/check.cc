@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "tools/chaos/check/key_history.h"
 #include "tools/chaos/check/linearizability.h"
@@ -14,7 +15,7 @@
 namespace henge::chaos {
 namespace {
 
-// In the order in which the keys first appear.
+// Returns the operations of each key, with the keys in the order of their first appearance.
 std::vector<Operations> GroupByKey(const History& history) {
   absl::flat_hash_map<std::pair<Model, std::string_view>, size_t> numbers;
   std::vector<Operations> keys;
@@ -58,7 +59,8 @@ absl::Status FindFinalRead(KeyHistory& key) {
 }
 
 void CheckPhantoms(const KeyHistory& key, Tally& tally) {
-  // The server computes the values of accounts.
+  // The server computes the values of accounts, so no client has written them.
+  HENGE_CHECK(!key.operations.empty());
   if (key.operations.front()->model == Model::kBank) return;
   for (const Operation* read : key.operations) {
     if (!read->ok() || !read->shows_values()) continue;
@@ -74,7 +76,8 @@ void CheckPhantoms(const KeyHistory& key, Tally& tally) {
   }
 }
 
-// The values of a final read, in a form that is equal on all nodes.
+// Returns the values of a final read in a form that must be equal on all nodes: without values that may expire, and
+// sorted unless their order matters.
 std::vector<std::string_view> LastingValues(const KeyHistory& key, const Operation& read) {
   std::vector<std::string_view> values;
   for (const std::string& value : read.values) {
@@ -99,6 +102,7 @@ void CheckAgreement(const KeyHistory& key, Tally& tally) {
 }
 
 void CheckModel(const KeyHistory& key, const ClockJumps& clocks, SearchBudget& budget, Verdict& verdict) {
+  HENGE_CHECK(!key.operations.empty());
   switch (key.operations.front()->model) {
     case Model::kValues:
       return CheckValues(key, clocks, verdict);

@@ -1,4 +1,4 @@
-// Judges a history by what its clients sent and saw. It asks no server. Pure.
+// Checks a history, using only what its clients sent and saw. The check is pure: it asks no server.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -7,7 +7,8 @@
 
 namespace henge::chaos {
 
-// INVALID_ARGUMENT if the history breaks a rule on which the checkers rely, such as that each value is written once.
+// Runs all checkers on `history`. Returns INVALID_ARGUMENT if the history breaks a rule that the checkers rely on, such
+// as that each value is written once.
 absl::StatusOr<Verdict> Check(const History& history);
 
 }  // namespace henge::chaos

@@ -1,4 +1,4 @@
-// Locks and watches (I28, I29).
+// Checks the histories of locks and watches (I28, I29).
 #include <map>
 
 #include "tools/chaos/check/key_history.h"
@@ -6,9 +6,9 @@
 namespace henge::chaos {
 
 void CheckLock(const KeyHistory& key, const ClockJumps& clocks, Tally& tally) {
-  const Operation* holder = nullptr;  // of the earlier grants, the one that was relied on for longest
+  const Operation* holder = nullptr;  // The earlier grant whose client relied on it until the latest time.
   std::map<int64_t, const Operation*> tokens;
-  std::map<Micros, const Operation*> greatest_at;  // the greatest token that was granted until then
+  std::map<Micros, const Operation*> greatest_at;  // Maps a time to the grant with the greatest token until then.
   for (const Operation* grant : key.Acknowledged(Verb::kAcquire)) {
     tally.Checked();
     const Micros until = grant->end + grant->duration;

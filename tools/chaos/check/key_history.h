@@ -1,6 +1,6 @@
-// The operations of one key, and the checkers that judge them. All point into one history. Pure.
+// The operations of one key, and the pure checkers that judge them. All pointers point into one history.
 //
-// Each checker takes time in proportion to the size of the operations, apart from sorting them.
+// Apart from sorting, each checker takes time linear in the size of the operations.
 #pragma once
 
 #include <string>
@@ -24,23 +24,25 @@ inline const Operation* Find(const ByValue& operations, std::string_view value) 
 }
 
 struct KeyHistory {
-  Operations operations;  // in the order of their starts
-  ByValue writers;        // the first one of each value that may have taken effect; else one that has not
-  // Stands for all final gets: they must agree. Null if none was answered.
+  Operations operations;  // Sorted by start time.
+  // Maps each value to its first write that may have taken effect. If the value has no such write, it maps to a write
+  // without effect.
+  ByValue writers;
+  // One answered final get, or null. It represents all final gets, since they must agree.
   const Operation* final_read = nullptr;
   ValueSet final_values;
 
-  // Whether there is a final read. If not, `tally` is undecided.
+  // Returns whether the key has a final read. If it has none, marks `tally` as undecided.
   bool WasReadAtRest(Tally& tally) const;
-  // Those that were acknowledged, in the order of their ends.
+  // Returns the acknowledged operations with this verb, sorted by end time.
   Operations Acknowledged(Verb verb) const;
 };
 
-// When the servers' clocks were wrong.
+// The periods in which a fault had set a server's clock wrong.
 class ClockJumps {
  public:
   explicit ClockJumps(const std::vector<FaultSpan>& faults);
-  // How far two clocks may have differed between these instants.
+  // Returns how far two clocks may have differed at any time between `from` and `to`.
   Micros SkewWithin(Micros from, Micros to) const;
 
  private:

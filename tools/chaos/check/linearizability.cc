@@ -16,10 +16,12 @@ struct RegisterCall {
   const Operation* operation = nullptr;
   std::optional<ValueId> needs;
   std::optional<ValueId> leaves;
-  Micros end = Micros::max();  // by which it has taken effect
+  Micros end = Micros::max();  // The call has taken effect by this time.
 };
 
-// Left open, each write with an unknown outcome would double the states for the rest of the history.
+// Drops each write with an unknown outcome whose value no call needs. If such a write is the only source of a needed
+// value, ends it at the value's first sighting. Left open, each of these writes would double the states for the rest of
+// the history.
 void SettleUnknownWrites(size_t values, std::vector<RegisterCall>* calls) {
   struct Use {
     int writers = 0;
@@ -75,8 +77,9 @@ struct RegisterModel {
   SearchBudget& budget;
 };
 
-// The call that no order explains, the write of the value that it needs, and the last calls that have left another one:
-// one that had ended before it began, and one that may overlap with it.
+// Returns the evidence against `stuck`, the call that no order explains. It consists of `stuck`, the write of the value
+// that `stuck` needs, and the last two calls that left another value: one that ended before `stuck` began, and one that
+// may overlap with it.
 Operations WitnessesAgainst(const RegisterCall& stuck, const std::vector<RegisterCall>& calls) {
   const Operation* source = nullptr;
   const Operation* before = nullptr;

@@ -1,4 +1,4 @@
-// Whether some order of a register's operations explains all replies and agrees with their times (I27). Pure.
+// Checks whether some order of a register's operations explains all replies and agrees with their times (I27). Pure.
 #pragma once
 
 #include <algorithm>
@@ -8,10 +8,11 @@
 
 namespace henge::chaos {
 
-// Of one key. A write with an unknown outcome counts until its value is read, and not at all if it never is.
+// Bounds how many operations of one key may overlap. A write with an unknown outcome counts until its value is read. If
+// the value is never read, the write doesn't count.
 inline constexpr int kOverlappingMax = 64;
 
-// The steps that the searches of one history have left. Each operation earns some.
+// Counts the search steps that are left for one history. Each operation adds kStepsPerOperation to the budget.
 class SearchBudget {
  public:
   static constexpr int64_t kStepsMax = 4'000'000;
@@ -24,7 +25,8 @@ class SearchBudget {
   int64_t steps_ = kStepsMax;
 };
 
-// The register is empty at first. Undecided beyond kOverlappingMax or the budget.
+// Checks that the key behaves as a linearizable register that starts empty. The result is undecided if the search
+// exceeds kOverlappingMax or the budget.
 void CheckRegister(const KeyHistory& key, SearchBudget& budget, Tally& tally);
 
 }  // namespace henge::chaos

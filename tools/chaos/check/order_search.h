@@ -1,8 +1,9 @@
-// The search for an order of calls that explains all replies and agrees with their times (I27). Pure. The drills and
-// the simulator each give it a model of their keys.
+// Searches for an order of calls that explains all replies and agrees with their times (I27). The search is pure. The
+// drills and the simulator each supply a model of their keys.
 //
-// It walks from the end of one call to the next, with the states that the key may be in. A call takes effect only when
-// a reply needs it. So the cost depends on how many calls overlap, and not on the length of the history.
+// The search walks from the end of one call to the end of the next, and tracks the states that the key may be in. A
+// call takes effect only when a reply needs it. The cost therefore depends on how many calls overlap, not on the length
+// of the history.
 #pragma once
 
 #include <algorithm>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "core/base/check.h"
 
 namespace henge::chaos {
 
@@ -22,21 +24,22 @@ struct CallSpan {
   static constexpr int64_t kNever = INT64_MAX;
 
   int64_t start = 0;
-  int64_t end = kNever;  // by which it has taken effect; without one it may also never do so
+  // The call has taken effect by this time. With kNever, it may take effect at any time or never.
+  int64_t end = kNever;
   bool only_reads = false;
 };
 
 enum class Traversal : uint8_t {
-  kBreadthFirst,  // finds all states at each end, and forgets the earlier ends: for long histories
-  kDepthFirst,    // goes on with the first state, and returns if that fails: for many calls that never end
+  kBreadthFirst,  // Finds all states at each end and forgets earlier ends. Suits long histories.
+  kDepthFirst,    // Follows the first state and backtracks if that fails. Suits many calls that never end.
 };
 
 struct OrderVerdict {
   enum class Kind : uint8_t { kFound, kNone, kOutOfSteps, kTooManyOpen };
 
   Kind kind = Kind::kFound;
-  size_t call = 0;       // at which the longest order has stopped
-  size_t explained = 0;  // the ends before that
+  size_t call = 0;       // The call at which the longest order got stuck.
+  size_t explained = 0;  // The number of call ends that were explained before `call`.
 };
 
 // Calls are named by their indexes. A Model has:
@@ -60,7 +63,7 @@ class OrderSearch {
   OrderVerdict Run() {
     if (!AddNextEnd()) return verdict_;
     ends_.front().waiting.emplace_back();
-    std::vector<Position> passed;  // the positions after the end `at`
+    std::vector<Position> passed;  // The positions that have got past ends_[at].
     for (size_t at = 0;;) {
       End& end = ends_[at];
       while (!end.waiting.empty() && (passed.empty() || traversal_ == Traversal::kBreadthFirst)) {
@@ -87,13 +90,14 @@ class OrderSearch {
 
  private:
   using Slots = std::bitset<Model::kOpenMax>;
-  using Position = std::pair<typename Model::State, Slots>;  // with the open calls that have taken effect
+  // A state of the key, and the set of open calls that have taken effect.
+  using Position = std::pair<typename Model::State, Slots>;
   struct OpenCall {
     size_t call = 0;
     size_t slot = 0;
   };
   struct End {
-    std::vector<OpenCall> open;  // by descending ends; the last one ends here
+    std::vector<OpenCall> open;  // Sorted by descending end time. The last call is the one that ends here.
     std::vector<Position> waiting = {};
     absl::flat_hash_set<Position> seen = {};
   };
@@ -103,7 +107,7 @@ class OrderSearch {
     return verdict_;
   }
 
-  // False if the verdict stands.
+  // Advances to the next end of a call and appends it to ends_. Returns false if the verdict is final.
   bool AddNextEnd() {
     const auto end_of = [this](const OpenCall& one) { return std::pair(calls_[one.call].end, one.call); };
     while (next_event_ < events_.size()) {
@@ -128,11 +132,12 @@ class OrderSearch {
     return false;
   }
 
-  // The likeliest successors are added last, and so tried first.
+  // Expands one waiting position of `end`. The likeliest successors are added last, so they are tried first.
   void Step(End& end, std::vector<Position>* passed) {
+    HENGE_CHECK(!end.waiting.empty());
     auto [state, done] = std::move(end.waiting.back());
     end.waiting.pop_back();
-    // A read that fits loses nothing by taking effect at once.
+    // A read that matches the state can take effect at once without ruling out any order.
     for (const auto& [call, slot] : end.open) {
       if (!done[slot] && calls_[call].only_reads && model_.Apply(state, call) == state) done.set(slot);
     }
@@ -155,7 +160,7 @@ class OrderSearch {
   const Traversal traversal_;
   std::vector<std::tuple<int64_t, bool, size_t>> events_;  // the time, whether the call ends, and the call
   size_t next_event_ = 0;
-  std::vector<OpenCall> open_;  // after the last of `ends_`
+  std::vector<OpenCall> open_;  // The calls that are still open after the last of ends_.
   Slots taken_;
   std::deque<End> ends_;
   OrderVerdict verdict_;

@@ -1,7 +1,7 @@
-// Judges a history in which a site was lost. Pure; owned by one check of that history.
+// Checks a history in which a site was lost. One check of that history owns the object, which is pure.
 //
-// The survivor must have each write that had ended by the recovery point, or by the end of a write that another site
-// has confirmed. A later write of the lost site is in doubt: the other checkers get it with an unknown outcome.
+// The survivor must have each write that ended by the recovery point, or by the end of a write that another site
+// confirmed. A later write of the lost site is *in doubt*: the other checkers see it with an unknown outcome.
 #pragma once
 
 #include <cstdint>
@@ -12,12 +12,13 @@ namespace henge::chaos {
 
 class SiteLossCheck {
  public:
-  // All three outlive it.
+  // All three arguments must outlive the check.
   SiteLossCheck(const History& history, const SiteLoss& loss, Verdict& verdict);
 
-  // Judges the writes whose fate the final read shows, and then replaces those that are in doubt.
+  // Judges the writes whose fate the final read shows. Then replaces each write in doubt by a copy with an unknown
+  // outcome.
   void JudgeAndExcuse(KeyHistory& key);
-  // After the last key: remarks on what was lost, or handed out again.
+  // Adds remarks on lost writes and on queue items that were delivered again. Call it after the last key.
   void SumUp();
 
  private:
@@ -30,7 +31,7 @@ class SiteLossCheck {
   Micros shipped_until_{-1};
   uint64_t traced_in_doubt_ = 0;
   uint64_t lost_in_doubt_ = 0;
-  Micros first_lost_ = Micros::max();  // the end of the oldest of those
+  Micros first_lost_ = Micros::max();  // The end time of the oldest write that was in doubt and is lost.
   uint64_t repeated_items_ = 0;
 };
 

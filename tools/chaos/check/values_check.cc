@@ -1,15 +1,16 @@
-// Keys whose writes name the values that they replace (I1, I4, I7), and whose values may expire; and sessions.
+// Checks sessions, and keys whose writes name the values that they replace (I1, I4, I7) and whose values may expire.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "tools/chaos/check/key_history.h"
 
 namespace henge::chaos {
 namespace {
 
-// How far the ancestors of each sibling are followed. It keeps the check linear.
+// Bounds how many ancestors of each sibling are followed, which keeps the check linear.
 constexpr size_t kAncestorsMax = 64;
-// Servers round their times, and their clocks are slewed.
+// Expiry times may be off by this much, because servers round their times and their clocks are slewed.
 constexpr Micros kExpiryTolerance = std::chrono::milliseconds(100);
 
 bool MayHaveExpired(const Operation& put, const Operation& read, const ClockJumps& clocks) {
@@ -17,9 +18,10 @@ bool MayHaveExpired(const Operation& put, const Operation& read, const ClockJump
          put.start + put.duration <= read.end + clocks.SkewWithin(put.start, read.end) + kExpiryTolerance;
 }
 
-// The values that the final reads need not show. They show neither tombstones nor expired values, so each delete and
-// each expired put that may have taken effect stands for its ancestors.
+// Returns the replaced values, which the final reads need not show. Reads show neither tombstones nor expired values,
+// so each delete and each expired put that may have taken effect also supersedes its ancestors.
 ValueSet Superseded(const KeyHistory& key, const ClockJumps& clocks) {
+  HENGE_CHECK(key.final_read != nullptr);
   Operations waiting;
   for (const Operation* write : key.operations) {
     if (write->reads() || !write->may_apply()) continue;
@@ -64,7 +66,7 @@ void CheckNothingCameBack(const KeyHistory& key, Tally& tally) {
   }
 }
 
-// An ancestor of `put` that is in `shown`, or null. All of those began at `oldest` or later.
+// Returns an ancestor of `put` whose value is in `shown`, or null. No write of a shown value began before `oldest`.
 const Operation* ShownAncestor(const KeyHistory& key, const Operation& put, const ValueSet& shown, Micros oldest) {
   Operations line = {&put};
   size_t steps = 0;
@@ -93,8 +95,8 @@ void CheckSiblings(const KeyHistory& key, const Operation& read, const Operation
   }
 }
 
-// The instant after which no read may show the value of `put`, if all clocks are right. A put that was retried or not
-// acknowledged may be applied late, and its TTL counts from then on.
+// Returns the time after which no read may show the value of `put`, if all clocks are right. A retried or
+// unacknowledged put has no such time: it may be applied late, and its TTL starts only then.
 Micros LatestExpiry(const Operation& put) {
   const bool known = put.duration > Micros(0) && put.ok() && !put.retried;
   return known ? put.end + put.duration + kExpiryTolerance : Micros::max();
@@ -127,9 +129,10 @@ void CheckValues(const KeyHistory& key, const ClockJumps& clocks, Verdict& verdi
   }
 }
 
-// Other sites may miss the session until the end, so only its renewals and the final reads are judged.
+// Checks that a renewed session stays alive. Other sites may miss the session until the end of the run, so only
+// renewals and final reads are judged.
 void CheckSession(const KeyHistory& key, Tally& tally) {
-  const Operation* renewal = nullptr;  // the last one that surely took effect
+  const Operation* renewal = nullptr;  // The last renewal that surely took effect.
   for (const Operation* one : key.operations) {
     const bool must_live = renewal != nullptr && one->end + kExpiryTolerance < renewal->start + renewal->duration;
     const bool shows = one->verb == Verb::kTouch ? one->served() : one->is_final && one->ok();

@@ -35,11 +35,11 @@ enum class Promise : uint8_t {
   kRecoveryPoint,
   kShipped,
 };
-// For programs, and for people.
+// NameOf returns a promise's name for programs, and ClaimOf a sentence for people.
 const char* NameOf(Promise promise);
 const char* ClaimOf(Promise promise);
 
-// From the best to the worst.
+// Results are ordered from best to worst.
 enum class Result : uint8_t { kHolds, kUndecided, kViolated };
 
 inline Result ResultOf(const Observation& seen) {
@@ -50,7 +50,7 @@ const char* NameOf(Result result);
 
 struct Evidence {
   std::string text;
-  std::vector<const Operation*> operations;  // of one key, in the order of their starts; at least one
+  std::vector<const Operation*> operations;  // At least one operation, all of one key, sorted by start time.
 };
 
 // The checks and violations of one promise.
@@ -59,19 +59,19 @@ class Tally {
   static constexpr size_t kEvidenceMax = 3;
 
   void Checked(uint64_t count = 1) { checked_ += count; }
-  // Null and repeated operations are dropped.
+  // Records a violation with its evidence. Drops null and repeated entries of `operations`.
   void Violated(std::string text, std::vector<const Operation*> operations);
   void Undecided(std::string text, const Operation& operation);
-  // What the promise has allowed, but people should know.
+  // Notes something that the promise allows but people should know.
   void Remark(std::string text) { remark_ = std::move(text); }
 
   Result result() const;
   uint64_t checked() const { return checked_; }
   uint64_t violations() const { return violations_; }
-  // Of the first violations; if there is none, of why it is undecided.
+  // Returns the evidence of the first violations or, if there are none, of why the promise is undecided.
   const std::vector<Evidence>& evidence() const { return evidence_; }
   const std::string& remark() const { return remark_; }
-  // "3 of 120 checks failed", and the remark.
+  // Returns a text such as "3 of 120 checks failed", followed by the remark.
   std::string Summary() const;
 
  private:
@@ -82,9 +82,9 @@ class Tally {
 };
 
 struct Verdict {
-  std::map<Promise, Tally> promises;  // only those that the history has put to the test
-  Result result = Result::kHolds;     // with the history's observations
-  // Stand-ins for the writes that a lost site may have taken with it. Evidence may point to them.
+  std::map<Promise, Tally> promises;  // Holds only the promises that the history has tested.
+  Result result = Result::kHolds;     // The worst result among the promises and the history's observations.
+  // Copies, with an unknown outcome, of the writes that may have been lost with a site. Evidence may point to them.
   std::shared_ptr<std::deque<Operation>> writes_in_doubt;
 };
 

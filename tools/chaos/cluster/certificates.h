@@ -9,14 +9,14 @@
 
 namespace henge::chaos {
 
-// Also issues a certificate for clients, and returns their files.
+// Creates the certificate authorities and a client certificate. Returns the paths of the client's files.
 absl::StatusOr<TlsOptions> MakeAuthorities(const std::string& directory);
 TlsOptions ClientFilesIn(const std::string& directory);
 
 absl::Status CertifyNode(const std::string& directory, const std::string& name, const std::string& host);
 std::vector<std::string> TlsFlagsOf(const std::string& directory, const std::string& name);
 
-// The same for the link port of a node of `site`.
+// Issues the certificate for the link port of the node `name` of `site`.
 absl::Status CertifySiteNode(const std::string& directory, const std::string& name, const std::string& site);
 std::vector<std::string> SiteTlsFlagsOf(const std::string& directory, const std::string& name);
 

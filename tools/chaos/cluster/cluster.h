@@ -20,29 +20,29 @@ inline constexpr int kClusterNodesMax = 16;
 using Nodes = std::vector<int>;
 
 std::string NodeName(int node);
-// "n1,n2"
+// Returns the sorted names, such as "n1,n2".
 std::string NodeNames(Nodes nodes);
-// INVALID_ARGUMENT unless each name is one of `known`.
+// Parses a list such as "n1,n2". Returns INVALID_ARGUMENT if a name is not among `known`.
 absl::StatusOr<Nodes> ParseNodes(const std::string& names, const Nodes& known);
 Nodes FirstNodes(int count);
 Nodes Without(Nodes all, const Nodes& some);
 
 enum class Blow : uint8_t { kKill, kShutDown, kPause };
 
-// Where clients find the nodes. Thread-safe once they run.
+// Tells clients where to find the nodes. It is thread-safe once the nodes run.
 class Servers {
  public:
   virtual ~Servers() = default;
 
   virtual Nodes members() const = 0;
-  // The members of each site that is not lost. The first one is the home of the shared buckets.
+  // Returns the members of each site that is not lost. The first site is the home of the shared buckets.
   virtual std::vector<Nodes> sites() const { return {members()}; }
-  // For gRPC; empty if the servers are not Henge.
+  // Returns the node's gRPC address, or "" if the servers are not Henge.
   virtual std::string ClientAddress(int node) const = 0;
   virtual RespRoute RespPort(int node) const = 0;
-  // Where a Redis client on the machine of `node` sends its writes now.
+  // Returns where a Redis client on the machine of `node` currently sends its writes.
   virtual absl::StatusOr<RespRoute> RespPortForWrites(int node) const { return RespPort(node); }
-  // False if clients can't reach the addresses that the nodes announce.
+  // Returns whether clients can reach the addresses that the nodes announce.
   virtual bool is_routable() const { return true; }
 
   std::vector<std::string> ClientAddresses() const { return ClientAddressesOf(members()); }
@@ -53,29 +53,29 @@ class Servers {
   TlsOptions tls_;
 };
 
-// Owned by a run or a demo, and driven by one thread.
+// Servers into which faults can be injected. A run or a demo owns the cluster, and one thread drives it.
 class Cluster : public Servers {
  public:
-  // Returns when all nodes serve. No thread starts before this call.
+  // Starts the nodes, and returns once all of them serve. No thread starts before this call.
   virtual absl::Status Start() = 0;
 
   virtual absl::Status Strike(const Nodes& nodes, Blow blow) = 0;
-  // For what each node of `from` sends to each one of `to`.
+  // Applies `rule` to the traffic from each node of `from` to each node of `to`.
   virtual absl::Status SetLinks(const Nodes& from, const Nodes& to, const LinkRule& rule) = 0;
-  // The same in both directions.
+  // Applies `rule` to the traffic between `one` and `other`, in both directions.
   absl::Status SetBothWays(const Nodes& one, const Nodes& other, const LinkRule& rule);
   // Ends all faults, and starts the nodes that are down.
   virtual absl::Status Heal() = 0;
-  // Until the servers say that all have all data. No client writes meanwhile.
+  // Waits until the servers report that every replica has all data. No client may write meanwhile.
   virtual absl::Status AwaitRest(std::chrono::seconds time);
 
   virtual Settings settings() const = 0;
-  // The names of a run's buckets begin with it.
+  // Returns the prefix of the names of this run's buckets.
   const std::string& bucket_prefix() const { return bucket_prefix_; }
   Sandbox& sandbox() { return sandbox_; }
 
  protected:
-  // For nodes that are children of the sandbox.
+  // Implements Strike() for nodes that are child processes of the sandbox.
   absl::Status StrikeChildren(const std::vector<std::string>& names, Blow blow);
 
   Sandbox sandbox_;

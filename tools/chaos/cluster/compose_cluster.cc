@@ -20,8 +20,8 @@ constexpr std::chrono::seconds kContainerStartTime{60};
 constexpr char kDockerAdvice[] = "install Docker, or leave out --compose";
 constexpr char kContainerColumns[] = R"({{.Label "com.docker.compose.service"}} {{.ID}} {{.Label "henge.chaos"}})";
 
-// Only ids and IPv4 addresses go into these shell commands, and both are checked.
-// The nodes have no right to change their routes, so a short-lived container of their image does it.
+// Only container ids and IPv4 addresses go into these shell commands, and both are validated. The nodes may not change
+// their own routes, so a short-lived container of their image changes them.
 constexpr char kInNetworkOf[] =
     "docker run --rm --user 0 --cap-drop ALL --cap-add NET_ADMIN --network container:$0 "
     "\"$$(docker inspect --format '{{.Image}}' $0)\" sh -ec '$1'";
@@ -69,7 +69,7 @@ absl::Status ComposeCluster::FindContainers() {
 
 absl::Status ComposeCluster::Start() {
   HENGE_RETURN_IF_ERROR(sandbox_.Open("henge-chaos-"));
-  // The random end of the directory's name, so that no other bucket is dropped.
+  // The prefix takes the random suffix of the directory's name, so that the clean-up drops only this run's buckets.
   bucket_prefix_ += absl::AsciiStrToLower(sandbox_.directory().substr(sandbox_.directory().rfind('-') + 1)) + "-";
   HENGE_RETURN_IF_ERROR(FindContainers());
   HENGE_RETURN_IF_ERROR(AwaitServing());

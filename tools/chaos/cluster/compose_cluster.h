@@ -1,8 +1,8 @@
-// The nodes of deploy/docker-compose.yml, driven by the command docker. It neither makes nor removes them, and leaves
-// their volumes alone. They must carry the label that HENGE_CHAOS=yes gives them.
+// The nodes of deploy/docker-compose.yml, driven through the docker command. The class neither creates nor removes the
+// containers, and leaves their volumes alone. They must carry the label that HENGE_CHAOS=yes gives them.
 //
-// A link is cut by a blackhole route in the sender's network namespace. Clients reach each node through a proxy on
-// 127.0.0.1, which its certificate names, and which stays if the container gets another address.
+// A blackhole route in the sender's network namespace blocks a link. Clients reach each node through a proxy on
+// 127.0.0.1. The node's certificate names that address, and the proxy stays when the container gets another address.
 #pragma once
 
 #include <memory>
@@ -42,7 +42,7 @@ class ComposeCluster final : public Cluster {
   absl::Status FindContainers();
   // Points the proxies at the containers' present addresses, and waits until all nodes serve.
   absl::Status AwaitServing();
-  // Runs the shell command `fault`, once `remedy` is sure to run at the heal or at the end of this process.
+  // Arranges for the shell command `remedy` to run at the heal or at the end of this process. Then runs `fault`.
   absl::Status Inflict(const std::string& fault, const std::string& remedy);
   absl::Status ArrangeCleanUp();
 

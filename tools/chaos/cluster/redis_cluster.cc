@@ -29,7 +29,7 @@ absl::StatusOr<RespValue> AskRedis(const std::string& address, const std::vector
   return connection.Call(words, kRedisAnswerTime);
 }
 
-// Empty if the server does not answer.
+// Returns the fields of the server's INFO reply, or an empty map if the server does not answer.
 RedisInfo InfoOf(const std::string& address) {
   const RespValue reply = AskRedis(address, {"INFO"}).value_or(RespValue());
   RedisInfo info;
@@ -47,7 +47,7 @@ int64_t OffsetIn(RedisInfo& info) {
 
 }  // namespace
 
-// The most durable that one server can be, and a quick failover.
+// Returns settings that make a server as durable as it can be, and make Sentinel fail over quickly.
 std::vector<std::string> RedisCluster::ChosenSettings(Role role) const {
   if (role == kSentinel) return {"sentinel down-after-milliseconds main 2000", "sentinel failover-timeout main 3000"};
   std::vector<std::string> lines = {"appendonly yes", "appendfsync always", "save \"\"", "repl-diskless-sync-delay 0"};

@@ -1,8 +1,8 @@
 // A Redis primary with replicas on this machine. Each node is a redis-server and a Sentinel.
 //
-// Sentinel tells everybody the same address of a server, so a link can't have a proxy of its own. Instead each node has
-// a loopback host that its connections come from, and the proxy before each server has rules for each such host. A
-// client is on the machine of one node: it asks that Sentinel for the primary, and shares that node's links.
+// Sentinel announces one address for each server, so a link can't have its own proxy. Instead, each node's connections
+// come from its own loopback host, and the proxy in front of each server has rules for each such host. A client counts
+// as running on the machine of one node: it asks that node's Sentinel for the primary, and shares that node's links.
 #pragma once
 
 #include <array>
@@ -47,7 +47,7 @@ class RedisCluster final : public Cluster {
 
   std::vector<std::string> ChosenSettings(Role role) const;
   absl::Status Configure(int node, Role role);
-  // Why the servers are not one primary with replicas that have all its data; empty if they are.
+  // Returns "" if the servers are one primary with replicas that have all its data. Otherwise returns what is missing.
   std::string Unsettled() const;
 
   const RedisClusterOptions options_;

@@ -18,13 +18,14 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "platform/os/file_limit.h"
 
 namespace henge::chaos {
 namespace {
 
-// $0 is the directory.
+// The shell script that cleans up once the pipe on its input closes. $0 is the sandbox's directory.
 constexpr char kJanitor[] = R"(trap '' HUP INT TERM; read -r _; sh "$0/at-end"; command -p rm -rf -- "$0")";
 constexpr size_t kLogShownBytes = 2000;
 constexpr std::chrono::seconds kChildEndTime{30};
@@ -107,7 +108,7 @@ absl::StatusOr<std::string> Sandbox::ReserveAddress() {
 
 absl::StatusOr<pid_t> Sandbox::Launch(ChildOrder order) {
   if (removed_) return absl::CancelledError("interrupted");
-  // Of two equal variables the loader takes the last one.
+  // The inherited variables go first, because the loader takes the last of two variables with the same name.
   const std::vector<std::string> inherited = EnvironmentWithout("HENGE_");
   order.environment.insert(order.environment.begin(), inherited.begin(), inherited.end());
   order.kept_fds.push_back(lifeline_.get());
@@ -187,6 +188,7 @@ absl::Status Sandbox::RunTask(const std::string& name, std::vector<std::string> 
 }
 
 absl::StatusOr<std::string> Sandbox::Run(std::vector<std::string> arguments) {
+  HENGE_CHECK(arguments.size() >= 2);
   const std::string command = absl::StrCat(arguments[0], " ", arguments[1]);
   std::unique_lock lock(mutex_);
   HENGE_RETURN_IF_ERROR(WriteFile("output", ""));

@@ -17,7 +17,7 @@ namespace {
 constexpr std::chrono::seconds kSiteOrderTime{20};
 constexpr std::chrono::seconds kSiteChangeTime{120};
 
-// Asks each of `sites` until `missing` has an empty text for all.
+// Polls each of `sites` until `missing` returns "" for all their views.
 absl::Status AwaitSiteViews(const Servers& servers, const std::vector<Nodes>& sites, std::chrono::seconds time,
                             const std::function<std::string(const SitesView&)>& missing) {
   return AwaitCondition(time, [&]() -> std::string {

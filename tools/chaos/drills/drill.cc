@@ -21,9 +21,9 @@ constexpr LinkRule kCut{.cut = true};
 constexpr LinkRule kSlowLink{.delay = milliseconds(200)};
 constexpr std::chrono::minutes kClockJump{10};
 constexpr seconds kNoticeTime{60};
-// A wipe waits for the cluster twice, so only a long run draws it.
+// A wipe waits for the cluster twice, so a random run draws it only if this much time is left.
 constexpr seconds kTimeLeftForWipe{60};
-// One of so many blackouts cuts no link, and starts all nodes together.
+// Once in this many rounds, a blackout blocks no link and starts all nodes together.
 constexpr int kRoundsOfPlainKill = 3;
 
 Nodes Victim(const Stage& stage) { return {stage.order[0]}; }
@@ -43,12 +43,13 @@ absl::Status Partition(Stage& stage, const Nodes& one, const Nodes& other, Micro
                        [&] { return stage.cluster.SetBothWays(one, other, kCut); });
 }
 
-// A fault that the node doesn't notice, as with a statically linked henged, would prove nothing.
+// Injects `faults` into the victim, and waits until the node notices them. An unnoticed fault, as with a statically
+// linked henged, would prove nothing.
 absl::Status BreakMachine(Stage& stage, MachineFaults faults, const std::function<bool(const NodeStatus&)>& noticed) {
   HENGE_RETURN_IF_ERROR(stage.local().SetMachineFaults(stage.order[0], faults));
   return AwaitCondition(kNoticeTime, [&] {
     const auto status = FetchNodeStatus(stage.cluster.ClientAddress(stage.order[0]), {seconds(2), stage.cluster.tls()});
-    // A node that waits for room has closed its ports.
+    // A node that waits for disk space has closed its ports.
     const bool waits = faults.disk_is_full != 0 && absl::IsUnavailable(status.status());
     return waits || (status.ok() && noticed(*status)) ? "" : VictimName(stage) + " has not noticed the fault";
   });
@@ -124,15 +125,16 @@ absl::Status RestartInTurn(Stage& stage) {
   return absl::OkStatus();
 }
 
-// A kill seldom falls between the first copy of a write and the second. Here that gap is held open: for a moment only
-// `late` get messages. The others then start first, and go on without the writes that only `late` have.
+// Kills all nodes between the first and the second copy of some writes. A plain kill seldom hits that gap, so for a
+// moment only the `late` nodes receive messages. The other nodes restart first, and continue without the writes that
+// only the `late` nodes have.
 absl::Status KillBetweenCopies(Stage& stage, const Nodes& late) {
   const Nodes early = Without(stage.order, late);
   HENGE_RETURN_IF_ERROR(stage.cluster.SetLinks(stage.order, early, kCut));
   std::this_thread::sleep_for(Between(stage, milliseconds(100), milliseconds(300)));
   HENGE_RETURN_IF_ERROR(stage.cluster.Strike(stage.order, Blow::kKill));
   HENGE_RETURN_IF_ERROR(stage.cluster.SetLinks(stage.order, early, {}));
-  // Clients turn to other keys meanwhile. Otherwise they would overwrite all that was in flight.
+  // The pause lets clients turn to other keys. Otherwise they would overwrite all writes that were in flight.
   std::this_thread::sleep_for(Between(stage, milliseconds(500), milliseconds(1500)));
   return stage.local().Revive(early);
 }
@@ -154,10 +156,11 @@ absl::Status KillAllAgainAndAgain(Stage& stage) {
   return absl::OkStatus();
 }
 
-// The last node is never the victim: a leak shows only in a process that lives through the whole run.
+// Injects random faults, one after the other. The last node is never the victim, because a leak shows only in a process
+// that lives through the whole run.
 absl::Status DrawFaults(Stage& stage) {
   const Micros end = stage.recorder.Now() + stage.length;
-  // Further drills come behind those of sites, so that a seed keeps its faults.
+  // Only the drills before the first two-site drill are drawn. Append new drills, so that a seed keeps its faults.
   const auto of_one_site =
       static_cast<uint64_t>(std::ranges::find(AllDrills(), 2, &Drill::sites) - AllDrills().begin());
   for (Micros left = stage.length; left > seconds(0); left = end - stage.recorder.Now()) {
@@ -173,7 +176,8 @@ absl::Status DrawFaults(Stage& stage) {
   return absl::OkStatus();
 }
 
-// The pauses let a task end that needs all nodes. Here, too, the last node is never the victim.
+// Injects random faults with long pauses, in which a task that needs all nodes can finish. The last node is never the
+// victim, so that leaks show in it.
 absl::Status DrawFaultsForTasks(Stage& stage) {
   constexpr Drill::Step kFaults[] = {KillOne, PauseOne, Isolate, Split, BlockOneWay, Flap, FillDisk};
   for (const Micros end = stage.recorder.Now() + stage.length; stage.recorder.Now() < end;) {

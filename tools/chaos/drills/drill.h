@@ -14,12 +14,12 @@
 
 namespace henge::chaos {
 
-// A drill's demands on a cluster. Each level includes those before it.
+// What a drill requires of a cluster. Each level includes the levels before it.
 enum class Needs : uint8_t {
-  kNodes,    // that can be stopped and cut off
-  kProxies,  // on the links
-  kLocal,    // Henge on this machine
-  kPreload,  // libhenge-faults.so in the nodes
+  kNodes,    // Nodes can be stopped and cut off.
+  kProxies,  // The links run through proxies.
+  kLocal,    // The nodes are Henge processes on this machine.
+  kPreload,  // The nodes have loaded libhenge-faults.so.
 };
 
 struct Stage {
@@ -27,8 +27,8 @@ struct Stage {
   Needs offers;
   Recorder& recorder;
   Xoshiro random;
-  Nodes order;    // all nodes; faults strike the first ones
-  Micros length;  // of the drill, unless it waits for the cluster
+  Nodes order;    // All nodes, in the order in which faults choose their victims.
+  Micros length;  // How long the drill lasts, unless it has to wait for the cluster.
   std::function<void(const std::string&)> announce;
 
   LocalCluster& local() const { return dynamic_cast<LocalCluster&>(cluster); }
@@ -42,23 +42,24 @@ struct Drill {
 
   const char* name;
   const char* description;
-  Step strike;  // leaves the cluster healed
+  Step strike;  // Injects the faults, and leaves the cluster healed.
   Needs needs = Needs::kNodes;
-  bool is_drawn = false;     // by the drill `random`
-  bool keeps_quorum = true;  // so a sloppy write never fails
-  bool keeps_votes = true;   // without which strict and linearizable buckets promise nothing
+  bool is_drawn = false;     // Whether the drill `random` may draw this drill.
+  bool keeps_quorum = true;  // Whether a quorum always stays reachable, so that no sloppy write may fail.
+  // Whether the nodes keep their votes. If not, strict and linearizable buckets promise nothing.
+  bool keeps_votes = true;
   int nodes_least = 3;
-  Step prepare = nullptr;  // under load, before the measured time
-  Step inspect = nullptr;  // when the cluster is at rest
+  Step prepare = nullptr;  // If set, runs under load before the measured time.
+  Step inspect = nullptr;  // If set, runs once the cluster is at rest.
   int sites = 1;
-  bool at_home = false;                // clients work only at the first site
-  bool loses_site = false;             // only Redis clients go on at the next one
-  const char* node_flag = nullptr;     // a setting that it needs
-  uint64_t link_bytes_per_second = 0;  // between its nodes; 0: no limit
+  bool at_home = false;                // If true, clients work only at the first site.
+  bool loses_site = false;             // If true, a site is lost, and only Redis clients continue at the next site.
+  const char* node_flag = nullptr;     // A flag that the drill needs on each node, or null.
+  uint64_t link_bytes_per_second = 0;  // The bandwidth between the nodes. 0 means no limit.
 };
 
 std::span<const Drill> AllDrills();
-// Null if there is none.
+// Returns the drill called `name`, or null.
 const Drill* FindDrill(std::string_view name);
 
 }  // namespace henge::chaos

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "tools/chaos/cluster/convergence.h"
 
@@ -87,8 +88,8 @@ Settings SettingsOf(const Cluster& cluster, const LoadOptions& load) {
   return settings;
 }
 
-// Whatever keeps a drill from its end is a finding about the cluster: a node that doesn't start, data that doesn't
-// move.
+// Runs the drill's steps while the clients work. Any failure, such as a node that doesn't start or data that doesn't
+// move, is recorded as a finding about the cluster.
 absl::Status RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult* result) {
   Meter meter(stage.cluster, stage.recorder, options);
   stage.announce = [&meter](const std::string& event) { meter.Announce(event); };
@@ -109,6 +110,7 @@ absl::Status RunUnderLoad(Stage& stage, const DrillOptions& options, DrillResult
 }  // namespace
 
 absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& options) {
+  HENGE_CHECK(options.drill != nullptr);
   options.on_phase("preparing the cluster");
   HENGE_RETURN_IF_ERROR(cluster.Start());
   HENGE_RETURN_IF_ERROR(AwaitFormed(cluster.ClientAddresses(), cluster.tls()));
@@ -141,7 +143,7 @@ absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& optio
                            too_slow});
   if (is_healed && options.drill->inspect != nullptr) HENGE_RETURN_IF_ERROR(options.drill->inspect(stage));
 
-  // Otherwise a node may still be down, and a write that only waits there would look lost.
+  // Without a heal a node may still be down, and a write that only that node holds would look lost.
   if (is_healed) {
     options.on_phase("reading each key through each node");
     load.ReadAll();

@@ -1,5 +1,5 @@
-// The drill `everything`: operators repeat their tasks independently of each other and of the faults, so that any two
-// meet.
+// The drill `everything`. Operators repeat their tasks independently of each other and of the faults, so that any two
+// of them can overlap.
 #pragma once
 
 #include "tools/chaos/drills/drill.h"

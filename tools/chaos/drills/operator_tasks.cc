@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "henge/admin.h"
@@ -14,7 +15,7 @@
 namespace henge::chaos {
 namespace {
 
-// The workloads take the highest databases.
+// The operator uses low database numbers, because the workloads take the highest.
 constexpr int kLedgerDatabase = 1;
 constexpr int kRestoredDatabase = 2;
 constexpr int kConvertedDatabase = 3;
@@ -23,7 +24,7 @@ constexpr char kLedgerBucket[] = "chaos-ledger";
 
 constexpr int kLedgerAccounts = 400;
 constexpr int64_t kLedgerBalance = 1000;
-constexpr int kFlushedKeys = 2100;  // more than a flush deletes one by one
+constexpr int kFlushedKeys = 2100;  // Exceeds the number of keys that a flush deletes one by one.
 constexpr uint32_t kUsualWeight = 100;
 constexpr uint32_t kRaisedWeight = 106;
 
@@ -32,7 +33,7 @@ constexpr std::chrono::seconds kOperatorTimeout{2};
 constexpr std::chrono::seconds kLargeCallTimeout{20};
 constexpr std::chrono::milliseconds kOperatorRetryPause{500};
 
-// With a `value`, each key is followed by that.
+// Returns `command` followed by `keys` numbered keys. If `value` is not empty, it follows each key.
 std::vector<std::string> OnNumberedKeys(const char* command, const std::string& prefix, int keys,
                                         const std::string& value = "") {
   std::vector<std::string> words = {command};
@@ -58,6 +59,7 @@ std::string Operator::NewName() { return absl::StrCat("chaos-", name_, "-", ++na
 
 int Operator::NextNode() {
   const Nodes nodes = cluster_.members();
+  HENGE_CHECK(!nodes.empty());
   return nodes[++calls_ % nodes.size()];
 }
 
@@ -157,7 +159,7 @@ void Operator::Transfer() {
 }
 
 absl::Status Operator::Flush() {
-  // An attempt without an answer may run after the flush, so each has its own keys.
+  // An unanswered attempt may still run after the flush, so each attempt writes its own keys.
   std::string prefix;
   HENGE_RETURN_IF_ERROR(Insist([&] {
     prefix = NewName() + ":";
@@ -174,7 +176,7 @@ absl::Status Operator::Convert() {
   const std::string bucket = NewName();
   HENGE_RETURN_IF_ERROR(CreateDatabase(bucket, kConvertedDatabase));
   HENGE_RETURN_IF_ERROR(CallUntilAnswered(kConvertedDatabase, OpeningOfAccounts()).status());
-  // The reader may lose its node. But if it stays, it must get the entry.
+  // The blocked reader may lose its node. If its connection survives, it must receive the entry.
   absl::StatusOr<RespConnection> reader = Connect(kConvertedDatabase);
   std::future<bool> missed = std::async(std::launch::async, [&reader] {
     if (!reader.ok()) return false;
@@ -207,7 +209,7 @@ absl::Status Operator::BackUpAndRestore() {
     if (!taken.ok()) RunHenge({"backup", "delete", backup, "--yes"}).IgnoreError();
     return taken;
   }));
-  // A restore that has failed has left some records, so the next one gets a new bucket.
+  // A failed restore leaves some records behind, so the next attempt gets a new bucket.
   std::string into = bucket;
   const auto restore = [&] {
     absl::Status restored = RunHenge({"backup", "restore", backup, absl::StrCat("--into=", kLedgerBucket, "=", into)});
@@ -218,7 +220,7 @@ absl::Status Operator::BackUpAndRestore() {
   };
   HENGE_RETURN_IF_ERROR(Insist(restore));
   HENGE_RETURN_IF_ERROR(CheckAccounts(kRestoredDatabase, "the restore of " + backup));
-  // discarded: this only saves room until the clean-up.
+  // discarded: the deletion only saves disk space until the clean-up.
   RunHenge({"backup", "delete", backup, "--yes"}).IgnoreError();
   return DropDatabase(into);
 }

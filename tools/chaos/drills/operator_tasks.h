@@ -12,16 +12,17 @@
 
 namespace henge::chaos {
 
-// Owned and used by one thread, beside the one that drives the cluster. A task that fails has found a violation.
+// Runs operator tasks. One thread, other than the one that drives the cluster, owns and uses the object. A task that
+// fails has found a violation.
 class Operator {
  public:
-  // `henge` is the path of that program. The operator's names of files and buckets contain `name`.
+  // `henge` is the path of the henge program. The names of the operator's files and buckets contain `name`.
   Operator(LocalCluster& cluster, std::string henge, std::string name)
       : cluster_(cluster), henge_(std::move(henge)), name_(std::move(name)) {}
 
-  // Once, before all others.
+  // Creates the buckets that the tasks share. Call it once, before any task runs.
   absl::Status CreateLastingBuckets();
-  // One transfer in the bank that BackUp() takes. It may fail.
+  // Attempts one transfer in the bank that BackUpAndRestore() backs up. A failure is ignored.
   void Transfer();
 
   absl::Status Flush();
@@ -35,14 +36,14 @@ class Operator {
 
   std::string NewName();
   int NextNode();
-  // Repeats `attempt` until it succeeds, or for longer than any fault explains.
+  // Repeats `attempt` until it succeeds, or until it has failed for longer than any fault can explain.
   absl::Status Insist(const std::function<absl::Status()>& attempt);
   absl::Status RunHenge(const Words& arguments);
-  // A strict and together one. Afterwards each node knows it.
+  // Creates a strict Redis database with the placement together, and waits until each node knows it.
   absl::Status CreateDatabase(const std::string& bucket, int database);
   absl::Status DropDatabase(const std::string& bucket);
   absl::StatusOr<RespConnection> Connect(int database);
-  // On a new connection to the next node, which it closes after the `timeout`.
+  // Sends a command on a new connection to the next node. Closes the connection after the reply or the `timeout`.
   absl::StatusOr<RespValue> Call(int database, const Words& words, std::chrono::seconds timeout);
   absl::StatusOr<RespValue> CallUntilAnswered(int database, const Words& words);
   absl::Status CheckAccounts(int database, const std::string& after);

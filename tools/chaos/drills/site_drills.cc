@@ -29,13 +29,13 @@ constexpr int kWest = 1;
 constexpr int kNorth = 2;
 constexpr char kVersionedProbes[] = "probes";
 constexpr char kTypedProbes[] = "typed-probes";
-// For one step. Clients may take most of the machine meanwhile.
+// Bounds one step of a drill. It is generous, because clients may use most of the machine meanwhile.
 constexpr std::chrono::seconds kSiteStepTimeMax{300};
 constexpr std::chrono::seconds kSiteAskTime{10};
 constexpr std::chrono::seconds kProbeTimeMax{30};
 constexpr std::chrono::milliseconds kProbeReadPause{5};
 constexpr std::chrono::milliseconds kJournalPollInterval{200};
-// The link fails so long before its site, so that there surely are writes to lose.
+// The link fails this long before its site does, so that some writes are sure to be lost.
 constexpr std::chrono::milliseconds kPartitionBeforeLoss{500};
 // A journal entry holds the key, so long keys fill the journal soon.
 constexpr size_t kBallastKeyBytes = 2000;
@@ -79,7 +79,7 @@ absl::StatusOr<std::vector<Micros>> ProbeUntil(const Stage& stage, int from, int
   return delays;
 }
 
-// For the length of the stage, on both ways at once. Each is a pair of a writing and a reading site.
+// Runs probes on both `ways` at once, for the length of the stage. A way is a pair of a writing and a reading site.
 void ProbeSites(const Stage& stage, const std::array<std::pair<int, int>, 2>& ways, const std::string& place) {
   const Micros end = stage.recorder.Now() + stage.length;
   const auto probe = [&](const char* bucket, const char* kind) {
@@ -97,7 +97,8 @@ void ProbeSites(const Stage& stage, const std::array<std::pair<int, int>, 2>& wa
   stage.recorder.Add(typed.get());
 }
 
-// Returns the recovery point that the survivor has told before the first order, by the clock of the history.
+// Forces the homes of all shared buckets to `survivor`. Returns the recovery point that the survivor reported
+// beforehand, on the history's clock.
 absl::StatusOr<Micros> ForceHomes(const Stage& stage, int lost, int survivor) {
   const Nodes nodes = stage.local().MembersOf(survivor);
   HENGE_ASSIGN_OR_RETURN(const SitesView view, OrderSite(stage.cluster, nodes, {}));
@@ -114,7 +115,7 @@ absl::StatusOr<Micros> ForceHomes(const Stage& stage, int lost, int survivor) {
   return std::max(Micros(0), now - std::chrono::ceil<Micros>(age));
 }
 
-// A member that is down has no figures, and is left out.
+// Returns `peak`, raised to the current journal metrics of east's members. Skips members that are down.
 JournalPeak SampleJournals(const Stage& stage, JournalPeak peak) {
   for (const std::string& address : AddressesAt(stage, kEast)) {
     const absl::StatusOr<NodeStatus> status = FetchNodeStatus(address, {kSiteAskTime, stage.cluster.tls()});
@@ -141,7 +142,7 @@ absl::Status FillJournals(const Stage& stage) {
 
 absl::Status ReplaceDiskAtHome(const Stage& stage) {
   const int node = stage.local().MembersOf(kEast).back();
-  // Before and after: while a write has only two copies, two faults could take both.
+  // The replicas catch up before and after the wipe: two faults could destroy a write that has only two copies.
   HENGE_RETURN_IF_ERROR(AwaitCaughtUp(AddressesAt(stage, kEast), kSiteStepTimeMax, stage.cluster.tls()));
   HENGE_RETURN_IF_ERROR(stage.local().WipeDisk(node));
   HENGE_RETURN_IF_ERROR(stage.local().Revive({node}));

@@ -5,7 +5,7 @@
 
 namespace henge::chaos {
 
-// Buckets for the writes of the drill itself, which are not in the history.
+// Creates shared buckets for the drill's own writes, which are not in the history.
 absl::Status ShareProbeBuckets(Stage& stage);
 
 absl::Status MeasureSiteDelay(Stage& stage);
@@ -15,7 +15,8 @@ absl::Status LoseHomeSite(Stage& stage);
 absl::Status OutlastJournal(Stage& stage);
 
 absl::Status CompareSites(Stage& stage);
-// The final reads come after it, so they show a key that has come back after reaping.
+// Waits until all deleted records are erased, and then compares the sites. The final reads follow this step, so they
+// show any key that came back after reaping.
 absl::Status ReapAndCompareSites(Stage& stage);
 
 }  // namespace henge::chaos

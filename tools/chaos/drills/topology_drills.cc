@@ -12,13 +12,13 @@
 namespace henge::chaos {
 namespace {
 
-// For one change. Clients may take most of the machine meanwhile.
+// Bounds one topology change. It is generous, because clients may use most of the machine meanwhile.
 constexpr std::chrono::seconds kChangeTimeMax{300};
 constexpr Micros kDownTimeMax = std::chrono::seconds(5);
 
 TimeLimit ChangeLimit() { return std::chrono::steady_clock::now() + kChangeTimeMax; }
 
-// It neither dies nor leaves.
+// Returns the node that takes the operator's orders. No drill kills or removes that node.
 AskedNode OperatorsNode(const Stage& stage) {
   return {stage.cluster.ClientAddress(stage.order[1]), stage.cluster.tls()};
 }
@@ -60,7 +60,7 @@ LostDisks DisksOf(const Stage& stage) { return {stage.local(), stage.order[0], s
 }  // namespace
 
 absl::Status WipeOneDisk(Stage& stage) {
-  // Before and after: while a write has only two copies, two faults could take both.
+  // The replicas catch up before and after the wipe: two faults could destroy a write that has only two copies.
   HENGE_RETURN_IF_ERROR(AwaitAllCopies(stage));
   HENGE_RETURN_IF_ERROR(stage.Inflict("wipe the disk of " + NodeName(stage.order[0]), stage.length / 4,
                                       [&] { return stage.local().WipeDisk(stage.order[0]); }));

@@ -1,4 +1,4 @@
-// A history as Jepsen writes it: one EDN map for each invocation and completion, in the order of their times. Pure.
+// Exports a history in Jepsen's format: one EDN map for each invocation and each completion, in time order. Pure.
 #pragma once
 
 #include <functional>
@@ -8,7 +8,7 @@
 
 namespace henge::chaos {
 
-// `write` gets each line, with its end.
+// Calls `write` with each line, including its newline.
 void ExportEdn(const History& history, const std::function<void(std::string_view)>& write);
 
 }  // namespace henge::chaos

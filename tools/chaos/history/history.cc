@@ -32,7 +32,7 @@ std::optional<AccountPair> AccountsOf(const Operation& operation) {
 
 std::string Quote(std::string_view text) {
   size_t kept = std::min(text.size(), kQuotedBytesMax);
-  while (kept > 0 && kept < text.size() && (text[kept] & 0xc0) == 0x80) --kept;  // not within a character
+  while (kept > 0 && kept < text.size() && (text[kept] & 0xc0) == 0x80) --kept;  // Never split a UTF-8 character.
   return absl::StrCat("\"", std::string(text.substr(0, kept)), kept < text.size() ? "\"..." : "\"");
 }
 

@@ -1,4 +1,4 @@
-// Reads a history's file, line by line. It takes any bytes. One thread uses it.
+// Parses a history file line by line. Any input is safe to pass in. One thread uses a reader.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +13,9 @@ namespace henge::chaos {
 
 class HistoryReader {
  public:
-  // INVALID_ARGUMENT, with the number of the line.
+  // Parses the next line. Returns INVALID_ARGUMENT, with the line number, if the line is malformed.
   absl::Status Add(std::string_view line);
-  // INVALID_ARGUMENT if the history is cut off, or has no operation.
+  // Returns the history, or INVALID_ARGUMENT if it is truncated or has no operation.
   absl::StatusOr<History> Finish() &&;
 
  private:
@@ -29,7 +29,7 @@ class HistoryReader {
   bool complete_ = false;
 };
 
-// For the file of a Recorder.
+// Reads the file that a Recorder wrote.
 absl::StatusOr<History> ReadHistory(const std::string& path);
 
 }  // namespace henge::chaos

@@ -11,7 +11,7 @@
 namespace henge::chaos {
 namespace {
 
-// A broken server may send any bytes.
+// Encodes `value`, and replaces invalid UTF-8, because a broken server may send any bytes.
 std::string AsJson(const nlohmann::json& value) {
   return value.dump(-1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace);
 }

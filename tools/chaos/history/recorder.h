@@ -1,6 +1,6 @@
-// Writes a history's file while clients work, so that a long run takes no more memory than a short one.
+// Writes a history file while clients work, so that a long run takes no more memory than a short one.
 //
-// Owned by the run. Thread-safe.
+// The run owns the recorder. It is thread-safe.
 #pragma once
 
 #include <chrono>
@@ -18,7 +18,7 @@ class Recorder {
  public:
   Recorder(std::string path, const std::string& title, const Settings& settings);
 
-  // The clock of this history.
+  // Returns the current time on this history's clock.
   Micros Now() const { return std::chrono::floor<Micros>(std::chrono::steady_clock::now() - origin_); }
 
   void Add(const Operation& operation);
@@ -27,9 +27,9 @@ class Recorder {
   void Add(const Observation& observation);
   void Add(const UsageSample& sample);
 
-  // The operations since the last call.
+  // Returns a summary of the operations added since the last call.
   SecondRow TakeRow();
-  // An error if any line could not be written.
+  // Marks the history as complete and closes the file. Returns an error if any line could not be written.
   absl::Status Finish();
 
   const std::string& path() const { return path_; }

@@ -5,11 +5,12 @@
 
 namespace henge::chaos {
 
-// Each text is the name under which the file has that member of Operation; null if the operation has none.
+// Describes one operation of a model. The last four members give the JSON field under which the file stores that member
+// of Operation, or null if the operation doesn't use it.
 struct Signature {
   Model model;
   Verb verb;
-  const char* jepsen;  // the :f of Jepsen's checkers
+  const char* jepsen;  // The operation's name (:f) for Jepsen's checkers.
   const char* value = nullptr;
   const char* values = nullptr;
   const char* number = nullptr;
@@ -48,7 +49,7 @@ inline constexpr Signature kSignatures[] = {
     {Model::kSession, Verb::kTouch, "touch", nullptr, nullptr, nullptr, "ttl"},
 };
 
-// Null if the model has no such operation.
+// Returns the signature for the operation's model and verb, or null if the model has no such verb.
 inline const Signature* SignatureOf(const Operation& operation) {
   for (const Signature& signature : kSignatures) {
     if (signature.model == operation.model && signature.verb == operation.verb) return &signature;

@@ -14,18 +14,19 @@ struct SecondRow {
   uint64_t ok = 0;
   uint64_t failed_reads = 0;
   uint64_t failed_writes = 0;
-  double p50_ms = 0, p99_ms = 0, max_ms = 0;  // of all calls that ended in it, failed ones too
+  // The latencies of all calls that ended in this row's interval, including failed calls.
+  double p50_ms = 0, p99_ms = 0, max_ms = 0;
 };
 
 struct FailedCall {
-  double at_s = 0;  // when it ended
+  double at_s = 0;  // When the call ended.
   double took_s = 0;
   bool write = false;
   std::string why;
 };
 
-// Sums up the operations of one stretch of time. Final reads and what watchers see are no load, and don't count. The
-// wait for a lock is no latency.
+// Summarizes the operations of one time interval. Final reads and watchers' views are not load, so they don't count.
+// The wait for a lock doesn't count as latency.
 class RowBuilder {
  public:
   void Add(const Operation& operation);
@@ -37,11 +38,11 @@ class RowBuilder {
 };
 
 struct Timeline {
-  std::chrono::seconds step{1};  // of each row; more only beyond two hours
+  std::chrono::seconds step{1};  // The interval that each row covers. It grows only for histories of two hours or more.
   std::vector<SecondRow> rows;
 };
 
-// Of the operations that end from `from` on.
+// Returns the timeline of the operations that end at or after `from`.
 Timeline TimelineOf(const History& history, Micros from);
 
 }  // namespace henge::chaos

@@ -5,7 +5,8 @@
 
 namespace henge::chaos {
 
-// Has the path of the file. henged would take a name that begins with HENGE_ for a setting.
+// Names the environment variable that holds the file's path. It begins with an underscore, because henged would take a
+// HENGE_ variable for a setting.
 inline constexpr char kFaultsVariable[] = "_HENGE_FAULTS";
 
 struct MachineFaults {

@@ -1,8 +1,8 @@
 // libhenge-faults.so gives an unchanged henged a wrong clock or a full disk, without root. LD_PRELOAD puts its
 // functions before those of the C library.
 //
-// They run on any thread, also within malloc and before main(). So they neither allocate nor lock, and their state has
-// to be global.
+// The functions run on any thread, even inside malloc and before main(). They therefore neither allocate nor lock, and
+// their state has to be global.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/futex.h>
@@ -26,8 +26,8 @@ namespace {
 
 using henge::chaos::MachineFaults;
 
-// A deadline beyond the first is of the wall clock: no machine has been up for 30 years. One beyond the second is
-// never.
+// Deadlines between these bounds, in seconds, are wall-clock times. A smaller deadline is a monotonic time, since no
+// machine has been up for 30 years. A larger deadline means "never".
 constexpr time_t kWallTimeLeast = 1'000'000'000;
 constexpr time_t kWallTimeMost = 9'000'000'000;
 
@@ -50,14 +50,15 @@ auto Original(const char* name) {
   return reinterpret_cast<decltype(Replacement)>(found.load());
 }
 
-// The kernel still has the right time.
+// Removes the injected offset from a wall-clock deadline, because the kernel still has the right time.
 timespec ForKernel(timespec deadline) {
   if (deadline.tv_sec > kWallTimeLeast && deadline.tv_sec < kWallTimeMost)
     deadline.tv_sec -= faults->clock_offset_seconds;
   return deadline;
 }
 
-// The log is on another disk, as it were.
+// Returns whether a write to `file` must fail, and sets errno if so. Standard output and error are exempt, as if the
+// log were on another disk.
 bool IsDiskFull(int file) {
   struct stat about {};
   const bool full =
@@ -87,7 +88,7 @@ int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, co
   return Original<pthread_cond_timedwait>(__func__)(condition, mutex, &right);
 }
 
-// Abseil's locks wait by this one.
+// Abseil's locks wait by calling futex through syscall().
 long syscall(long number, ...) noexcept {
   long words[6];
   va_list list;

@@ -10,13 +10,13 @@
 namespace henge::chaos {
 namespace {
 
-// The plot within a picture of 900 by 190.
+// The edges of the plot area within a picture of 900 by 190 units.
 constexpr double kPlotLeft = 56, kPlotRight = 884, kPlotTop = 20, kPlotBottom = 166;
 constexpr double kLetterWidth = 6.5;
 constexpr double kLogarithmicLeast = 0.1;
 constexpr size_t kLineColours = 6;
 
-// The least of 1, 2, 5, 10, 20... that covers `span` in `steps`.
+// Returns the smallest step among 1, 2, 5, 10, 20... that covers `span` in at most `steps` steps.
 double RoundStep(double span, int steps) {
   const double exact = std::max(span / steps, 1.0);
   const double power = std::pow(10, std::floor(std::log10(exact)));

@@ -1,4 +1,4 @@
-// A line chart over the time of a history, with its faults marked, as HTML with inline SVG. Pure.
+// Draws a line chart over the time of a history, with the faults marked, as HTML with inline SVG. Pure.
 #pragma once
 
 #include <string>
@@ -11,12 +11,13 @@ namespace henge::chaos {
 
 struct ChartLine {
   std::string name;
-  std::vector<std::pair<double, double>> points;  // seconds since the history's origin, and a value of 0 or more
+  // Each point has the seconds since the history's origin and a non-negative value.
+  std::vector<std::pair<double, double>> points;
 };
 
 struct Chart {
   std::string title;
-  std::vector<ChartLine> lines;  // the style sheet gives each its colour, by the classes c0 to c5
+  std::vector<ChartLine> lines;  // The style sheet colours the lines through the classes c0 to c5.
   bool logarithmic = false;
 };
 

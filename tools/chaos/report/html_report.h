@@ -1,4 +1,4 @@
-// A history and its verdict as one HTML page, which loads nothing and has no script. Pure.
+// Renders a history and its verdict as one HTML page, which loads nothing and has no script. Pure.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@ namespace henge::chaos {
 
 std::string HtmlReport(const History& history, const Verdict& verdict);
 
-// "All promises hold: 5120 operations, of which 3 failed and 1 had an unknown outcome."
+// Sums up the verdict, as in "All promises hold: 5120 operations, of which 3 failed and 1 had an unknown outcome."
 std::string Conclusion(const History& history, const Verdict& verdict);
 
 }  // namespace henge::chaos

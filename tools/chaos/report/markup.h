@@ -1,4 +1,4 @@
-// Any text as the content of an HTML element. Pure.
+// Escapes any text for use as the content of an HTML element. Pure.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace henge::chaos {
 
-// A control character shows as \xHH.
+// Returns `text` escaped for HTML. A control character becomes \xHH.
 inline std::string Markup(std::string_view text) {
   std::string markup;
   for (const unsigned char c : text) {

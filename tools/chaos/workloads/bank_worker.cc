@@ -1,5 +1,5 @@
-// Transfers between the accounts of a bank, and audits of all its accounts. docs/reference/histories.md, "Banks",
-// describes the value of an account. A hash tag keeps the accounts of a bank in one partition.
+// A workload of transfers between the accounts of a bank, and of audits that read all accounts. A hash tag keeps the
+// accounts of a bank in one partition. docs/reference/histories.md, "Banks", describes the value of an account.
 #include <array>
 #include <chrono>
 #include <vector>
@@ -13,8 +13,8 @@ constexpr int64_t kAccountsOfBank = kBankAccountsMax;
 constexpr uint64_t kTransferAmountMax = 100;
 constexpr std::chrono::seconds kAccountShift{1};
 
-// It reads and then sets, because increments would add up in any order, and hide a transfer that has lost its place.
-// ARGV has the numbers of both accounts, the amount, and the number of accounts.
+// The script reads and then sets each account. Increments would add up in any order, and so hide a transfer that was
+// applied out of order. ARGV holds both account numbers, the amount, and the number of accounts.
 constexpr char kTransferScript[] = R"(
 local accounts = {{}, {}}
 for side, account in ipairs(accounts) do
@@ -64,8 +64,9 @@ class BankWorker final : public Worker {
   }
 
  private:
-  // Account 0 is always busy, and the others take turns. A transfer that turns up late is torn only if just one of its
-  // accounts was written meanwhile, so some have to rest however high the rate is.
+  // Returns the accounts that transfers currently use. Account 0 is always busy, and the others take turns. A transfer
+  // that is applied late is torn only if just one of its accounts was written meanwhile, so some accounts must stay
+  // idle at any rate of requests.
   std::array<int64_t, 3> BusyAccounts() const {
     const int64_t shift = session_.Now() / kAccountShift;
     return {0, 1 + shift % (kAccountsOfBank - 1), 1 + (shift + 1) % (kAccountsOfBank - 1)};

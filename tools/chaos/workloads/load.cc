@@ -64,12 +64,12 @@ absl::Status Load::AddClients(const Workload& workload) {
                           .connect_timeout = kSetUpTime,
                           .retry = {.patience = options_.patience},
                           .endpoints_only = !servers_.is_routable()};
-  // Only the home takes the writes of a strict bucket.
+  // Only the home site takes the writes of a strict bucket.
   const bool at_home = options_.at_home || workload.bucket == BucketUse::kStrict;
   std::vector<std::optional<Client>> shared(at_home ? 1 : servers_.sites().size());
   for (int i = 0; i < options_.clients; ++i) {
     const size_t site = i % shared.size();
-    const auto place = static_cast<int>(i / shared.size());  // among the clients of that site
+    const auto place = static_cast<int>(i / shared.size());  // The client's index within its site.
     SessionOptions session = NewSession(workload);
     if (workload.protocol == Protocol::kResp) {
       session.route = [this, site, place](int detours) {
@@ -77,7 +77,7 @@ absl::Status Load::AddClients(const Workload& workload) {
         return servers_.RespPortForWrites(nodes[(place + detours) % std::ssize(nodes)]);
       };
     } else {
-      // Watchers that shared connections would all depend on the same node.
+      // Each watcher gets its own connections. With shared ones, all watchers would depend on the same node.
       if (place % kClientsPerSdk == 0 || workload.model == Model::kWatch) {
         std::vector<std::string> addresses = servers_.ClientAddressesOf(servers_.sites().at(site));
         std::ranges::rotate(addresses, addresses.begin() + place % std::ssize(addresses));
@@ -97,7 +97,8 @@ absl::Status Load::Start() {
   return absl::OkStatus();
 }
 
-// The clients of a model start their steps at the same instants, so that these overlap even at a low rate.
+// Runs one client until Stop(). All clients of a model start their steps at the same instants, so that the steps
+// overlap even at a low rate.
 void Load::Work(Member& member) {
   const Micros beat = options_.rate == 0 ? Micros(0) : Micros(std::chrono::seconds(members_.size())) / options_.rate;
   const Micros phase = beat * static_cast<int>(member.workload.model) / std::ssize(kModelNames);
@@ -151,7 +152,7 @@ void Load::ReadAll() {
   absl::Status all;
   for (const absl::Status& result : results) all.Update(result);
   recorder_.Add(Observation{"Each key can be read through each node", all.ok(), std::string(all.message())});
-  // Such a workload would pass all its checks.
+  // A workload without any acknowledged write would pass all its checks, so it is reported.
   for (const Workload& workload : options_.workloads) {
     const auto wrote = [&workload](const Member& one) {
       return &one.workload == &workload && one.session.acknowledged_writes() > 0;
@@ -163,7 +164,7 @@ void Load::ReadAll() {
 }
 
 bool Load::WasTooSlow(Micros first_fault) const {
-  // Other workloads may wait by design, as for a lock.
+  // Only versioned buckets count. Other workloads may wait by design, for example for a lock.
   return std::ranges::any_of(members_, [&](const Member& one) {
     return one.workload.bucket == BucketUse::kVersioned && one.session.first_delay() < first_fault;
   });

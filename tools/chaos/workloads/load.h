@@ -1,6 +1,7 @@
-// All clients of a run. Each is a thread with one operation at a time, and several share the SDK's connections.
+// Runs all clients of a run. Each client is a thread with one operation in flight, and several clients share the SDK's
+// connections.
 //
-// Owned by the run, and driven by one thread. The servers and the recorder outlive it.
+// The run owns the load, and one thread drives it. The servers and the recorder must outlive the load.
 #pragma once
 
 #include <cstdint>
@@ -21,13 +22,13 @@ namespace henge::chaos {
 
 struct LoadOptions {
   std::vector<Workload> workloads;
-  int clients = 5;  // of each
-  int rate = 0;     // steps per second of all together, at most; 0: no limit
-  Millis pause{0};  // of a client after each step
+  int clients = 5;  // The number of clients for each workload.
+  int rate = 0;     // The most steps per second for all clients together. 0 means no limit.
+  Millis pause{0};  // How long a client waits after each step.
   uint64_t seed = 1;
   Millis patience = RetryPolicy().patience;
-  int64_t first_client = 0;  // so that several loads can share a history
-  bool at_home = false;      // all clients work at the first site, instead of in turn at each
+  int64_t first_client = 0;  // The first client number. Loads that share a history need distinct numbers.
+  bool at_home = false;      // If true, all clients work at the first site. Otherwise they are spread over the sites.
 };
 
 class Load {
@@ -36,18 +37,20 @@ class Load {
       : options_(std::move(options)), servers_(servers), recorder_(recorder) {}
   ~Load() { Stop(); }
 
-  // Without this call the clients use the bucket `default` and the database 0. Sites share the buckets.
+  // Creates the workloads' buckets, which are shared if there are several sites. Without this call the clients use the
+  // bucket `default` and database 0.
   absl::Status CreateBuckets(const std::string& prefix);
   absl::Status Start();
-  // Returns when all clients have ended their last operation.
+  // Stops the clients, and waits until each has finished its last operation.
   void Stop();
 
-  // After Stop(). Whether writes waited for a second before `first_fault`, so that later timeouts say nothing.
+  // Returns whether a write took a second or more before `first_fault`, in which case later timeouts prove nothing.
+  // Call it after Stop().
   bool WasTooSlow(Micros first_fault) const;
 
-  // These come after Stop(), and add their observations to the history.
-  // Reads each key through each node.
+  // Reads each key through each node, and adds its observations to the history. Call it after Stop().
   void ReadAll();
+  // Adds an observation on whether any write to a versioned bucket failed. Call it after Stop().
   void JudgeAvailability(bool too_slow = false);
 
  private:

@@ -1,4 +1,4 @@
-// Counters, sets, carts as hashes, and queues. The clients of both protocols share the keys.
+// The workloads for counters, sets, carts as hashes, and queues. The clients of both protocols share the keys.
 #include <deque>
 #include <utility>
 
@@ -7,7 +7,8 @@
 namespace henge::chaos {
 namespace {
 
-// Of one client. Together they are enough to fill pages beside a set's head, and a long run doesn't grow.
+// Bounds the members that one client keeps, so that a long run doesn't grow. Together, the clients' members still fill
+// pages beyond a set's head.
 constexpr size_t kOwnMembersMax = 400;
 
 class CounterWorker final : public Worker {
@@ -45,7 +46,7 @@ class MemberWorker final : public Worker {
 
   void Step() override {
     if (own_.size() >= kOwnMembersMax || (!own_.empty() && session_.Below(4) == 0)) {
-      // If the member was lost, this is declined, and the final read misses it.
+      // If the member was lost, the removal is declined, and the final read reveals the loss.
       const auto [key, member] = own_.front();
       own_.pop_front();
       session_.Run(Verb::kRemove, {hashes_ ? "HDEL" : "SREM", key, member}, member);
@@ -94,7 +95,7 @@ class CacheWorker final : public Worker {
     if (dice == 0) {
       session_.Run(Verb::kDelete, {"DEL", key});
     } else if (dice == 1) {
-      // Nobody reads these. They make the cache evict.
+      // Nobody reads these large values. They only make the cache evict.
       Operation unrecorded = session_.Begin(Verb::kPut, key);
       session_.Send(unrecorded, {"SET", session_.UniqueValue(), std::string(kBallastBytes, '.')});
     } else if (dice == 2 || session_.Get(key).values.empty()) {

@@ -1,18 +1,19 @@
-// Carts with siblings, deletes, expiry, sessions and receipts.
+// The workloads for carts with siblings, deletes, expiry, sessions and receipts.
 #include <deque>
 
+#include "core/base/check.h"
 #include "tools/chaos/workloads/worker.h"
 
 namespace henge::chaos {
 namespace {
 
 constexpr Millis kShortTtl{1000};
-constexpr Millis kLongTtl = std::chrono::hours(48);  // beyond the longest run
-constexpr Millis kSessionTtl{3000};                  // far below the length of a split
+constexpr Millis kLongTtl = std::chrono::hours(48);  // Outlasts the longest run.
+constexpr Millis kSessionTtl{3000};                  // Far shorter than a network partition in a drill.
 constexpr Millis kSiteWaitTime{1000};
 constexpr uint64_t kReceiptsPerWait = 8;
 
-// Clients read a cart's siblings, and replace them all, or delete them. Some don't read first.
+// Reads a cart's siblings, and then replaces or deletes them all. Some writes skip the read.
 class CartWorker final : public Worker {
  public:
   using Worker::Worker;
@@ -42,7 +43,7 @@ class CartWorker final : public Worker {
   }
 };
 
-// Each key is written once, so that no later write hides a loss or a return.
+// A base for workers that put each key only once, so that no later put hides a lost or resurrected value.
 class OnceWorker : public Worker {
  public:
   using Worker::Worker;
@@ -72,6 +73,7 @@ class OnceWorker : public Worker {
   }
 
   std::deque<Written>::iterator AnyRecent() {
+    HENGE_CHECK(!recent_.empty());
     return recent_.begin() + static_cast<int>(session_.Below(recent_.size()));
   }
 
@@ -113,8 +115,8 @@ class ExpiryWorker final : public OnceWorker {
   }
 };
 
-// Each client keeps one session alive, and reads that of the client before it, which works at another site. There the
-// session looks expired during a split, and no read may end it for that.
+// Keeps one session alive, and reads the session of the previous client, which works at another site. During a network
+// partition that session looks expired at the reader's site, and the read must not end it.
 class SessionWorker final : public Worker {
  public:
   using Worker::Worker;
@@ -124,7 +126,7 @@ class SessionWorker final : public Worker {
     Read(absl::StrCat(prefix_, session_.client() - 1));
   }
 
-  // The final reads come much later.
+  // Renews the session with a long TTL, because the final reads come much later.
   void Finish() override { Renew(kLongTtl); }
 
  private:
@@ -148,7 +150,7 @@ class SessionWorker final : public Worker {
   bool lives_ = false;
 };
 
-// Each key is written once and stays, so the final reads show exactly which writes a lost site has taken with it.
+// Writes each key once and keeps it, so that the final reads show exactly which writes were lost with a site.
 class ReceiptWorker final : public Worker {
  public:
   using Worker::Worker;
@@ -180,7 +182,8 @@ std::unique_ptr<Worker> MakeExpiryWorker(Session& session, int keys) {
 }
 
 std::unique_ptr<Worker> MakeSessionWorker(Session& session, int keys) {
-  // The two protocols work in different buckets, which a history doesn't tell apart.
+  // Each protocol has its own key prefix, because the protocols use different buckets and a history doesn't record the
+  // bucket.
   return std::make_unique<SessionWorker>(session, session.speaks_grpc() ? "login:" : "session:", keys);
 }
 

@@ -1,4 +1,5 @@
-// One client's part in a workload. Owned by the load; it runs on the thread of its session, which outlives it.
+// One client's part in a workload. The load owns the worker, which runs on the thread of its session. The session
+// outlives the worker.
 #pragma once
 
 #include <memory>
@@ -16,20 +17,20 @@ class Worker {
   virtual ~Worker() = default;
 
   virtual absl::Status Prepare() { return absl::OkStatus(); }
-  // One operation, or a few that belong together.
+  // Runs one operation, or a few that belong together.
   virtual void Step() = 0;
-  // Reads all of a key. False if that has failed.
+  // Reads the whole content of `key`. Returns false if the read failed.
   virtual bool Read(const std::string& key) { return session_.Get(key).ok(); }
-  // After its last step.
+  // Called once after the worker's last step.
   virtual void Finish() {}
-  // When the cluster is at rest.
+  // Called once the cluster is at rest, before the final reads.
   virtual void Conclude() {}
 
  protected:
   std::string AnyKey() { return absl::StrCat(prefix_, session_.Below(keys_)); }
 
   Session& session_;
-  const std::string prefix_;  // of its keys
+  const std::string prefix_;  // Every key of this worker begins with this prefix.
   const int keys_;
 };
 

@@ -1,4 +1,4 @@
-// The workloads: one row for each protocol that a workload runs through.
+// The table of workloads. A workload has one row for each protocol that it runs through.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace henge::chaos {
 enum class Protocol : uint8_t { kGrpc, kResp };
 inline const char* NameOf(Protocol protocol) { return protocol == Protocol::kGrpc ? "gRPC" : "RESP"; }
 
-// The typed buckets are spread, so that each node has keys to lose.
+// The kind of bucket that a workload needs. Typed buckets are spread, so that each node has keys to lose.
 enum class BucketUse : uint8_t { kVersioned, kTyped, kStrict, kLinearizable, kCached };
 const char* NameOf(BucketUse use);
 
@@ -28,7 +28,7 @@ struct Workload {
 };
 
 std::span<const Workload> AllWorkloads();
-// Carts through gRPC, which every release of Henge serves.
+// Returns the workload of carts through gRPC, which every release of Henge serves.
 inline const Workload& SiblingWorkload() { return AllWorkloads().front(); }
 
 }  // namespace henge::chaos

@@ -13,7 +13,7 @@ constexpr uint64_t kMillisOfDay = 86'400'000;
 constexpr uint64_t kDaysOfWeek = 7;
 constexpr uint64_t kEpochDaysAfterMonday = 3;
 
-// The sequence number and the time. A newer backup has the greater one.
+// A backup's sequence number and start time. A newer backup compares greater.
 using BackupAge = std::pair<uint64_t, uint64_t>;
 BackupAge AgeOf(const ListedBackup& backup) { return {backup.sequence, backup.begun_ms}; }
 
@@ -76,7 +76,7 @@ KeptBackups FindKept(const ListedBackups& backups, const Retention& retention, K
   KeptBackups kept = std::move(spared);
   std::set<uint64_t> days;
   std::set<uint64_t> weeks;
-  BackupAge oldest;  // of those that the policy keeps
+  BackupAge oldest;  // The oldest backup that the policy keeps.
   int place = 0;
   for (const auto& [age, name] : whole) {
     const uint64_t day = backups.at(name).begun_ms / kMillisOfDay;
@@ -89,7 +89,7 @@ KeptBackups FindKept(const ListedBackups& backups, const Retention& retention, K
     if (is_last) kept[name] = "recent";
     if (kept.contains(name)) oldest = age;
   }
-  // One that lacks a member may be all that there is of its time. One with a problem may still be being written.
+  // A backup that lacks a member may be the only backup of its time. A backup with a problem may still be in progress.
   for (const auto& [name, backup] : backups) {
     if (!backup.problem.empty() || (!backup.whole() && AgeOf(backup) >= oldest)) kept.try_emplace(name, "not whole");
   }

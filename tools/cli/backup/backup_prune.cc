@@ -15,10 +15,11 @@
 namespace henge::cli {
 namespace {
 
-// The clocks of the nodes may be so far ahead of this machine's.
+// How far the nodes' clocks may be ahead of this machine's clock.
 constexpr absl::Duration kClockErrorUsual = absl::Seconds(5);
 
-// Clusters may share a directory. A restored cluster also finds the backups of the one before it there.
+// Returns the backups to spare because they belong, or may belong, to another cluster. Clusters may share a directory,
+// and a restored cluster finds its predecessor's backups there.
 absl::StatusOr<KeptBackups> FindForeignBackups(const BackupNodes& nodes, const ListedBackups& backups,
                                                const ClusterState& state) {
   KeptBackups foreign;
@@ -35,7 +36,8 @@ absl::StatusOr<KeptBackups> FindForeignBackups(const BackupNodes& nodes, const L
   return foreign;
 }
 
-// An increment goes before its bases. Their times can't tell that, since clocks may differ.
+// Returns the backups to delete, with each incremental backup before its bases. The order doesn't rely on times, since
+// clocks may differ.
 std::vector<std::string> OrderOfPruning(ListedBackups backups, const KeptBackups& kept) {
   std::erase_if(backups, [&kept](const auto& one) { return kept.contains(one.first); });
   std::vector<std::string> order;

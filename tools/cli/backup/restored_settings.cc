@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/replica_count.h"
@@ -14,8 +15,10 @@
 namespace henge::cli {
 namespace {
 
-// A cluster that keeps fewer copies can't have the quorums of one that keeps more.
+// Returns the options that recreate the bucket. The quorums are capped at `replicas`, because this cluster may keep
+// fewer copies than the original.
 BucketOptions OptionsOfRestored(const WantedBucket& wanted, uint32_t replicas) {
+  HENGE_CHECK(wanted.from != nullptr);
   const Bucket& from = *wanted.from;
   BucketOptions options{.name = wanted.to,
                         .conflict = NameOf(from.conflict),
@@ -63,7 +66,7 @@ absl::Status BringSettings(Context& context, const ClusterState& now, const Want
   }
   if (keeps_settings) return absl::OkStatus();
   if (into == RestoreInto::kEmpty) return BringBucket(context, options);
-  // A database without any record is as good as new. If its placement fits, it stays, and its clients notice nothing.
+  // A database without any record is as good as new. If its placement fits it is kept, and its clients notice nothing.
   if (there != nullptr) {
     HENGE_ASSIGN_OR_RETURN(auto keys, CountKeys(context, now));
     if (keys[there->id.value()].records == 0) return BringBucket(context, options);

@@ -1,4 +1,4 @@
-// The part of a restore that brings buckets, their numbers on the Redis port, caches and key events. The calls block.
+// Restores the settings of a backup: buckets, their Redis database numbers, caches and key events. The calls block.
 #pragma once
 
 #include <optional>
@@ -12,22 +12,23 @@
 namespace henge::cli {
 
 struct WantedBucket {
-  const Bucket* from;  // in the backup
+  const Bucket* from;  // The bucket as the backup has it.
   std::string to;
   bool has_automatic_tablets = false;
 
-  // A copy under a new name doesn't take the number from its original.
+  // Returns the Redis database number to restore. A copy under a new name doesn't take the original's number.
   std::optional<int> number() const { return to == from->name ? from->redis_db : std::nullopt; }
 };
 
-// ALREADY_EXISTS if another bucket keeps the number, so that Redis clients wouldn't see the restored keys.
+// Returns ALREADY_EXISTS if another bucket keeps the database number, which would hide the restored keys from Redis
+// clients.
 absl::Status CheckNumberIsFree(Context& context, const ClusterState& now, const WantedBucket& wanted);
 
-// Gives a bucket that is new or empty the settings that it had. An empty one with a new name keeps its own: the
-// operator has made it for this.
+// Gives a new or empty bucket the settings from the backup. An empty bucket with a new name keeps its own settings,
+// because the operator created it for this restore.
 absl::Status BringSettings(Context& context, const ClusterState& now, const WantedBucket& wanted, RestoreInto into);
 
-// Creates the caches of the backup that the cluster lacks, without keys. Tells of each, also if it fails.
+// Creates, without keys, the backup's caches that the cluster lacks. Tells the user of each success and failure.
 void BringCaches(Context& context, const ClusterState& then, const ClusterState& now);
 
 }  // namespace henge::cli

@@ -1,4 +1,4 @@
-// chaos: the group, and the faults that people inflict on a demo by hand.
+// The command group `chaos`, and its subcommands that inject faults into a demo by hand.
 #include <CLI/App.hpp>
 #include <memory>
 
@@ -20,7 +20,7 @@ struct ManualFlags {
   std::string delay = "200ms";
 };
 
-// For nodes, or for sites.
+// Prints one row for each node, or for each site, with its faults.
 void PrintFaultTable(std::ostream& out, const char* title, const Json& rows) {
   Table table({{title},
                {.title = "SITE", .only_if_used = true},

@@ -15,7 +15,7 @@ namespace henge::cli {
 void DeclareDrillCommands(CLI::App& group, Action& chosen);  // list, run
 void DeclareCheckCommand(CLI::App& group, Action& chosen);
 
-// Each may be empty.
+// The paths of a verdict's files. An empty path means that the file is not wanted.
 struct VerdictFiles {
   std::string history;
   std::string report;
@@ -23,14 +23,14 @@ struct VerdictFiles {
 };
 
 void AddVerdictOptions(CLI::App& command, VerdictFiles& files);
-// Fails before the work if one file would replace another, or can't be written.
+// Returns an error if one file would replace another or can't be written. Call it before the work begins.
 absl::Status CheckVerdictFiles(const VerdictFiles& files, bool writes_history);
-// Does nothing if `path` is empty.
+// Writes the file at `path` by calling `fill`. Does nothing if `path` is empty.
 absl::Status WriteIfWanted(const std::string& path, const std::function<void(OutputFile&)>& fill);
 
 // Checks the history, prints the verdict, and writes the report and the EDN.
 ExitCode PrintVerdict(Context& context, const chaos::History& history, const VerdictFiles& files);
-// As Context::Fail, but never with the status of a violation.
+// Reports `status` like Context::Fail, but never returns the exit code that means a violated promise.
 ExitCode FailWithoutVerdict(Context& context, const absl::Status& status);
 
 }  // namespace henge::cli

@@ -25,16 +25,18 @@
 namespace henge::cli {
 namespace {
 
-constexpr int kDrillSecondsMax = 7200;  // the check holds the history in memory
+constexpr int kDrillSecondsMax = 7200;  // Bounds a drill's length, because the check holds the whole history in memory.
 constexpr int kDrillNodes = 5;
-// Several clusters share the machine, and an overload of it would hide the delay of their links.
+// Drills with sites use fewer nodes and less load. The clusters share one machine, and an overload would hide the delay
+// of their links.
 constexpr int kDrillNodesPerSite = 3;
 constexpr int kDrillClientsPerSite = 2;
 constexpr int kSiteDrillRate = 200;
 constexpr int kDrillClientsMax = 64;
 constexpr int kDrillRateMax = 1'000'000;
-constexpr chaos::Micros kCalmTimeMax = std::chrono::seconds(10);  // before the faults, and after them
-constexpr uint64_t kMeterBarWidth = 16;                           // for the best second before the faults
+// Bounds the time without faults at the start and at the end of a drill.
+constexpr chaos::Micros kCalmTimeMax = std::chrono::seconds(10);
+constexpr uint64_t kMeterBarWidth = 16;  // The width of the bar for the best second before the faults.
 
 struct DrillFlags {
   std::string drill;
@@ -45,7 +47,7 @@ struct DrillFlags {
   std::vector<std::string> redis_settings;
   std::string henged;
   std::string logs;
-  int nodes = 0;  // 0: as the drill likes
+  int nodes = 0;  // 0 selects the drill's default.
   int seconds = 20;
   int seed = 1;
   int clients = 0;
@@ -71,7 +73,7 @@ absl::Status NoSuchRow(const char* kind, const std::string& name, const Rows& ro
                    near.empty() ? ": see 'henge chaos list'" : "; did you mean " + near + "?"));
 }
 
-// Why this run can't have it; empty if it can.
+// Returns why `workload` can't run in this drill, or "" if it can.
 std::string WhyUnfit(const chaos::Workload& workload, const DrillFlags& flags, const chaos::Drill& drill) {
   const std::string protocol = workload.protocol == chaos::Protocol::kGrpc ? "grpc" : "resp";
   if (flags.on_redis() && protocol == "grpc") return "needs gRPC, which Redis doesn't speak";
@@ -169,7 +171,7 @@ std::unique_ptr<chaos::Cluster> ClusterFor(const DrillFlags& flags, const chaos:
   return std::make_unique<chaos::LocalCluster>(std::move(options));
 }
 
-// A line for each second, so that the terminal keeps the whole chart.
+// Prints one line for each second, so that the terminal keeps the whole chart.
 class LiveMeter {
  public:
   void Show(std::ostream& out, int second, const chaos::SecondRow& row, const std::string& events) {
@@ -212,7 +214,8 @@ ExitCode RunOneDrill(Context& context, const DrillFlags& flags) {
   if (!options.ok()) return context.Fail(options.status());
   const std::unique_ptr<chaos::Cluster> cluster = ClusterFor(flags, *options->drill);
   chaos::Sandbox& sandbox = cluster->sandbox();
-  // The interrupt keeps it while it cleans up, so that the faults which this causes are not reported.
+  // The interrupt handler locks this mutex and never releases it, so that the failures caused by its clean-up are not
+  // printed.
   std::mutex messages;
   const OnInterrupt clean_up([&] {
     messages.lock();

@@ -13,10 +13,10 @@ namespace {
 
 struct CacheStatus {
   const Bucket* bucket = nullptr;
-  // Of the fullest node.
+  // `bytes` and `keys` are those of the fullest node.
   uint64_t bytes = 0;
   uint64_t keys = 0;
-  // Of all nodes, since their starts.
+  // The three counters are sums over all nodes, each since its start.
   uint64_t hits = 0;
   uint64_t misses = 0;
   uint64_t evictions = 0;

@@ -1,4 +1,4 @@
-// The caches in `henge status`, from the metrics of the members that answer. Pure.
+// Formats the caches for `henge status`, from the metrics of the members that answer. Pure.
 #pragma once
 
 #include <ostream>
@@ -10,7 +10,7 @@
 namespace henge::cli {
 
 Json CachesJson(const ClusterState& state, const std::vector<MemberAnswer>& answers);
-// Nothing if there is none.
+// Prints a table of the caches. Prints nothing if the cluster has no cache.
 void PrintCaches(const ClusterState& state, const std::vector<MemberAnswer>& answers, std::ostream& out);
 
 }  // namespace henge::cli

@@ -24,9 +24,9 @@ namespace henge::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kConversionPollInterval{200};
-// Without a terminal, the progress is a line so often.
+// The interval between progress lines when standard error is not a terminal.
 constexpr double kConversionLineSeconds = 5;
-// The cluster goes on without this command, so it gives up once no node has answered for so long.
+// The command gives up once no node has answered for this long. The cluster continues the conversion without it.
 constexpr std::chrono::seconds kConversionSilenceMax{60};
 constexpr std::chrono::seconds kConversionNewsTime{3};
 
@@ -49,7 +49,7 @@ bool HasLayout(const ConversionView& view, const BucketLayout& layout) {
   return view.present.placement == layout.placement && view.present.tablets == layout.tablets;
 }
 
-// "spread now, with 12 tablets"
+// Returns a text such as "spread now, with 12 tablets".
 std::string LayoutInWords(const BucketLayout& layout, const char* when = "") {
   if (layout.tablets.empty()) return absl::StrCat(layout.placement, when);
   if (layout.tablets == "per-slot") return absl::StrCat(layout.placement, when, ", with a partition for each slot");
@@ -130,7 +130,7 @@ ExitCode AwaitConversion(Context& context, const ConvertFlags& flags, Conversion
       line_due = progress.seconds() + kConversionLineSeconds;
     }
     std::this_thread::sleep_for(kConversionPollInterval);
-    // It names no goal, because "auto" may mean another number at the next node.
+    // The poll names no goal, because "auto" may mean another number of tablets at the next node.
     absl::StatusOr<ConversionView> next =
         ConvertBucket(context.flags().endpoints, flags.name, ConversionAction::kLook, context.ForAdmin());
     // A node that has restarted may not know of the conversion yet.
@@ -152,7 +152,7 @@ ExitCode AwaitConversion(Context& context, const ConvertFlags& flags, Conversion
                                        HumanDuration(progress.seconds())));
 }
 
-// A script gets no question, since it could not answer.
+// Asks the user to confirm the conversion. Returns true without asking in a script, which could not answer.
 bool AgreesToConvert(Context& context, const ConvertFlags& flags) {
   const Terminal& terminal = context.terminal();
   if (flags.yes || !terminal.in_is_terminal || !terminal.err_is_terminal) return true;
@@ -163,7 +163,8 @@ bool AgreesToConvert(Context& context, const ConvertFlags& flags) {
   return answer == "y" || answer == "yes";
 }
 
-// The cluster notes such commands only in together buckets.
+// Warns of other databases that have the same tablets as the bucket `name`: commands that use both will fail after the
+// conversion. The cluster records such commands only in together buckets.
 void WarnOfSiblingDatabases(Context& context, const std::string& name) {
   const absl::StatusOr<Ring> ring = FetchRing(context);
   const Bucket* const bucket = ring.ok() ? ring->state().FindBucket(name) : nullptr;

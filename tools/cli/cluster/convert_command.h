@@ -8,7 +8,7 @@
 
 namespace henge::cli {
 
-// `group` is the command "bucket".
+// Adds the subcommand `convert` to `group`, which is the command "bucket".
 void DeclareConvertCommand(CLI::App& group, Action& chosen);
 void AddTabletsOption(CLI::App& command, std::string& tablets);
 

@@ -16,7 +16,7 @@
 namespace henge::cli {
 namespace {
 
-// The largest copy of each partition.
+// Maps each partition to the size in bytes of its largest copy.
 using TabletSizes = std::map<uint32_t, uint64_t>;
 
 TabletSizes FetchTabletSizes(Context& context, const ClusterState& state) {
@@ -32,7 +32,7 @@ TabletSizes FetchTabletSizes(Context& context, const ClusterState& state) {
   return sizes;
 }
 
-// None if no owner has reported any bytes.
+// Returns the size of the tablet's partition, or nullopt if no owner has reported one.
 std::optional<uint64_t> BytesAtTablet(const TabletSizes& sizes, const Tablet& tablet) {
   const auto found = sizes.find(tablet.partition.value());
   if (found == sizes.end()) return std::nullopt;

@@ -13,23 +13,26 @@
 
 namespace henge::cli {
 
-// One for each slot if there is no such bucket.
+// Returns the tablets of the bucket that --bucket names. If that bucket doesn't exist, returns one tablet for each
+// slot.
 TabletMap TabletsOfChosenBucket(const Context& context, const ClusterState& state);
 
-// These two do nothing unless the bucket lists its tablets. They block to ask the cluster for the sizes.
+// PrintTablets() and AddTabletsToJson() do nothing if the bucket has one partition for each slot. Both block while they
+// ask the cluster for the sizes.
 void PrintTablets(Context& context, const Ring& ring);
 void AddTabletsToJson(Context& context, const Ring& ring, Json& json);
 
-// "slots 0-1364 (the key has slot 866)". Empty unless the map has ranges.
+// Returns a text such as "slots 0-1364 (the key has slot 866)", or "" unless the tablets are ranges of slots.
 std::string TabletOfKeyInWords(const TabletMap& tablets, const std::string& key);
 void AddTabletOfKeyToJson(const TabletMap& tablets, const std::string& key, Json& json);
 
-// ", 1.2 GiB". Empty if no owner reports a size. It blocks to ask the members.
+// Returns a text such as ", 1.2 GiB", or "" if no owner reports a size. Blocks while it asks the members.
 std::string TabletSizeInWords(Context& context, const ClusterState& state, uint32_t partition);
-// "12 on 3 nodes, up to 1.2 GiB", by the name of each bucket whose map has ranges. It blocks likewise.
+// Maps each bucket with ranges of slots to a text such as "12 on 3 nodes, up to 1.2 GiB". Blocks while it asks the
+// members.
 std::map<std::string, std::string> SummarizeTablets(Context& context);
 
-// "the split of slots 0-1364 of bucket db0"
+// Returns a text such as "the split of slots 0-1364 of bucket db0".
 std::string NameOfSplit(const SplitView& split);
 bool AreSplitsPaused(const std::vector<MemberAnswer>& answers);
 void SaySplits(Context& context, const std::vector<MemberAnswer>& answers);

@@ -1,4 +1,4 @@
-// Commands with subcommands, such as 'cluster commit': how they are declared, and how help and completion walk them.
+// Declares commands with subcommands, such as 'cluster commit', and lets help and completion walk their tree.
 #pragma once
 
 #include <string>
@@ -9,22 +9,22 @@
 
 namespace henge::cli {
 
-// A command that only holds subcommands.
+// Adds a command that only holds subcommands.
 CLI::App& AddCommandGroup(CLI::App& app, const std::string& name, const std::string& description);
-// Parsing it sets `chosen`, which must outlive `group`, to `action`.
+// Adds a subcommand that, when parsed, sets `chosen` to `action`. `chosen` must outlive `group`.
 CLI::App& AddSubcommand(CLI::App& group, const std::string& name, const std::string& description, Action& chosen,
                         Action action);
 
 std::vector<const CLI::App*> SubcommandsOf(const CLI::App& command);
-// Null if there is none.
+// Returns the subcommand called `name`, or null.
 const CLI::App* FindSubcommand(const CLI::App& command, const std::string& name);
-// The innermost command that `app` has parsed; `app` itself if there is none.
+// Returns the innermost command that `app` has parsed, or `app` itself if it has parsed none.
 const CLI::App& ParsedCommand(const CLI::App& app);
-// "cluster commit"; empty for the program itself.
+// Returns the command's path, such as "cluster commit". The path of the program itself is empty.
 std::string PathOfCommand(const CLI::App& command);
-// "henge cluster weight NAME WEIGHT".
+// Returns a usage line such as "henge cluster weight NAME WEIGHT".
 std::string UsageOfCommand(const CLI::App& command);
-// Those that the help shows, with the positional arguments.
+// Returns the options that the help shows, including positional arguments.
 std::vector<const CLI::Option*> ShownOptions(const CLI::App& command);
 
 }  // namespace henge::cli

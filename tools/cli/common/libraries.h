@@ -10,10 +10,10 @@
 
 namespace henge::cli {
 
-// `list` is the reply of Redis or Henge to FUNCTION LIST WITHCODE.
+// Returns the source of each library in `list`, the reply of Redis or Henge to FUNCTION LIST WITHCODE.
 std::vector<std::string> TextsOfLibraries(const RedisValue& list);
 absl::StatusOr<std::vector<std::string>> FetchLibraries(Context& context, const Client& client);
-// With `replaces` a library takes the place of one with its name; else that one stays.
+// Loads the libraries into the cluster. An existing library with the same name is replaced only if `replaces` is true.
 absl::Status StoreLibraries(Context& context, const Client& client, const std::vector<std::string>& texts,
                             bool replaces);
 

@@ -16,7 +16,7 @@ void LostMajorities::Poll() {
   for (const Member& member : ring->state().members) {
     if (FetchClusterState(member.client_address, context_.ForAdmin()).ok()) answering_.insert(member.id);
   }
-  // Behind a load balancer no member answers under its own address, which shows nothing.
+  // Behind a load balancer no member answers at its own address, so total silence proves nothing.
   if (!answering_.empty()) ring_.emplace(*std::move(ring));
 }
 

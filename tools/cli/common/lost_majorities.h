@@ -1,5 +1,5 @@
-// Knows which keys of a bucket have lost the majority of their owners, so that an export waits only once for a
-// sequencer that can't exist. One thread uses it, and its calls block.
+// Tracks which keys of a bucket have lost the majority of their owners, so that an export waits only once for a
+// sequencer that can't exist. One thread uses the object, and its calls block.
 #pragma once
 
 #include <optional>
@@ -13,12 +13,12 @@ namespace henge::cli {
 
 class LostMajorities {
  public:
-  // `context` outlives it, and names the bucket.
+  // `context` names the bucket, and must outlive this object.
   explicit LostMajorities(Context& context) : context_(context) {}
 
-  // Call this after a command has timed out. The first call asks which members answer.
+  // Finds out, once, which members answer. Call it after a command has timed out.
   void Poll();
-  // Returns whether at most half of the key's owners have answered. False before the first Poll().
+  // Returns whether at most half of the key's owners answered. Returns false before the first Poll().
   bool Has(const std::string& key) const;
 
  private:

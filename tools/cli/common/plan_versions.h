@@ -1,4 +1,4 @@
-// Tells which versions of the cluster state name a plan. Pure.
+// Tells which versions of the cluster state identify a given plan. Pure.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,8 @@
 
 namespace henge::cli {
 
-// Splits change the version, but leave a plan valid.
+// Returns whether `plan` is the plan of state `version`. Several versions can match, because a tablet split changes the
+// version but leaves the plan valid.
 inline bool IsPlanOf(const PlanView& plan, uint64_t version) {
   const uint64_t oldest = plan.valid_since != 0 ? plan.valid_since : plan.state_version;
   return version >= oldest && version <= plan.state_version;

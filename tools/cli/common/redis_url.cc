@@ -22,7 +22,7 @@ absl::Status BadRedisUrl(const char* why) {
                    ": write redis://HOST:PORT, perhaps with USER:PASSWORD and an at sign before the host, and /DB"));
 }
 
-// A percent sign without two hex digits stands for itself.
+// Decodes %XX escapes. A percent sign without two hex digits stands for itself.
 std::string PercentDecoded(std::string_view text) {
   std::string bytes;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -48,7 +48,7 @@ absl::StatusOr<RedisUrl> ParseRedisUrl(std::string_view text) {
   RedisUrl url;
   if (text.starts_with(kRedisTlsScheme)) url.tls.emplace();
   text.remove_prefix(url.tls.has_value() ? kRedisTlsScheme.size() : kRedisScheme.size());
-  // The last one, since people don't escape those in their passwords.
+  // The login ends at the last '@', since people don't escape that character in their passwords.
   if (const size_t at = text.rfind('@'); at != kNowhere) {
     const std::string_view login = text.substr(0, at);
     const size_t colon = login.find(':');

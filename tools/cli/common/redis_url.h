@@ -16,14 +16,14 @@ struct RedisUrl {
   std::string user;
   std::string password;
   std::optional<int> database;
-  std::optional<TlsOptions> tls;  // present for rediss://, though the URL names no files
+  std::optional<TlsOptions> tls;  // Set for rediss://. The URL itself names no TLS files.
 };
 
-// By its scheme alone.
+// Returns whether `text` begins with redis:// or rediss://.
 bool IsRedisUrl(std::string_view text);
-// INVALID_ARGUMENT, which repeats no part of `text`.
+// Parses `text`. An error is INVALID_ARGUMENT and quotes no part of `text`, which may hold a password.
 absl::StatusOr<RedisUrl> ParseRedisUrl(std::string_view text);
-// For messages that repeat arguments of the command line.
+// Masks the user and password of a Redis URL in `message`. Use it for messages that quote the command line.
 std::string WithoutRedisPassword(std::string message);
 
 }  // namespace henge::cli

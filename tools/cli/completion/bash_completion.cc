@@ -1,4 +1,4 @@
-// The script for bash: a table that describes the commands, and functions that are the same for all of them.
+// Generates the completion script for bash: a table that describes the commands, and fixed functions that read it.
 #include <CLI/App.hpp>
 #include <string>
 #include <vector>

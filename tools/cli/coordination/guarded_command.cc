@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "platform/os/child_process.h"
 #include "tools/cli/output/encoding.h"
 
@@ -25,7 +26,8 @@ namespace {
 constexpr int kSignalStatusBase = 128;
 constexpr int kNotStarted = 127;
 
-// Runs after fork() in a process with threads: only system calls are safe here. Writes its errno to `failure`.
+// Executes the command in the child process. If that fails, writes errno to the descriptor `failure`. Only system calls
+// are safe here, because this runs after fork() in a process with threads.
 [[noreturn]] void BecomeCommand(pid_t parent, bool has_group, char* const* arguments, char* const* environment,
                                 int failure) {
   sigset_t none;
@@ -42,7 +44,8 @@ constexpr int kNotStarted = 127;
 
 absl::StatusOr<pid_t> StartCommand(const std::vector<std::string>& arguments, const std::vector<std::string>& variables,
                                    bool has_group) {
-  // Those of an outer lock make way.
+  // `variables` override inherited variables of the same name, such as those of an outer lock.
+  HENGE_CHECK(!arguments.empty());
   std::vector<std::string> environment = variables;
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view name(*entry, std::strcspn(*entry, "=") + 1);
@@ -73,7 +76,7 @@ GuardedCommand::GuardedCommand() : stop_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK))
     sigaction(number, nullptr, &now);
     if (now.sa_handler != SIG_IGN) sigaddset(&taken, number);
   }
-  // A parent that ignores it would keep the command's status from this process.
+  // If our parent ignores SIGCHLD we inherit that, and could not collect the command's exit status.
   signal(SIGCHLD, SIG_DFL);
   sigaddset(&taken, SIGCHLD);
   pthread_sigmask(SIG_BLOCK, &taken, &earlier_);
@@ -107,7 +110,7 @@ absl::StatusOr<GuardedCommand::End> GuardedCommand::Run(const std::vector<std::s
   if (!signals_.valid() || !stop_.valid()) return absl::ResourceExhaustedError("this process has no descriptors left");
   for (Poll(0); arguments.empty() && !stopped_ && signal_ == 0;) Poll(-1);
   if (stopped_ || signal_ != 0) return End{arguments.empty() ? 0 : kSignalStatusBase + signal_, stopped_};
-  // In a group of its own, a command that reads the terminal would be stopped.
+  // A command that reads the terminal from its own process group would be stopped.
   const bool has_group = isatty(STDIN_FILENO) == 0;
   const absl::StatusOr<pid_t> child = StartCommand(arguments, variables, has_group);
   if (!child.ok()) return child.status();
@@ -119,7 +122,7 @@ GuardedCommand::End GuardedCommand::Await(pid_t child, bool has_group, std::chro
   const pid_t target = has_group ? -child : child;
   std::optional<Clock::time_point> kill_at;
   siginfo_t ended{};
-  // The child stays a zombie until the end, so that no other process gets its number.
+  // WNOWAIT keeps the child a zombie until the last kill(), so that no other process can get its id.
   while (waitid(P_PID, static_cast<id_t>(child), &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_pid == 0) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(kill_at.value_or(Clock::now()) - Clock::now());
     if (kill_at.has_value() && left.count() <= 0) kill(target, SIGKILL);

@@ -1,7 +1,7 @@
 // Runs a user's command for as long as a lock lasts.
 //
-// This object blocks the signals that end a process, so that the lock is released first. Later threads inherit that,
-// so make it before any other thread. Only Stop() may be called from another one.
+// The object blocks the signals that end a process, so that the lock can be released first. Threads inherit the signal
+// mask, so create the object before any other thread. Only Stop() may be called from another thread.
 #pragma once
 
 #include <csignal>
@@ -18,8 +18,8 @@ namespace henge::cli {
 class GuardedCommand {
  public:
   struct End {
-    int status = 0;        // as a shell shows it: 128 and the number of a signal
-    bool stopped = false;  // by Stop()
+    int status = 0;        // The exit status as a shell shows it. A signal gives 128 plus its number.
+    bool stopped = false;  // True if Stop() was called.
   };
 
   GuardedCommand();
@@ -27,19 +27,21 @@ class GuardedCommand {
   GuardedCommand(const GuardedCommand&) = delete;
   GuardedCommand& operator=(const GuardedCommand&) = delete;
 
-  // The signal that has come, or 0.
+  // Returns and forgets the last signal received. Returns 0 if there is none.
   int TakeSignal();
 
-  // Starts the command with `variables` added to the environment, passes signals on to it, and waits for its end. After
-  // Stop() it gets SIGTERM, and SIGKILL after `grace`. The system kills it if this process dies. Unless standard input
-  // is a terminal, it has a process group of its own, and all of that gets the signals.
-  // Without arguments, this waits for a signal or for Stop().
+  // Starts the command with `variables` added to its environment, forwards signals to it, and waits until it ends.
+  // After Stop() the command gets SIGTERM, and SIGKILL `grace` later. The kernel kills the command if this process
+  // dies. Unless standard input is a terminal, the command has its own process group, and the whole group gets the
+  // signals.
+  //
+  // If `arguments` is empty, only waits for a signal or for Stop().
   absl::StatusOr<End> Run(const std::vector<std::string>& arguments, const std::vector<std::string>& variables,
                           std::chrono::milliseconds grace);
   void Stop();
 
  private:
-  // Waits for a signal or for Stop(), at most for `timeout_ms`; -1 = without limit.
+  // Waits up to `timeout_ms` for a signal or for Stop(). A timeout of -1 means no limit.
   void Poll(int timeout_ms);
   End Await(pid_t child, bool has_group, std::chrono::milliseconds grace);
 
@@ -48,7 +50,7 @@ class GuardedCommand {
   FileDescriptor stop_;
   bool stopped_ = false;
   int signal_ = 0;
-  bool from_terminal_ = false;  // the kernel has sent signal_, to the whole process group
+  bool from_terminal_ = false;  // True if the kernel sent signal_, which then reached the whole process group.
 };
 
 }  // namespace henge::cli

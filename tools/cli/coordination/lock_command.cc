@@ -53,7 +53,7 @@ absl::StatusOr<LockOptions> LockOptionsOf(const Context& context, const LockFlag
   return options;
 }
 
-// Without a command the token is the output.
+// Prints the fencing token, which is the output when no command is given.
 void PrintGrant(Context& context, const LockFlags& flags, uint64_t token) {
   Json json;
   SetBytes(json, "name", flags.name);
@@ -73,7 +73,7 @@ ExitCode RunUnderLock(Context& context, const LockFlags& flags) {
   options->cancelled = [&] { return signal != 0 || (signal = command.TakeSignal()) != 0; };
   options->on_lost = [&command](const absl::Status&) { command.Stop(); };
   options->on_wait = [&](const absl::Status& why) {
-    // A job that only waits for its turn leaves nothing in a log.
+    // Ordinary waiting for the lock is reported only at a terminal, so that a job's log stays empty.
     const bool matters = context.terminal().err_is_terminal || !absl::IsAborted(why);
     if (std::exchange(told, why.code()) != why.code() && matters) context.Say(absl::StrCat("waiting: ", why.message()));
   };

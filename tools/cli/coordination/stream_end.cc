@@ -8,7 +8,8 @@
 namespace henge::cli {
 namespace {
 
-// A watch may print nothing for days, so no failed write would show that `head` has ended.
+// How often Await() checks that the output still has a reader, such as `head`. A watch may print nothing for days, so
+// it can't rely on a failed write.
 constexpr std::chrono::milliseconds kReaderPollInterval{200};
 constexpr std::chrono::seconds kBreakTellInterval{10};
 

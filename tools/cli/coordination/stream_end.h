@@ -1,6 +1,6 @@
-// Lets a command that prints what a watch brings wait for the end of that watch, and tells people of its breaks.
+// Lets a command that prints a watch's changes wait until the watch ends, and tells the user when the watch breaks.
 //
-// Lives on the command's stack. The watch's thread prints while it runs, and the command's thread only waits.
+// The object lives on the command's stack. The watch's thread prints, and the command's thread only waits.
 #pragma once
 
 #include <chrono>
@@ -17,14 +17,14 @@ class StreamEnd {
  public:
   explicit StreamEnd(Context& context) : context_(context) {}
 
-  // For the watch. This object must outlive it.
+  // Returns the watch's callback for breaks. This object must outlive the watch.
   Watch::BreakFunction OnBreak();
-  // Call it after each line of output.
+  // Flushes the output, and ends the wait if the write fails. Call it after each line of output.
   void Flush();
   // Ends the wait with success.
   void Finish() { End(absl::OkStatus()); }
 
-  // OK also if nobody reads the output any more.
+  // Waits until the watch ends, and returns why it did. Returns OK after Finish(), or once nobody reads the output.
   absl::Status Await();
 
  private:

@@ -47,7 +47,7 @@ ExitCode WatchKeys(Context& context, WatchFlags flags) {
   };
   absl::Status status;
   {
-    // A large snapshot, or a slow reader of it, takes longer than a request.
+    // A large snapshot, or a slow reader of the output, takes longer than a request, so the default is no timeout.
     const Millis timeout = context.flags().timeout_given ? context.flags().timeout : Millis::max();
     const absl::StatusOr<LiveMap> keys = LiveMap::Open(*client, flags.scope, print, end.OnBreak(), timeout);
     status = keys.ok() ? end.Await() : keys.status();

@@ -25,7 +25,8 @@ constexpr size_t kOrderBytesMax = size_t{64} << 10;
 constexpr timeval kOrderTime{.tv_sec = 2};
 constexpr timeval kOrderReplyTime{.tv_sec = 90};  // a heal waits for nodes to start
 
-// Binds or connects. The address goes by a descriptor of the directory, whose path may be too long for it.
+// Returns a socket on which `call`, which is bind or connect, has succeeded. The socket's address goes through a
+// descriptor of the directory, because the directory's path may be too long for an address.
 FileDescriptor ControlSocketIn(const std::string& directory, int (*call)(int, const sockaddr*, socklen_t)) {
   const FileDescriptor parent(open(directory.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   struct stat about {};
@@ -37,7 +38,7 @@ FileDescriptor ControlSocketIn(const std::string& directory, int (*call)(int, co
                                                                                        : FileDescriptor();
 }
 
-// If it fails, so does the other side's receive.
+// Sends `document`. A failure is ignored here, because the other side's receive fails too.
 void SendDocument(const FileDescriptor& connection, const Json& document) {
   const std::string text = OneLineJson(document);
   send(connection.get(), text.data(), text.size(), MSG_NOSIGNAL);

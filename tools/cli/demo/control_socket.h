@@ -1,5 +1,5 @@
-// How `henge chaos` reaches a `henge demo`: a socket in the demo's directory, which only its user may enter. Each
-// connection carries one JSON document in each direction.
+// The socket through which `henge chaos` reaches a `henge demo`. It lies in the demo's directory, which only the demo's
+// user may enter. Each connection carries one JSON document in each direction.
 #pragma once
 
 #include <functional>
@@ -14,12 +14,13 @@ namespace henge::cli {
 
 inline constexpr char kDemoPrefix[] = "henge-demo-";
 
-// `endpoints` tell this demo from others.
+// Opens the demo's control socket. `endpoints` distinguish this demo from others.
 absl::StatusOr<FileDescriptor> ListenForOrders(const chaos::Sandbox& demo, const std::string& endpoints);
-// For a listener that is readable.
+// Accepts one connection, passes its order to `obey`, and sends the reply. `listener` must be readable.
 void ServeOrder(const FileDescriptor& listener, const std::function<absl::StatusOr<Json>(const Json&)>& obey);
 
-// To this user's demo that has all of `endpoints`; if they are empty, to the only one.
+// Sends `order` to the user's demo that has all of `endpoints`, and returns the reply. If `endpoints` is empty, the
+// user must have exactly one demo.
 absl::StatusOr<Json> SendOrder(const std::string& endpoints, const Json& order);
 
 }  // namespace henge::cli

@@ -51,7 +51,7 @@ absl::StatusOr<ManualFaults::Sides> ManualFaults::ReadSides(const FaultOrder& or
   return sides;
 }
 
-// All that have links to those that are named, with these.
+// Returns all sites if `sides` names sites. Otherwise returns all nodes of the site that has the named nodes.
 absl::StatusOr<chaos::Nodes> ManualFaults::AllBeside(const Sides& sides) const {
   if (sides.are_sites) return chaos::FirstNodes(cluster_.site_count());
   for (chaos::Nodes& site : cluster_.sites()) {

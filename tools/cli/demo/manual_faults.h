@@ -1,4 +1,5 @@
-// The faults that people order for a demo. They add up until the heal. Owned by the demo, on its thread.
+// The faults that a user orders for a demo. They accumulate until the next heal. The demo owns the object, and uses it
+// on its own thread.
 #pragma once
 
 #include <map>
@@ -15,7 +16,7 @@ namespace henge::cli {
 
 struct FaultOrder {
   std::string verb;                 // partition, slow, pause, kill, heal or status
-  std::vector<std::string> groups;  // each such as "n1,n2", or "east"
+  std::vector<std::string> groups;  // Each group names nodes, as in "n1,n2", or sites, as in "east".
   bool one_way = false;
   int64_t delay_ms = 0;
 
@@ -27,17 +28,17 @@ class ManualFaults {
  public:
   explicit ManualFaults(chaos::LocalCluster& cluster) : cluster_(cluster) { ForgetLinkFaults(); }
 
-  // After INVALID_ARGUMENT nothing has changed.
+  // Carries out `order`. If the result is INVALID_ARGUMENT, nothing has changed.
   absl::Status Obey(const FaultOrder& order);
-  // The document of `henge chaos status`.
+  // Returns the JSON document of `henge chaos status`.
   Json Describe() const;
-  // Whether somebody is expected to order a heal.
+  // Returns whether the user has killed nodes, and so is expected to order a heal.
   bool has_killed() const { return has_killed_; }
 
  private:
-  using Links = std::map<std::pair<int, int>, chaos::LinkRule>;  // from, to
+  using Links = std::map<std::pair<int, int>, chaos::LinkRule>;  // Keyed by sender and receiver.
 
-  // Nodes, or sites, by their numbers.
+  // The nodes or the sites that an order names, as numbers.
   struct Sides {
     std::vector<chaos::Nodes> groups;
     chaos::Nodes named;
@@ -51,7 +52,7 @@ class ManualFaults {
 
   chaos::LocalCluster& cluster_;
   Links links_;
-  Links site_links_;  // all of them, since each has a delay
+  Links site_links_;  // Holds every link between sites, since each has a delay even without a fault.
   std::set<int> paused_;
   bool has_killed_ = false;
 };

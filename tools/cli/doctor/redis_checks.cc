@@ -9,14 +9,15 @@
 namespace henge::cli {
 namespace {
 
-// One failover ends each term once. Elections that fail beside it show that the matter isn't settled.
+// A member that has recently both lost and won this many terms gets a warning. A single failover ends each term only
+// once.
 constexpr uint64_t kTermsLostWarn = 3;
 constexpr double kLoopShareWarn = 0.85;
-// The start of a process is busy, too.
+// A loop's load is judged only after this much time, because a process is also busy while it starts.
 constexpr uint64_t kLoopMicrosecondsMin = 10'000'000;
 constexpr double kCollectionShareWarn = 0.8;
 constexpr uint64_t kCacheReadsMin = 1000;
-constexpr double kHitRateShareWarn = 0.7;  // of the rate before
+constexpr double kHitRateShareWarn = 0.7;  // Warn if the hit rate falls below this share of the earlier rate.
 
 double PartOfWhole(uint64_t part, uint64_t whole) {
   return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);

@@ -1,4 +1,4 @@
-// The checks of `henge doctor` on one member's Redis and Memcached ports. They judge its recent counts. Pure.
+// The checks of `henge doctor` on one member's Redis and Memcached ports. They judge the member's recent metrics. Pure.
 #pragma once
 
 #include <string>

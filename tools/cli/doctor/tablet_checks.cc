@@ -31,7 +31,7 @@ void CheckWaitingSplits(const ExaminedCluster& cluster, std::vector<Finding>* fi
     const std::optional<SplitView>& split = answer.status->split;
     if (!split.has_value() || split->waits_for.empty()) continue;
     if (split->first_slot == split->last_slot) {
-      // A node of release 0.5 names no hash tag.
+      // CheckLargeSlots() covers this case, except on nodes of release 0.5, which report no large slots or hash tags.
       if (!answer.status->large_slots.empty()) continue;
       findings->push_back({Urgency::kWarning, answer.member->name,
                            absl::StrCat("slot ", split->first_slot, " of bucket ", split->bucket,
@@ -62,7 +62,8 @@ void CheckLargeSlots(const ExaminedCluster& cluster, std::vector<Finding>* findi
   }
 }
 
-// The member's part of the slots, as their first owner or as any owner, divided by its part of the ring.
+// Returns the member's share of the slots divided by its share of the ring. Counts the slots that the member owns
+// first, or those that it owns at all, whichever gives the higher load.
 double TabletLoadOf(const ExaminedCluster& cluster, const TabletMap& tablets, const MemberAnswer& answer) {
   if (answer.ownership.owned == 0) return 0;
   double ring_copies = 0;

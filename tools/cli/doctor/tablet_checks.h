@@ -8,7 +8,7 @@
 
 namespace henge::cli {
 
-// Warns of splits that are paused or wait, and of tablets that are too coarse but won't split by themselves.
+// Warns of splits that are paused or waiting, and of tablets that are too coarse but won't split by themselves.
 void CheckTablets(const ExaminedCluster& cluster, std::vector<Finding>* findings);
 
 }  // namespace henge::cli

@@ -59,7 +59,7 @@ std::optional<std::string> ShortestSpelling(char column, const std::string& word
 absl::StatusOr<MemberRow> ParseMemberRow(Section section, const Json& json, bool encoded) {
   if (kSectionForms[section].columns.size() == 1 ? !json.is_string() : !json.is_array()) return BadSection(section);
   MemberRow row;
-  // A string is a range of itself.
+  // Iterating over a JSON string yields the string itself, which covers rows of one word.
   for (const Json& word : json) {
     const bool is_bytes = ColumnOf(section, row.size()) == 'b';
     if (!word.is_string() && (is_bytes || !word.is_number())) return BadSection(section);
@@ -93,7 +93,8 @@ absl::Status TakeSection(Section section, Json& line, CollectionPart* part) {
   return absl::OkStatus();
 }
 
-// A transaction goes on after a command that fails, so these mistakes would leave half of a stream.
+// Rejects a stream part whose commands would fail on import. A transaction continues after a failed command, so such a
+// part would leave half of a stream.
 absl::Status CheckStreamPart(const CollectionPart& part) {
   EntryId last;
   for (const MemberRow& entry : part.sections[kStreamEntries]) {

@@ -1,8 +1,8 @@
-// A collection of a typed bucket, or a part of a large one, as one line of an export has it (docs/reference/export.md).
-// Pure.
+// A collection of a typed bucket, or one part of a large collection, as one line of an export holds it
+// (docs/reference/export.md). Pure.
 //
-// Its members are rows of words, in sections. A stream has five sections, and each other type has one. A long string
-// takes this form, too.
+// The members are rows of words, grouped in sections. A stream has five sections, and every other type has one. A long
+// string also takes this form.
 #pragma once
 
 #include <array>
@@ -19,7 +19,7 @@
 
 namespace henge::cli {
 
-// In the order in which they are written. These index kSectionForms.
+// The sections, in the order in which they are written. The values index kSectionForms.
 enum Section : uint8_t {
   kHashFields,
   kSetMembers,
@@ -37,8 +37,9 @@ enum Section : uint8_t {
 struct SectionForm {
   const char* name;
   std::string_view type;
-  // A letter for each word of a row: b bytes, s score, i stream id, n count, r count or -1, t Unix milliseconds. An
-  // entry repeats its last two, and a field may have its expiry. JSON has a row of one word without a list.
+  // One letter for each word of a row: b bytes, s score, i stream id, n count, r count or -1, t Unix milliseconds. A
+  // stream entry repeats its last two columns, and a hash field may add its expiry. In JSON, a row of one word is a
+  // plain string instead of a list.
   std::string_view columns;
   const char* example;
 };
@@ -62,30 +63,31 @@ struct CollectionPart {
   std::string type;
   std::array<std::vector<MemberRow>, kSectionCount> sections = {};
   uint64_t number = 1;
-  bool more = false;  // the next line has the next part
+  bool more = false;  // True if the next line holds another part of this collection.
 
   bool is_whole() const { return number == 1 && !more; }
   uint64_t Bytes() const;
-  // For people.
+  // Returns the members as text for people.
   std::string Text() const;
 };
 
 bool IsCollectionType(std::string_view type);
-// Also with "_b64".
+// Returns whether `name` is the name of a section, with or without the suffix "_b64".
 bool IsSectionName(std::string_view name);
 
 using EntryId = std::pair<uint64_t, uint64_t>;
 std::optional<EntryId> ParseEntryId(std::string_view text);
 
-// Gives scores, ids and numbers their shortest spelling. INVALID_ARGUMENT if the row doesn't fit the section.
+// Rewrites the scores, ids and numbers of `row` in their shortest spelling. Returns INVALID_ARGUMENT if the row doesn't
+// fit the section.
 absl::Status NormalizeRow(Section section, MemberRow* row);
-// As CheckValue, for a typed bucket.
+// Returns INVALID_ARGUMENT if `value` is too large for a typed bucket. It is the typed counterpart of CheckValue.
 absl::Status CheckTypedValue(std::string_view value);
-// INVALID_ARGUMENT if a member is larger than a bucket takes it, or the part larger than a command.
+// Returns INVALID_ARGUMENT if a member is too large for a bucket, or the part is too large for one command.
 absl::Status CheckPartSizes(const CollectionPart& part);
 
 void SetCollectionPart(const CollectionPart& part, Json& line);
-// Removes the fields that it has read from `line`. INVALID_ARGUMENT, saying what is wrong.
+// Parses a part, and removes the fields that it read from `line`. Returns INVALID_ARGUMENT if they are malformed.
 absl::StatusOr<CollectionPart> TakeCollectionPart(Json& line);
 
 }  // namespace henge::cli

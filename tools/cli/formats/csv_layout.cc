@@ -17,10 +17,11 @@ namespace {
 constexpr size_t kSampleRows = 100;
 constexpr size_t kTitleRowsMax = 20;
 constexpr size_t kColumnsShownMax = 8;
-// Of two that fit equally well, the tab wins and the bar loses: text seldom has the first, and few files use the
-// second.
+// The candidate delimiters. Among those that fit equally well, the earliest wins: text seldom contains a tab, and few
+// files use the bar.
 constexpr std::string_view kDelimiters = "\t,;|";
-// The first word of each list is taken for a header anywhere. The others only above two columns.
+// The column names that mark a header. The first word of each list counts in any row. The other words count only in the
+// first row after the titles, and only if that row has two filled cells.
 constexpr std::string_view kKeyWords[] = {"key",    "keys",     "name",     "id",        "k",         "setting",
                                           "option", "property", "variable", "parameter", "schlüssel", "clé"};
 constexpr std::string_view kValueWords[] = {"value", "values", "val", "v", "wert", "valeur"};
@@ -29,7 +30,7 @@ constexpr std::string_view kValueWords[] = {"value", "values", "val", "v", "wert
 struct CsvSample {
   CsvDialect dialect;
   std::vector<CsvRow> rows;
-  absl::Status status;  // why there are no more
+  absl::Status status;  // The error that ended the sample, if any.
 };
 
 std::string ColumnName(const std::string& cell) { return absl::AsciiStrToLower(absl::StripAsciiWhitespace(cell)); }
@@ -40,7 +41,7 @@ CsvSample SampleCsv(std::string_view head, bool whole, CsvDialect dialect) {
   CsvRows rows(input, dialect);
   for (CsvRow row; sample.rows.size() < kSampleRows;) {
     const absl::StatusOr<bool> more = rows.Next(&row);
-    if (!whole && input.Peek().empty()) break;  // this row may be cut
+    if (!whole && input.Peek().empty()) break;  // The end of `head` may have truncated this row.
     sample.status = more.status();
     if (!more.ok() || !*more) break;
     sample.rows.push_back(row);
@@ -48,13 +49,13 @@ CsvSample SampleCsv(std::string_view head, bool whole, CsvDialect dialect) {
   return sample;
 }
 
-// 0 if `column` is a name.
+// Returns the number, from 1, that `column` spells, or 0 if `column` is a name.
 size_t ColumnNumber(const std::string& column) {
   size_t number = 0;
   return absl::SimpleAtoi(column, &number) ? number : 0;
 }
 
-// The place of the column that the user has named, or else of the one that is called as `words` say.
+// Returns the index of the cell of `row` that equals `named`. If `named` is empty, looks for any of `words`.
 std::optional<size_t> FindColumn(const CsvRow& row, const std::string& named, std::span<const std::string_view> words) {
   if (ColumnNumber(named) > 0) return std::nullopt;
   const auto found = std::ranges::find_if(row.cells, [&](const std::string& cell) {
@@ -69,7 +70,7 @@ struct NamedColumns {
   std::optional<size_t> key, value;
 };
 
-// The row that shows by its names that it is the header.
+// Finds the row whose column names show that it is the header.
 std::optional<NamedColumns> FindNamedHeader(const CsvSample& sample, const ReadOptions& options) {
   if (options.header == false) return std::nullopt;
   bool only_titles = true;
@@ -84,7 +85,7 @@ std::optional<NamedColumns> FindNamedHeader(const CsvSample& sample, const ReadO
     const bool as_asked = (found.key.has_value() && !options.key_column.empty()) ||
                           (found.value.has_value() && !options.value_column.empty());
     if (as_asked || (found.key.has_value() && found.value.has_value())) return found;
-    // With columns by number, the usual names still show the header.
+    // Even if the user chose the columns by number, the usual names reveal the header.
     if (FindColumn(row, "", words(kKeyWords)).has_value() && FindColumn(row, "", words(kValueWords)).has_value()) {
       return NamedColumns{.row = i};
     }
@@ -92,7 +93,7 @@ std::optional<NamedColumns> FindNamedHeader(const CsvSample& sample, const ReadO
   return std::nullopt;
 }
 
-// How many rows have the most common number of cells, of those with several.
+// Returns how many rows share the most common number of cells. Rows with a single cell don't count.
 size_t RowsAlike(const CsvSample& sample) {
   std::map<size_t, size_t> rows;
   size_t most = 0;
@@ -102,14 +103,14 @@ size_t RowsAlike(const CsvSample& sample) {
   return most;
 }
 
-// Spreadsheets take a first line "sep=;" for the delimiter.
+// Returns the delimiter that a first line such as "sep=;" announces, as spreadsheets do.
 std::optional<char> AnnouncedDelimiter(std::string_view head) {
   constexpr std::string_view kStart = "sep=";
   const std::string_view line = head.substr(0, head.find_first_of("\r\n"));
   return line.starts_with(kStart) && line.size() == kStart.size() + 1 ? std::optional(line.back()) : std::nullopt;
 }
 
-// People who type a file put a space after each delimiter.
+// Returns whether a space follows each delimiter, as is common in files typed by hand.
 bool IsPadded(const CsvSample& sample, const ReadOptions& options) {
   const auto spaced = [](const CsvRow& row) { return row.cells.size() < 2 || row.cells[1].starts_with(' '); };
   const std::optional<NamedColumns> header = FindNamedHeader(sample, options);
@@ -140,7 +141,8 @@ bool CouldBeHeader(const CsvRow& row) {
   return filled.size() >= 2 && std::ranges::all_of(filled, [&row](size_t i) { return CouldNameColumns(row.cells[i]); });
 }
 
-// A row with one cell is a title, or a record with an empty value.
+// Returns the number of title rows above the table. A row with one filled cell is a title if a header follows, and may
+// otherwise be a record with an empty value.
 size_t CountTitleRows(const CsvSample& sample, const ReadOptions& options) {
   const std::vector<CsvRow>& rows = sample.rows;
   const auto table = std::ranges::find_if(rows, [](const CsvRow& row) { return row.Filled().size() >= 2; });
@@ -159,7 +161,7 @@ std::string CitedCells(const CsvRow& row, const std::vector<size_t>& places) {
   return places.size() > kColumnsShownMax ? text + ", ..." : text;
 }
 
-// `first` is the header, or the first record.
+// Sets the key and value columns of `layout`. `first` is the header or, without a header, the first record.
 absl::Status ChooseColumns(const CsvRow& first, NamedColumns found, const ReadOptions& options, CsvLayout* layout) {
   std::vector<size_t> filled = first.Filled();
   for (auto [named, place] : {std::pair(&options.key_column, &found.key), {&options.value_column, &found.value}}) {

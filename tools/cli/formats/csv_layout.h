@@ -1,4 +1,4 @@
-// Finds the delimiter, the header and the two columns of a CSV file in its first rows. Pure.
+// Infers the delimiter, the header, and the key and value columns of a CSV file from its first rows. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,19 +14,19 @@ namespace henge::cli {
 
 struct CsvLayout {
   CsvDialect dialect;
-  uint64_t first_line = 1;          // rows before it are a title or the header
+  uint64_t first_line = 1;          // The line of the first record. Earlier rows are a title or the header.
   std::vector<std::string> header;  // empty if there is none
   size_t key = 0;
   size_t value = 1;
-  size_t width = 2;                // a row with more cells has lost its quotes
-  std::vector<std::string> notes;  // what was guessed or is left out
+  size_t width = 2;  // The most cells that a row may have. A longer row probably lacks quotes around a cell.
+  std::vector<std::string> notes;  // Messages for the user about what was guessed or left out.
 };
 
-// `whole`: `head` is all of the file. FAILED_PRECONDITION, with the flag that settles it, if there are two ways to read
-// it.
+// Infers the layout from `head`, the start of the file. `whole` says that `head` is the entire file. If the file can be
+// read in two ways, returns FAILED_PRECONDITION and names the flag that settles the choice.
 absl::StatusOr<CsvLayout> FindCsvLayout(std::string_view head, bool whole, const ReadOptions& options);
 
-// Whether it has only words, as the names of columns are. Keys and values mostly have digits or signs.
+// Returns whether `text` consists only of words, as column names do. Keys and values mostly have digits or punctuation.
 bool CouldNameColumns(std::string_view text);
 
 // How much a text looks like CSV.

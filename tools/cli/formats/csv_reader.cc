@@ -1,4 +1,4 @@
-// The records of a CSV file: of two columns, or of all columns of an export.
+// Reads the records of a CSV file, either from two chosen columns or from all columns of an export.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -77,7 +77,7 @@ absl::Status ReadCsvRecords(const Reading& reading) {
     HENGE_ASSIGN_OR_RETURN(const bool more, rows.Next(&row));
     if (!more) return siblings.Flush();
     if (row.line < layout.first_line) continue;
-    // Where files were joined, the byte order mark comes again, too.
+    // Concatenated files repeat the header, possibly with its byte order mark.
     if (row.cells == layout.header || (!layout.header.empty() && row.cells[0] == "\xef\xbb\xbf" + layout.header[0])) {
       reading.notes.Count("row repeats the header, and was", "rows repeat the header, and each was",
                           "not read as a record");

@@ -6,13 +6,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/formats/reading.h"
 
 namespace henge::cli {
 namespace {
 
-constexpr size_t kCsvCellsMax = 16'384;  // as in spreadsheets
+constexpr size_t kCsvCellsMax = 16'384;  // The same limit as in spreadsheets.
 constexpr size_t kCellGrowthBytes = size_t{64} << 10;
 
 }  // namespace
@@ -73,8 +74,10 @@ class CsvRows::Parser {
   }
   static void OnRow(int, void* self) { static_cast<Parser*>(self)->row_ended_ = true; }
 
-  // Up to the next byte that may end a cell, so that the first byte of each cell can choose the parser's options.
+  // Returns `ready` up to and including the next byte that may end a cell. Feeding the parser in such pieces lets the
+  // first byte of each cell choose the parser's options.
   std::string_view NextPiece(std::string_view ready) {
+    HENGE_CHECK(!ready.empty());
     const auto ends = [this](char c) { return c == dialect_.delimiter || c == '\n' || c == '\r'; };
     if (!in_cell_) {
       if (ends(ready[0]) || (dialect_.padded && ready[0] == ' ')) return ready.substr(0, 1);

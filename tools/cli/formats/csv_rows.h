@@ -1,7 +1,7 @@
-// The rows of CSV, by libcsv, within the limits of reading.h. One thread uses it.
+// Splits CSV into rows with libcsv, within the limits of reading.h. One thread uses a CsvRows.
 //
-// A quote within a cell that doesn't begin with one is text. In a cell that does, a lone quote is an error: else a
-// quote without an end would swallow the next rows.
+// In a cell that doesn't begin with a quote, a quote is plain text. In a quoted cell, a lone quote is an error.
+// Otherwise an unclosed quote would swallow the following rows.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +16,14 @@ namespace henge::cli {
 
 struct CsvDialect {
   char delimiter = ',';
-  bool padded = false;  // spaces around a cell are no part of it
+  bool padded = false;  // If true, spaces around a cell are stripped.
 };
 
 struct CsvRow {
-  uint64_t line = 0;  // on which it begins
+  uint64_t line = 0;  // The line on which the row begins.
   std::vector<std::string> cells;
 
-  // Of the cells with more than spaces, the places.
+  // Returns the indexes of the cells that hold more than spaces and tabs.
   std::vector<size_t> Filled() const;
 };
 
@@ -33,7 +33,7 @@ class CsvRows {
   CsvRows(TextInput& input, CsvDialect dialect);
   ~CsvRows();
 
-  // The next row that isn't empty. False at the end.
+  // Reads the next non-empty row into `row`. Returns false at the end of the input.
   absl::StatusOr<bool> Next(CsvRow* row);
 
  private:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/formats/entry_record.h"
 
@@ -61,6 +62,7 @@ absl::Status Document::Add(DocumentValue value) {
 }
 
 absl::Status Document::Close() {
+  HENGE_CHECK(!open_.empty());
   Level closed = std::move(open_.back());
   open_.pop_back();
   return closed.has_entries ? absl::OkStatus() : Place(std::move(closed.value));
@@ -74,7 +76,7 @@ absl::Status Document::Place(DocumentValue value) {
   held_ = {};
   if (open_.empty() && reading_.format == FileFormat::kEtcd && value.Find("header") != nullptr) return EndOfEtcd(value);
   if (open_.empty() || open_.back().value.kind == Kind::kList) return TakeEntry(std::move(value));
-  // A file of settings nests its names. JSON may as well hold a document for each key.
+  // A YAML or TOML file nests the names of settings. In JSON, a nested object may as well be the value of one key.
   if (reading_.format == FileFormat::kJson && !reading_.options.nesting.has_value() && HoldsObject(value)) {
     return Refuse(absl::StrCat(Cited(value.name), " holds an object, which could be one value or several keys: say ",
                                "--nested json for one value, or --nested dots for keys such as a.b"));
@@ -105,7 +107,8 @@ absl::Status Document::TakeSetting(const std::string& key, DocumentValue value) 
 absl::Status Document::TakeEntry(DocumentValue entry) {
   any_value_ |= entry.Find("value") != nullptr;
   absl::StatusOr<ImportRecord> record = RecordOfEntry(reading_, std::move(entry));
-  // Without its bucket, the records after it would go into another one.
+  // A bad first entry stops the import, and so does a bad bucket entry (DATA_LOSS): the records after it would go into
+  // the wrong bucket.
   if (!record.ok() && (entries_ == 0 || absl::IsDataLoss(record.status()))) {
     return Refuse(std::string(record.status().message()));
   }

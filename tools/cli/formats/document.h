@@ -1,7 +1,8 @@
-// Turns a document of JSON, YAML or TOML into records while its parser reports the parts.
+// Turns a JSON, YAML or TOML document into records while the parser reports its parts.
 //
-// The members of the outermost object are settings, and the entries of the outermost list are records. Only one of them
-// is in memory at a time, within the limits of reading.h. One reader owns it. After an error it takes no more calls.
+// Each member of the outermost object is a setting, and each entry of the outermost list is a record. Only one setting
+// or entry is in memory at a time, within the limits of reading.h. One reader owns a Document, and must not call it
+// again after an error.
 #pragma once
 
 #include <cstdint>
@@ -23,14 +24,15 @@ class Document {
 
   // Begins a list or an object.
   absl::Status Open(DocumentValue::Kind kind);
-  // Before each member of an object.
+  // Sets the name of the next value. Call it before each member of an object.
   void Name(std::string name) { name_ = std::move(name); }
   absl::Status Add(DocumentValue value);
   absl::Status Close();
 
-  // Whether the next part must be a name.
+  // Returns whether the next part must be a name.
   bool wants_name() const;
-  // The list or object that Close would end. Null if that keeps no items, because they are entries.
+  // Returns the list or object that Close() would end, or null if its items become records instead of being stored. A
+  // list or object must be open.
   DocumentValue* innermost();
 
  private:
@@ -49,9 +51,9 @@ class Document {
   const Reading& reading_;
   std::vector<Level> open_;
   std::optional<std::string> name_;
-  DocumentSize held_;  // of the present entry
+  DocumentSize held_;  // The size of the current entry so far.
   uint64_t entries_ = 0;
-  bool any_value_ = false;  // of etcd
+  bool any_value_ = false;  // Whether any entry had a field "value". An etcd dump without one may hold only keys.
 };
 
 }  // namespace henge::cli

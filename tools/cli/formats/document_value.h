@@ -8,17 +8,17 @@
 
 namespace henge::cli {
 
-// Numbers keep their spelling, and objects their order.
+// A node of a document's tree. Numbers keep their spelling, and objects keep the order of their members.
 struct DocumentValue {
   enum class Kind : uint8_t { kNull, kText, kLiteral, kList, kObject };
 
   Kind kind = Kind::kNull;
-  std::string text = {};  // of a text, or of a literal: a number, true or false
-  std::string name = {};  // in its object
+  std::string text = {};  // The content of a kText, or the spelling of a kLiteral: a number, true or false.
+  std::string name = {};  // The value's name, if it is a member of an object.
   std::vector<DocumentValue> items = {};
 
   bool is_scalar() const { return kind == Kind::kText || kind == Kind::kLiteral; }
-  // Null if there is no such member.
+  // Returns the member with this name, or null if there is none or this value is not an object.
   const DocumentValue* Find(std::string_view member) const;
 };
 
@@ -29,7 +29,7 @@ struct DocumentSize {
 };
 DocumentSize SizeOfValue(const DocumentValue& value);
 
-// A scalar as it is, and anything else as JSON on one line.
+// Returns the text of a scalar unchanged, and any other value as one line of JSON.
 std::string TextOfValue(DocumentValue value);
 
 }  // namespace henge::cli

@@ -22,7 +22,7 @@ absl::Status LacksField(const DocumentValue& entry, const std::string& what, con
       absl::StrCat("it has no field ", what, ", but ", fields.empty() ? "none" : fields, ": choose one with ", flag));
 }
 
-// Both stores leave an empty value out, or write null.
+// Decodes the Base64 field `name`. A missing or null field is an empty value, since Consul and etcd write it so.
 absl::StatusOr<std::string> DecodedField(const DocumentValue& entry, const char* name) {
   const DocumentValue* field = entry.Find(name);
   if (field == nullptr || field->kind == DocumentValue::Kind::kNull) return "";
@@ -51,7 +51,7 @@ absl::StatusOr<ImportRecord> RecordOfOtherStore(const Reading& reading, const Do
 }
 
 absl::StatusOr<ImportRecord> RecordOfColumns(const ReadOptions& options, const DocumentValue& entry) {
-  // Of two fields, the one that isn't named is the other column.
+  // If an entry has only two fields and a flag names one of them, the other field is the other column.
   const auto find = [&entry](const std::string& named, const char* usual, const std::string& other) {
     const DocumentValue* field = entry.Find(named.empty() ? usual : named);
     if (field != nullptr || !named.empty() || entry.items.size() != 2 || entry.Find(other) == nullptr) return field;

@@ -1,5 +1,5 @@
-// The record that an object in a list stands for: by the fields of Consul, of etcd, of an export, or of the flags.
-// Pure.
+// Converts an object in a list to a record. It reads the fields that Consul, etcd or an export writes, or the fields
+// that the flags name. Pure.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -8,7 +8,8 @@
 
 namespace henge::cli {
 
-// Errors as of ParseJsonLine. Notes what the record can't keep.
+// Returns the record for `entry`, and adds notes on what the record can't keep. Fails with the same codes as
+// ParseJsonLine.
 absl::StatusOr<ImportRecord> RecordOfEntry(const Reading& reading, DocumentValue entry);
 
 }  // namespace henge::cli

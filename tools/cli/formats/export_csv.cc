@@ -20,18 +20,21 @@ namespace {
 enum ExportColumn : uint8_t { kKeyCell, kValueCell, kExpiryCell, kSiblingCell, kNotationCell, kExportColumns };
 constexpr const char* kExportColumnNames[kExportColumns] = {"key", "value", "expires_at", "sibling", "notation"};
 constexpr char kEscapedNotation[] = "escaped";
-// Spreadsheets leave this form alone. They would round a number of milliseconds.
+// Spreadsheets leave a time in this format unchanged, whereas they would round a number of milliseconds.
 constexpr char kExpiryFormat[] = "%Y-%m-%dT%H:%M:%E3SZ";
-// The last four are the full-width forms, which spreadsheets for East Asia run as well.
+// The characters with which a spreadsheet formula begins. The last four are full-width forms, which East Asian
+// spreadsheets also accept.
 constexpr std::string_view kFormulaStarts[] = {"=", "+", "-", "@", "\t", "＝", "＋", "－", "＠"};
 
-// Apostrophes in front count as well, so that the one that is added can be told from those of the text.
+// Returns whether `cell` needs a leading apostrophe so that it doesn't run as a formula. Existing apostrophes are
+// skipped, so that an import can tell the added one from those of the text.
 bool NeedsApostrophe(std::string_view cell) {
   cell.remove_prefix(std::min(cell.find_first_not_of("' \n\""), cell.size()));
   return std::ranges::any_of(kFormulaStarts, [cell](std::string_view start) { return cell.starts_with(start); });
 }
 
-// A spreadsheet that splits at semicolons or tabs ignores our quotes, and would find a formula within this cell.
+// Returns whether a formula follows a semicolon, tab or newline in `cell`. A spreadsheet that splits at semicolons or
+// tabs ignores our quotes, and would run that formula.
 bool HidesFormula(std::string_view cell) {
   for (size_t at = cell.find_first_of(";\t\n"); at != std::string_view::npos; at = cell.find_first_of(";\t\n", at)) {
     if (NeedsApostrophe(cell.substr(++at))) return true;

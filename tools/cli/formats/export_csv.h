@@ -11,21 +11,22 @@
 
 namespace henge::cli {
 
-// With a byte order mark, without which spreadsheets take UTF-8 for another encoding.
+// Returns the header row. It begins with a byte order mark, without which spreadsheets mistake UTF-8 for another
+// encoding.
 std::string ExportCsvHeader();
-// One row for each version.
+// Returns one row for each version of `item`.
 std::string ExportCsvRows(const ScanItem& item);
-// The end of an export that has failed: no reader takes it for a whole file.
+// Returns the text that ends a failed export. Its unclosed quote keeps any reader from taking the file as complete.
 std::string ExportCsvFailure();
 
-// Whether these are the columns of an export, whose cells only ParseExportCsvRow understands.
+// Returns whether `cells` are the header of an export. The rows of such a file need ParseExportCsvRow.
 bool IsExportCsvHeader(const std::vector<std::string>& cells);
 
 struct ExportCsvRow {
   ImportRecord version;
-  bool continues = false;  // it is a sibling of the row before
+  bool continues = false;  // True if this version is a sibling of the previous row.
 };
-// INVALID_ARGUMENT, saying what is wrong with the row.
+// Parses one row of an export. Returns INVALID_ARGUMENT if the row is malformed.
 absl::StatusOr<ExportCsvRow> ParseExportCsvRow(std::vector<std::string> cells);
 
 }  // namespace henge::cli

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/formats/csv_layout.h"
 #include "tools/cli/formats/export_csv.h"
@@ -24,7 +25,7 @@ namespace {
 using HeadLines = std::vector<std::string_view>;
 
 constexpr size_t kHeadLinesMax = 200;
-constexpr size_t kNameBytesMax = 1024;  // of a setting, or of all columns
+constexpr size_t kNameBytesMax = 1024;  // Bounds the text examined for the name of a setting, or for a header row.
 constexpr std::string_view kWhiteSpace = " \t\r\n";
 constexpr std::pair<std::string_view, FileFormat> kExtensions[] = {
     {".jsonl", FileFormat::kJsonLines}, {".ndjson", FileFormat::kJsonLines}, {".json", FileFormat::kJson},
@@ -50,7 +51,7 @@ bool StartsWithOneOf(std::string_view text, std::string_view bytes) {
   return !text.empty() && bytes.find(text[0]) != std::string_view::npos;
 }
 
-// Those that aren't blank.
+// Returns the first non-blank lines of `head`.
 HeadLines LinesOfHead(std::string_view head) {
   HeadLines lines;
   while (!head.empty() && lines.size() < kHeadLinesMax) {
@@ -68,7 +69,8 @@ bool IsExportLine(std::string_view line) {
   return (shape.is_export_line() || failure) && AfterSpace(line.substr(shape.end)).empty();
 }
 
-// A key may begin with a brace, and a section of settings begins with a bracket.
+// Returns whether `head` begins like JSON. The first character is not enough: a key may begin with a brace, and a
+// section of settings begins with a bracket.
 bool BeginsAsJson(std::string_view head) {
   head = AfterSpace(head);
   if (head.starts_with("//") || head.starts_with("/*")) return true;
@@ -86,6 +88,7 @@ bool LooksEncoded(const std::string& value) {
 
 absl::StatusOr<FileFormat> FormatOfJson(std::string_view head, const HeadLines& lines, std::optional<FileFormat> named,
                                         const ReadOptions& options) {
+  HENGE_CHECK(!lines.empty());
   const JsonShape shape = ShapeOfJson(head);
   if (options.names_columns()) return FileFormat::kJsonRecords;
   if ((shape.Has("key") && shape.Has("flags")) || (shape.Has("Key") && shape.Has("ModifyIndex")))
@@ -107,8 +110,10 @@ absl::StatusOr<FileFormat> FormatOfJson(std::string_view head, const HeadLines& 
   return indented ? FileFormat::kJsonRecords : FileFormat::kJsonLines;
 }
 
-// Plain TSV has two columns from its first line on. What else spreadsheets save with tabs is CSV.
+// Chooses between TSV and CSV for a file with tabs. Plain TSV has two columns from its first line on. Any other table
+// that spreadsheets save with tabs is read as CSV.
 FileFormat FormatOfTabs(const HeadLines& lines, CsvSigns signs, const ReadOptions& options) {
+  HENGE_CHECK(!lines.empty());
   const auto is_heading = [](std::string_view line) { return IsTsvHeading(std::string(line)); };
   const auto has_quotes = [](std::string_view line) {
     return line.starts_with('"') || line.find("\t\"") != std::string_view::npos;
@@ -130,13 +135,13 @@ bool ReadsAs(FileFormat format, std::string_view text) {
   return ReadRecords({format, input, ReadOptions(), sink, notes}).ok();
 }
 
-// Whether `line` begins with a name, and `separator` follows it.
+// Returns whether `line` begins with a name that `separator` follows.
 bool BeginsWithName(std::string_view line, std::string_view separator) {
   const size_t end = (std::string(line.substr(0, kNameBytesMax)) + " ").find(separator);
   return end != std::string::npos && end > 0 && line.substr(0, end).find_first_of(",;\t=") == std::string_view::npos;
 }
 
-// Absent if these are no settings.
+// Returns the format of a settings file, or an error if it is ambiguous. Returns nullopt if the lines are not settings.
 std::optional<absl::StatusOr<FileFormat>> FormatOfSettings(std::string_view head, HeadLines lines) {
   std::erase_if(lines, [](std::string_view line) { return StartsWithOneOf(AfterSpace(line), "#;!"); });
   if (lines.empty()) return FileFormat::kProperties;
@@ -156,7 +161,7 @@ std::optional<absl::StatusOr<FileFormat>> FormatOfSettings(std::string_view head
   const bool of_shell = name.starts_with("export ") || name.find_first_of(" .-:/") == std::string_view::npos;
   if (of_shell && ReadsAs(FileFormat::kEnv, head)) return FileFormat::kEnv;
   if (ReadsAs(FileFormat::kToml, head)) return FileFormat::kToml;
-  // Without these, the formats that are left agree.
+  // Without quotes, backslashes and comment marks, the remaining formats all read a line alike.
   const auto special = [](std::string_view line) { return line.find_first_of("\"'\\#;") != std::string_view::npos; };
   const bool java_comment = head.starts_with('!') || head.find("\n!") != std::string_view::npos;
   if (std::ranges::none_of(lines, special)) return java_comment ? FileFormat::kProperties : FileFormat::kIni;
@@ -174,7 +179,7 @@ absl::Status NoKnownFormat(std::string_view head) {
                                                     absl::StrJoin(FormatNames(), ", ")));
 }
 
-// Waits for no more than this line.
+// Returns the first non-blank line without consuming it, and waits for no input beyond that line.
 std::string_view FirstLine(TextInput& input) {
   size_t begin = 0;
   for (size_t at = 0;; ++at) {
@@ -198,7 +203,7 @@ absl::StatusOr<FileFormat> FindFormat(TextInput& input, const std::string& path,
   if (BeginsAsRdb(head)) return FileFormat::kRdb;
   const HeadLines lines = LinesOfHead(head);
   if (lines.empty()) HENGE_RETURN_IF_ERROR(input.status());
-  // An empty dump is a copy that has failed.
+  // An empty dump comes from a failed copy, so it goes to the Redis reader instead of passing as an empty export.
   if (named.has_value() && IsOfRedis(*named) && lines.empty()) return *named;
   if (lines.empty()) return FileFormat::kJsonLines;
   if (IsExportCsvHeader(absl::StrSplit(std::string(lines[0].substr(0, kNameBytesMax)), ','))) return FileFormat::kCsv;
@@ -206,7 +211,7 @@ absl::StatusOr<FileFormat> FindFormat(TextInput& input, const std::string& path,
     return StopAtLine(1, "the file begins with ```, as code in Markdown does: remove those lines");
   }
   const bool named_json = named == FileFormat::kJson || named == FileFormat::kJsonLines;
-  // A record of more than the head is not whole there.
+  // An export's first record may be longer than the head, and then can't be parsed here.
   const bool long_export = lines[0].size() == head.size() && !input.ended() && head.starts_with("{\"key");
   if (IsExportLine(lines[0]) || long_export || (BeginsAsJson(head) && (!named.has_value() || named_json))) {
     return FormatOfJson(head, lines, named, options);

@@ -1,6 +1,7 @@
-// Finds the format of a file by how it begins, and by its name where that leaves a choice.
+// Detects the format of a file from its first bytes, and from its name where those leave a choice.
 //
-// What export writes is found under any name. It consumes nothing, and waits only for the first line of an export.
+// The output of `henge export` is recognized under any name. Detection consumes no input, and for an export it waits
+// only for the first line.
 #pragma once
 
 #include <string>
@@ -10,7 +11,8 @@
 
 namespace henge::cli {
 
-// `path` may be empty. FAILED_PRECONDITION, naming --format, if no format fits or several do.
+// Returns the format of `input`. `path` may be empty. Returns FAILED_PRECONDITION, with a hint at --format, if no
+// format or several formats fit.
 absl::StatusOr<FileFormat> FindFormat(TextInput& input, const std::string& path, const ReadOptions& options);
 
 absl::Status ReadRecords(const Reading& reading);

@@ -1,4 +1,5 @@
-// Whole JSON documents, or several in a row. Comments are allowed, as in the settings of many programs.
+// Reads the records of one JSON document, or of several in a row. Comments are allowed, since the settings files of
+// many programs have them.
 #include <iterator>
 #include <string>
 #include <utility>
@@ -14,7 +15,8 @@
 namespace henge::cli {
 namespace {
 
-// The input of the parser, which keeps a whole token in memory. So the input ends within one that is too long.
+// The parser's input. The parser keeps a whole token in memory, so this input ends early within a token that is too
+// long.
 struct JsonBytes {
   TextInput& input;
   uint64_t line = 1;
@@ -29,7 +31,7 @@ struct JsonBytes {
   }
 };
 
-// Compares only with the end.
+// Iterates over a JsonBytes. Comparing with any other iterator only tests for the end of the input.
 struct JsonByteIterator {
   using iterator_category = std::input_iterator_tag;
   using value_type = char;
@@ -47,7 +49,7 @@ struct JsonByteIterator {
   JsonBytes* bytes;
 };
 
-// The library's words, without its numbers and without the token, which may be long.
+// Returns the library's error message without its numbers, and without the token, which may be long.
 std::string CauseOf(const Json::exception& error) {
   std::string text = error.what();
   if (absl::StrContains(text, "UTF-8")) return kNotUtf8;
@@ -58,8 +60,8 @@ std::string CauseOf(const Json::exception& error) {
     return absl::StrCat("it is not valid JSON (", text.substr(0, text.find(';')),
                         "): is there a comma too many before it?");
   }
-  const bool cut = absl::StrContains(text, "end of input") || absl::StrContains(text, "missing closing");
-  return absl::StrCat("it is not valid JSON (", text, "): ", cut ? "is the file truncated?" : "correct the file");
+  const bool truncated = absl::StrContains(text, "end of input") || absl::StrContains(text, "missing closing");
+  return absl::StrCat("it is not valid JSON (", text, "): ", truncated ? "is the file truncated?" : "correct the file");
 }
 
 class JsonEvents final : public nlohmann::json_sax<Json> {
@@ -82,7 +84,7 @@ class JsonEvents final : public nlohmann::json_sax<Json> {
   bool number_integer(int64_t number) override { return Add(Kind::kLiteral, absl::StrCat(number)); }
   bool number_unsigned(uint64_t number) override { return Add(Kind::kLiteral, absl::StrCat(number)); }
   bool number_float(double, const std::string& spelled) override { return Add(Kind::kLiteral, spelled); }
-  bool binary(Json::binary_t&) override { return false; }  // no text has these
+  bool binary(Json::binary_t&) override { return false; }  // JSON text has no binary values.
   bool parse_error(size_t, const std::string&, const Json::exception& error) override {
     if (bytes_->too_long()) {
       return Keep(StopAtLine(
@@ -107,7 +109,7 @@ class JsonEvents final : public nlohmann::json_sax<Json> {
   absl::Status status_;
 };
 
-// Passes over white space, and comments up to the end of their line. False at the end of the input.
+// Skips white space and line comments. Returns false at the end of the input.
 bool FindDocument(JsonBytes& bytes) {
   for (bool in_comment = false; !bytes.input.Peek().empty(); bytes.Advance()) {
     const std::string_view next = bytes.input.Peek(2);

@@ -1,4 +1,5 @@
-// How a JSON text begins, which tells whose it is. Pure. It reads one object at most, and a truncated one will do.
+// Describes how a JSON text begins, which reveals the program that wrote it. Reads at most one object, which may be
+// truncated. Pure.
 #pragma once
 
 #include <string>
@@ -9,16 +10,16 @@ namespace henge::cli {
 
 struct JsonShape {
   bool is_list = false;
-  // Of the text if that is an object, else of the first entry of the list; the first few only.
+  // The first few field names of the outermost object or, for a list, of its first entry.
   std::vector<std::string> fields;
-  std::string value;      // of the field "value", if that is a string
-  bool complete = false;  // the text begins with a whole object
-  size_t end = 0;         // of that object
+  std::string value;      // The content of the field "value", if that is a string.
+  bool complete = false;  // True if the text begins with a complete object.
+  size_t end = 0;         // The offset just past that object. Valid only if `complete`.
 
   bool Has(std::string_view field) const;
-  // Whether a field is one that records have, whatever its case.
+  // Returns whether any field, ignoring case, is a field of a record.
   bool has_record_field() const;
-  // Whether it is whole, and has just the fields of a record or a bucket in an export.
+  // Returns whether the object is complete, and has the fields of a record or a bucket in an export.
   bool is_export_line() const;
 };
 

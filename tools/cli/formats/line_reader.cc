@@ -1,4 +1,4 @@
-// The formats with one record on each line: JSON lines, and TSV with or without escapes.
+// Reads the formats with one record on each line: JSON lines, and TSV with or without escapes.
 #include <string>
 
 #include "absl/strings/match.h"
@@ -13,7 +13,7 @@
 namespace henge::cli {
 namespace {
 
-// Room for the largest record with many siblings, in base64.
+// Bounds a line. The largest record with many siblings fits, even in Base64.
 constexpr uint64_t kRecordLineBytesMax = uint64_t{64} << 20;
 constexpr uint64_t kTitleLinesMax = 5;
 
@@ -40,7 +40,7 @@ absl::StatusOr<ImportRecord> ParseLine(const Reading& reading, const std::string
   return record;
 }
 
-// Tells of a line of TSV that looks like a header, or like a title above one. Returns whether a header may still
+// Adds a note if a TSV line looks like a header, or like a title above a header. Returns whether a header may still
 // follow.
 bool NoteHeaderLine(const Reading& reading, const std::string& line, uint64_t number) {
   const size_t tab = line.find('\t');
@@ -83,7 +83,7 @@ absl::Status ReadLineRecords(const Reading& reading) {
     if (absl::IsDataLoss(record.status())) {
       return absl::DataLossError(absl::StrCat("line ", number, ": ", record.status().message()));
     }
-    // A bad value costs one record. A first line of another shape shows that the whole file is something else.
+    // A bad value loses only its record. A first line of the wrong shape shows that the whole file has another format.
     if (is_first && !record.ok() && !reading.skips_first_line && !(json && ShapeOfJson(line).is_export_line())) {
       return StopAtLine(number, std::string(record.status().message()));
     }

@@ -9,7 +9,7 @@ namespace henge::cli {
 absl::Status PartSplitter::Add(Section section, MemberRow row) {
   size_t bytes = 0;
   for (const std::string& word : row) bytes += word.size() + 1;
-  // An import names the key in a command for each row of a stream.
+  // An import sends one command for each row of a stream, and each command repeats the key.
   if (section >= kStreamEntries) bytes += key_bytes_;
   const bool fits = rows_ < kPartRowsMax && bytes_ + bytes <= kPartBytesMax;
   if (rows_ > 0 && !fits) {
@@ -41,11 +41,11 @@ absl::StatusOr<bool> PartSplitter::End() {
 }
 
 absl::Status SplitString(const std::string& key, std::string_view text, const PartSink& sink) {
-  PartSplitter cutter(key, "string", sink);
+  PartSplitter splitter(key, "string", sink);
   for (size_t at = 0; at < text.size(); at += kStringPieceBytes) {
-    HENGE_RETURN_IF_ERROR(cutter.AddPiece(text.substr(at, kStringPieceBytes)));
+    HENGE_RETURN_IF_ERROR(splitter.AddPiece(text.substr(at, kStringPieceBytes)));
   }
-  return cutter.End().status();
+  return splitter.End().status();
 }
 
 }  // namespace henge::cli

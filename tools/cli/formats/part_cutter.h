@@ -1,4 +1,4 @@
-// Gathers the rows of one collection into parts of a bounded size. One thread uses it.
+// Groups the rows of one collection into parts of bounded size. One thread uses a PartSplitter.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 namespace henge::cli {
 
-// Of a part; only a single member may be larger.
+// These bound the rows and bytes of one part. Only a part with a single member may be larger.
 inline constexpr size_t kPartRowsMax = 1000;
 inline constexpr size_t kPartBytesMax = size_t{512} << 10;
 inline constexpr size_t kStringPieceBytes = size_t{256} << 10;
@@ -20,29 +20,31 @@ using PartSink = std::function<absl::Status(CollectionPart)>;
 
 class PartSplitter {
  public:
-  // `sink` outlives it.
+  // `sink` must outlive this object.
   PartSplitter(const std::string& key, const std::string& type, const PartSink& sink)
       : key_bytes_(key.size()), sink_(sink), part_{.type = type} {}
 
   const std::string& type() const { return part_.type; }
-  // `row` has passed NormalizeRow.
+  // Adds a row, which must have passed NormalizeRow.
   absl::Status Add(Section section, MemberRow row);
-  // The next bytes of a string, which are kStringPieceBytes unless they end it. Zeros amid it give no row.
+  // Adds the next piece of a string. Every piece but the last must have kStringPieceBytes bytes. A full piece of zeros
+  // yields no row.
   absl::Status AddPiece(std::string_view bytes);
-  // False if there was no row.
+  // Sends the last part to the sink. Returns false if no row was added.
   absl::StatusOr<bool> End();
 
  private:
   const size_t key_bytes_;
   const PartSink& sink_;
-  CollectionPart part_;  // leaves only when a further row comes, so it is never empty at the end
+  // The open part. It goes to the sink only when another row needs a new part, so the last part is never empty.
+  CollectionPart part_;
   size_t rows_ = 0;
   size_t bytes_ = 0;
   size_t offset_ = 0;
   bool ends_with_zeros_ = false;
 };
 
-// For a string that is too long for a line of its own.
+// Splits a string that is too long for one line into parts, and sends them to `sink`.
 absl::Status SplitString(const std::string& key, std::string_view text, const PartSink& sink);
 
 }  // namespace henge::cli

@@ -17,7 +17,7 @@ namespace {
 
 constexpr size_t kSpoolHeldPartsMax = 16;
 
-// Null if there is no directory for it, as in a read-only container.
+// Creates an unnamed temporary file. Returns null if that fails, as in a read-only container.
 std::FILE* OpenSpoolFile() {
   std::error_code error;
   std::string path = std::filesystem::temp_directory_path(error) / "henge-key-XXXXXX";

@@ -1,4 +1,4 @@
-// Keeps the parts of one collection until it is known to be whole. One thread uses it.
+// Buffers the parts of one collection until the collection is known to be complete. One thread uses a spool.
 #pragma once
 
 #include <cstdio>
@@ -9,13 +9,15 @@
 
 namespace henge::cli {
 
-// The first parts stay in memory. The others go to a file without a name in TMPDIR, or stay too if none can be made.
+// Keeps the first parts in memory, and spills the rest to an unnamed file in TMPDIR. If no file can be created, all
+// parts stay in memory.
 class PartSpool {
  public:
-  // Valid until the spool moves. INVALID_ARGUMENT for a part that no bucket takes.
+  // Returns a sink that adds parts, and is valid until the spool moves. The sink returns INVALID_ARGUMENT for a part
+  // that is too large for any bucket.
   PartSink sink();
   bool empty() const { return held_.empty(); }
-  // Once.
+  // Passes all parts to `to`, in order. Call it only once.
   absl::Status Replay(const PartSink& to);
 
  private:
@@ -27,7 +29,7 @@ class PartSpool {
 
   std::vector<CollectionPart> held_;
   std::unique_ptr<std::FILE, Closer> file_;
-  std::vector<size_t> sizes_;  // of the parts in the file
+  std::vector<size_t> sizes_;  // The encoded size of each part in file_.
 };
 
 }  // namespace henge::cli

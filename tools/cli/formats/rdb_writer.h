@@ -1,8 +1,8 @@
-// Turns keys into the bytes of an RDB file that Redis 7.0 and later, and Valkey, load. A field that expires needs
-// Redis 7.4. One thread uses it.
+// Turns keys into an RDB file that Valkey and Redis 7.0 or later can load. A hash field with an expiry needs Redis 7.4.
+// One thread uses a writer.
 //
-// It holds one collection in memory. Each call returns the next bytes of the file. Without those of End(), no server
-// takes the file for whole.
+// The writer holds one collection in memory. Each call returns the next bytes of the file. Without the bytes from
+// End(), no server accepts the file as complete.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ class RdbFileWriter {
  public:
   std::string Begin();
   std::string Select(int database);
-  // A string, or a hash with all its fields.
+  // Adds a string, or a hash with all its fields.
   std::string Add(const ScanItem& item);
   std::string Add(const ScanItem& item, const CollectionPart& part);
   std::string AddLibrary(std::string_view text);
@@ -31,7 +31,7 @@ class RdbFileWriter {
   RdbValueWriter& value();
 
   std::optional<RdbValueWriter> value_;
-  std::string text_;  // of a string in pieces
+  std::string text_;  // The pieces of a long string that have arrived so far.
   uint64_t checksum_ = 0;
 };
 

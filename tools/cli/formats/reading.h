@@ -1,9 +1,9 @@
-// What the readers of all formats share: their options, their limits, and where their records go
+// What the readers of all formats share: their options, their limits, and the sink for their records
 // (docs/reference/export.md).
 //
-// A reader runs on the caller's thread, keeps one record at a time, and gives each to the sink. It returns
-// FAILED_PRECONDITION for a file that it can't read on, or could read in two ways; or the error of the input or the
-// sink.
+// A reader runs on the caller's thread, holds one record at a time, and passes each record to the sink. It returns
+// FAILED_PRECONDITION if the file is malformed or could be read in two ways. It passes on errors of the input and of
+// the sink.
 #pragma once
 
 #include <cstdint>
@@ -34,49 +34,51 @@ enum class FileFormat : uint8_t {
   kProperties,
   kRdb,
   kAof,
-  kJsonRecords,  // as kJsonLines, but a record may have several lines, or other fields. It has no name of its own
+  // Like kJsonLines, but a record may span lines or have other fields. --format has no separate name for it.
+  kJsonRecords,
 };
 
-// As --format takes them, in the order of the enum.
+// Returns the names that --format accepts, in the order of the enum.
 std::vector<std::string> FormatNames();
 std::string FormatName(FileFormat format);
 std::optional<FileFormat> FormatNamed(std::string_view name);
-// What the numbers of its records count: "line" or "entry".
+// Returns what the record numbers of `format` count: "line" or "entry".
 const char* UnitOf(FileFormat format);
-// Whether its records are the keys of Redis databases.
+// Returns whether the records of `format` are the keys of Redis databases.
 inline bool IsOfRedis(FileFormat format) { return format == FileFormat::kRdb || format == FileFormat::kAof; }
 
-// One row of CSV, or one entry of a document. Both have room for the largest value, written with escapes.
+// These bound one row of CSV or one entry of a document. The largest value fits, even when written with escapes.
 inline constexpr size_t kEntryBytesMax = size_t{8} << 20;
 inline constexpr size_t kEntryValuesMax = 200'000;
 inline constexpr size_t kDocumentDepthMax = 64;
-// So much of a file decides about its format and its columns. It has room for a row with the largest value.
+// The first this many bytes of a file decide its format and its columns. A row with the largest value fits.
 inline constexpr size_t kHeadBytes = size_t{3} << 20;
 
-// What becomes of an object within an object.
+// How a nested object is read: as keys joined with dots, as keys joined with slashes, or as one JSON value.
 enum class Nesting : uint8_t { kDots, kSlashes, kJson };
 
-// All are absent or empty unless the user has given them.
+// The user's flags for reading a file. A member is empty unless the user has given its flag.
 struct ReadOptions {
-  std::string key_column;  // a name, or a number from 1
+  std::string key_column;  // A column name, or a column number from 1.
   std::string value_column;
   std::optional<char> delimiter;
   std::optional<bool> header;
   std::optional<Nesting> nesting;
-  std::optional<int> redis_db;  // the only database of a Redis file that is read
+  std::optional<int> redis_db;  // If set, only this database of a Redis file is read.
 
   bool names_columns() const { return !key_column.empty() || !value_column.empty(); }
 };
 
-// What a reader has decided or left out, to be told once at the end.
+// Collects what a reader has guessed or left out, so that the user is told once, at the end.
 class ReadNotes {
  public:
   void Add(std::string text) { notes_.push_back({.text = std::move(text)}); }
-  // Adds one to the note "3 lines TEXT". The arguments must be literals.
+  // Counts an occurrence for a note such as "3 lines TEXT". `one` and `several` are the singular and plural of what is
+  // counted. The arguments must be literals.
   void Count(const char* one, const char* several, const char* text);
   std::vector<std::string> Texts() const;
 
-  std::vector<std::string> libraries;  // of functions, which are no records
+  std::vector<std::string> libraries;  // The libraries of Redis functions in the file, which are not records.
 
  private:
   struct Note {
@@ -88,7 +90,8 @@ class ReadNotes {
   std::vector<Note> notes_;
 };
 
-// Gets a record, or why there is none at this place. `number` rises from key to key. An error ends the reading.
+// Receives each record, or the reason why the input at that position is not a record. `number` rises from key to key.
+// Returning an error stops the reader.
 using RecordSink = std::function<absl::Status(uint64_t number, absl::StatusOr<ImportRecord> record)>;
 
 struct Reading {
@@ -97,7 +100,8 @@ struct Reading {
   const ReadOptions& options;
   const RecordSink& sink;
   ReadNotes& notes;
-  bool skips_first_line = false;  // so that line says nothing about the format
+  // If true, the import skips the first line, so that line says nothing about the format.
+  bool skips_first_line = false;
 };
 
 absl::Status ReadLineRecords(const Reading& reading);  // JSON lines and TSV
@@ -106,19 +110,20 @@ absl::Status ReadJsonRecords(const Reading& reading);  // also those of Consul a
 absl::Status ReadYamlRecords(const Reading& reading);
 absl::Status ReadTomlRecords(const Reading& reading);
 absl::Status ReadSettingRecords(const Reading& reading);  // INI, env and properties
-// Before the keys of each database comes a record that names it as a bucket, with its number.
+// Reads an RDB file. A record that names the database as a bucket, with its number, precedes each database's keys.
 absl::Status ReadRdbRecords(const Reading& reading);
-absl::Status ReadAofRecords(const Reading& reading);  // the same, but it keeps all keys in memory
+// Yields the same records as ReadRdbRecords, but keeps all keys in memory.
+absl::Status ReadAofRecords(const Reading& reading);
 
-// Whether these first bytes are those of an RDB file, or of an append-only file. They may be both.
+// Return whether `head` is the start of an RDB file, or of an append-only file. Both can be true.
 bool BeginsAsRdb(std::string_view head);
 bool BeginsAsAof(std::string_view head);
 
 ImportRecord StartOfDatabase(int number);
 ImportRecord PlainRecord(std::string key, std::string value);
-// FAILED_PRECONDITION: "line 3: WHY".
+// Returns FAILED_PRECONDITION with a message such as "line 3: WHY".
 absl::Status StopAtLine(uint64_t line, const std::string& why);
-// Users' text for a message: escaped, short and in quotes.
+// Returns the user's `text` escaped, shortened and quoted, for use in a message.
 std::string Cited(std::string_view text);
 
 inline constexpr char kNotUtf8[] =

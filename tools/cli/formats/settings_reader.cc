@@ -1,4 +1,4 @@
-// The files of settings with a name and a value on each line: INI, env files and Java's properties.
+// Reads settings files with a name and a value on each line: INI, env files and Java properties.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/formats/reading.h"
 #include "tools/cli/formats/text_lines.h"
@@ -26,14 +27,14 @@ std::string_view Trimmed(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
-// What a backslash and this letter stand for; the letter itself if it is no escape.
+// Returns the byte that a backslash and `letter` stand for, or `letter` itself if they form no escape.
 char EscapedLetter(char letter) {
   constexpr std::string_view kLetters = "tnrf", kBytes = "\t\n\r\f";
   const size_t at = kLetters.find(letter);
   return at == std::string_view::npos ? letter : kBytes[at];
 }
 
-// Those of properties. Absent for a wrong \u.
+// Decodes the escapes of a Java properties file. Returns nullopt for a malformed \u escape.
 std::optional<std::string> WithoutJavaEscapes(std::string_view text) {
   constexpr size_t kUnitBytes = 6;  // \u and four digits
   std::string bytes;
@@ -41,7 +42,7 @@ std::optional<std::string> WithoutJavaEscapes(std::string_view text) {
     size_t units = 0;
     while (text.substr(std::min(units, text.size())).starts_with("\\u")) units += kUnitBytes;
     if (units > 0) {
-      // JSON has the same notation, with its pairs of surrogates.
+      // JSON has the same \u notation, including surrogate pairs, so the JSON parser decodes it.
       const Json decoded = Json::parse("\"" + std::string(text.substr(0, units)) + "\"", nullptr, false);
       if (!decoded.is_string()) return std::nullopt;
       bytes += decoded.get_ref<const std::string&>();
@@ -102,7 +103,7 @@ class SettingsReader {
     return reading_.sink(first_, PlainRecord(std::move(key), std::move(value)));
   }
 
-  // A comment begins with one of `marks` after a blank.
+  // Returns `value` trimmed and without a trailing comment. A comment begins with one of `marks` after a blank.
   std::string WithoutComment(std::string_view value, std::string_view marks) {
     for (size_t i = 1; i < value.size(); ++i) {
       if (marks.find(value[i]) == std::string_view::npos || kBlanks.find(value[i - 1]) == std::string_view::npos)
@@ -122,7 +123,7 @@ class SettingsReader {
                               reading_.options.nesting == Nesting::kSlashes ? "/" : ".");
       return absl::OkStatus();
     }
-    // The name in "a:b=c" has a colon, and the value in "a: b=c" an equals sign.
+    // Both '=' and ':' can separate name and value. In "a:b=c" the name is "a:b", and in "a: b=c" the value is "b=c".
     const size_t middle = std::min(text.find('='), text.find(text.find('=') == std::string_view::npos ? ":" : ": "));
     if (middle == std::string_view::npos || middle == 0) return NoSetting();
     std::string key = section_ + std::string(Trimmed(text.substr(0, middle)));
@@ -155,8 +156,9 @@ class SettingsReader {
     return Emit(key, std::move(value));
   }
 
-  // The text up to the quote that closes the one at the start of `line`, which may be on a later line.
+  // Returns the quoted text that begins at the start of `line`. The closing quote may be on a later line.
   absl::StatusOr<std::string> TakeQuoted(std::string line) {
+    HENGE_CHECK(!line.empty());
     constexpr std::string_view kEscapable = "tnr\"\\$";
     const char quote = line[0];
     std::string value;
@@ -213,10 +215,10 @@ class SettingsReader {
 
   const Reading& reading_;
   TextLines lines_;
-  absl::Status status_;  // why there are no more lines
+  absl::Status status_;  // The error that ended the lines, if any.
   uint64_t number_ = 0;
-  uint64_t first_ = 0;   // the line on which the present setting begins
-  std::string section_;  // with its separator
+  uint64_t first_ = 0;   // The line on which the current setting begins.
+  std::string section_;  // The current INI section and its separator, which prefix each key.
 };
 
 }  // namespace

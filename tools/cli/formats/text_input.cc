@@ -21,7 +21,7 @@ constexpr size_t kMarkBytes = 4;
 constexpr size_t kInputChunkBytes = size_t{64} << 10;
 constexpr std::string_view kGzipMark = "\x1f\x8b";
 constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
-// How files of zstd and xz begin. No text begins so.
+// The first bytes of zstd, xz and gzip files. No text begins with them.
 constexpr std::string_view kOtherPackers[] = {"\x28\xb5\x2f\xfd", "\xfd\x37zX", kGzipMark};
 
 absl::Status CheckIsUnpacked(std::string_view head) {
@@ -37,7 +37,8 @@ absl::Status CheckIsUnpacked(std::string_view head) {
   return absl::OkStatus();
 }
 
-// By the byte order mark. Without one, two characters of ASCII show that it is UTF-16. Empty for anything else.
+// Returns "UTF-16LE" or "UTF-16BE" if `head` begins with that encoding's byte order mark, or with two ASCII characters
+// in that encoding. Returns "" otherwise.
 std::string Utf16Of(std::string_view head) {
   if (head.starts_with("\xff\xfe")) return "UTF-16LE";
   if (head.starts_with("\xfe\xff")) return "UTF-16BE";
@@ -49,13 +50,14 @@ std::string Utf16Of(std::string_view head) {
 
 }  // namespace
 
-// Takes several members in a row, as gzip does.
+// Decompresses gzip. Like the gzip program, it accepts several concatenated members.
 class TextInput::Unpacker {
  public:
-  Unpacker() { inflateInit2(&stream_, MAX_WBITS + 16); }  // 16: with the header of gzip
+  Unpacker() { inflateInit2(&stream_, MAX_WBITS + 16); }  // Adding 16 makes zlib expect a gzip header.
   ~Unpacker() { inflateEnd(&stream_); }
 
-  // Moves what gives one chunk from `in` to `out`. False if the bytes are damaged.
+  // Consumes bytes from `in`, and appends at most one decompressed chunk to `out`. Returns false if the data are
+  // damaged.
   bool Unpack(std::string* in, std::string* out) {
     if (whole_ && !in->empty()) whole_ = inflateReset(&stream_) != Z_OK;
     if (whole_) return in->empty();
@@ -71,7 +73,7 @@ class TextInput::Unpacker {
     whole_ = result == Z_STREAM_END;
     return whole_ || result == Z_OK || result == Z_BUF_ERROR;
   }
-  // Whether the bytes so far end with a member.
+  // Returns whether the input so far ends exactly at the end of a gzip member.
   bool whole() const { return whole_; }
 
  private:
@@ -89,15 +91,16 @@ class TextInput::Converter {
   }
   bool valid() const { return reinterpret_cast<intptr_t>(handle_) != -1; }
 
-  // Leaves the beginning of a character in `in`, unless that is the `last` input.
+  // Converts `in` to UTF-8 and appends it to `out`. An incomplete last character stays in `in`, unless this is the
+  // `last` input.
   void Convert(std::string* in, bool last, std::string* out) {
     char* from = in->data();
     size_t left = in->size();
     while (left > 0) {
       char chunk[4096];
       char* to = chunk;
-      size_t room = sizeof chunk;
-      const int error = iconv(handle_, &from, &left, &to, &room) == static_cast<size_t>(-1) ? errno : 0;
+      size_t capacity = sizeof chunk;
+      const int error = iconv(handle_, &from, &left, &to, &capacity) == static_cast<size_t>(-1) ? errno : 0;
       out->append(chunk, to);
       if (error == EINVAL && !last) break;
       if (error == 0 || error == E2BIG) continue;
@@ -115,7 +118,7 @@ class TextInput::Converter {
 };
 
 absl::Status CheckEncoding(const std::string& encoding) {
-  // After a slash iconv takes options, such as one to drop characters.
+  // A name with a slash is refused below, because iconv reads options after a slash, such as one that drops characters.
   const iconv_t handle = iconv_open("UTF-8", encoding.c_str());  // NOLINT(misc-misplaced-const)
   const bool known = reinterpret_cast<intptr_t>(handle) != -1;
   if (known) iconv_close(handle);
@@ -137,7 +140,7 @@ bool TextInput::ReadRaw(std::string* out) {
     const auto ready = std::clamp<std::streamsize>(source.in_avail(), 1, kInputChunkBytes);
     out->resize(before + static_cast<size_t>(ready));
     out->resize(before + static_cast<size_t>(source.sgetn(out->data() + before, ready)));
-  } catch (const std::ios_base::failure& error) {  // how the library tells that a file can't be read
+  } catch (const std::ios_base::failure& error) {  // The library throws this if a file can't be read.
     out->resize(before);
     status_ = absl::DataLossError(absl::StrCat("the input can't be read on: ", error.code().message()));
   }
@@ -164,7 +167,7 @@ bool TextInput::ReadUnpacked(std::string* out) {
 
 void TextInput::Begin() {
   begun_ = true;
-  // A line of one letter is served without waiting for the next one.
+  // Reading stops at a newline, so that a line of one letter is served without waiting for the next line.
   const auto read_mark = [this] {
     while (encoded_.size() < kMarkBytes && !encoded_.ends_with('\n') && ReadUnpacked(&encoded_)) {
     }
@@ -180,7 +183,7 @@ void TextInput::Begin() {
     ended_ = true;
     return;
   }
-  // A byte order mark knows better than the flag.
+  // A byte order mark overrides the encoding that the flag names.
   if (const std::string utf16 = Utf16Of(encoded_); !utf16.empty()) encoding_ = utf16;
   if (encoded_.starts_with(kUtf8Mark)) encoding_.clear();
   if (encoding_.empty()) {

@@ -1,8 +1,8 @@
-// The text of a file or a pipe as UTF-8, however people's tools have saved it.
+// Reads a file or a pipe as UTF-8 text, however the user's tools saved it.
 //
-// Unpacks gzip, drops a byte order mark, and converts UTF-16 or a named encoding. Other bytes come out as they are.
-// What is no character of the encoding comes out as the byte 0xff, which UTF-8 never has. Waits for no more input than
-// was asked for, so that a slow pipe is served line by line. One thread uses it.
+// The class unpacks gzip, drops a byte order mark, and converts UTF-16 or a named encoding. Other input passes through
+// unchanged. An invalid character of the encoding becomes the byte 0xff, which never occurs in UTF-8. The class waits
+// for no more input than the caller asks for, so a slow pipe is served line by line. One thread uses an object.
 #pragma once
 
 #include <cstdint>
@@ -15,32 +15,33 @@
 
 namespace henge::cli {
 
-// INVALID_ARGUMENT unless iconv knows this name.
+// Returns INVALID_ARGUMENT unless iconv knows `encoding`.
 absl::Status CheckEncoding(const std::string& encoding);
 
 class TextInput {
  public:
   // `in` must outlive this object. An empty `encoding` means UTF-8, or UTF-16 if the first bytes show it.
   explicit TextInput(std::istream& in, std::string encoding = "");
-  // Over text that is decoded already.
+  // Reads from text that is already decoded.
   explicit TextInput(std::string_view text);
   ~TextInput();
   TextInput(const TextInput&) = delete;
   TextInput& operator=(const TextInput&) = delete;
 
-  // The next bytes: at least `bytes`, unless the input ends before. Valid until the next call of Peek.
+  // Returns the unconsumed text, which has at least `bytes` bytes unless the input ends first. The view is valid until
+  // the next Peek().
   std::string_view Peek(size_t bytes = 1) {
     if (text_.size() - at_ < bytes) Fill(bytes);
     return std::string_view(text_).substr(at_);
   }
   void Consume(size_t bytes) { at_ += bytes; }
 
-  // Whether Peek has shown all that is left.
+  // Returns whether Peek() has shown all remaining text.
   bool ended() const { return ended_; }
-  // Not OK: the input has ended too early. FAILED_PRECONDITION: it is packed or encoded in a way that this class
-  // doesn't know. DATA_LOSS: it can't be read on.
+  // Returns an error if the input ended early: FAILED_PRECONDITION for an unknown compression or encoding, and
+  // DATA_LOSS if the rest can't be read.
   const absl::Status& status() const { return status_; }
-  // Before they were unpacked.
+  // Returns the number of bytes read from the stream, before decompression.
   uint64_t bytes_read() const { return bytes_read_; }
 
  private:
@@ -48,19 +49,19 @@ class TextInput {
   class Converter;
 
   void Fill(size_t bytes);
-  // These append some bytes. False at the end.
+  // ReadRaw() and ReadUnpacked() append some bytes to `out`. They return false at the end of the input.
   bool ReadRaw(std::string* out);
   bool ReadUnpacked(std::string* out);
   void Begin();
 
   std::istream* in_ = nullptr;
   std::string encoding_;
-  std::unique_ptr<Unpacker> unpacker_;    // null: no gzip
-  std::unique_ptr<Converter> converter_;  // null: UTF-8
+  std::unique_ptr<Unpacker> unpacker_;    // Null unless the input is gzip.
+  std::unique_ptr<Converter> converter_;  // Null if the input is UTF-8.
   std::string packed_;
   std::string encoded_;
   std::string text_;
-  size_t at_ = 0;  // in text_
+  size_t at_ = 0;  // The offset of the first unconsumed byte in text_.
   bool begun_ = false;
   bool ended_ = false;
   absl::Status status_;

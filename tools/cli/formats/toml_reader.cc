@@ -1,4 +1,5 @@
-// A document of TOML. Its tables may be continued anywhere, so it is read as a whole.
+// Reads the records of a TOML document. A table may be continued anywhere in the file, so the whole file is parsed at
+// once.
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -18,7 +19,7 @@
 namespace henge::cli {
 namespace {
 
-// The parser may need a hundred times as much memory.
+// Bounds a TOML file. The parser may need a hundred times the file's size in memory.
 constexpr size_t kTomlBytesMax = size_t{1} << 20;
 
 DocumentValue TomlScalar(const toml::node& node) {

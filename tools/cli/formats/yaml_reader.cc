@@ -1,5 +1,5 @@
-// One document of YAML, with anchors and merge keys. Scalars keep their spelling, so that "no" and "1.10" stay as they
-// are.
+// Reads the records of one YAML document, with anchors and merge keys. Scalars keep their spelling, so "no" and "1.10"
+// stay unchanged.
 #include <yaml.h>
 
 #include <algorithm>
@@ -13,6 +13,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/formats/document.h"
 #include "tools/cli/formats/reading.h"
@@ -21,7 +22,7 @@
 namespace henge::cli {
 namespace {
 
-// All aliases together. Without a limit, a few lines could stand for billions of keys.
+// Bounds the values that all aliases together expand to. Without a limit, a few lines could stand for billions of keys.
 constexpr size_t kAliasedValuesMax = 5 * kEntryValuesMax;
 constexpr std::string_view kPlainTags[] = {"",
                                            "!",
@@ -50,7 +51,8 @@ DocumentValue ScalarOf(const yaml_event_t& event) {
   return value;
 }
 
-// Replaces the members "<<" by those members of their objects that `object` lacks.
+// Resolves the merge keys of `object`. Each member "<<" is replaced by those members of the merged objects that
+// `object` lacks.
 void ResolveMerges(DocumentValue* object) {
   std::vector<DocumentValue> own, sources;
   std::set<std::string> names;
@@ -96,10 +98,10 @@ class YamlReader {
   }
 
  private:
-  // The parser keeps a whole token in memory, so it gets no more of one that is too long.
-  static int Supply(void* self, unsigned char* buffer, size_t room, size_t* got) {
+  // Feeds input to libyaml. The parser keeps a whole token in memory, so this fails once a token is too long.
+  static int Supply(void* self, unsigned char* buffer, size_t capacity, size_t* got) {
     auto& reader = *static_cast<YamlReader*>(self);
-    const std::string_view ready = reader.input_.Peek().substr(0, room);
+    const std::string_view ready = reader.input_.Peek().substr(0, capacity);
     std::ranges::copy(ready, buffer);
     reader.input_.Consume(ready.size());
     reader.token_bytes_ += * got = ready.size();
@@ -158,6 +160,7 @@ class YamlReader {
   }
 
   absl::Status Close() {
+    HENGE_CHECK(!open_anchors_.empty());
     if (DocumentValue* value = document_.innermost(); value != nullptr) {
       if (value->Find("<<") != nullptr) ResolveMerges(value);
       HENGE_RETURN_IF_ERROR(Remember(open_anchors_.back(), *value));
@@ -168,7 +171,8 @@ class YamlReader {
 
   absl::Status Add(DocumentValue value, const std::string& anchor) {
     HENGE_RETURN_IF_ERROR(Remember(anchor, value));
-    if (open_anchors_.empty() && value.kind == DocumentValue::Kind::kNull) return absl::OkStatus();  // only "---"
+    // An empty document, just "---", has no records.
+    if (open_anchors_.empty() && value.kind == DocumentValue::Kind::kNull) return absl::OkStatus();
     if (!document_.wants_name()) return document_.Add(std::move(value));
     if (!value.items.empty()) return StopAtLine(line_, "a key is a list or a mapping: put it in quotes");
     if (value.text == "<<" && document_.innermost() == nullptr) {
@@ -206,7 +210,7 @@ class YamlReader {
   uint64_t line_ = 1;
   size_t token_bytes_ = 0;
   bool has_document_ = false;
-  std::vector<std::string> open_anchors_;  // of each open list and mapping; empty if it has none
+  std::vector<std::string> open_anchors_;  // The anchor of each open list and mapping, or "" if it has none.
   std::map<std::string, DocumentValue> anchors_;
   DocumentSize anchored_;
   size_t aliased_values_ = 0;

@@ -21,7 +21,7 @@ void AddConditionFlags(CLI::App& command, ConditionFlags& flags, bool with_absen
       command.add_option("--if-version", flags.version, "Only if the key has this version; linearizable buckets")
           ->transform(CLI::Validator(ReadWholeNumber, ""))
           ->excludes(context);
-  // The parser would take an empty text for an option that was not given.
+  // --if-value needs a callback, because the parser would treat an empty value as a missing option.
   CLI::Option* const value = command
                                  .add_option_function<std::string>(
                                      "--if-value", [&flags](const std::string& text) { flags.value = text; },

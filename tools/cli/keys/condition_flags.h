@@ -1,4 +1,4 @@
-// The options by which put and delete become conditional.
+// The options that make `put` and `delete` conditional.
 #pragma once
 
 #include <cstdint>
@@ -16,11 +16,12 @@ struct ConditionFlags {
   std::optional<uint64_t> version;
   std::optional<std::string> value;
 
-  // None if no option was given. `context` is that of --context.
+  // Returns the condition that the options ask for, or nullopt if none was given. `context` is the value of --context.
   std::optional<WriteCondition> Condition(const std::string& context) const;
 };
 
-// Call it after the command has its option --context. `with_absent`: also add --if-absent.
+// Adds the conditional options to `command`, which must already have --context. Adds --if-absent only if `with_absent`
+// is true.
 void AddConditionFlags(CLI::App& command, ConditionFlags& flags, bool with_absent);
 
 }  // namespace henge::cli

@@ -21,7 +21,7 @@ namespace {
 
 using RedisKind = RedisValue::Kind;
 
-// More than a command line holds.
+// Bounds the words of a command. No command line holds this many.
 constexpr int kRedisWordsMax = 1 << 20;
 
 struct RedisFlags {
@@ -29,7 +29,7 @@ struct RedisFlags {
   std::optional<int> database;
 };
 
-// In the notation of redis-cli. Lines after the first begin with `indent` spaces.
+// Formats `value` as redis-cli does. Lines after the first begin with `indent` spaces.
 std::string RedisText(const RedisValue& value, size_t indent) {
   switch (value.kind) {
     case RedisKind::kNull:
@@ -74,7 +74,7 @@ void PrintRedisLines(const RedisValue& value, std::ostream& out) {
   }
 }
 
-// A map is a list of pairs, since its names may be any bytes.
+// Converts `value` to JSON. A map becomes a list of pairs, since its names may be arbitrary bytes.
 Json RedisJson(const RedisValue& value) {
   Json list = Json::array();
   switch (value.kind) {
@@ -145,7 +145,8 @@ ExitCode RunRedisCommand(Context& context, const RedisFlags& flags) {
 void DeclareRedisCommand(CLI::App& app, Action& chosen) {
   auto flags = std::make_shared<RedisFlags>();
   CLI::App* command = app.add_subcommand("redis", "Run a Redis command in a database, or in the bucket of --bucket");
-  // Where further arguments are only allowed, the parser takes a word '[a,b]' for two others. So they are expected.
+  // The words are declared as expected rather than as extra arguments. CLI11 would split an extra argument such as
+  // '[a,b]' into two.
   command->add_option("WORD", flags->words, "The command and its arguments, such as: HSET user:1 name Ada")
       ->required()
       ->take_all()

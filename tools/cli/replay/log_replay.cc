@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/slot.h"
 #include "redis/keys/value_rows.h"
@@ -20,7 +21,8 @@
 namespace henge::cli {
 namespace {
 
-// With this as the present, no command takes a logged expiry for a deletion.
+// The time at which most commands are replayed. It precedes every logged expiry, so no command treats an expiry as a
+// deletion.
 constexpr int64_t kBeforeAllExpiriesMs = 0;
 constexpr size_t kShownBytesMax = 100;
 
@@ -40,14 +42,15 @@ WorkBudget BudgetOfReplay(const Keyspace& keys) {
   return {keys.length(), [] { return true; }, keys.command_bytes_max()};
 }
 
-// That of a database or a slot, or a count.
+// Parses words[at] as a non-negative number, such as a database, a slot or a count.
 absl::StatusOr<int> NumberAt(const CommandWords& words, size_t at) {
   int number = 0;
   if (at < words.size() && absl::SimpleAtoi(words[at], &number) && number >= 0) return number;
   return CantReplay(words, "it lacks a number");
 }
 
-// The word that names the other database of MOVE or COPY, or 0. Of several the last one counts.
+// Returns the index of the word that names the target database of MOVE or COPY, or 0. If COPY has several DB options,
+// the last one counts.
 size_t PlaceOfTarget(const CommandWords& words) {
   if (words[0] == "move") return 2;
   for (size_t at = words.size() - 1; words[0] == "copy" && at >= 3; --at) {
@@ -56,7 +59,8 @@ size_t PlaceOfTarget(const CommandWords& words) {
   return 0;
 }
 
-// For a script that is logged as such, Redis sorts these replies, which would else depend on its hash tables.
+// Sorts the reply of a command whose order is unspecified. Redis does the same in a script that is logged verbatim,
+// since the order would otherwise depend on its hash tables.
 void SortIfUnordered(std::string_view name, std::string* reply) {
   constexpr std::string_view kUnordered[] = {"smembers", "sinter", "sunion", "sdiff", "hkeys", "hvals", "keys"};
   if (std::ranges::count(kUnordered, name) == 0) return;
@@ -71,7 +75,8 @@ void SortIfUnordered(std::string_view name, std::string* reply) {
 
 }  // namespace
 
-// The commands of one script. It ends at any doubt, since nobody can tell which keys a wrong reply would spoil.
+// Runs the commands that one script calls. Any doubt fails the script, because there is no telling which keys a wrong
+// reply would spoil.
 class LogReplay::Script final : public ScriptHost {
  public:
   Script(LogReplay& replay, WorkBudget& budget) : replay_(replay), budget_(budget) {}
@@ -142,7 +147,7 @@ void LogReplay::Load(const DumpedKey& key, RowSource rows) {
   keys_->BeginCommand(key.database, key.database, kBeforeAllExpiriesMs);
   keys_->Delete(key.name);
   const absl::Status status = rows([&](RdbSection section, RdbRow row) {
-    // A call for each row, since the work of one is bounded.
+    // Each row gets its own call, because the work of one call is bounded.
     Call(spec, words, [&](CommandCall& call) { RestoreRow(call, section, std::move(row)); });
   });
   if (!status.ok()) keys_->Lose(key.name, std::string(status.message()));
@@ -161,6 +166,7 @@ absl::Status LogReplay::LoadLibrary(const std::string& text) {
 }
 
 absl::Status LogReplay::Run(CommandWords words) {
+  HENGE_CHECK(!words.empty());
   std::string& name = words[0];
   absl::AsciiStrToLower(&name);
   if (HasNoKeptEffect(name)) return absl::OkStatus();
@@ -196,7 +202,8 @@ absl::Status LogReplay::RunOnDatabases(const CommandWords& words) {
   return absl::OkStatus();
 }
 
-// A node of a cluster has given slots away: TRIMSLOTS RANGES count first last ..., or CLUSTER FLUSHSLOT slot.
+// Deletes the keys of slots that a Redis Cluster node gave away. The command is TRIMSLOTS RANGES count first last ...,
+// or CLUSTER FLUSHSLOT slot.
 absl::Status LogReplay::RunOnSlots(const CommandWords& words) {
   std::vector<std::pair<int, int>> ranges;
   if (IsWord(words[1], "flushslot")) {
@@ -230,7 +237,7 @@ absl::Status LogReplay::RunOnLibraries(const CommandWords& words) {
   return absl::OkStatus();
 }
 
-// Redis 5 and 6 log scripts in place of their effects if lua-replicate-commands is off.
+// Runs SCRIPT, EVAL or EVALSHA. Redis 5 and 6 log scripts instead of their effects if lua-replicate-commands is off.
 absl::Status LogReplay::RunScript(const CommandWords& words) {
   if (words[0] == "script") {
     if (IsWord(words[1], "load")) bodies_.try_emplace(ScriptSha1(words.back()), words.back());
@@ -251,7 +258,7 @@ absl::Status LogReplay::RunScript(const CommandWords& words) {
   selected_ = selected;
   HENGE_RETURN_IF_ERROR(host.status());
   if (!result.ok()) return CantReplay(words, std::string(result.status().message()));
-  // The log doesn't say whether it has failed in Redis, too.
+  // An error stops the replay, because the log doesn't say whether the script failed in Redis too.
   return result->kind == RespValue::Kind::kError ? CantReplay(words, result->text) : absl::OkStatus();
 }
 
@@ -276,7 +283,7 @@ absl::Status LogReplay::RunOnKeys(CommandWords words) {
   const std::string error = Call(row->spec, words, [row](CommandCall& call) { row->Run(call); });
   if (error.empty()) return absl::OkStatus();
 
-  // It has succeeded in Redis, or it wouldn't be in the log.
+  // The command succeeded in Redis, or it wouldn't be in the log. The keys that it writes are therefore lost.
   std::vector<std::string_view> written;
   AppendKeys(row->spec, words, &written);
   if (written.empty() || target != selected_) return CantReplay(words, error);

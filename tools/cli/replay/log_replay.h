@@ -1,7 +1,8 @@
-// Computes the keys that the log of a Redis leaves, in memory and with the commands of a node. One thread uses it.
+// Computes the keys that a Redis log results in, by running the log in memory with a node's command handlers. One
+// thread uses a LogReplay.
 //
-// The cluster couldn't run the log itself. Its keys would expire before their renewals, a command may span slots, and a
-// FLUSHALL would delete what others have written.
+// The cluster can't run the log itself: keys would expire before their logged renewals, a command may span slots, and a
+// FLUSHALL would delete what other clients have written.
 #pragma once
 
 #include <cstdint>
@@ -31,9 +32,9 @@ struct DumpedKey {
   int64_t expires_at_ms = 0;  // 0 = never
 };
 
-// Gives the rows of one value to the sink. An error says why Henge can't have that value.
+// Passes the rows of one value to a sink. An error says why Henge can't store that value.
 using RowSource = absl::FunctionRef<absl::Status(RdbRowSink)>;
-// It calls the source exactly once. An error ends the walk over the keys.
+// Receives one key, and must call the RowSource exactly once. Returning an error ends the walk over the keys.
 using DumpedKeySink = absl::FunctionRef<absl::Status(const DumpedKey&, RowSource)>;
 
 class LogReplay {
@@ -46,14 +47,15 @@ class LogReplay {
   // Adds a key of the snapshot with which the log begins.
   void Load(const DumpedKey& key, RowSource rows);
   absl::Status LoadLibrary(const std::string& text);
-  // `words` is not empty. A command that Henge can't run spoils only its keys, which then have an error in place of
-  // rows. If it may have made further keys, one more error stands for those.
+  // Runs one logged command. `words` must not be empty. A command that Henge can't run spoils only its own keys, which
+  // WalkKeys() then reports with an error instead of rows. If the command may have created further keys, one more error
+  // stands for those keys.
   absl::Status Run(CommandWords words);
 
-  // Those with keys.
+  // Returns the numbers of the databases that have keys.
   std::vector<int> Databases() const;
   std::vector<std::string> Libraries() const;
-  // In the order of databases and names, also those that have expired.
+  // Passes all keys to `sink`, including expired ones, ordered by database and name.
   absl::Status WalkKeys(DumpedKeySink sink);
 
  private:
@@ -63,20 +65,21 @@ class LogReplay {
   absl::Status RunOnSlots(const CommandWords& words);
   absl::Status RunOnLibraries(const CommandWords& words);
   absl::Status RunOnKeys(CommandWords words);
-  // Spoils the keys that a command may have written which Henge doesn't have.
+  // Handles a command that Henge lacks, by marking as lost each key that the command may have written.
   void RunUnknown(const CommandWords& words);
   absl::Status RunScript(const CommandWords& words);
-  // Prepares the keyspace for the command. Returns the database into which it writes.
+  // Prepares the keyspace for the command. Returns the database into which the command writes.
   absl::StatusOr<int> Begin(CommandWords& words);
-  // Runs `work` as the handler of a command. Returns its error, or an empty text.
+  // Runs `work` as the handler of a command. Returns the command's error text, or "" on success.
   std::string Call(const CommandSpec& spec, const CommandWords& words, absl::FunctionRef<void(CommandCall&)> work);
 
   const int64_t now_ms_;
   const std::unique_ptr<ReplayKeyspace> keys_;
   const std::unique_ptr<ScriptEngine> scripts_;
-  std::map<std::string, std::string> bodies_;     // of scripts, by SHA-1
-  std::map<std::string, std::string> libraries_;  // by name
-  // The commands that may have made keys which the replay lacks: by database and name, with the first one's first key.
+  std::map<std::string, std::string> bodies_;     // The bodies of scripts, by SHA-1.
+  std::map<std::string, std::string> libraries_;  // The sources of function libraries, by name.
+  // The unknown commands that may have created keys which the replay lacks. Maps a database and a command name to the
+  // first key of the command's first use.
   std::map<int, std::map<std::string, std::string>> unknown_;
   int selected_ = 0;
 };

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <span>
 
+#include "core/base/check.h"
 #include "redis/model/rdb/rdb_format.h"
 #include "redis/streams/consumer_group.h"
 #include "redis/value_rules.h"
@@ -15,7 +16,7 @@ bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> name
   return std::ranges::any_of(names, [word](std::string_view name) { return IsWord(word, name); });
 }
 
-// The place of the first such word from `at` on, or the number of the words.
+// Returns the index of the first word from `at` on that is one of `names`, or words.size() if there is none.
 size_t PlaceOf(const CommandWords& words, size_t at, std::initializer_list<std::string_view> names) {
   while (at < words.size() && !IsOneOf(words[at], names)) ++at;
   return std::min(at, words.size());
@@ -26,7 +27,8 @@ void EraseWords(CommandWords& words, size_t at, size_t count) {
               words.begin() + static_cast<ptrdiff_t>(std::min(at + count, words.size())));
 }
 
-// The word at `at` counts the items that follow, of `step` words each. Returns their end, or nothing if it is wrong.
+// Returns the index just past a counted list. words[at] is the number of items, and each item has `step` words. Returns
+// nullopt if the count is invalid.
 std::optional<size_t> EndOfCounted(const CommandWords& words, size_t at, size_t step) {
   if (at >= words.size()) return std::nullopt;
   const auto count = static_cast<size_t>(ParseRedisInteger(words[at]).value_or(0));
@@ -34,7 +36,8 @@ std::optional<size_t> EndOfCounted(const CommandWords& words, size_t at, size_t 
   return at + 1 + count * step;
 }
 
-// Redis logs an approximate trim as the exact one that it has made, but leaves its LIMIT there.
+// Removes the options of XADD and XTRIM that the replay doesn't need. Redis logs an approximate trim as the exact trim
+// that it made, but leaves the LIMIT option in.
 void SimplifyStreamOptions(CommandWords& words) {
   for (size_t at = 2; at < words.size();) {
     if (IsOneOf(words[at], {"limit", "idmpauto"})) {
@@ -51,7 +54,7 @@ void SimplifyStreamOptions(CommandWords& words) {
   }
 }
 
-// Redis 8 takes options after the fields, too.
+// Moves the FIELDS list to the end of the command, since Redis 8 also accepts options after it.
 void PutFieldsLast(CommandWords& words, size_t words_of_field) {
   const size_t at = PlaceOf(words, 2, {"fields"});
   if (const std::optional<size_t> end = EndOfCounted(words, at + 1, words_of_field)) {
@@ -109,7 +112,8 @@ void ReplayNewerBitOp(CommandCall& call) {
     if (!call.FindToRead(key, KeyType::kString)) return;
     size = std::max(size, sources.emplace_back(call.TextOrEmpty(key)).size());
   }
-  // Each operation keeps some of three kinds of bits.
+  // Each operation keeps some of three kinds of bits: those only in the first source, those only in the others, and
+  // those in both.
   const std::string& operation = call.words[1];
   const bool is_one = IsWord(operation, "one");
   const bool keeps_only_first = is_one || IsWord(operation, "diff");
@@ -153,6 +157,7 @@ bool WritesOnlyFirstKey(std::string_view name) {
 }
 
 void SimplifyLoggedCommand(CommandWords& words) {
+  HENGE_CHECK(!words.empty());
   std::string& name = words[0];
   if (name == "set") {
     EraseWords(words, PlaceOf(words, 3, {"ifeq", "ifne", "ifdeq", "ifdne"}), 2);

@@ -1,6 +1,7 @@
-// How the commands in the log of a Redis differ from those that Henge serves. Pure. Names are in lower case.
+// Bridges the differences between the commands in a Redis log and those that Henge serves. Pure. Command names are in
+// lower case.
 //
-// A server logs only commands that have changed something. So their conditions have held, and can be left out.
+// A server logs only commands that changed something. Their conditions therefore held, and can be left out.
 #pragma once
 
 #include <string_view>
@@ -9,15 +10,16 @@
 
 namespace henge::cli {
 
-// Whether the command changes nothing that Henge keeps.
+// Returns whether the command changes nothing that Henge stores.
 bool HasNoKeptEffect(std::string_view name);
-// Whether a command that Henge lacks is known to change no key but its first argument.
+// Returns whether a command that Henge lacks is known to change only the key in its first argument.
 bool WritesOnlyFirstKey(std::string_view name);
-// Gives the command a form that Henge serves, with the same effect.
+// Rewrites the command into a form that Henge serves and that has the same effect.
 void SimplifyLoggedCommand(CommandWords& words);
-// These take a simplified command. The row is null if there is none.
+// Returns the row that handles a simplified command, or null if there is none.
 const CommandRow* FindLoggedRow(const CommandWords& words);
-// Whether it has a time that counts from now, or one that must not lie ahead.
+// Returns whether a simplified command must run at the present time: it has a relative time, or a time that must not
+// lie in the future.
 bool NeedsPresentTime(const CommandWords& words);
 
 }  // namespace henge::cli

@@ -11,7 +11,7 @@
 namespace henge::cli {
 namespace {
 
-// An index shows its elements as constant, also to their owner.
+// Takes ownership of `member`. The cast is needed because an index hands out only const elements, even to their owner.
 Element::Ptr TakeElement(const Element& member) { return Element::Ptr(const_cast<Element*>(&member)); }
 
 std::string TextOfSum(std::string_view number, int64_t delta) {

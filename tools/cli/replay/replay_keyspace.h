@@ -1,8 +1,11 @@
-// All databases of one Redis in memory, for the replay of its log. Owned by a LogReplay; one thread uses it.
+// Holds all databases of one Redis server in memory while its log is replayed. A LogReplay owns the keyspace, and one
+// thread uses it.
 //
-// Nothing expires here: Redis logs a deletion when it removes a key or a field, and may renew one until then.
+// Nothing expires here. Redis logs a deletion when it removes a key or a field, and until then a command may renew the
+// expiry.
 //
-// A *lost* key is one whose value is unknown. Commands see an empty string, and what they compute from it is lost, too.
+// A *lost* key has an unknown value. Commands see an empty string for it, and whatever they compute from that string is
+// lost too.
 #pragma once
 
 #include <cstdint>
@@ -33,19 +36,21 @@ class ReplayKeyspace final : public Keyspace {
     std::string text;
     std::unique_ptr<OwnedMembers> members;  // null for a string
     int64_t expires_at_ms = 0;
-    const std::string* loss = nullptr;  // why the key is lost
+    const std::string* loss = nullptr;  // Why the key is lost, or null if it is not.
   };
   using Database = std::map<std::string, Value, std::less<>>;
 
-  // Redis may have more databases than Henge's commands accept. So those know theirs by these two numbers.
+  // The database numbers that command handlers see for their own database and for the target of MOVE or COPY. Redis may
+  // have more databases than Henge's commands accept, so handlers never see the real numbers.
   static constexpr int kOwnDatabase = 0;
   static constexpr int kTargetDatabase = 1;
 
-  // Comes before each command. `target` is the database into which it moves or copies.
+  // Resets the per-command state. Call it before each command. `target` is the database into which the command moves or
+  // copies.
   void BeginCommand(int own, int target, int64_t now_ms);
-  // Of the abort, if there was one. An abort undoes nothing.
+  // Returns the error of the current command's Abort(), or "". An abort undoes nothing.
   const std::string& error() const { return error_; }
-  // The key keeps its expiry, and an earlier reason.
+  // Marks `key` as lost. The key keeps its expiry and, if it is lost already, its earlier reason.
   void Lose(std::string_view key, const std::string& why);
   // Removes the keys of these hash slots from all databases. Only the first call reads all keys.
   void FlushSlots(int first, int last);
@@ -83,28 +88,28 @@ class ReplayKeyspace final : public Keyspace {
 
  private:
   Database& Selection() { return databases_[database_.number == kOwnDatabase ? own_ : target_]; }
-  // Null if it is absent.
+  // Returns the value of `key` in the selected database, or null.
   Value* Find(std::string_view key);
   Value& FindOrCreate(std::string_view key);
   void PutMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
                  int64_t expires_at_ms);
 
   std::map<int, Database> databases_;
-  // The names that any database has, and perhaps some that a flush has removed. Most logs flush no slot, so it is
-  // absent until one does.
+  // The key names of all databases, by hash slot. It may still list names that FLUSHDB or FLUSHALL removed. Most logs
+  // never flush a slot, so the first FlushSlots() builds it.
   std::optional<std::map<int, std::set<std::string, std::less<>>>> names_by_slot_;
   std::set<std::string> losses_;
-  uint64_t writes_ = 0;  // of members
+  uint64_t writes_ = 0;  // Counts the writes of members.
 
-  // Of the present command:
+  // The members below belong to the current command.
   JobDatabase database_{.number = kOwnDatabase, .role = Role::kWrite};
   int own_ = 0;
   int target_ = 0;
   int64_t now_ms_ = 0;
   std::string error_;
   const std::string* read_loss_ = nullptr;
-  Database::value_type* found_ = nullptr;  // a command asks for one key many times
-  // It may still look at what it has removed.
+  Database::value_type* found_ = nullptr;  // Caches the last lookup, since a command asks for one key many times.
+  // Removed members and keys stay alive until the next command, because the current one may still refer to them.
   std::vector<Element::Ptr> removed_members_;
   std::vector<Database::node_type> removed_keys_;
 };

@@ -1,4 +1,4 @@
-// bucket share, bucket home: which buckets all sites have, and which site takes their exclusive writes.
+// bucket share, bucket home: choose which buckets all sites have, and which site takes their exclusive writes.
 #include <CLI/App.hpp>
 #include <memory>
 #include <string>
@@ -37,7 +37,8 @@ ExitCode ShareBucket(Context& context, const SharingFlags& flags) {
   const absl::StatusOr<SitesView> before = LookAtOwnSite(context);
   if (!before.ok()) return context.Fail(before.status());
   const SitesView::OfBucket* const known = FindSharedBucket(*before, flags.bucket);
-  // A repeated command must not open a bucket to all sites.
+  // Without --writers, a bucket that is already shared keeps its writers. Otherwise a repeated command would open it to
+  // all sites.
   const SitesOrder order{.action = SitesOrder::Action::kShare,
                          .bucket = flags.bucket,
                          .writers = known != nullptr && flags.writers.empty() ? known->writers : flags.writers};
@@ -57,7 +58,7 @@ ExitCode ShareBucket(Context& context, const SharingFlags& flags) {
   return code;
 }
 
-// Empty once the new home serves.
+// Returns what the move of the home still waits for, or "" once the new home serves.
 absl::StatusOr<std::string> WhatHomeLacks(const SitesView& view, const SharingFlags& flags) {
   const SitesView::OfBucket* const bucket = FindSharedBucket(view, flags.bucket);
   if (bucket == nullptr) return NotShared(flags.bucket);
@@ -92,7 +93,7 @@ ExitCode MoveBucketHome(Context& context, const SharingFlags& flags) {
                {"forced", flags.force}};
   const SitesView::OfSite* const former = FindSiteNamed(*view, bucket->home);
   if (flags.force && former != nullptr && former->name != flags.site) {
-    // Each site has a recovery point of its own, and this command knows only that of the site which it has asked.
+    // Each site has its own recovery point, and this command knows only the one of the site that it asked.
     absl::StrAppend(&text, "\n", Escape(former->is_self ? flags.site : view->self), " may lack ",
                     former->is_self ? "the last writes of this site" : WritesAtRiskText(*view, *former),
                     ".\nThey merge once ", Escape(former->name),

@@ -1,4 +1,5 @@
-// site add: joins another cluster to this site, as an administrator of both, and shows the copy until it ends.
+// site add: joins another cluster to this site, and shows the progress of the copy. The user must administer both
+// clusters.
 #include <CLI/App.hpp>
 #include <algorithm>
 #include <memory>
@@ -30,7 +31,8 @@ struct SiteAddFlags {
 // The cluster that is to join.
 class Newcomer {
  public:
-  // A token is a secret, so the one for this site never goes to another cluster. A certificate gives nothing away.
+  // A token is a secret, so this site's token never goes to the other cluster. The certificate is reused by default,
+  // since it gives nothing away.
   Newcomer(const Context& context, const SiteAddFlags& flags)
       : flags_(flags), options_(context.flags().timeout, context.flags().tls, flags.token_file) {
     if (!flags.tls.ca.empty()) options_.tls.ca = flags.tls.ca;
@@ -40,7 +42,8 @@ class Newcomer {
 
   absl::StatusOr<SitesView> Order(const SitesOrder& order) const { return OrderAt(flags_.at, order); }
 
-  // Those of --address, or for each node of --at its host with the port of its link port.
+  // Returns the addresses of --address. Without that option, combines the host of each node of --at with that node's
+  // link port.
   absl::StatusOr<std::vector<std::string>> LinkAddresses() const {
     std::vector<std::string> found;
     for (const absl::string_view part : absl::StrSplit(flags_.at, ',', absl::SkipWhitespace())) {
@@ -56,7 +59,7 @@ class Newcomer {
   }
 
  private:
-  // Each error says which of the two clusters it comes from.
+  // Sends `order` to the joining cluster. Errors name that cluster, so that the user can tell the two clusters apart.
   absl::StatusOr<SitesView> OrderAt(const std::string& endpoints, const SitesOrder& order) const {
     absl::StatusOr<SitesView> view = OrderSitesAt(endpoints, order, options_);
     if (view.ok()) return view;
@@ -71,7 +74,7 @@ class Newcomer {
   AdminOptions options_;
 };
 
-// Whether `other` is the view of the site `name` in `own`.
+// Returns whether `other` was reported by the site that `own` lists as `name`.
 bool IsViewOf(const SitesView& own, const std::string& name, const SitesView& other) {
   const SitesView::OfSite* const known = FindSiteNamed(own, name);
   const SitesView::OfSite* const self = FindSiteNamed(other, other.self);
@@ -99,7 +102,7 @@ absl::Status JoinNewcomer(Context& context, const SiteAddFlags& flags, const New
                                                   Escape(flags.name), " --force'"));
 }
 
-// Says how far the copy is, look by look; nothing once the new site serves all shared buckets.
+// Describes the progress of the copy at each poll. Returns "" once the new site serves all shared buckets.
 class CopyWatch {
  public:
   CopyWatch(std::string name, const Newcomer& newcomer) : name_(std::move(name)), newcomer_(newcomer) {}
@@ -116,7 +119,7 @@ class CopyWatch {
       const SitesView::OfBucket* const copy = FindSharedBucket(*other, bucket.name);
       if (copy == nullptr || copy->loading) loading.push_back(bucket.name);
     }
-    // Its own links may fail although ours work, and then the copy never ends.
+    // The new site's links may fail although ours work, and then the copy would never end.
     const SitesView::OfSite* const back = FindSiteNamed(*other, own.self);
     if (back != nullptr && !back->connected) return absl::StrCat("at ", Escape(name_), ": ", LinkTroubleText(*back));
     if (loading.empty()) return "";

@@ -16,9 +16,10 @@ namespace henge::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kSitePollInterval{200};
-// Where no line can be redrawn, a wait says so often what it waits for.
+// The interval between progress messages when the terminal can't redraw a line.
 constexpr std::chrono::seconds kSiteLinePause{5};
-// A change travels with the next heartbeat, and the answer to another one confirms it.
+// Bounds the wait for other sites to learn of a change. The change travels with the next heartbeat, and the reply to a
+// later heartbeat confirms it.
 constexpr std::chrono::seconds kSameMapTime{5};
 
 bool IsLinked(const SitesView::OfSite& site) { return !site.is_self && site.state != "removed"; }
@@ -52,7 +53,7 @@ std::optional<SitesView> SitesIfAny(Context& context) {
   return *std::move(view);
 }
 
-// Only the members of a site have this figure, so other clusters are spared the question.
+// Only the members of a site report the journal limit metric, so other clusters are spared the request.
 std::optional<SitesView> SitesOfMembers(Context& context, const std::vector<MemberAnswer>& answers) {
   const bool is_site = std::ranges::any_of(answers, [](const MemberAnswer& answer) {
     return answer.status.ok() && answer.status->figure("henge_site_journal_limit_bytes") > 0;

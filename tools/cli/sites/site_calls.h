@@ -1,4 +1,5 @@
-// What the commands on sites share: their orders to a cluster, and their waits. They block the command's thread.
+// Helpers that the site commands share for sending orders to a cluster and for waiting. They block the command's
+// thread.
 #pragma once
 
 #include <functional>
@@ -13,30 +14,33 @@
 
 namespace henge::cli {
 
-// As OrderSites, with an error that says what to do about a node of an older release.
+// Calls OrderSites. If the node runs a release without sites, returns an error that says how to upgrade.
 absl::StatusOr<SitesView> OrderSitesAt(const std::string& endpoints, const SitesOrder& order,
                                        const AdminOptions& options);
-// To the cluster of --endpoint.
+// Sends `order` to the cluster of --endpoint.
 absl::StatusOr<SitesView> OrderOwnSite(Context& context, const SitesOrder& order);
-// FAILED_PRECONDITION unless the cluster of --endpoint is a site.
+// Returns the view of the cluster of --endpoint, or FAILED_PRECONDITION if that cluster is not a site.
 absl::StatusOr<SitesView> LookAtOwnSite(Context& context);
-// For commands that only mention sites: nothing if the cluster is none, or doesn't say.
+// Returns the view of the cluster of --endpoint, or nullopt if it is not a site or doesn't answer. Commands that only
+// mention sites use this.
 std::optional<SitesView> SitesIfAny(Context& context);
-// The same for a command that has asked the members.
+// Like SitesIfAny, but sends no request if the members' `answers` show that the cluster is not a site.
 std::optional<SitesView> SitesOfMembers(Context& context, const std::vector<MemberAnswer>& answers);
 
-// A name may have had several sites, of which all but one are removed. That one is preferred. Null if there is none.
+// Returns the site called `name`, or null. Removed sites may share a name with a live site, which is then preferred.
 const SitesView::OfSite* FindSiteNamed(const SitesView& view, const std::string& name);
 const SitesView::OfBucket* FindSharedBucket(const SitesView& view, const std::string& name);
-// The sites that this one has links to. With a `name` only that one, or an error.
+// Returns the sites that this site has links to. If `name` is given, returns only that site, or an error if it is not
+// linked.
 absl::StatusOr<std::vector<SitesView::OfSite>> LinkedSites(const SitesView& view, const std::string& name = "");
 
-// Looks at the cluster of --endpoint until `missing` returns an empty text, and returns that look. Meanwhile it shows
-// the text. An error of `missing` ends the wait, and so does --timeout.
+// AwaitSites polls the cluster of --endpoint until `missing` returns "", and returns the last view. Meanwhile it shows
+// the text that `missing` returns. An error from `missing` ends the wait, and so does --timeout.
 using SitesCondition = std::function<absl::StatusOr<std::string>(const SitesView&)>;
 absl::StatusOr<SitesView> AwaitSites(Context& context, const SitesCondition& missing);
 
-// After a change: waits a moment until the connected sites know it. Names those that don't, and returns them.
+// Waits briefly until the connected sites know the latest change. Prints and returns the names of the sites that don't
+// know it yet.
 std::vector<std::string> AwaitSameMap(Context& context);
 
 }  // namespace henge::cli

@@ -1,4 +1,4 @@
-// site: makes a cluster a site, shows how far the other sites are, and changes or ends the links to them.
+// site: makes a cluster a site, shows how far the other sites lag, and changes or ends the links to them.
 #include <CLI/App.hpp>
 #include <algorithm>
 #include <memory>
@@ -61,7 +61,8 @@ ExitCode ShowSites(Context& context, const SiteFlags& /*flags*/) {
   return ExitCode::kOk;
 }
 
-// What keeps the named site, or any, from having the writes until `until_ms`. A site that is behind never gets them.
+// Returns why the site `name`, or any site if `name` is empty, still lacks writes up to `until_ms`, or "" if none does.
+// A site in the state "behind" never gets them, which is an error.
 absl::StatusOr<std::string> WhatSitesLack(const SitesView& view, const std::string& name, int64_t until_ms) {
   if (view.self.empty()) return absl::FailedPreconditionError(NoSiteText(view));
   const SitesView::OfSite* const self = FindSiteNamed(view, view.self);
@@ -77,7 +78,8 @@ absl::StatusOr<std::string> WhatSitesLack(const SitesView& view, const std::stri
   return "";
 }
 
-// The first look of a command that works on links. An error if there is none, since success would prove nothing.
+// Fetches the first view for a command that works on links. Returns an error if there is no link, since success would
+// then prove nothing.
 absl::StatusOr<SitesView> FetchLinks(Context& context, const std::string& name) {
   HENGE_ASSIGN_OR_RETURN(SitesView view, LookAtOwnSite(context));
   HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
@@ -104,11 +106,12 @@ ExitCode WaitForSites(Context& context, const SiteFlags& flags) {
   return ExitCode::kOk;
 }
 
-// `marks_most` is the greatest number of marks so far, of which the progress is a share.
+// Returns what a verification still waits for, or "" once it is done. Raises `marks_most`, the highest number of marks
+// seen, against which progress is measured.
 absl::StatusOr<std::string> WhatCheckLacks(const SitesView& view, const std::string& name, int64_t begun_ms,
                                            uint64_t& marks_most) {
   HENGE_ASSIGN_OR_RETURN(std::string lacking, WhatSitesLack(view, name, begun_ms));
-  // Their marks are not in the sums.
+  // The sums lack the marks of members that didn't answer.
   if (!view.silent_members.empty())
     return "waiting for an answer of " + Escape(absl::StrJoin(view.silent_members, ", "));
   HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
@@ -177,7 +180,7 @@ ExitCode SetSiteAddress(Context& context, const SiteFlags& flags) {
       absl::StrCat("the links to ", QuotedSite(flags), " go to ", Escape(absl::StrJoin(flags.addresses, ",")), " now"));
 }
 
-// Empty once the site is removed.
+// Returns what the removal of the site `name` still waits for, or "" once the site is removed.
 std::string WhatRemovalLacks(const SitesView& view, const std::string& name) {
   const SitesView::OfSite* const site = FindSiteNamed(view, name);
   if (view.self.empty() || site == nullptr || site->state == "removed") return "";

@@ -1,4 +1,4 @@
-// The subcommands on sites that have files of their own, and how all of them report a change.
+// Declares the site subcommands that have their own files, and the function by which all site commands report a change.
 #pragma once
 
 #include <string>
@@ -8,13 +8,14 @@
 
 namespace henge::cli {
 
-// `group` is the command "site".
+// Adds the subcommand `add` to `group`, which is the command "site".
 void DeclareSiteAddCommand(CLI::App& group, Action& chosen);
-// `group` is the command "bucket".
-void DeclareSharingCommands(CLI::App& group, Action& chosen);  // share, home
+// Adds the subcommands `share` and `home` to `group`, which is the command "bucket".
+void DeclareSharingCommands(CLI::App& group, Action& chosen);
 CLI::Option* AddWritersOption(CLI::App& command, std::string& writers);
 
-// Prints `text`, or the document. That gains the sites which don't know of the change after a moment.
+// Prints `text`, or `document` for JSON output. Waits briefly for the other sites, and adds to the document those that
+// don't know of the change yet.
 ExitCode ReportSiteChange(Context& context, const std::string& text, Json document);
 
 }  // namespace henge::cli

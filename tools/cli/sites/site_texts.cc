@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/base/check.h"
 #include "core/model/ring/databases.h"
 #include "tools/cli/output/encoding.h"
 #include "tools/cli/output/progress.h"
@@ -29,7 +30,7 @@ std::string InstantText(int64_t unix_ms, int64_t age_ms) {
                       " (", SpanText(age_ms), " ago)");
 }
 
-// The point is a time of the other site's clock.
+// Returns the age of the site's recovery point, which is a time on that site's clock.
 int64_t RecoveryAgeMs(const SitesView& view, const SitesView::OfSite& site) {
   return std::max<int64_t>(0, view.now_ms + site.clock_offset_ms - site.recovery_point_ms);
 }
@@ -176,6 +177,7 @@ std::string SitesSummary(const SitesView& view) {
 }
 
 std::string WalkBar(uint64_t marks, uint64_t marks_most) {
+  HENGE_CHECK(marks_most > 0);
   const double share = 1 - static_cast<double>(marks) / static_cast<double>(marks_most);
   return absl::StrFormat("%s %3.0f %%", ProgressBar(share), share * 100);
 }

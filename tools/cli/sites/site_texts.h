@@ -1,4 +1,4 @@
-// The sites of a cluster, for people and for programs. Pure.
+// Formats the sites of a cluster as text and as JSON. Pure.
 #pragma once
 
 #include <cstdint>
@@ -12,21 +12,22 @@
 
 namespace henge::cli {
 
-// Why the cluster is no site, and how it becomes one.
+// Explains why the cluster is not a site, and how it can become one.
 std::string NoSiteText(const SitesView& view);
-// "the writes that west has acknowledged after 2026-03-01 12:00:00.250 UTC (2 s ago)"
+// Returns a text such as "the writes that west has acknowledged after 2026-03-01 12:00:00.250 UTC (2 s ago)".
 std::string WritesAtRiskText(const SitesView& view, const SitesView::OfSite& site);
-// "west has not answered for 12 s (connection refused)"; empty if its link works.
+// Returns a text such as "west has not answered for 12 s (connection refused)", or "" if the link works.
 std::string LinkTroubleText(const SitesView::OfSite& site);
-// "all sites write; home east"
+// Returns a text such as "all sites write; home east".
 std::string SharingText(const SitesView::OfBucket& bucket);
-// "site east, linked to west (lag 12 ms); shared buckets: web, carts"
+// Returns a text such as "site east, linked to west (lag 12 ms); shared buckets: web, carts".
 std::string SitesSummary(const SitesView& view);
-// "[======>    ]  31 %", for a walk that had `marks_most` marked segments, which is not 0.
+// Returns a bar such as "[======>    ]  31 %" for a walk that has `marks` of `marks_most` marked segments left.
+// `marks_most` must not be 0.
 std::string WalkBar(uint64_t marks, uint64_t marks_most);
-// A sentence for each thing that an operator should know.
+// Returns one sentence for each problem that an operator should know of.
 std::vector<std::string> SiteProblems(const SitesView& view);
-// Empty unless a Redis database is shared, and the functions are not.
+// Returns a warning if a Redis database is shared but the functions are not, and "" otherwise.
 std::string UnsharedFunctionsText(const SitesView& view, const ClusterState& state);
 inline constexpr char kShareFunctionsCommand[] = "henge bucket share redis-functions";
 

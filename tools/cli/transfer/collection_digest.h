@@ -1,4 +1,5 @@
-// A hash of a collection that doesn't depend on how it is divided into parts, so that verify holds none of them. Pure.
+// A hash of a collection that doesn't depend on how the collection is divided into parts, so that verify need not keep
+// any part. Pure.
 #pragma once
 
 #include <array>
@@ -12,14 +13,15 @@ namespace henge::cli {
 class CollectionDigest {
  public:
   void Add(const CollectionPart& part);
-  // Times of delivery don't count, nor do the state and the consumers of a stream if `wanted` leaves them out.
-  // Fields that have expired by `now_ms` don't count either.
+  // Returns whether this collection equals `wanted`. Ignores delivery times, and fields that have expired by `now_ms`.
+  // Also ignores a stream's state and consumers if `wanted` has none.
   bool Matches(const CollectionDigest& wanted, int64_t now_ms) const;
   uint64_t bytes() const { return bytes_; }
 
  private:
   std::array<uint64_t, kSectionCount> sums_ = {};
-  std::map<int64_t, uint64_t> expiring_;  // the sums of the fields that expire, by their times
+  // Maps each expiry time to the sum of the hashes of the fields that expire then.
+  std::map<int64_t, uint64_t> expiring_;
   uint64_t items_ = 0;
   uint64_t bytes_ = 0;
 };

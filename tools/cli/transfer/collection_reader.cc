@@ -32,7 +32,7 @@ size_t BytesOfReply(const RedisValue& value) {
   return bytes;
 }
 
-// Of a map of XINFO. Redis before 7.0 lacks some.
+// Returns the field `name` of an XINFO reply, or `absent`. Redis before 7.0 lacks some fields.
 std::string InfoField(const RedisValue& map, std::string_view name, const char* absent = "") {
   for (size_t i = 1; i < map.elements.size(); i += 2) {
     const RedisValue& value = map.elements[i];
@@ -53,7 +53,8 @@ bool MayBeTooLarge(const absl::Status& status) {
   return absl::IsFailedPrecondition(status) || absl::IsOutOfRange(status) || absl::IsResourceExhausted(status);
 }
 
-// Empty after the greatest id. Redis before 6.2 has no "(id".
+// Returns the stream id that follows `text`, or "" after the greatest possible id. Redis before 6.2 has no exclusive
+// range "(id".
 std::string EntryIdAfter(const std::string& text) {
   auto [ms, sequence] = ParseEntryId(text).value_or(EntryId(UINT64_MAX, UINT64_MAX));
   return ++sequence == 0 && ++ms == 0 ? "" : absl::StrCat(ms, "-", sequence);
@@ -71,7 +72,7 @@ class PartBuilder {
     return splitter_.Add(section, std::move(row));
   }
 
-  // Of any type but a stream. RESP3 has a member and its score in a list of their own.
+  // Adds members of any type but a stream. RESP3 wraps each member and its score in a nested list.
   absl::Status AddMembers(std::span<RedisValue> words) {
     const SectionForm* form = std::ranges::find(kSectionForms, splitter_.type(), &SectionForm::type);
     MemberRow row;
@@ -86,7 +87,7 @@ class PartBuilder {
 
   absl::Status AddPiece(std::string_view bytes) { return splitter_.AddPiece(bytes); }
 
-  // Leaves their ids in `entries`.
+  // Adds stream entries. Moves their fields out of `entries`, but leaves their ids there.
   absl::Status AddEntries(std::span<RedisValue> entries) {
     for (RedisValue& entry : entries) {
       if (entry.elements.size() != 2) return StrangeReply();
@@ -98,7 +99,7 @@ class PartBuilder {
     return absl::OkStatus();
   }
 
-  // After all entries. `info` is the reply of XINFO STREAM.
+  // Adds a stream's state from `info`, the reply to XINFO STREAM. Call it after all entries.
   absl::Status AddState(const RedisValue& info) {
     const std::string last = InfoField(info, "last-generated-id");
     const uint64_t added = std::strtoull(InfoField(info, "entries-added").c_str(), nullptr, 10);
@@ -117,15 +118,16 @@ class PartBuilder {
     return absl::OkStatus();
   }
 
-  // False if there was no row.
+  // Sends the last part. Returns false if no row was added.
   absl::StatusOr<bool> End() { return splitter_.End(); }
 
  private:
   PartSplitter splitter_;
-  uint64_t entries_ = 0;  // of all parts
+  uint64_t entries_ = 0;  // The number of stream entries in all parts so far.
 };
 
-// Without the pending ids whose entry is trimmed or deleted: XCLAIM can't bring them back.
+// Adds a stream from the reply to XINFO STREAM FULL. Skips pending ids whose entry was trimmed or deleted, because
+// XCLAIM can't restore them.
 absl::Status AddWholeStream(RedisValue& info, PartBuilder& parts) {
   const std::span<RedisValue> entries = InfoList(info, "entries");
   HENGE_RETURN_IF_ERROR(parts.AddEntries(entries));
@@ -163,10 +165,10 @@ class CollectionReader {
  private:
   struct Page {
     std::vector<RedisValue> elements;
-    bool full = false;  // as many as were asked for
+    bool full = false;  // True if the page has as many elements as were requested.
   };
 
-  // Null if the key or its group is gone.
+  // Runs `command`. Returns a null value if the key or its consumer group is gone.
   absl::StatusOr<RedisValue> Ask(const std::vector<std::string>& command) {
     std::optional<RedisValue> known = std::exchange(read_.first_reply, std::nullopt);
     if (known.has_value() && known->kind == RedisValue::Kind::kArray) return *std::move(known);
@@ -177,7 +179,7 @@ class CollectionReader {
     return reply;
   }
 
-  // `command` asks for read_.count members.
+  // Fetches one page, and adapts read_.count to its size. `command` must ask for read_.count members.
   absl::StatusOr<Page> AskForPage(const CommandOfPage& command) {
     absl::StatusOr<RedisValue> reply = Ask(command());
     if (MayBeTooLarge(reply.status()) && read_.count > kMembersOfReplyMin) {
@@ -192,7 +194,8 @@ class CollectionReader {
     return Page{std::move(reply->elements), full};
   }
 
-  // The groups or the consumers of a stream. Only Henge bounds a reply, and only Henge knows LIMIT.
+  // Returns the groups or the consumers of a stream. If the reply is too large, retries in pages with LIMIT. Only Henge
+  // bounds a reply, and only Henge knows LIMIT.
   absl::StatusOr<std::vector<RedisValue>> AskForInfos(const MemberRow& command) {
     absl::StatusOr<RedisValue> whole = Ask(command);
     if (whole.ok()) return std::move(whole->elements);
@@ -246,8 +249,8 @@ class CollectionReader {
     }
   }
 
-  // The cursors are read before the last id, and the pending entries last. So an entry that is delivered meanwhile may
-  // be delivered again, but isn't skipped.
+  // Reads the groups' cursors first, then the last id, and the pending entries last. In this order, an entry that is
+  // delivered meanwhile may be delivered again, but is never skipped.
   absl::Status ReadStream() {
     HENGE_ASSIGN_OR_RETURN(const std::vector<RedisValue> groups, AskForInfos(read_.FirstCommand()));
     HENGE_ASSIGN_OR_RETURN(const RedisValue info, Ask({"XINFO", "STREAM", read_.key}));
@@ -278,7 +281,8 @@ class CollectionReader {
     return absl::OkStatus();
   }
 
-  // Without those whose entry is trimmed or deleted: XCLAIM can't bring them back.
+  // Adds the pending entries of `group`. Skips those whose entry was trimmed or deleted, because XCLAIM can't restore
+  // them.
   absl::Status ReadPending(const std::string& group, const std::string& last, const std::string& greatest_deleted) {
     std::string next = first_entry_;
     const CommandOfPage range = [&] {
@@ -337,7 +341,8 @@ std::vector<std::string> FieldExpiriesCommand(const std::string& key, std::span<
   return command;
 }
 
-// A value that expires becomes a list of itself and its time. A field that is gone by now gets a time long past.
+// A value that expires becomes a list of the value and its expiry time. A field that has disappeared meanwhile gets a
+// time in the distant past.
 absl::Status TakeFieldExpiries(const absl::StatusOr<RedisValue>& reply, std::span<RedisValue> fields) {
   constexpr int64_t kNoExpiry = -1;
   const bool is_error = !reply.ok() || reply->kind == RedisValue::Kind::kError;

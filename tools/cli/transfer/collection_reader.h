@@ -1,7 +1,7 @@
-// Turns the replies of Henge or Redis about a collection into parts. One thread uses it.
+// Reads a collection from Henge or Redis, and turns the replies into parts. One thread runs each read.
 //
-// One command gives a collection at one instant, but needs memory for all of it. Short commands need one reply and one
-// part at a time, and their caller must notice if the key changes between them.
+// A single command reads a collection at one instant, but needs memory for all of it. Reading in pages holds only one
+// reply and one part at a time, but the caller must detect changes of the key between pages.
 #pragma once
 
 #include <cstddef>
@@ -17,33 +17,35 @@
 
 namespace henge::cli {
 
-// Runs one command. An error reply is FAILED_PRECONDITION, with its text.
+// Runs one command. Turns an error reply into FAILED_PRECONDITION with the reply's text.
 using CommandCaller = std::function<absl::StatusOr<RedisValue>(const std::vector<std::string>&)>;
 CommandCaller CallerOf(const Redis& redis);
 
 struct CollectionRead {
   std::string key;
   std::string type;
-  size_t count = kPartRowsMax;  // of members in the first reply; later ones go by the sizes seen
-  // The reply to FirstCommand, if the caller has sent those of many keys together.
+  size_t count = kPartRowsMax;  // The members to request in the first page. Later pages adapt to the sizes seen.
+  // The reply to FirstCommand(), if the caller has already sent it in a batch for many keys.
   std::optional<RedisValue> first_reply = {};
 
   std::vector<std::string> FirstCommand() const;
 };
 
-// By short commands. False if there was nothing to read. A key that goes away meanwhile simply ends.
+// Reads a collection in pages, and passes its parts to `sink`. Returns false if there was nothing to read. If the key
+// disappears meanwhile, the collection simply ends there.
 absl::StatusOr<bool> ReadCollection(CollectionRead read, const CommandCaller& call, const PartSink& sink);
 
-// For `fields`, the names and values of a hash as a server has sent them: the command for their expiries, and what its
-// reply adds to them. A server that has no such command adds nothing.
+// `fields` holds the names and values of a hash as a server sent them. FieldExpiriesCommand returns the command that
+// asks for their expiries, and TakeFieldExpiries adds its reply to `fields`. If the server lacks the command, nothing
+// is added.
 std::vector<std::string> FieldExpiriesCommand(const std::string& key, std::span<const RedisValue> fields);
 absl::Status TakeFieldExpiries(const absl::StatusOr<RedisValue>& reply, std::span<RedisValue> fields);
-// Both, for any number of fields.
+// Asks for the expiries of any number of `fields`, in batches, and adds them to `fields`.
 absl::Status ReadFieldExpiries(const std::string& key, const CommandCaller& call, std::span<RedisValue> fields);
 
-// The one command that reads all of a key, which may be a string.
+// Returns the single command that reads all of a key. The key may be a string.
 std::vector<std::string> WholeReadCommand(const std::string& key, const std::string& type);
-// `reply` is that of this command for a collection, and no error.
+// Splits a collection into parts. `reply` must be a successful reply to WholeReadCommand.
 absl::Status SplitWholeReply(const std::string& key, const std::string& type, RedisValue reply, const PartSink& sink);
 
 }  // namespace henge::cli

@@ -25,17 +25,18 @@ namespace {
 constexpr size_t kPreviewVersions = 10;
 constexpr uint64_t kPreviewErrorsMax = 20;
 constexpr size_t kPreviewCellBytes = 80;
-// Without --timeout. A file is often checked before there is a cluster.
+// The wait for the cluster unless --timeout is given. It is short, because a file is often checked before a cluster
+// exists.
 constexpr std::chrono::seconds kPreviewTimeout{1};
 
 struct PreviewRow {
-  std::string bucket;  // empty: that of the flags
+  std::string bucket;  // Empty for the bucket that the flags name.
   std::string key;
   std::string value;
   std::optional<int64_t> expires_at_ms;
 };
 
-// As far as its limits go.
+// Returns the bucket that an import would create from `options`, with only the settings that affect its limits.
 Bucket BucketToCreate(const BucketOptions& options) {
   Bucket bucket{.name = options.name, .typed = options.kind == "typed"};
   if (options.conflict != NameOf(ConflictPolicy::kSiblings)) bucket.conflict = ConflictPolicy::kNone;
@@ -45,7 +46,7 @@ Bucket BucketToCreate(const BucketOptions& options) {
 
 class Preview {
  public:
-  // `cluster` is null if no node has answered. All four outlive it.
+  // `cluster` is null if no node answered. All four arguments must outlive the preview.
   Preview(Context& context, const ImportSource& source, const PreviewOptions& options, const ClusterState* cluster)
       : context_(context), source_(source), options_(options), cluster_(cluster) {
     const Bucket* const bucket = cluster == nullptr ? nullptr : cluster->FindBucket(context.flags().bucket);
@@ -92,7 +93,8 @@ class Preview {
     return CheckSiteRole(*cluster_, *bucket_, BucketUse::kWrite);
   }
 
-  // False if the record, or an earlier part of its key, is left out.
+  // Checks `record`, and counts it if it fails or has expired. Returns false if the record, or an earlier part of its
+  // key, is left out.
   bool Admit(uint64_t number, const ImportRecord& record) {
     if (record.begins_key()) key_bytes_ = 0;
     if (!key_bytes_.has_value()) return false;
@@ -128,12 +130,13 @@ class Preview {
   const ImportSource& source_;
   const PreviewOptions& options_;
   const ClusterState* const cluster_;
-  std::optional<Bucket> bucket_;  // absent if it is unknown
+  std::optional<Bucket> bucket_;  // The current bucket, if it is known.
   std::string shown_bucket_;
-  std::optional<uint64_t> key_bytes_;  // of the parts so far; absent once the key is left out
+  std::optional<uint64_t> key_bytes_;  // The size of the current key's parts so far. Empty once the key is left out.
 };
 
-// In the notation of scan, a tab that an escape has made would look like the text of the file.
+// Formats `bytes` for the table, with "<tab>" instead of scan's "\t". That notation would look like an escape in the
+// file that was never decoded.
 std::string PreviewCell(const std::string& bytes) {
   return absl::StrReplaceAll(OneLine(bytes, kPreviewCellBytes),
                              {{"\\\\", "\\"}, {"\\t", "<tab>"}, {"\\n", "<newline>"}, {"\\r", "<return>"}});

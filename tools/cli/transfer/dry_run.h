@@ -1,7 +1,8 @@
-// import --dry-run: reads a whole file, shows its first records as they would be stored, and checks each one against
+// import --dry-run: reads a whole file, shows its first records as they would be stored, and checks each record against
 // its bucket.
 //
-// It asks the cluster only for the settings of its buckets. If no node answers, it assumes those of a new cluster.
+// The dry run asks the cluster only for the settings of the buckets. If no node answers, it assumes the settings of a
+// new cluster.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +14,13 @@
 namespace henge::cli {
 
 struct PreviewOptions {
-  uint64_t skip = 0;  // the records up to this number are left out
+  uint64_t skip = 0;  // Records with a number up to this one are skipped.
   bool merges = false;
-  // Why the import would stop at a record that names this bucket.
+  // Returns the error with which the import would stop at a record that names this bucket, or OK.
   std::function<absl::Status(const BucketOptions&)> check_bucket;
 };
 
-// ExitCode::kError if a record would fail.
+// Runs the dry run. Returns ExitCode::kError if any record would fail.
 ExitCode PreviewImport(Context& context, ImportSource& source, const PreviewOptions& options);
 
 }  // namespace henge::cli

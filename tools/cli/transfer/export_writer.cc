@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "tools/cli/formats/export_csv.h"
 #include "tools/cli/formats/export_line.h"
 #include "tools/cli/output/json.h"
@@ -11,7 +12,7 @@
 namespace henge::cli {
 namespace {
 
-// Faster than the cluster gives records, which the default level is not.
+// This level compresses faster than the cluster delivers records. The default level doesn't.
 constexpr int kExportGzipLevel = 3;
 constexpr int kExportGzipMemory = 8;  // zlib's default
 
@@ -50,7 +51,7 @@ void ExportWriter::End() {
   if (form_.rdb) Write(rdb_.End());
 }
 
-// A file of gzip may have several members.
+// Sealing ends the current gzip member. A gzip file may have several members, so writing can continue.
 void ExportWriter::Seal() {
   if (gzip_ == nullptr || std::exchange(sealed_, true)) return;
   Deflate("", Z_FINISH);
@@ -60,7 +61,7 @@ void ExportWriter::Seal() {
 void ExportWriter::EndWithFailure(const absl::Status& why, const std::string& cursor) {
   Json json = FailureJson(why);
   if (!cursor.empty()) json["cursor"] = cursor;
-  // An RDB file shows it by lacking its end.
+  // An RDB file needs no failure mark, because its missing end shows the failure.
   if (!form_.rdb) Write(form_.csv ? ExportCsvFailure() : OneLineJson(json) + '\n');
   Seal();
 }
@@ -72,6 +73,7 @@ void ExportWriter::Write(const std::string& text) {
 }
 
 void ExportWriter::Deflate(const std::string& text, int flush) {
+  HENGE_CHECK(gzip_ != nullptr);
   gzip_->next_in = reinterpret_cast<Bytef*>(const_cast<char*>(text.data()));  // zlib only reads it
   gzip_->avail_in = static_cast<uInt>(text.size());
   do {

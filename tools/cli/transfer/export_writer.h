@@ -1,4 +1,5 @@
-// Turns records into the bytes of an export: JSON lines, CSV or RDB, perhaps in gzip. One thread uses it.
+// Turns records into the bytes of an export: JSON lines, CSV or RDB, optionally compressed with gzip. One thread uses a
+// writer.
 #pragma once
 
 #include <functional>
@@ -20,14 +21,14 @@ struct ExportForm {
   bool csv = false;
   bool gzip = false;
   bool with_context = false;
-  bool rdb = false;  // it can't be continued
+  bool rdb = false;  // An RDB export can't be resumed.
 };
 
 class ExportWriter {
  public:
   using Append = std::function<void(std::string_view bytes)>;
 
-  // `continues`: the output has the beginning already, up to a call of Seal.
+  // If `continues` is true, the output already holds the start of the export, up to a call of Seal().
   ExportWriter(ExportForm form, Append append, bool continues = false);
   ~ExportWriter();
   ExportWriter(const ExportWriter&) = delete;
@@ -36,13 +37,14 @@ class ExportWriter {
   void Add(const ScanItem& item);
   void Add(const ScanItem& item, const CollectionPart& part);
   void Add(const BucketView& bucket, uint32_t key_events);
-  // After the last record of a whole export, and before Seal.
-  // Only for an RDB file.
+  // Adds a library of Redis functions to an RDB file. No other form can hold one.
   void AddLibrary(std::string_view text);
+  // Marks the export as complete. Call it after the last record, and before Seal().
   void End();
-  // After it the bytes so far are a whole file, and more may follow.
+  // Makes the bytes written so far a well-formed file. More records may follow.
   void Seal();
-  // Ends the bytes so that import and other readers can tell that they are incomplete. `cursor` may be empty.
+  // Ends the output with a mark by which import and other readers can tell that it is incomplete. `cursor` may be
+  // empty.
   void EndWithFailure(const absl::Status& why, const std::string& cursor);
 
  private:

@@ -1,4 +1,5 @@
-// Where the records of an import come from: a file, or a running Redis. One thread uses it; any may call Place().
+// The source of an import's records: a file, or a running Redis. One thread uses a source, but any thread may call
+// Place().
 #pragma once
 
 #include <cstdint>
@@ -14,23 +15,23 @@ class ImportSource {
  public:
   virtual ~ImportSource() = default;
 
-  // Once.
+  // Passes all records to `sink`. Call it only once.
   virtual absl::Status Read(const RecordSink& sink) = 0;
 
   virtual std::string format_name() const = 0;
-  // Whether the buckets that it names are just the numbers of Redis databases.
+  // Returns whether the buckets that the records name are just the numbers of Redis databases.
   virtual bool has_databases() const = 0;
-  // The paths of what it reads, unless that is standard input or a server.
+  // Returns the paths of the files that the source reads. The list is empty for standard input or a server.
   virtual std::vector<std::string> files() const { return {}; }
-  // Where a record stands, for messages: "line 3" or "entry 3".
+  // Returns where a record stands, for messages, as in "line 3" or "entry 3".
   virtual std::string Place(uint64_t number) const = 0;
-  // The number of the last record.
+  // Returns the number of the last record read.
   virtual uint64_t position() const = 0;
-  // 0..1 of the whole; negative if unknown.
+  // Returns the fraction of the source that has been read, from 0 to 1, or a negative number if that is unknown.
   virtual double share() const = 0;
-  // Remarks for the user on how the records were read.
+  // Returns remarks for the user on how the records were read.
   virtual std::vector<std::string> notes() const = 0;
-  // The libraries of Redis functions that Read() has found.
+  // Returns the libraries of Redis functions that Read() found.
   virtual std::vector<std::string> libraries() const = 0;
 };
 

@@ -1,5 +1,5 @@
-// A key of Henge or Redis as it was read. It waits here until it is known to be whole, so that a read can begin again,
-// and a failed one leaves no half of a key. One thread uses it.
+// Buffers a key read from Henge or Redis until it is known to be complete. A read can therefore start over, and a
+// failed read leaves no partial key. One thread uses a copy.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,14 @@
 
 namespace henge::cli {
 
-// It has neither a text nor parts if the key was absent.
+// The content of one key. It has neither text nor parts if the key was absent.
 struct KeyCopy {
   int64_t expires_at_ms = 0;  // 0 = never
   std::optional<std::string> text = {};
   PartSpool parts = {};
   bool of_one_instant = true;
 
-  // `reply` is that of WholeReadCommand, and no error.
+  // Fills the copy from `reply`, which must be a successful reply to WholeReadCommand.
   absl::Status TakeWhole(const std::string& key, const std::string& type, RedisValue reply);
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 
@@ -12,10 +13,11 @@ namespace {
 constexpr size_t kKeysAheadMax = 32;
 constexpr size_t kCommandsOfKeyAhead = 4;
 constexpr int kExportAttemptsMax = 3;
-// A sequencer first loads a collection, which takes seconds for each million members.
+// Bounds the timeouts tolerated for one key. A sequencer must first load a collection, which takes seconds for each
+// million members.
 constexpr int kTimeoutsOfLoadMax = 12;
 
-// Of the reply to PEXPIRETIME.
+// Converts a reply to PEXPIRETIME to Unix milliseconds, where 0 means never.
 int64_t ExportedExpiry(const RedisValue& reply) { return std::clamp<int64_t>(reply.integer, 0, kExpiresAtMsMax); }
 
 bool HasTimedOut(const absl::Status& status) { return absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status); }
@@ -27,9 +29,11 @@ absl::Status NoMajorityError() {
 }  // namespace
 
 absl::StatusOr<KeyCopy> OmittedMembers::Read(std::span<const ScanItem> items) {
+  HENGE_CHECK(!items.empty());
   const std::string& key = items[0].key;
   if (ahead_.empty() && lost_.Has(key)) return NoMajorityError();
   if (ahead_.empty()) ReadAhead(items);
+  HENGE_CHECK(!ahead_.empty());
   std::optional<Glance> glance = std::move(ahead_.front());
   ahead_.pop_front();
   bool may_fit_reply = true;

@@ -1,8 +1,9 @@
-// Reads the collections of one page of a scan whose members that omits. One thread uses it, and its calls block.
+// Reads the collections whose members a page of a scan has omitted. One thread uses the object, and its calls block.
 //
-// A key is read in pages while its version stands, which holds up no other client. If it changes, one transaction reads
-// all of it. Either way its members and its expiry are of one instant. A key that keeps changing and is too large for a
-// reply is read in pages all the same, unless it is a list: the pages of the other types miss no member that stays.
+// A key is read in pages as long as its version stays the same, which delays no other client. If the key changes, one
+// transaction reads all of it. Either way, its members and its expiry are from one instant. A key that keeps changing
+// and is too large for one reply is read in pages anyway, because paging misses no member that stays. That doesn't hold
+// for a list, so such a list fails.
 #pragma once
 
 #include <deque>
@@ -20,32 +21,35 @@ namespace henge::cli {
 
 class OmittedMembers {
  public:
-  // `lost` outlives it.
+  // `lost` must outlive this object.
   OmittedMembers(Redis redis, LostMajorities& lost) : redis_(std::move(redis)), lost_(lost) {}
 
-  // The first of `items`, which are the rest of the page. FAILED_PRECONDITION if other keys may fare better.
+  // Reads the first of `items`, which are the rest of the page and must not be empty. Returns FAILED_PRECONDITION if
+  // only this key failed, and other keys may succeed.
   absl::StatusOr<KeyCopy> Read(std::span<const ScanItem> items);
 
  private:
-  // The content of a key at `version`. It is valid while the key has that version.
+  // What is known of a key at `version`. It is valid while the key has that version.
   struct Glance {
     CollectionRead read;
     int64_t version = 0;
     int64_t expires_at_ms = 0;
   };
 
-  // Most collections are small, so it asks about many at once.
+  // Fills ahead_ for the next omitted keys with one batch. Most collections are small, so their first page is all that
+  // they need.
   void ReadAhead(std::span<const ScanItem> items);
   absl::StatusOr<Glance> GlanceAt(const std::string& key) const;
-  // ABORTED if the key changes.
+  // Reads the key in pages. Returns ABORTED if the key changes meanwhile.
   absl::StatusOr<KeyCopy> ReadUnchanged(Glance glance) const;
-  // ABORTED if it has another type by now.
+  // Reads the key in one transaction. Returns ABORTED if its type is not `type` any more.
   absl::StatusOr<KeyCopy> ReadAtOnce(const std::string& key, const std::string& type) const;
   absl::StatusOr<KeyCopy> ReadChanging(const std::string& key) const;
 
   const Redis redis_;
   LostMajorities& lost_;
-  std::deque<std::optional<Glance>> ahead_;  // absent: the key must ask for itself
+  // One element for each key read ahead. Nullopt means that the key needs its own request.
+  std::deque<std::optional<Glance>> ahead_;
 };
 
 }  // namespace henge::cli

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/output/encoding.h"
 
@@ -32,6 +33,7 @@ absl::Status PartOrder::End() {
 }
 
 absl::Status PartWithoutStart(const ImportRecord& record) {
+  HENGE_CHECK(record.collection.has_value());
   return absl::InvalidArgumentError(
       absl::StrCat(KeyInMessage(record.key), "part ", record.collection->number, " comes without those before it"));
 }

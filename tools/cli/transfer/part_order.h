@@ -1,4 +1,4 @@
-// Passes the records of a source on, and fails a collection whose parts don't follow each other. One thread uses it.
+// Forwards the records of a source, and fails a collection whose parts are not consecutive. One thread uses the object.
 #pragma once
 
 #include <cstdint>
@@ -14,24 +14,24 @@ class PartOrder {
   // `sink` outlives this object.
   explicit PartOrder(const RecordSink& sink) : sink_(sink) {}
 
-  // After a gap, the key's further parts are left out.
+  // Forwards `record` to the sink. After a gap in a key's parts, drops that key's further parts.
   absl::Status Add(uint64_t line, absl::StatusOr<ImportRecord> record);
   // Fails the collection that lacks its last part, if there is one.
   absl::Status End();
 
  private:
   const RecordSink& sink_;
-  // Of the latest part.
+  // key_, type_ and line_ describe the latest part.
   std::string key_;
   std::string type_;
   uint64_t line_ = 0;
-  uint64_t awaited_ = 0;  // the number of the next one; 0 = none
+  uint64_t awaited_ = 0;  // The number of the part that must come next, or 0 if none is due.
   bool failed_ = false;
 };
 
 absl::Status PartWithoutStart(const ImportRecord& record);
 
-// "key 'KEY': ". The keys of Redis have no line numbers.
+// Returns the prefix "key 'KEY': " for a message. Keys from Redis have no line numbers to cite.
 std::string KeyInMessage(const std::string& key);
 
 }  // namespace henge::cli

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 
@@ -13,19 +14,20 @@ namespace {
 
 using RedisCommands = std::vector<std::vector<std::string>>;
 
-// Bounds on weights: of a key that takes one command anyway, of all that are read together, and of any reply.
+// These bound Measured::weight(): for a key that counts as small, for a batch of small keys, and for any key read with
+// one command.
 constexpr int64_t kSmallKeyBytesMax = int64_t{8} << 20;
 constexpr int64_t kSmallKeysBytesMax = int64_t{64} << 20;
 constexpr int64_t kWholeKeyBytesMax = int64_t{1} << 30;
-// For each word of a reply, in hiredis and as a RedisValue.
+// The memory overhead of each word of a reply, in hiredis and as a RedisValue together.
 constexpr int64_t kWordOfReplyBytes = 192;
 constexpr int64_t kWordsOfUsualEntry = 8;
 // The size assumed for a key if the server doesn't tell.
 constexpr auto kUnknownKeyBytes = static_cast<int64_t>(kValueBytesMax);
-// The first page of a large collection has so few members, since each may be large.
+// The first page of a large collection asks for only this many members, since each may be large.
 constexpr size_t kFirstMembersOfLargeKey = 16;
 constexpr int kCopyAttemptsMax = 5;
-// The answers of PTTL.
+// The special replies of PTTL, for a key without an expiry and for a missing key.
 constexpr int64_t kPttlForever = -1;
 constexpr int64_t kPttlAbsent = -2;
 
@@ -46,14 +48,14 @@ const char* CommandOfLength(const std::string& type) {
   return type == "list" ? "LLEN" : "XLEN";
 }
 
-// `now` is after the reply, so that no key expires early.
+// Converts a reply to PTTL to Unix milliseconds. `now` must be taken after the reply, so that no key expires early.
 int64_t ExpiryOfPttl(const RedisValue& ttl, absl::Time now) {
   if (ttl.integer == kPttlForever) return 0;
   const int64_t now_ms = absl::ToUnixMillis(now);
   return now_ms + std::clamp<int64_t>(ttl.integer, 0, kExpiresAtMsMax - now_ms);
 }
 
-// Whether two replies to PTTL, at most `apart`, tell of the same expiry.
+// Returns whether two replies to PTTL, taken at most `apart` from each other, describe the same expiry.
 bool IsSameExpiry(const RedisValue& first, const RedisValue& second, absl::Duration apart) {
   if (first.integer < 0 || second.integer < 0) return first.integer == second.integer;
   return first.integer >= second.integer && first.integer - second.integer <= absl::ToInt64Milliseconds(apart) + 1;
@@ -71,8 +73,10 @@ absl::StatusOr<KeyCopy> CopyOfReplies(const std::string& key, const std::string&
   return copy;
 }
 
-// `replies` go from MULTI to EXEC, which has run `commands` unless a watched key has changed.
+// Checks the `replies` from MULTI to EXEC. Returns ABORTED unless EXEC ran all `commands`, which it doesn't if a
+// watched key changed.
 absl::Status CheckExecuted(std::span<const RedisValue> replies, size_t commands) {
+  HENGE_CHECK(!replies.empty());
   const auto error = std::ranges::find_if(replies, IsErrorReply);
   if (error != replies.end()) return absl::FailedPreconditionError(error->text);
   return replies.back().elements.size() == commands ? absl::OkStatus() : KeyKeepsChanging();
@@ -174,14 +178,15 @@ absl::StatusOr<KeyCopy> RedisKeyReader::AttemptAlone(const std::string& key) {
 
 absl::StatusOr<KeyCopy> RedisKeyReader::ReadWatched(const Measured& key) {
   const std::string& type = key.type.text;
-  // The WATCH of Redis overlooks deliveries and acknowledgements. They show in the cursors and counts of the groups.
+  // Redis's WATCH misses a stream's deliveries and acknowledgements. Comparing the groups' cursors and counts before
+  // and after detects them.
   std::vector<std::string> unwatched = {"EXISTS", key.key};
   if (type == "stream") unwatched = {"XINFO", "GROUPS", key.key};
   HENGE_RETURN_IF_ERROR(link_->Call({"WATCH", key.key}).status());
   HENGE_ASSIGN_OR_RETURN(const auto before, link_->Pipeline({{"TYPE", key.key}, unwatched}));
   if (before[0].text != type) return KeyKeepsChanging();
   KeyCopy copy;
-  // A list that grows as fast as it is read would have no end.
+  // The items are counted, because reading a list that grows as fast as it is read would never end.
   int64_t items = 0;
   const PartSink keep = [&](CollectionPart part) {
     items += std::ssize(part.sections[kListItems]);
@@ -212,7 +217,7 @@ absl::Status RedisKeyReader::AddFieldExpiries(std::span<const Measured> keys, st
   return absl::OkStatus();
 }
 
-// Without transactions, the TTL is read before and after the value.
+// Reads each key with one command. Without transactions, the TTL is read both before and after the value.
 absl::StatusOr<std::vector<absl::StatusOr<KeyCopy>>> RedisKeyReader::ReadWhole(std::span<const Measured> keys) {
   RedisCommands commands;
   for (const Measured& key : keys) {

@@ -40,7 +40,8 @@ absl::StatusOr<RedisLink> RedisLink::Open(const RedisUrl& url, std::chrono::mill
   if (!opened.ok())
     return absl::UnavailableError(absl::StrCat("Redis: ", Escape(std::string(opened.status().message()))));
   RedisLink link(absl::StrCat("Redis at ", Escape(url.host), ":", url.port), *std::move(opened), timeout);
-  // Any reply will do. A server that misses TLS or a certificate ends the connection only now.
+  // Any reply to PING will do. A server that requires TLS or a client certificate closes the connection only at the
+  // first command.
   if (const absl::Status heard = link.Pipeline({{"PING"}}).status(); !heard.ok()) {
     return absl::UnavailableError(absl::StrCat(
         heard.message(), url.tls.has_value() ? ". If it wants a client's certificate, give --from-cert and --from-key"
@@ -51,7 +52,7 @@ absl::StatusOr<RedisLink> RedisLink::Open(const RedisUrl& url, std::chrono::mill
   if (!url.user.empty()) login.insert(login.begin() + 1, url.user);
   HENGE_ASSIGN_OR_RETURN(const std::vector<RedisValue> replies, link.Pipeline({login}));
   if (replies[0].kind != RedisValue::Kind::kError) return link;
-  // Without the server's text, which may repeat the password.
+  // The message omits the server's text, which may repeat the password.
   return absl::UnauthenticatedError(absl::StrCat(link.name_, " refuses the user or the password, or wants none"));
 }
 

@@ -1,4 +1,4 @@
-// An import's connection to a Redis server: its login, and errors for the user. One thread uses it.
+// An import's connection to a Redis server. It logs in, and words errors for the user. One thread uses a link.
 #pragma once
 
 #include <chrono>
@@ -15,19 +15,21 @@ namespace henge::cli {
 
 class RedisLink {
  public:
-  // Connects and logs in. `timeout` holds for each wait. UNAVAILABLE or UNAUTHENTICATED.
+  // Connects and logs in. `timeout` applies to each wait. Fails with UNAVAILABLE or UNAUTHENTICATED, or with
+  // INVALID_ARGUMENT for an unusable TLS file.
   static absl::StatusOr<RedisLink> Open(const RedisUrl& url, std::chrono::milliseconds timeout);
 
-  // Sends all commands at once, and returns their replies, errors among them. UNAVAILABLE ends the connection.
+  // Sends all commands at once, and returns their replies, including error replies. After UNAVAILABLE the connection is
+  // unusable.
   absl::StatusOr<std::vector<RedisValue>> Pipeline(const std::vector<std::vector<std::string>>& commands);
-  // For one command that must succeed.
+  // Runs one command, and turns an error reply into an error status.
   absl::StatusOr<RedisValue> Call(const std::vector<std::string>& command);
 
  private:
   RedisLink(std::string name, RespConnection connection, std::chrono::milliseconds timeout)
       : name_(std::move(name)), connection_(std::move(connection)), timeout_(timeout) {}
 
-  std::string name_;  // for messages
+  std::string name_;  // Names the server in messages.
   RespConnection connection_;
   std::chrono::milliseconds timeout_;
 };

@@ -18,7 +18,7 @@ namespace {
 
 constexpr char kKeysOfScanPage[] = "1000";
 
-// In a line of INFO such as "keys=3,expires=1".
+// Returns the count after `name` in a line of INFO such as "keys=3,expires=1", or 0.
 uint64_t CountInInfo(absl::string_view counts, absl::string_view name) {
   uint64_t count = 0;
   for (absl::string_view part : absl::StrSplit(counts, ',')) {
@@ -36,7 +36,7 @@ absl::StatusOr<std::unique_ptr<RedisSource>> RedisSource::Open(const RedisUrl& u
   const absl::StatusOr<RedisValue> info = source->link_.Call({"INFO"});
   if (!info.ok() && !absl::IsFailedPrecondition(info.status())) return info.status();
   if (info.ok() && absl::StrContains(info->text, "# Keyspace")) {
-    // Its list of databases would be incomplete.
+    // A server that is still loading would report an incomplete list of databases.
     if (absl::StrContains(info->text, "\nloading:1")) return absl::UnavailableError("Redis is still loading its data");
     source->ReadInfo(info->text, url.database);
   } else if (!url.database.has_value()) {
@@ -61,7 +61,7 @@ void RedisSource::ReadInfo(const std::string& info, const std::optional<int>& on
 }
 
 absl::Status RedisSource::Read(const RecordSink& sink) {
-  // A server before Redis 7 refuses this, and has none.
+  // A server before Redis 7 refuses this command, and has no functions.
   const absl::StatusOr<RedisValue> list = link_.Call({"FUNCTION", "LIST", "WITHCODE"});
   if (list.ok()) libraries_ = TextsOfLibraries(*list);
   if (absl::StrContains(list.status().message(), "NOPERM"))

@@ -1,7 +1,8 @@
-// The keys of a running Redis, with their TTLs, as the records of an import. It only reads.
+// Yields the keys of a running Redis, with their TTLs, as the records of an import. The source never writes to the
+// server.
 //
-// It goes by SCAN, so it finds each key that is there all the time. Each key is of one instant, or a failed record.
-// Before the keys of each database comes a record that names it as a bucket, with its number.
+// It uses SCAN, so it finds every key that exists during the whole import. Each key is read at one instant, or becomes
+// a failed record. A record that names the database as a bucket, with its number, precedes each database's keys.
 #pragma once
 
 #include <atomic>
@@ -23,7 +24,7 @@ namespace henge::cli {
 
 class RedisSource final : public ImportSource {
  public:
-  // Reads the database of `url`. If it names none, all that have keys.
+  // Opens a source for the database that `url` names or, if it names none, for all databases that have keys.
   static absl::StatusOr<std::unique_ptr<RedisSource>> Open(const RedisUrl& url, std::chrono::milliseconds timeout);
 
   absl::Status Read(const RecordSink& sink) override;
@@ -35,7 +36,7 @@ class RedisSource final : public ImportSource {
   std::vector<std::string> notes() const override;
   std::vector<std::string> libraries() const override { return libraries_; }
 
-  // With the numbers of their keys, as far as the server tells them.
+  // Maps each database to be read to its number of keys, as far as the server reports it.
   const std::map<int, uint64_t>& databases() const { return databases_; }
 
  private:
@@ -50,7 +51,7 @@ class RedisSource final : public ImportSource {
   std::map<int, uint64_t> databases_;
   std::atomic<int> database_{0};
   uint64_t position_ = 0;
-  std::map<std::string, uint64_t> unsupported_;  // keys by type
+  std::map<std::string, uint64_t> unsupported_;  // The number of keys of each type that Henge lacks.
   std::vector<std::string> notes_;
   std::vector<std::string> libraries_;
 };

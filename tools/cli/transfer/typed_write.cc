@@ -18,7 +18,7 @@ using CommandList = std::vector<std::vector<std::string>>;
 
 void AddStreamCommands(const std::string& key, const CollectionPart& part, CommandList& commands) {
   if (part.number == 1 && part.sections[kStreamEntries].empty()) {
-    // Nothing else creates a stream without an entry.
+    // XGROUP CREATE with MKSTREAM is the only way to create a stream without an entry.
     commands.push_back({"XGROUP", "CREATE", key, "", "0", "MKSTREAM"});
     commands.push_back({"XGROUP", "DESTROY", key, ""});
   }
@@ -30,7 +30,7 @@ void AddStreamCommands(const std::string& key, const CollectionPart& part, Comma
     commands.push_back({"XSETID", key, row[0], "ENTRIESADDED", row[1], "MAXDELETEDID", row[2]});
   }
   for (const MemberRow& row : part.sections[kStreamGroups]) {
-    commands.push_back({"XGROUP", "DESTROY", key, row[0]});  // for a retry
+    commands.push_back({"XGROUP", "DESTROY", key, row[0]});  // An earlier attempt may have created the group.
     commands.push_back({"XGROUP", "CREATE", key, row[0], row[1], "ENTRIESREAD", row[2]});
   }
   for (const MemberRow& row : part.sections[kStreamConsumers]) {
@@ -47,7 +47,8 @@ void AddPartCommands(const std::string& key, const CollectionPart& part, Command
   if (part.type == "stream") return AddStreamCommands(key, part, commands);
   if (part.type == "string" && part.number == 1) commands.push_back({"SET", key, ""});
   if (part.number == 1 && part.more && !part.sections[kStringPieces].empty()) {
-    // A node keeps a bitmap in pieces. Any other string it would write whole for each part, until that has 8 MiB.
+    // SETBIT makes the string a bitmap, which a node stores in pieces. Any other string would be rewritten whole for
+    // each part, until it reaches 8 MiB.
     const MemberRow& last = part.sections[kStringPieces].back();
     const uint64_t bits = 8 * (std::stoull(last[0]) + last[1].size());
     if (!last[1].empty()) commands.push_back({"SETBIT", key, absl::StrCat(bits - 1), "0"});
@@ -82,14 +83,14 @@ RedisBatch BatchOfRecord(const ImportRecord& record) {
   return batch;
 }
 
-// Its calls keep it alive.
+// Writes one record, with retries. The callbacks of its requests in flight keep the object alive.
 class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
  public:
-  TypedWrite(const Client& client, std::string bucket, Patience patience, const ImportRecord& record,
+  TypedWrite(const Client& client, std::string bucket, Patience retry_timeout, const ImportRecord& record,
              bool if_absent, TypedWriteDone done)
       : client_(client),
         bucket_(std::move(bucket)),
-        patience_(patience),
+        retry_timeout_(retry_timeout),
         key_(record.key),
         batch_(BatchOfRecord(record)),
         if_absent_(if_absent),
@@ -100,7 +101,7 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
       appended_ = std::ssize(part.sections[kListItems]) + std::ssize(part.sections[kStreamEntries]);
       if (appended_ > 0) measure_ = part.type == "list" ? "LLEN" : "XLEN";
     }
-    // With WATCH, an attempt that was given up can't run after a later part.
+    // WATCH prevents an abandoned attempt from running after a later part.
     watches_ = if_absent || (record.begins_key() ? has_more_ : appended_ > 0);
   }
 
@@ -112,7 +113,7 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
   }
 
  private:
-  Redis Target() const { return Redis(client_, {.bucket = bucket_, .timeout = patience_.timeout()}); }
+  Redis Target() const { return Redis(client_, {.bucket = bucket_, .timeout = retry_timeout_.timeout()}); }
 
   void OnSeen(const RedisResult& seen) {
     if (!seen.ok()) return OnEnded(seen);
@@ -137,10 +138,11 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
   }
 
   void OnEnded(const RedisResult& result) {
-    // Twice the same transaction leaves the same key, unless it appends. Then the length tells whether it has run.
+    // Repeating the transaction is harmless unless it appends. If it appends, OnSeen() tells from the key's length
+    // whether it has run.
     const bool lost =
         (absl::IsUnavailable(result.status) || absl::IsUnknown(result.status)) && result.outcome == Outcome::kUnknown;
-    if (patience_.Extend(result.status)) return Attempt();
+    if (retry_timeout_.Extend(result.status)) return Attempt();
     if ((lost || absl::IsAborted(result.status)) && attempts_ < kTypedWriteAttemptsMax) return Attempt();
     const bool refused = absl::IsFailedPrecondition(result.status) || absl::IsOutOfRange(result.status);
     done_(refused ? absl::InvalidArgumentError(result.status.message()) : result.status);
@@ -148,7 +150,7 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
 
   const Client& client_;
   const std::string bucket_;
-  Patience patience_;
+  Patience retry_timeout_;
   const std::string key_;
   RedisBatch batch_;
   const bool if_absent_;
@@ -156,7 +158,7 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
   const TypedWriteDone done_;
   bool watches_ = false;
   const char* measure_ = "EXISTS";
-  int64_t appended_ = 0;  // items or entries of a later part
+  int64_t appended_ = 0;  // The items or entries that this part appends. 0 for a key's first part.
   int64_t size_before_ = 0;
   bool may_have_run_ = false;
   int attempts_ = 0;
@@ -164,12 +166,12 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
 
 }  // namespace
 
-void WriteTypedRecord(const Client& client, const std::string& bucket, Patience patience,
+void WriteTypedRecord(const Client& client, const std::string& bucket, Patience retry_timeout,
                       const ImportRecord& record, bool if_absent, TypedWriteDone done) {
   if (const absl::Status fits = CheckValueSizes(record, /*typed=*/true); !fits.ok()) return done(fits);
-  // PEXPIREAT with such a time would delete what the key holds.
+  // PEXPIREAT with a time in the past would delete the key's current value.
   if (HasExpired(record, absl::ToUnixMillis(absl::Now()))) return done(absl::OutOfRangeError("it has expired"));
-  std::make_shared<TypedWrite>(client, bucket, patience, record, if_absent, std::move(done))->Attempt();
+  std::make_shared<TypedWrite>(client, bucket, retry_timeout, record, if_absent, std::move(done))->Attempt();
 }
 
 }  // namespace henge::cli

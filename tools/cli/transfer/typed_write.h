@@ -10,12 +10,13 @@
 
 namespace henge::cli {
 
-// ALREADY_EXISTS: the key is there, and was to be absent. OUT_OF_RANGE: the record has expired. INVALID_ARGUMENT: the
-// bucket refuses it.
+// Receives the result of a write. ALREADY_EXISTS means that the key exists although `if_absent` was set. OUT_OF_RANGE
+// means that the record has expired, and INVALID_ARGUMENT that the bucket refuses it.
 using TypedWriteDone = std::function<void(const absl::Status&)>;
 
-// `record` has a part or one value. `done` runs once, at once or on an IO thread; `client` must live until then.
-void WriteTypedRecord(const Client& client, const std::string& bucket, Patience patience,
+// Starts writing `record`, which must hold a part or exactly one value. `done` runs once, either inside this call or on
+// an IO thread. `client` must stay alive until then.
+void WriteTypedRecord(const Client& client, const std::string& bucket, Patience retry_timeout,
                       const ImportRecord& record, bool if_absent, TypedWriteDone done);
 
 }  // namespace henge::cli

@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/base/text.h"
 #include "tools/cli/formats/reading.h"
@@ -21,14 +22,16 @@ namespace {
 
 constexpr std::string_view kManifestSuffix = ".manifest";
 
-// `line` is not empty. A word with spaces or other unusual bytes has quotes and escapes. Empty if those are wrong.
+// Removes the first word from `line`, which must not be empty, and returns it. A word with spaces or other unusual
+// bytes is quoted and escaped. Returns "" if the closing quote is missing.
 std::string TakeManifestWord(absl::string_view& line) {
+  HENGE_CHECK(!line.empty());
   std::string word;
   size_t end = std::min(line.find_first_of(" \t"), line.size());
   if (line[0] == '"') {
     std::string escaped;
     for (end = 1; end < line.size() && line[end] != '"'; end += escaped.size()) {
-      // One at a time, since \x has exactly two digits here, unlike in C.
+      // Escapes are decoded one at a time, because \x has exactly two digits here, unlike in C.
       size_t bytes = line[end] == '\\' ? 2 : 1;
       if (line.substr(end, 2) == "\\x") bytes = 4;
       escaped = std::string(line.substr(end, bytes));
@@ -42,7 +45,8 @@ std::string TakeManifestWord(absl::string_view& line) {
   return word;
 }
 
-// Each line has pairs of words, such as "file appendonly.aof.1.base.rdb seq 1 type b".
+// Returns the paths that a manifest lists, the base first. Each line has pairs of words, such as "file
+// appendonly.aof.1.base.rdb seq 1 type b".
 absl::StatusOr<std::vector<std::string>> ReadAofManifest(const std::filesystem::path& path) {
   const auto damaged = [&path](const std::string& why) {
     return absl::FailedPreconditionError(absl::StrCat(path.string(), ": ", why, ": copy the directory again"));
@@ -67,7 +71,7 @@ absl::StatusOr<std::vector<std::string>> ReadAofManifest(const std::filesystem::
     }
     const std::string& name = pairs["file"];
     const std::string& type = pairs["type"];
-    // Redis is about to delete a file of its history.
+    // Type h marks a history file, which Redis is about to delete.
     if (is_sound && type == "h") continue;
     const bool is_new_name = !name.empty() && !absl::StrContains(name, '/') && names.insert(name).second;
     const bool is_base = type == "b" && !std::exchange(has_base, true);
@@ -85,7 +89,7 @@ absl::StatusOr<std::vector<std::string>> ReadAofManifest(const std::filesystem::
 absl::StatusOr<std::vector<std::string>> FilesOfAofDirectory(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::is_directory(path, error)) {
-    // Other programs have manifests, too.
+    // Other programs have manifests too, so the suffix alone doesn't decide.
     std::string first_word;
     if (path.ends_with(kManifestSuffix) && std::filesystem::is_regular_file(path, error))
       std::ifstream(path) >> first_word;
@@ -96,7 +100,7 @@ absl::StatusOr<std::vector<std::string>> FilesOfAofDirectory(const std::string& 
   bool has_parts = false;
   for (std::filesystem::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();
-    // A rewrite leaves the first kind behind, and a copy from macOS the second.
+    // A rewrite leaves "temp-" files behind, and a copy from macOS leaves "._" files.
     if (name.starts_with("temp-") || name.starts_with("._")) continue;
     if (name.ends_with(kManifestSuffix)) manifests.push_back(at->path());
     has_parts = has_parts || IsNameOfAofPart(name) || name == "appendonlydir";

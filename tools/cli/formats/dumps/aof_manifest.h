@@ -1,4 +1,5 @@
-// Finds the files of an appendonlydir, in which Redis 7 and later keep a base and the commands since. The calls block.
+// Finds the files of an appendonlydir, where Redis 7 and later keep a base file and the commands that followed. The
+// calls block.
 #pragma once
 
 #include <string>
@@ -8,11 +9,11 @@
 
 namespace henge::cli {
 
-// The paths of the files in the order of their replay. There are none unless `path` is such a directory or its
-// manifest. FAILED_PRECONDITION if the manifest is damaged or missing, or there are several.
+// Returns the paths of the log's files in replay order, or an empty list if `path` is neither an appendonlydir nor its
+// manifest. Returns FAILED_PRECONDITION if the manifest is damaged or missing, or if there are several.
 absl::StatusOr<std::vector<std::string>> FilesOfAofDirectory(const std::string& path);
 
-// Whether Redis gives such a name to a base or an increment.
+// Returns whether `path` has the name that Redis gives to a base file or an incremental file.
 bool IsNameOfAofPart(const std::string& path);
 
 }  // namespace henge::cli

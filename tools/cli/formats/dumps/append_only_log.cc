@@ -19,17 +19,18 @@
 namespace henge::cli {
 namespace {
 
-// Of a count, a length or an annotation.
+// Bounds a line that holds a count, a length or an annotation.
 constexpr size_t kAofLineBytesMax = 1024;
-// The fields that describe a snapshot lie within so many bytes.
+// The auxiliary fields that describe a snapshot lie within this many bytes of its start.
 constexpr size_t kAuxiliaryBytesMax = 512;
 
-// Reads commands in the protocol of Redis. Unlike a server's parser, it tells a truncated end from damage.
+// Parses commands in the Redis protocol. Unlike a server's parser, it distinguishes a truncated end from damage.
 class LoggedCommands {
  public:
   LoggedCommands(TextInput& input, uint64_t offset) : input_(input), offset_(offset) {}
 
-  // Empty for an annotation, such as a timestamp. Nothing at the end of the input, or at damage.
+  // Returns the next command, or no words for an annotation such as a timestamp. Returns nullopt at the end of the
+  // input or at damage.
   std::optional<CommandWords> Next() {
     CommandWords words;
     if (input_.Peek().starts_with('#')) return Line().has_value() ? std::optional(words) : std::nullopt;
@@ -84,7 +85,7 @@ class LoggedCommands {
   bool is_damaged_ = false;
 };
 
-// Whether the snapshot has an auxiliary field with this name and the value 1.
+// Returns whether the snapshot has an auxiliary field with this name and the value 1.
 bool HasRdbFlag(std::string_view head, std::string_view name) {
   std::string field(1, static_cast<char>(RdbOpcode::kAuxiliary));
   AppendRdbString(name, &field);
@@ -157,7 +158,7 @@ absl::Status AppendOnlyLog::Replay(TextInput& input, ReadNotes& notes, bool is_l
 }
 
 absl::Status AppendOnlyLog::ReplayFiles(const std::vector<std::string>& paths, ReadNotes& notes) {
-  // A running server may rewrite its log meanwhile, and delete these.
+  // All files are opened first, because a running server may rewrite its log meanwhile and delete them.
   std::vector<std::ifstream> files;
   for (const std::string& path : paths) {
     if (!files.emplace_back(path, std::ios::binary)) return FileError("read", path);
@@ -165,7 +166,7 @@ absl::Status AppendOnlyLog::ReplayFiles(const std::vector<std::string>& paths, R
   for (size_t i = 0; i < paths.size(); ++i) {
     TextInput input(files[i]);
     absl::Status status = Replay(input, notes, /*is_last=*/i + 1 == paths.size());
-    // Only a base of commands may be empty.
+    // A base file of commands may be empty, but an RDB snapshot may not.
     if (input.bytes_read() == 0 && paths[i].ends_with(".rdb"))
       status.Update(StopAtOffset(0, "it is empty: copy it again"));
     if (!status.ok()) return {status.code(), absl::StrCat(paths[i], ": ", status.message())};

@@ -17,7 +17,7 @@ static_assert(static_cast<int>(RdbSection::kField) == kHashFields &&
               static_cast<int>(RdbSection::kItem) == kListItems &&
               static_cast<int>(RdbSection::kPending) == kStreamPending);
 
-// The rows of one key, until it is known to be whole.
+// Buffers the rows of one key until the key is known to be complete.
 class RdbKey {
  public:
   RdbKey(const std::string& key, int64_t now_ms) : key_(key), now_ms_(now_ms) {}
@@ -50,17 +50,17 @@ class RdbKey {
     if (refusal_.ok()) refusal_ = splitter_->Add(own, std::move(row));
   }
 
-  // Why it can't be imported.
+  // Ends the key. Returns why it can't be imported, or OK.
   absl::Status End() {
     if (refusal_.ok() && splitter_.has_value()) refusal_ = splitter_->End().status();
     if (refusal_.ok()) refusal_ = counter_.End().status();
     return refusal_;
   }
 
-  // After End: how many it would have in an export, with the rows that are left out.
+  // Returns how many lines the key would have in an export, counting rows that are left out. Valid after End().
   uint64_t lines() const { return lines_; }
 
-  // An empty collection gives no record, as Redis leaves it out too.
+  // Passes the key's records to `to`. An empty collection yields no record, since Redis leaves it out too.
   absl::Status Pass(int64_t expires_at_ms, const std::function<absl::Status(ImportRecord)>& to) {
     ImportRecord record;
     record.key = key_;
@@ -79,14 +79,14 @@ class RdbKey {
  private:
   bool IsLeftOut(RdbSection section, const RdbRow& row) const {
     if (section == RdbSection::kField) return row.size() > 2 && std::stoll(row[2]) <= now_ms_;
-    // No command makes a deleted entry pending, so verify must not look for it either.
+    // No command can make a deleted entry pending, so the import skips such a row, and verify must not look for it.
     return section == RdbSection::kPending && !std::ranges::binary_search(entries_, RdbStreamId::Parse(row[2]));
   }
 
   const std::string& key_;
   const int64_t now_ms_;
   std::optional<std::string> text_;
-  std::vector<RdbStreamId> entries_;  // ascending
+  std::vector<RdbStreamId> entries_;  // The ids of the stream's entries, in ascending order.
   PartSpool parts_;
   const PartSink keep_ = parts_.sink();
   std::optional<PartSplitter> splitter_;

@@ -1,7 +1,8 @@
-// Turns the keys of a dump or of a replayed log into the records of an import. One thread uses it.
+// Turns the keys of a dump or of a replayed log into the records of an import. One thread uses the object.
 //
-// For --skip and resume files, a key counts once for each line that it would have in an export. Expired fields count
-// too, so that time changes no number. All its parts get its last number, so that it is skipped only as a whole.
+// For --skip and resume files, a key takes one record number for each line that it would have in an export. Expired
+// fields count too, so that the numbers don't change with time. All parts of a key carry its last number, so that a key
+// is skipped only as a whole.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +16,11 @@ namespace henge::cli {
 
 class DumpRecords {
  public:
-  // Both outlive it.
+  // `options` and `sink` must outlive this object.
   DumpRecords(const ReadOptions& options, const RecordSink& sink);
 
-  // `offset` is the key's place in its file, for messages. An error is that of the sink, or DATA_LOSS of the rows.
+  // Passes the records of one key to the sink. `offset` is the key's position in its file, for messages. Returns the
+  // sink's error, or DATA_LOSS if the rows are damaged.
   absl::Status Add(const DumpedKey& key, RowSource rows, std::optional<uint64_t> offset = std::nullopt);
 
  private:

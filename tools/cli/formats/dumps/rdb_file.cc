@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "core/base/text.h"
@@ -16,14 +17,14 @@ namespace {
 
 constexpr size_t kRdbHeaderBytes = 9;
 constexpr int kFirstRdbVersionWithChecksum = 5;
-// A diskless sync ends with so many random hex digits. redis-cli can't cut them off a pipe.
+// A diskless sync ends with this many random hex digits, which redis-cli can't remove when it writes to a pipe.
 constexpr size_t kEndMarkBytes = 40;
 // KeyDB writes this version, as Redis 5 and 6 do.
 constexpr int kRdbVersionOfKeyDb = 9;
 constexpr size_t kWaitingFieldBytesMax = size_t{32} << 20;
 constexpr size_t kFieldOverheadBytes = 96;
 
-// Of "REDIS0011" or "VALKEY080".
+// Returns the version in a header such as "REDIS0011" or "VALKEY080".
 std::optional<int> VersionOfRdbHeader(std::string_view header) {
   const size_t letters = header.starts_with("REDIS") ? 5 : 6;
   if (header.size() != kRdbHeaderBytes || (letters == 6 && !header.starts_with("VALKEY"))) return std::nullopt;
@@ -33,7 +34,8 @@ std::optional<int> VersionOfRdbHeader(std::string_view header) {
   return version;
 }
 
-// A server that answers SYNC sends empty lines while it saves, and then a line with the length or the end mark.
+// Returns the size of the prefix that a server sends in reply to SYNC: empty lines while it saves, and then a line with
+// the length or the end mark.
 size_t SyncPrefixBytes(std::string_view head) {
   const size_t line = head.find_first_not_of('\n');
   if (line == std::string_view::npos || head[line] != '$') return 0;
@@ -45,12 +47,13 @@ size_t SyncPrefixBytes(std::string_view head) {
 
 bool BeginsAsRdb(std::string_view head) {
   head.remove_prefix(SyncPrefixBytes(head));
-  // No text has the byte that follows the header.
+  // In an RDB file an opcode follows the header, and no text contains such a byte.
   return head.size() > kRdbHeaderBytes && VersionOfRdbHeader(head.substr(0, kRdbHeaderBytes)).has_value() &&
          static_cast<uint8_t>(head[kRdbHeaderBytes]) >= static_cast<uint8_t>(RdbOpcode::kAuxiliary);
 }
 
 absl::Status RdbFile::Read(DumpedKeySink sink) {
+  HENGE_CHECK(version_ == 0);
   in_.Raw(SyncPrefixBytes(input_.Peek(kHeadBytes)));
   in_.RestartChecksum();
   const std::optional<int> version = VersionOfRdbHeader(in_.Raw(kRdbHeaderBytes));
@@ -148,7 +151,8 @@ absl::Status RdbFile::ReadKey(uint8_t type, DumpedKeySink sink) {
   return is_value_damaged_ ? Damage(absl::StrCat("key ", Cited(key.name), ", ")) : taken;
 }
 
-// The fields of a hash wait for their times, unless there are too many of them.
+// In a file that KeyDB may have written, the fields of a hash are held back until the expiry times that follow them are
+// read. A hash above kWaitingFieldBytesMax is passed on without waiting.
 absl::Status RdbFile::ReadValue(uint8_t type, RdbRowSink to) {
   std::vector<RdbRow> fields;
   size_t field_bytes = 0;

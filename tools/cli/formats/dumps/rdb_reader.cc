@@ -1,4 +1,4 @@
-// The records of an RDB file, one key at a time.
+// Reads the records of an RDB file, one key at a time.
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "tools/cli/formats/dumps/dump_records.h"

@@ -10,7 +10,8 @@
 namespace henge::cli {
 namespace {
 
-// For its version and its places in the indexes, beside its own bytes. A score or a position takes more.
+// A node's overhead for each member: its version and its index entries. A member with a score or a position takes
+// kHeldRankBytes more.
 constexpr uint64_t kHeldMemberBytes = 76;
 constexpr uint64_t kHeldRankBytes = 22;
 

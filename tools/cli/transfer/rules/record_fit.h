@@ -1,4 +1,4 @@
-// Which records an import leaves out, and which ones a bucket refuses. Pure. All errors are INVALID_ARGUMENT.
+// Decides which records an import leaves out, and which a bucket refuses. Pure. All errors are INVALID_ARGUMENT.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +11,16 @@
 namespace henge::cli {
 
 inline bool HasExpired(std::optional<int64_t> at_ms, int64_t now_ms) { return at_ms > 0 && at_ms <= now_ms; }
-// Whether the time of all its values is over.
+// Returns whether all values of `record` have expired.
 bool HasExpired(const ImportRecord& record, int64_t now_ms);
 
-// Only a typed bucket has collections, and it has no siblings.
+// Checks that `record` suits the kind of bucket. Only a typed bucket takes collections, and a typed bucket takes no
+// siblings.
 absl::Status CheckRecordShape(const ImportRecord& record, const std::string& bucket, bool typed);
-// The bytes of its values, or about the memory of its members in a node.
+// Returns the bytes of the record's values or, for a collection, roughly the memory that its members take in a node.
 uint64_t HeldBytes(const ImportRecord& record);
-// Checks the shape, and the limits of the nodes. `key_bytes` are the HeldBytes of this part and the parts before it.
+// Checks the record's shape and the nodes' limits. `key_bytes` is the sum of HeldBytes over this part and the key's
+// earlier parts.
 absl::Status CheckRecordFits(const ImportRecord& record, uint64_t key_bytes, const Bucket& bucket);
 
 absl::Status MergeWithoutContext(uint64_t line);

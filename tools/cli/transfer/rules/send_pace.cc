@@ -3,16 +3,18 @@
 namespace henge::cli {
 namespace {
 
-// An answer is slow after this part of the timeout, and early before half of that.
+// A reply is slow if it takes more than the timeout divided by this. It is early if it takes less than half as long as
+// that.
 constexpr int kSlowAnswerParts = 4;
 
 }  // namespace
 
 void SendPace::End(uint64_t bytes, Clock::time_point begun, Clock::time_point now) {
-  // Short records that leave the window empty tell nothing about a larger one.
+  // The window grows only while it is at least half full. Requests that leave it empty say nothing about a larger
+  // window.
   const bool was_used = 2 * in_flight_ >= window_;
   in_flight_ -= bytes;
-  // The requests of a former window have had their effect.
+  // A request that began before the last halving reflects the old window, so it is ignored.
   if (begun < halved_at_) return;
   const Clock::duration slow = timeout_ / kSlowAnswerParts;
   if (now - begun > slow) {

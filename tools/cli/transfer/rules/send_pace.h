@@ -1,6 +1,7 @@
-// How many bytes an import or a verification keeps in flight, so that busy nodes answer well within the timeout. Pure.
+// Limits the bytes that an import or a verification keeps in flight, so that busy nodes answer well within the timeout.
+// Pure.
 //
-// The window starts small, grows while answers come early, and halves when one is slow.
+// The window starts small, grows while replies come early, and halves when a reply is slow.
 #pragma once
 
 #include <algorithm>
@@ -15,16 +16,17 @@ class SendPace {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Short records keep their concurrency within this.
+  // The smallest window. It is large enough for short records to keep their full concurrency.
   static constexpr uint64_t kBytesMin = uint64_t{256} << 10;
-  // Enough to keep a cluster busy.
+  // The largest window, which is enough to keep a cluster busy.
   static constexpr uint64_t kBytesMax = uint64_t{16} << 20;
 
   explicit SendPace(std::chrono::milliseconds timeout) : timeout_(timeout) {}
 
   uint64_t window() const { return window_; }
   double ShareOf(uint64_t bytes) const { return static_cast<double>(bytes) / static_cast<double>(window_); }
-  // A request beyond the window goes alone.
+  // Returns whether a request of `bytes` may start. A request larger than the window may start when nothing is in
+  // flight.
   bool HasRoomFor(uint64_t bytes) const { return in_flight_ == 0 || in_flight_ + bytes <= window_; }
   void Begin(uint64_t bytes) { in_flight_ += bytes; }
   void End(uint64_t bytes, Clock::time_point begun, Clock::time_point now);
@@ -36,18 +38,18 @@ class SendPace {
   Clock::time_point halved_at_;
 };
 
-// The time of one request, which is repeated with twice as much if it runs out. So busy nodes slow a run down, and
-// nodes that don't answer at all still end it.
+// The timeout of one request. A request that times out is retried with twice the timeout, up to kRepeatsMax times. Busy
+// nodes therefore only slow a run down, and nodes that never answer still end it.
 class Patience {
  public:
   static constexpr int kRepeatsMax = 3;
 
-  // A node says UNAVAILABLE of owners that are late, and of those that are gone. With `awaits_owners` that counts, too.
-  Patience(std::chrono::milliseconds timeout, bool awaits_owners)
-      : timeout_(timeout), awaits_owners_(awaits_owners) {}
+  // If `awaits_owners` is true, UNAVAILABLE also counts as a timeout. A node returns UNAVAILABLE both for owners that
+  // are late and for owners that are gone.
+  Patience(std::chrono::milliseconds timeout, bool awaits_owners) : timeout_(timeout), awaits_owners_(awaits_owners) {}
 
   std::chrono::milliseconds timeout() const { return timeout_; }
-  // Whether to repeat a request that has ended so.
+  // Returns whether to retry a request that ended with `status`, and if so doubles the timeout.
   bool Extend(const absl::Status& status);
 
  private:
