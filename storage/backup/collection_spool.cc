@@ -18,9 +18,9 @@ namespace henge {
 namespace {
 
 constexpr char kSpooling[] = "can't keep the collections of the backup on the disk of the data";
-// The restored records need room on the same disk, and so does their compaction.
+// The spool leaves this much space free, because the restored records and their compaction need the same disk.
 constexpr uint64_t kFreeBytesPerSpooledByte = 2;
-// The index has a key for each block, and lies in memory.
+// Blocks are large because the table's index, which stays in memory, has a key for each block.
 constexpr size_t kSpoolBlockBytes = size_t{16} << 10;
 
 rocksdb::Options SpoolOptions() {
@@ -31,7 +31,7 @@ rocksdb::Options SpoolOptions() {
   return options;
 }
 
-// Only this process reads the table, so the era is in its byte order.
+// The era is written in native byte order, because only this process reads the table.
 std::string EncodeSpooled(const BackupReader::Record& record) {
   const uint32_t era = record.era.value();
   return std::string(reinterpret_cast<const char*>(&era), sizeof(era)) + record.object.Encode();
@@ -113,7 +113,7 @@ absl::StatusOr<std::optional<CollectionSpool::Record>> CollectionSpool::NextHead
       next_head_ = entry.key + '\0';
       return DecodeSpooled(entry.key, entry.value);
     }
-    // In each segment the pages follow all heads.
+    // Skip the rest of the segment: its pages follow all its heads.
     next_head_ = SegmentEnd(LeafOfKey(entry.key));
   }
 }

@@ -1,10 +1,10 @@
-// Keeps the heads and pages of one partition's collections while a restore scans it.
+// Keeps the heads and pages of one partition's collections while a restore scans the partition.
 //
-// The pages of a collection are scattered over its partition. To look them up in an object store would cost several
-// requests each, and download the partition many times. The spool lies in memory while it is small, and then in one
-// table in the scratch folder.
+// A collection's pages are scattered over its partition. Looking them up in an object store would cost several requests
+// each, and download the partition many times. The spool stays in memory while it is small, and then spills into one
+// table file in the scratch directory.
 //
-// Internal to storage. Owned by a BackupReader, on the worker of backups. Its calls block.
+// Internal to storage. Owned by a BackupReader, on the backup worker. Its calls block.
 #pragma once
 
 #include <cstddef>
@@ -30,40 +30,40 @@ class CollectionSpool {
   using Record = BackupReader::Record;
   static constexpr size_t kMemoryBytes = size_t{16} << 20;
 
-  // `place` outlives it.
+  // `place` must outlive the spool.
   explicit CollectionSpool(const BackupPlace& place, size_t memory_bytes = kMemoryBytes);
   ~CollectionSpool();
   CollectionSpool(const CollectionSpool&) = delete;
   CollectionSpool& operator=(const CollectionSpool&) = delete;
 
-  // Records come in storage order, and before the first read. Does nothing once the spool is full.
+  // Adds a record, unless the spool is full. Records must come in storage order, and all before the first read.
   absl::Status Add(const Record& record);
-  // Whether it has refused a record, because the disk has too little room.
+  // Returns whether the spool has refused a record because the disk has too little free space.
   bool is_full() const { return is_full_; }
 
   absl::StatusOr<std::optional<Record>> Find(const RecordKey& key);
-  // Returns each record that is no page once.
+  // Returns the next record that is not a page, or nullopt after the last one.
   absl::StatusOr<std::optional<Record>> NextHead();
 
  private:
   struct Entry {
-    std::string key;  // empty: there is none
+    std::string key;  // Empty if there is no entry.
     std::string value;
   };
 
   std::string path() const { return place_.scratch + "/collections.sst"; }
   absl::Status Spill();
-  // The first entry from `key` on.
+  // Returns the first entry at or after `key`.
   absl::StatusOr<Entry> Seek(const std::string& key);
 
   const BackupPlace& place_;
   const size_t memory_bytes_max_;
-  std::map<std::string, std::string> memory_;  // its keys follow those of the table
+  std::map<std::string, std::string> memory_;  // The entries not yet spilled. Their keys follow those in the file.
   size_t memory_bytes_ = 0;
   std::unique_ptr<rocksdb::SstFileWriter> writer_;
   std::unique_ptr<rocksdb::SstFileReader> reader_;
   std::unique_ptr<rocksdb::Iterator> at_;
-  std::string next_head_;  // where the search for it begins
+  std::string next_head_;  // The key at which NextHead continues its search.
   bool is_full_ = false;
 };
 

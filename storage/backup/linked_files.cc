@@ -15,7 +15,8 @@
 namespace henge {
 namespace {
 
-// Tables and blob files never change, and RocksDB gives no number twice. The other files are small.
+// Returns whether an incremental backup may reuse the file. Tables and blob files never change, and RocksDB never
+// reuses their numbers. The other files are small.
 bool IsFinal(const std::string& path) { return absl::EndsWith(path, ".sst") || absl::EndsWith(path, ".blob"); }
 
 absl::StatusOr<uint64_t> HashTail(const std::string& path, uint64_t bytes) {
@@ -24,7 +25,7 @@ absl::StatusOr<uint64_t> HashTail(const std::string& path, uint64_t bytes) {
   const size_t size = std::min<uint64_t>(bytes, kBackupTailBytes);
   std::string buffer(size, '\0');
   rocksdb::Slice got;
-  // RocksDB 9 takes a read of no bytes for an error, and a log may be empty.
+  // A log file may be empty, and RocksDB 9 treats a read of zero bytes as an error.
   if (status.ok() && size > 0) status = file->Read(bytes - size, size, &got, buffer.data());
   if (!status.ok()) return FromRocks(status, absl::StrCat("can't read ", path));
   return Hash64(got.ToStringView());
@@ -43,15 +44,15 @@ const BackupFile* FindSame(const BackupManifest* base, const BackupFile& file) {
 absl::StatusOr<std::deque<BackupFile>> ListLinkedFiles(const BackupPlace& place, const BackupManifest* base) {
   std::deque<BackupFile> files;
   for (const char* store : {"data", "hints"}) {
-    const fs::path folder = fs::path(place.scratch) / store;
+    const fs::path directory = fs::path(place.scratch) / store;
     std::vector<std::string> names;
-    const rocksdb::Status listed = rocksdb::Env::Default()->GetChildren(folder.string(), &names);
-    if (!listed.ok()) return FromRocks(listed, absl::StrCat("can't read the directory ", folder.string()));
+    const rocksdb::Status listed = rocksdb::Env::Default()->GetChildren(directory.string(), &names);
+    if (!listed.ok()) return FromRocks(listed, absl::StrCat("can't read the directory ", directory.string()));
     std::ranges::sort(names);
     for (const std::string& name : names) {
       if (name == "." || name == "..") continue;
       BackupFile& file = files.emplace_back(BackupFile{.path = absl::StrCat(store, "/", name)});
-      const std::string path = (folder / name).string();
+      const std::string path = (directory / name).string();
       const rocksdb::Status sized = rocksdb::Env::Default()->GetFileSize(path, &file.bytes);
       if (!sized.ok()) return FromRocks(sized, absl::StrCat("can't read ", path));
       HENGE_ASSIGN_OR_RETURN(file.tail, HashTail(path, file.bytes));

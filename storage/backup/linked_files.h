@@ -1,4 +1,5 @@
-// The files of the node's stores that a backup has linked in its scratch directory. Internal to storage; calls block.
+// Lists the files of the node's stores that a backup has hard-linked into its scratch directory. Internal to storage;
+// the calls block.
 #pragma once
 
 #include <deque>
@@ -8,9 +9,10 @@
 
 namespace henge {
 
-// Those that `base` has, if it isn't null, name the backup with their bytes. The others have no hash yet.
+// Returns the linked files. A file that `base` already has gets its hash and the name of the backup that holds its
+// bytes. The other files have no hash yet. `base` may be null.
 absl::StatusOr<std::deque<BackupFile>> ListLinkedFiles(const BackupPlace& place, const BackupManifest* base);
-// RESOURCE_EXHAUSTED if the links leave the node too little space.
+// Returns RESOURCE_EXHAUSTED if the data disk, on which the links pin old files, has too little free space.
 absl::Status CheckDataDisk(const BackupPlace& place);
 
 }  // namespace henge

@@ -1,5 +1,5 @@
-// What the archives in a directory and in an object store share: both first link the node's files into its scratch
-// directory. Internal to storage; a worker makes the calls, which block.
+// The base class of the archives in a directory and in an object store. Both first hard-link the node's files into its
+// scratch directory. Internal to storage; a worker makes the calls, which block.
 #pragma once
 
 #include <utility>

@@ -59,8 +59,8 @@ class ObjectCheck final : public SlicedWork {
   }
 
   ObjectStore& store_;
-  std::deque<std::pair<std::string, BackupFile>> left_;  // with their keys
-  uint64_t offset_ = 0;                                  // in the first one
+  std::deque<std::pair<std::string, BackupFile>> left_;  // The files left to check, each with its object key.
+  uint64_t offset_ = 0;                                  // How many bytes of the first file were checked.
   uint64_t hash_ = 0;
   uint64_t bytes_done_ = 0;
   uint64_t bytes_total_ = 0;
@@ -71,7 +71,7 @@ class ObjectArchive final : public LinkingArchive {
   ObjectArchive(BackupPlace place, std::unique_ptr<ObjectStore> store)
       : LinkingArchive(std::move(place)), store_(std::move(store)) {}
 
-  // The first step of a backup has no time to outlast an outage. Write() reports a store that can't be used.
+  // Checks nothing, because a backup's first step has no time to wait out an outage. Write() reports an unusable store.
   absl::Status Check() override { return absl::OkStatus(); }
 
   absl::StatusOr<std::unique_ptr<PartWriter>> Write(BackupManifest head, const std::string& base) override {
@@ -136,7 +136,7 @@ absl::Status ObjectArchive::AddParts(const std::string& name, std::vector<Backup
       parts->push_back(
           {name, member,
            absl::UnavailableError(marked.ok() ? kUnfinishedPart : "its deletion has not ended: delete it again")});
-    } else if (!files.objects.empty()) {  // some stores list a directory that has become empty
+    } else if (!files.objects.empty()) {  // Some stores still list a directory that has become empty.
       parts->push_back({name, member, absl::DataLossError(store_->UrlOf(part.KeyOf("")) + " has no manifest")});
     }
   }
@@ -157,8 +157,8 @@ absl::StatusOr<std::vector<BackupPart>> ObjectArchive::Find(const std::string& n
   return parts;
 }
 
-// An increment that was finished since the first look is either seen now, or finds no manifest of its base and gives
-// up.
+// Hides the manifests, then checks again that no incremental backup needs them; on an error it restores them. An
+// incremental backup that finishes meanwhile is either seen by this check, or misses its base's manifest and gives up.
 absl::Status ObjectArchive::HideManifests(const std::string& name, const std::vector<ObjectPart>& parts) {
   std::map<const ObjectPart*, std::string> hidden;
   absl::Status status;
@@ -187,7 +187,7 @@ absl::Status ObjectArchive::HideManifests(const std::string& name, const std::ve
 
 absl::Status ObjectArchive::Delete(const std::string& name, uint64_t number) {
   HENGE_RETURN_IF_ERROR(CheckBackupName(name));
-  // Each node gets the order, and all but the first find nothing.
+  // Every node gets the request to delete, and all but the first find nothing.
   HENGE_ASSIGN_OR_RETURN(const std::vector<BackupPart> found, Find(name));
   std::vector<ObjectPart> parts;
   for (const BackupPart& one : found) {

@@ -1,8 +1,9 @@
-// Backups in an object store. The keys are the paths that a directory of backups has (backup_files.h), so that any tool
-// can copy between the two.
+// An archive of backups in an object store. Its keys equal the paths in a directory of backups (backup_files.h), so any
+// tool can copy between the two.
 //
-// A store can't rename. So a part is written in its place, and NAME/MEMBER~partial/store marks it until it has its
-// manifest. The mark comes before all else and goes last, so that the node's next backup finds all that is left.
+// An object store can't rename. So a part is written under its final keys, and the marker object
+// NAME/MEMBER~partial/store exists until the part has its manifest. The marker is written first and deleted last, so
+// that the node's next backup finds any leftovers.
 #pragma once
 
 #include <memory>
@@ -12,7 +13,7 @@
 
 namespace henge {
 
-// `place.dir` is the URL of `store`.
+// Returns an archive in `store`. `place.dir` must be the URL of `store`.
 std::unique_ptr<BackupArchive> MakeObjectArchive(BackupPlace place, std::unique_ptr<ObjectStore> store);
 
 }  // namespace henge

@@ -27,7 +27,7 @@ absl::Status ObjectPart::Delete() const {
 }
 
 absl::StatusOr<std::vector<BackupFile>> FindMissingObjects(ObjectStore& store, const BackupManifest& part) {
-  std::map<std::string, ObjectStore::Listing> listings;  // by backup
+  std::map<std::string, ObjectStore::Listing> listings;  // Keyed by the name of the backup.
   std::vector<BackupFile> missing;
   for (const BackupFile& file : part.files) {
     const ObjectPart holder = ObjectPart::Holding(store, part, file);

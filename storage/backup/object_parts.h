@@ -1,6 +1,6 @@
-// One member's part of a backup in an object store: its keys, and how it is written and read. Internal to storage.
+// Names, writes and reads one member's part of a backup in an object store. Internal to storage.
 //
-// All calls block, and the worker of backups makes them. The store outlives all that they return.
+// All calls block, and run on the backup worker. The store must outlive all objects that they return.
 #pragma once
 
 #include <memory>
@@ -15,29 +15,30 @@ namespace henge {
 
 struct ObjectPart {
   ObjectStore& store;
-  std::string name;  // of the backup
+  std::string name;  // The backup's name.
   std::string member;
 
-  // The part that has the bytes of `file`.
+  // Returns the part that holds the bytes of `file`: `part` itself, or the same member's part of an earlier backup.
   static ObjectPart Holding(ObjectStore& store, const BackupManifest& part, const BackupFile& file) {
     return {store, file.in.empty() ? part.name : file.in, part.MemberName()};
   }
   std::string KeyOf(const std::string& path) const { return absl::StrCat(name, "/", member, "/", path); }
   std::string MarkKey() const { return absl::StrCat(name, "/", member, kPartialSuffix, "/", kOwnerName); }
 
-  // NOT_FOUND if it has none. Only DATA_LOSS and OUT_OF_RANGE (an unknown format) say more about the part.
+  // Reads the part's manifest. Returns NOT_FOUND if there is none, DATA_LOSS if it is damaged, and OUT_OF_RANGE if its
+  // format is unknown. Other errors say nothing about the part.
   absl::StatusOr<BackupManifest> ReadManifest() const;
-  // Deletes all of it. It never looks whole meanwhile, and a later call can end what this one has begun.
+  // Deletes the whole part. A half-deleted part never appears complete, and a later call can finish the deletion.
   absl::Status Delete() const;
 };
 
-// The files of `part` that the store lacks, or has with another size.
+// Returns the files of `part` that the store lacks, or has with a different size.
 absl::StatusOr<std::vector<BackupFile>> FindMissingObjects(ObjectStore& store, const BackupManifest& part);
 
-// As BackupWriter::Begin. It doesn't read the files of the base, which would be a download of all of it.
+// Like BackupWriter::Begin, but doesn't verify the contents of the base's files, which would download them all.
 absl::StatusOr<std::unique_ptr<PartWriter>> BeginObjectWriter(ObjectStore& store, BackupPlace place,
                                                               BackupManifest head, const std::string& base);
-// Reads the tables of the parts in ranges, without a copy on the disk.
+// Returns a reader that fetches the parts' tables by ranged requests, without a copy on the disk.
 absl::StatusOr<std::unique_ptr<BackupReader>> OpenObjectReader(ObjectStore& store, BackupPlace place,
                                                                std::vector<BackupManifest> parts);
 

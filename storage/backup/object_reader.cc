@@ -1,4 +1,4 @@
-// Shows RocksDB the parts of a backup in an object store as a file system that it can only read.
+// Presents the parts of a backup in an object store to RocksDB as a read-only file system.
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
@@ -18,13 +18,13 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-// A scan reads a few tables of each part by turns, but may read all its blob files by turns. Each of the two kinds has
-// a cache of its own. They share the memory for windows in proportion to their bytes.
+// A scan alternates among a few tables of each part, but may alternate among all its blob files. So tables and blob
+// files have separate caches, which share this read-ahead memory in proportion to their bytes.
 constexpr size_t kAllWindowsBytes = size_t{96} << 20;
 constexpr double kShareOfWindowsMin = 0.125;
 constexpr size_t kSpentRangesBytes = size_t{16} << 20;
 constexpr size_t kTablesReadByTurns = 32;
-// These are only estimates of RocksDB's formats. If they are too small, opening a file takes more requests.
+// Estimates of how much RocksDB reads at a file's ends. If they are too small, opening a file takes more requests.
 constexpr size_t kBlobEndBytes = 64;
 constexpr size_t kTableFooterBytes = 2048;
 
@@ -52,7 +52,7 @@ RangeCache::Options OptionsOfRanges(const std::vector<BackupManifest>& parts, bo
 
 struct StoredObject {
   RangeCache* cache = nullptr;
-  size_t number = 0;  // in the cache
+  size_t number = 0;  // The object's number in `cache`.
   uint64_t bytes = 0;
 
   IOStatus Read(uint64_t offset, std::span<char> out, rocksdb::Slice* result) const {
@@ -68,7 +68,7 @@ class ObjectFile final : public rocksdb::FSRandomAccessFile, public rocksdb::FSS
  public:
   explicit ObjectFile(const StoredObject& object) : object_(object) {}
 
-  // Otherwise RocksDB reads ahead by itself, into buffers that it drops with each iterator.
+  // Claims success, because RocksDB would otherwise read ahead itself, into buffers that it drops with each iterator.
   IOStatus Prefetch(uint64_t /*offset*/, size_t /*bytes*/, const IOOptions& /*options*/,
                     IODebugContext* /*debug*/) override {
     return IOStatus::OK();
@@ -94,7 +94,8 @@ class ObjectFile final : public rocksdb::FSRandomAccessFile, public rocksdb::FSS
   uint64_t offset_ = 0;
 };
 
-// A database that is opened read-only calls only these. Its paths lie below kObjectRoot, where nothing can be written.
+// ObjectFiles overrides only the calls that a read-only database makes. All its paths lie below kObjectRoot, where
+// nothing can be written.
 constexpr char kObjectRoot[] = "/dev/null/";
 class ObjectFiles final : public rocksdb::FileSystemWrapper {
  public:
@@ -143,9 +144,9 @@ class ObjectFiles final : public rocksdb::FileSystemWrapper {
     return IOStatus::OK();
   }
 
-  RangeCache tables_;  // and the small files
+  RangeCache tables_;  // Caches all files except blob files.
   RangeCache blobs_;
-  std::map<std::string, StoredObject> objects_;  // by path
+  std::map<std::string, StoredObject> objects_;  // Keyed by path.
 };
 
 }  // namespace

@@ -1,9 +1,10 @@
-// Uploads one member's part of a backup from the links to its stores.
+// Uploads one member's part of a backup from the hard links to its stores' files.
 #include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "storage/backup/linked_files.h"
 #include "storage/backup/object_parts.h"
@@ -11,7 +12,7 @@
 namespace henge {
 namespace {
 
-// So much is in memory, and a failed request repeats no more.
+// The size of one part of a multipart upload. It bounds the memory, and the bytes that a failed request repeats.
 constexpr uint64_t kUploadPartBytes = uint64_t{8} << 20;
 
 class ObjectWriter final : public PartWriter {
@@ -39,10 +40,11 @@ class ObjectWriter final : public PartWriter {
   uint64_t bytes_total() const override { return bytes_total_; }
 
  private:
-  // This member's part of it, without the files that are gone. None if that is of no use.
+  // Returns this member's manifest of the backup `base`, without the files that are gone. Returns nullopt if there is
+  // no usable one.
   absl::StatusOr<std::optional<BackupManifest>> ReadBase(const std::string& base) const;
   absl::Status DropLeftovers() const;
-  // NOT_FOUND if the part has no mark, and ALREADY_EXISTS if it has that of another store.
+  // Returns NOT_FOUND if the part has no marker object, and ALREADY_EXISTS if the marker names another node's store.
   absl::Status CheckMark() const;
   absl::Status SendPart(const BackupFile& file);
   absl::Status EndFile();
@@ -50,7 +52,7 @@ class ObjectWriter final : public PartWriter {
 
   ObjectStore& store_;
   const BackupPlace place_;
-  BackupManifest manifest_;  // its files are those that are done
+  BackupManifest manifest_;  // Lists the files that are done so far.
   const ObjectPart part_;
   std::deque<BackupFile> left_;
   std::unique_ptr<PieceReader> source_;
@@ -82,7 +84,8 @@ absl::StatusOr<std::optional<BackupManifest>> ObjectWriter::ReadBase(const std::
   return *std::move(found);
 }
 
-// Other clusters may share the prefix and have a member of this name, so the store's id decides.
+// Deletes what this node's unfinished backups have left. Other clusters may share the prefix and have a member of the
+// same name, so the store id in the marker decides.
 absl::Status ObjectWriter::DropLeftovers() const {
   HENGE_ASSIGN_OR_RETURN(const ObjectStore::Listing backups, store_.List("", ObjectStore::Depth::kOneLevel));
   for (const std::string& name : backups.directories) {
@@ -99,7 +102,7 @@ absl::Status ObjectWriter::DropLeftovers() const {
   return absl::OkStatus();
 }
 
-// Two clusters with one schedule may choose the same name. Then the one that marks the part last writes it.
+// Two clusters with the same schedule may choose the same name. The cluster that writes the marker last gets the part.
 absl::Status ObjectWriter::CheckMark() const {
   HENGE_ASSIGN_OR_RETURN(const std::string owner, store_.Get(part_.MarkKey()));
   if (owner == absl::StrCat(manifest_.store.value())) return absl::OkStatus();
@@ -134,6 +137,7 @@ absl::Status ObjectWriter::SendPart(const BackupFile& file) {
 }
 
 absl::Status ObjectWriter::EndFile() {
+  HENGE_CHECK(!left_.empty());
   BackupFile& file = left_.front();
   if (source_ != nullptr) {
     HENGE_RETURN_IF_ERROR(CheckMark());
@@ -146,8 +150,8 @@ absl::Status ObjectWriter::EndFile() {
   source_.reset();
   upload_.reset();
   unsent_.clear();
-  // The link may be all that keeps a file which the store has replaced meanwhile.
-  std::error_code error;  // the end of the writer deletes what is left
+  // Remove the link early: it may be all that keeps a file that the store has since replaced.
+  std::error_code error;  // Ignored: the destructor deletes the remaining links.
   fs::remove(fs::path(place_.scratch) / file.path, error);
   manifest_.files.push_back(std::move(file));
   left_.pop_front();
@@ -178,7 +182,8 @@ absl::StatusOr<bool> ObjectWriter::Work(size_t bytes_max) {
   return left_.empty();
 }
 
-// A delete hides the manifest before it looks for increments a second time.
+// Checks that the backups on which this one builds still exist. A concurrent delete can't go unnoticed: it hides the
+// manifest before its second search for incremental backups.
 absl::Status ObjectWriter::CheckBases() const {
   std::set<std::string> bases;
   for (const BackupFile& file : manifest_.files) {
@@ -197,14 +202,14 @@ absl::Status ObjectWriter::CheckBases() const {
 }
 
 absl::Status ObjectWriter::Finish(int64_t ended_ms) {
-  // A request to begin an upload may have been repeated.
+  // A retried request to begin an upload may have left an orphaned upload.
   HENGE_RETURN_IF_ERROR(store_.AbortUploads(part_.KeyOf("")));
   HENGE_RETURN_IF_ERROR(CheckBases());
   manifest_.ended_ms = ended_ms;
-  // A manifest whose request fails may still arrive, and must then find its files.
+  // Keep the files from here on: even if the request fails, the manifest may still arrive and must find them.
   is_unfinished_ = false;
   HENGE_RETURN_IF_ERROR(store_.Put(part_.KeyOf(kManifestName), manifest_.Encode()));
-  // A delete of the base may have begun before this part could be seen.
+  // Check again, because a delete of the base may have begun before this part was visible.
   absl::Status bases = CheckBases();
   is_unfinished_ = !bases.ok();
   if (bases.ok()) store_.Delete(std::vector{part_.MarkKey()}).IgnoreError();  // discarded: the next backup deletes it

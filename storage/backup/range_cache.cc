@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 
 namespace henge {
@@ -27,6 +28,7 @@ size_t RangeCache::Add(std::string key, uint64_t bytes) {
 }
 
 absl::StatusOr<size_t> RangeCache::Read(size_t number, uint64_t offset, std::span<char> out) {
+  HENGE_CHECK(number < sources_.size());
   Source& source = sources_[number];
   size_t got = 0;
   while (got < out.size() && offset + got < source.bytes) {
@@ -55,7 +57,7 @@ absl::Status RangeCache::Fetch(Source& source, uint64_t offset, size_t bytes) {
   if (offset < options_.header_bytes) {
     return Download(source, gap_begin, std::min<uint64_t>(end, options_.header_bytes), ends_);
   }
-  // A step back shows that this object isn't read in order, or that its window was lost.
+  // A backward read resets the read-ahead: the object isn't read in order, or its window was evicted.
   source.read_ahead =
       std::min(offset < source.last_end ? kReadAheadBytesFirst : 2 * source.read_ahead, read_ahead_max_);
   end = std::min<uint64_t>(end, offset + std::clamp(bytes, source.read_ahead, kDownloadBytesMax));
@@ -87,9 +89,10 @@ void RangeCache::MoveToFront(RangeRef range, Queue& queue) {
 }
 
 void RangeCache::Evict() {
-  // The window of a table that was left before its end is never spent by a read.
+  // Retire the oldest windows here, because no read finishes the window of a table that the scan has left early.
   while (windows_.bytes > options_.window_bytes) MoveToFront(std::prev(windows_.ranges.end()), spent_);
   while (spent_.bytes + windows_.bytes > options_.spent_bytes + options_.window_bytes) {
+    HENGE_CHECK(!spent_.ranges.empty());
     const Range& oldest = spent_.ranges.back();
     oldest.source->ranges.erase(oldest.end());
     spent_.bytes -= oldest.bytes.size();

@@ -1,9 +1,10 @@
-// Reads ahead in many objects that are read by turns, each from its start to its end, and downloads each byte once.
+// A read-ahead cache for many objects that are read alternately, each from start to end. It downloads each byte once.
 //
-// An object has at most one window: a range whose end has yet to be read. The windows of all objects fit into the cache
-// together, so none displaces another. Ranges that were read stay for a while, since a seek reads its block again.
+// An object has at most one window: a downloaded range that is not yet read to its end. All objects' windows fit into
+// the cache together, so none evicts another. Ranges that were read stay for a while, because a seek reads its block
+// again.
 //
-// Internal to storage. Owned by the file system of a backup's reader, on the worker of backups. Its calls block.
+// Internal to storage. Owned by the file system of a backup's reader, on the backup worker. Its calls block.
 #pragma once
 
 #include <cstddef>
@@ -23,18 +24,19 @@ namespace henge {
 class RangeCache {
  public:
   struct Options {
-    size_t window_bytes = 0;  // of all windows together
-    size_t windows = 1;       // how many objects are read by turns
-    size_t spent_bytes = 0;   // of the ranges that were read
-    // So many bytes at the ends of each object stay for good: RocksDB reads them whenever it opens the file again.
+    size_t window_bytes = 0;  // The capacity for all windows together.
+    size_t windows = 1;       // How many objects are read alternately.
+    size_t spent_bytes = 0;   // The capacity for ranges that were already read.
+    // This many bytes at each object's start and end are never evicted: RocksDB reads them whenever it reopens the
+    // file.
     size_t header_bytes = 0;
     size_t footer_bytes = 0;
   };
   RangeCache(ObjectStore& store, const Options& options);
 
-  // Returns the number by which Read() knows the object.
+  // Registers an object of `bytes` bytes. Returns the number to pass to Read().
   size_t Add(std::string key, uint64_t bytes);
-  // Fills `out`, or less of it at the end of the object. Returns the number of bytes.
+  // Reads from `offset` into `out`. Returns the number of bytes read, which is short only at the end of the object.
   absl::StatusOr<size_t> Read(size_t number, uint64_t offset, std::span<char> out);
 
   size_t bytes_held() const { return ends_.bytes + windows_.bytes + spent_.bytes; }
@@ -52,16 +54,16 @@ class RangeCache {
   };
   using RangeRef = std::list<Range>::iterator;
   struct Queue {
-    std::list<Range> ranges;  // the one that was used last comes first
+    std::list<Range> ranges;  // The most recently used range comes first.
     size_t bytes = 0;
   };
   struct Source {
     std::string key;
     uint64_t bytes = 0;
-    uint64_t tail = 0;      // all from here on has been downloaded, such as the index of a table
-    uint64_t last_end = 0;  // of the last download
+    uint64_t tail = 0;      // Everything from this offset on has been downloaded, such as a table's index.
+    uint64_t last_end = 0;  // The offset at which the last download ended.
     size_t read_ahead = 0;
-    std::map<uint64_t, RangeRef> ranges = {};  // by their ends; they don't overlap
+    std::map<uint64_t, RangeRef> ranges = {};  // Keyed by their end offsets. They don't overlap.
     std::optional<RangeRef> window = {};
   };
 

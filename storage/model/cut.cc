@@ -2,13 +2,15 @@
 
 #include <algorithm>
 #include <functional>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
-// The merge of `copies`, which ascend by their needs, has all batches before the result.
+// Returns the index before which the merge of `copies` has all batches. `copies` must be sorted by `needs`.
 uint64_t ReachOfCopies(std::span<const BatchSpan> copies, size_t needed) {
   // A batch is applied only once a majority has applied all earlier ones (T41).
+  HENGE_CHECK(needed >= 1 && needed <= copies.size());
   std::vector<uint64_t> ends(copies.size());
   std::ranges::transform(copies, ends.begin(), &BatchSpan::has);
   std::ranges::sort(ends, std::greater());
@@ -36,7 +38,7 @@ std::optional<std::vector<bool>> ChooseCut(std::span<const BatchSpan> copies, si
 
 bool IsCutByBatches(const ClusterState& state, BucketId bucket) {
   const Bucket* const listed = state.FindBucket(ListedBucketOf(bucket));
-  // The copy of a conversion has no name, and no batches yet.
+  // A bucket without a name is the target of a conversion, and has no batches yet.
   if (listed == nullptr || !listed->typed || listed->cache.has_value() || listed->name.empty()) return false;
   return listed->mode == BucketMode::kStrict || listed->write_quorum == 0 || listed->write_quorum > state.replicas / 2;
 }

@@ -25,7 +25,7 @@ BatchName ReadBatchName(uint64_t ballot, ByteReader* in) {
   return name;
 }
 
-// Leaves `body` pointing into `record`.
+// Parses an entry record, and returns whether it is valid. `body` then points into `record`.
 bool ReadEntryRecord(const Object& record, EntryHeader* header, std::string_view* body) {
   if (record.siblings().size() != 1) return false;
   ByteReader in(record.siblings()[0].value);
@@ -37,7 +37,8 @@ bool ReadEntryRecord(const Object& record, EntryHeader* header, std::string_view
 
 }  // namespace
 
-// An opening proves nothing: until a majority has it, a later term may adopt any entry that it was meant to replace.
+// A term's opening entry settles nothing: until a majority has it, a later term may adopt any entry that it was meant
+// to replace.
 bool EntryHeader::IsSettledBefore(Era era) const {
   return !opens && (batch.empty() || batch.era >= era) && (previous.empty() || previous.era >= era);
 }
@@ -87,7 +88,7 @@ std::string Entry::ToRecord(PartitionId partition) const {
   out.Byte(kEntryVersion);
   header.Write(&out);
   out.String(body);
-  // A promise may have the same ballot, so entries are minted in the name of a bucket that doesn't exist.
+  // A promise may have the same ballot. To get a different dot, entries are minted under a bucket that doesn't exist.
   const RecordKey minter{partition, BucketId(kPageBucketBit), ""};
   return RecordUnder(header.ballot, minter, std::move(version)).Encode();
 }
@@ -111,13 +112,14 @@ bool IsSlot(BucketId bucket, std::string_view key) {
   return bucket == kPromiseBucket && key.size() == kPartitionTagBytes + 1;
 }
 
-// A batch that no slot of the majority has any more was replaced by the entry two places on. So it is applied already.
+// Forgets the previous batch if no window of the majority has it. The entry two places later has then overwritten it,
+// so it is already applied.
 EntryHeader EntryToAdopt(std::span<const EntryWindow> majority) {
   EntryHeader newest;
-  for (const EntryWindow& slots : majority) {
-    if (slots.newest().ballot > newest.ballot) newest = slots.newest();
+  for (const EntryWindow& window : majority) {
+    if (window.newest().ballot > newest.ballot) newest = window.newest();
   }
-  const auto has_previous = [&newest](const EntryWindow& slots) { return slots.Find(newest.previous) != nullptr; };
+  const auto has_previous = [&newest](const EntryWindow& window) { return window.Find(newest.previous) != nullptr; };
   if (std::ranges::none_of(majority, has_previous)) newest.previous = {};
   return newest;
 }

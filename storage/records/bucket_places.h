@@ -1,8 +1,8 @@
-// The partitions in which a store may have records of one bucket. With it, the scan of a small bucket passes over the
-// others without reading them.
+// The places of a bucket: the partitions in which a store may have its records. They let the scan of a small bucket
+// skip all other partitions.
 //
-// A pure value; the engine keeps one for each bucket, and stores it with the batch that changes it
-// (docs/internals/FORMAT.md, "Places of a bucket"). It may name too many partitions, never too few.
+// A pure value. The engine keeps one for each bucket, and stores it with the batch that changes it
+// (docs/internals/FORMAT.md, "Places of a bucket"). It may name too many partitions, but never too few.
 #pragma once
 
 #include <bitset>
@@ -18,29 +18,29 @@ namespace henge {
 
 class BucketPlaces {
  public:
-  // A bucket in more partitions counts as lying in all. Its note then never changes again.
+  // A bucket in more partitions than this counts as being in all. Its stored note then never changes again.
   static constexpr size_t kPlacesMax = kPartitionCount / 4;
 
-  // The bucket has a record there.
+  // Notes that the bucket has a record in `partition`.
   void Add(PartitionId partition);
-  // Add() was called for each of its records in the partitions before `end`.
+  // Notes that Add() has been called for all the bucket's records in the partitions before `end`.
   void KnowUntil(int end);
   int known_until() const { return known_until_; }
 
-  // The first partition from `from` on that may have a record; kPartitionCount if there is none.
+  // Returns the first partition at or after `from` that may have a record, or kPartitionCount if there is none.
   int Next(int from) const;
 
-  // Whether it has changed since the last call.
+  // Returns whether the places have changed since the last call.
   bool TakeChange();
   std::string Encode() const;
-  // None if `bytes` has another form.
+  // Returns nullopt if `bytes` is malformed.
   static std::optional<BucketPlaces> Decode(std::string_view bytes);
 
  private:
   bool everywhere() const { return count_ > kPlacesMax; }
 
   std::bitset<kPartitionCount> places_;
-  size_t count_ = 0;  // of places_
+  size_t count_ = 0;  // The number of places. It stops at kPlacesMax + 1.
   int known_until_ = 0;
   bool changed_ = false;
 };

@@ -1,7 +1,7 @@
-// The generation of each partition in a store. It rises when the store drops the partition, which hides all its
-// records in one write (P46). Compactions then remove them.
+// The generation of each partition in a store. Dropping a partition raises its generation, which hides all its records
+// with one write (P46). Compactions then remove the records.
 //
-// The engine's commit worker changes it; any thread may read.
+// The engine's commit worker changes the generations; any thread may read them.
 #pragma once
 
 #include <array>
@@ -21,26 +21,27 @@ inline constexpr char kGenerationsName[] = "generations";
 
 class Generations {
  public:
-  // The rows of dropped partitions that tables may still hold.
+  // Describes the records of dropped partitions that table files may still hold.
   struct Leftovers {
-    uint64_t dropped_at_s = 0;  // Unix time of the last drop; later tables hold none
-    uint64_t bytes = 0;         // about
+    uint64_t dropped_at_s = 0;  // The Unix time of the last drop. Tables written later hold no such records.
+    uint64_t bytes = 0;         // An estimate of their size.
   };
 
   uint32_t Of(PartitionId partition) const { return of_partition_[partition.value()].load(std::memory_order_acquire); }
-  // The generation of a storage key's partition; 0 for metadata.
+  // Returns the generation of a storage key's partition, or 0 for a metadata key.
   uint32_t OfKey(std::string_view storage_key) const;
-  // A damaged record is never hidden, since its generation is unknown.
+  // Returns whether a drop has hidden this stored record. A damaged record is never hidden: its generation is unknown.
   bool Hides(std::string_view storage_key, std::string_view value) const;
 
   Leftovers leftovers() const { return {dropped_at_s_.load(), leftover_bytes_.load()}; }
-  // No table of `dropped_at_s` or before is left. Any thread.
+  // Notes that no table written at or before `dropped_at_s` is left. Any thread may call this.
   void NoteRemoved(uint64_t dropped_at_s) { removed_until_s_.store(dropped_at_s); }
   bool has_leftovers() const { return removed_until_s_.load() < dropped_at_s_.load(); }
 
-  // The note (docs/internals/FORMAT.md, "Metadata") once these partitions, with so many bytes, are dropped too.
+  // Returns the note to store (docs/internals/FORMAT.md, "Metadata") in order to drop these partitions, which hold
+  // `bytes`. It changes nothing in memory.
   std::string EncodeAfter(std::span<const PartitionId> dropped, uint64_t bytes, uint64_t now_s) const;
-  // Takes a note that is durable. DATA_LOSS if it has another form.
+  // Takes the generations from a note, which must be durable. Returns DATA_LOSS if the note is malformed.
   absl::Status Load(std::string_view note);
 
  private:

@@ -1,7 +1,9 @@
-// Gathers the bases of several keys in the overlay, where other writes keep them up to date until the last has come.
+// The part of ReplicaStore that reads the base records of several keys together. It holds each base in the overlay,
+// where other writes keep it up to date, until the last one has been read.
 #include <memory>
 #include <utility>
 
+#include "core/base/check.h"
 #include "storage/records/replica_store_impl.h"
 
 namespace henge {
@@ -19,8 +21,10 @@ ReplicaStore::Impl::Overlay::value_type* ReplicaStore::Impl::Hold(BaseRecord bas
   return &*held;
 }
 
-// Not at once: a read of this turn that has found the entry has asked neither the cache nor the engine.
+// Drops a hold. A durable entry stays until the end of the turn, because a read of this turn that found it has asked
+// neither the cache nor the engine.
 void ReplicaStore::Impl::Release(Overlay::value_type* held) {
+  HENGE_CHECK(held->second.holds > 0);
   if (held->second.batch != nullptr) {
     --held->second.holds;
     return;

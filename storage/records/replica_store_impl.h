@@ -23,17 +23,17 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
  public:
   struct Batch;
 
-  // The newest record of a key: not durable yet, or durable while a disk read of the key is still outstanding. An
-  // erased record is an empty object.
+  // The newest record of a key in the overlay. It is not durable yet, or it is durable while a hold or a disk read of
+  // the key is outstanding. An erased record is an empty object.
   struct Entry {
     Object object;
-    std::string undecoded;  // stands for `object` until somebody needs that
+    std::string undecoded;  // If not empty, the encoded object. AsBase decodes it into `object` on demand.
     std::optional<Mark> mark;
-    std::shared_ptr<Batch> batch;  // the batch that makes it durable; null once it is
-    size_t index = 0;              // of its item in `batch`, while that is open
+    std::shared_ptr<Batch> batch;  // The batch that makes the record durable; null once it is durable.
+    size_t index = 0;              // The index of the record's item in `batch`, while the batch is open.
     uint64_t sequence = 0;
     RecordSummary summary;
-    uint32_t holds = 0;  // by HoldBases
+    uint32_t holds = 0;  // How many calls of HoldBases keep this entry in the overlay.
 
     BaseRecord AsBase();
   };
@@ -44,10 +44,10 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   // The writes of one turn on their way to the disk, and the callbacks that wait for them.
   struct Batch {
     struct Written {
-      Overlay::value_type* entry;  // lives at least until its newest batch has ended, and batches end in order
+      Overlay::value_type* entry;  // Stays valid until the entry's newest batch has ended. Batches end in order.
       size_t key_hash;
       uint64_t sequence;
-      RecordCache::Place last_seen;  // of the record that it replaces
+      RecordCache::Place last_seen;  // Where the cache had the record that this write replaces.
       Caching caching;
     };
     Batch() {
@@ -62,7 +62,7 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
     std::vector<ReplicaStore::DurableCallback> waiting;
   };
 
-  // One of the two callbacks is set.
+  // A queued read of one key. Exactly one of the two callbacks is set.
   struct Request {
     RecordKey key;
     size_t key_hash;
@@ -70,20 +70,21 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
     ReplicaStore::BaseCallback base;
   };
 
-  // The store's answer for a key, not copied yet.
+  // The result of looking a key up. It points to the record instead of copying it.
   struct Seen {
     absl::Status status;
-    const StoredRecord* record = nullptr;  // null: absent, or `status` says why it isn't known
+    const StoredRecord* record = nullptr;  // Null if the record is absent, or if `status` is an error.
     RecordCache::Place place = RecordCache::kNoPlace;
   };
 
   Impl(StoreEngine& engine, Executor& loop, size_t cache_bytes) : engine_(engine), loop_(loop), cache_(cache_bytes) {}
 
   void Enqueue(Request request);
-  // Makes `object` the newest record of the item's key. The item's part in the leaf is filled in here.
+  // Makes `object` the newest record of the item's key, and fills in the item's change to its Merkle leaf.
   RecordChange Write(Object object, CommitItem item, DurableCallback durable, Caching caching = Caching::kAlways);
   std::optional<uint64_t> NewestRoot(PartitionId partition) const;
-  // Without `object`, the overlay keeps the item's bytes.
+  // Replaces the record that `before` describes, without reading it. If `object` is nullopt, the overlay keeps the
+  // item's bytes undecoded.
   Overwritten WriteOver(const RecordSummary& before, std::optional<Object> object, KeyKind kind, CommitItem item,
                         DurableCallback durable);
   void EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done);
@@ -116,7 +117,7 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void Prefetch(const std::vector<Request>& requests) const;
   void FlushReads();
   bool NeedsStore(const Request& request) const;
-  // Whether the engine is changing the partition by other means than batches.
+  // Returns whether the engine is ingesting a table into the partition or dropping it, which bypasses the batches.
   bool IsReplaced(PartitionId partition) const { return in_table_[partition.value()] || dropping_[partition.value()]; }
   // Moves the requests for bases that a table or a drop may change to `parked_`.
   void Park(std::vector<Request>* requests);
@@ -134,13 +135,14 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void StartDiskReads(std::vector<Request> misses);
   void OnDiskRead(Request request, StoreEngine::ReadResult result);
 
-  // The key's entry in the overlay, and whether it is new.
+  // Finds or creates the key's entry in the overlay. Returns the entry, and whether it is new.
   std::pair<Overlay::iterator, bool> EnterOverlay(HashedKey key);
   void LeaveOverlay(HashedKey key);
 
-  // Of the newest record of `key`, which is in the overlay at `overlaid`, or whose base is being delivered.
+  // Summarizes the newest record of `key`. That is the overlay's entry at `overlaid`, or else the base being delivered.
   RecordSummary SummaryOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const;
-  // Puts the item into the open batch, in place of the record that the entry describes. The entry gets its summary.
+  // Adds the item to the open batch, replacing the record that the overlay's entry describes. Updates the entry's
+  // summary.
   void AddItem(Batch::Written written, KeyKind kind, CommitItem item, DurableCallback durable);
 
   // Keeps the base that is being delivered in the overlay.
@@ -157,30 +159,30 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   DiskReads<Request> from_disk_{engine_, loop_, [this](Request request, StoreEngine::ReadResult result) {
                                   OnDiskRead(std::move(request), std::move(result));
                                 }};
-  std::set<LeafId> dropped_;                // the cache may hold records of them that are gone
+  std::set<LeafId> dropped_;                // Dropped leaves. The cache may still hold their deleted records.
   std::bitset<kPartitionCount> damaged_;    // the partitions whose trees may not match their records
   std::bitset<kPartitionCount> in_table_;   // the partitions of the table that is being ingested
-  absl::flat_hash_set<size_t> table_keys_;  // the hashes of its keys
+  absl::flat_hash_set<size_t> table_keys_;  // The hashes of that table's keys.
   std::bitset<kPartitionCount> dropping_;
   std::vector<Request> parked_;
-  PartitionTable<uint64_t> open_deltas_;  // what the open batch adds to each root
-  bool used_ = false;                     // since the last RestIfIdle()
+  PartitionTable<uint64_t> open_deltas_;  // What the open batch XORs into each partition's Merkle root.
+  bool used_ = false;                     // The store was used since the last RestIfIdle().
   Overlay overlay_;
-  std::vector<Overlay::node_type> spare_entries_;  // with the memory of their strings
+  std::vector<Overlay::node_type> spare_entries_;  // Overlay nodes kept for reuse, with their strings' capacity.
   // Keys whose base is being read from the disk, with the waiting callbacks in order. While a key is here, its entry
   // stays in the overlay (invariant 2).
   absl::flat_hash_map<RecordKey, std::vector<BaseCallback>> disk_reads_;
-  std::vector<Request> requests_;  // of this turn
-  std::shared_ptr<Batch> batch_;   // of this turn
+  std::vector<Request> requests_;  // The reads queued in this turn.
+  std::shared_ptr<Batch> batch_;   // The open batch of this turn; null until a write needs it.
   uint64_t last_sequence_ = 0;
-  // The stored record that the running ReadBase callback got as its base; `object` is null if there is none. It is
-  // hashed only if the callback replaces it.
+  // Describes the stored record that the running ReadBase callback got as its base. `object` is null if the key has no
+  // record. The record is hashed only if the callback replaces it.
   struct Delivery {
     const RecordKey* key = nullptr;
     size_t key_hash = 0;
     const std::string* object = nullptr;
     RecordCache::Place place = RecordCache::kNoPlace;
-    bool broken = false;  // there is a record, but it can't be read
+    bool broken = false;  // The key has a record, but it is unreadable.
     KeyKind kind;
   };
   Delivery delivery_;

@@ -1,6 +1,8 @@
-// The changes of a ReplicaStore that pass the overlay by: tables of copied records (P45), and dropped partitions (P46).
+// The changes of a ReplicaStore that bypass the overlay: ingested tables of copied records (P45), and dropped
+// partitions (P46).
 //
-// No write may start from a base that such a change replaces. So the requests for these bases wait until it has ended.
+// No write may build on a base record that such a change replaces. So requests for those bases are parked until the
+// change has ended.
 #include <algorithm>
 #include <utility>
 
@@ -20,7 +22,7 @@ void ReplicaStore::Impl::Park(std::vector<Request>* requests) {
     (waits(request) ? parked_ : *requests).push_back(std::move(request));
 }
 
-// They go before the requests of this turn, so that those of one key stay in order.
+// Requeues the parked requests ahead of this turn's, so that the requests for one key stay in order.
 void ReplicaStore::Impl::Unpark() {
   const size_t later = requests_.size();
   for (Request& request : std::exchange(parked_, {})) Enqueue(std::move(request));
@@ -85,7 +87,7 @@ std::optional<uint64_t> ReplicaStore::Impl::DurableLeaf(const RecordKey& key) co
   return engine_.ReadLeaf({key.partition, SegmentOf(key.bucket, key.key)});
 }
 
-// The engine shows a record a moment before its leaf. So the roots are read first.
+// Reads the roots first, because the engine makes a record visible a moment before it updates the record's leaf.
 bool ReplicaStore::Impl::IsLeafSettled(LeafId leaf, uint64_t hash) const {
   return NewestRoot(leaf.partition) == engine_.ReadRoot(leaf.partition) && engine_.ReadLeaf(leaf) == hash;
 }

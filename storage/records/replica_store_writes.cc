@@ -1,4 +1,5 @@
-// The writes and erasures of a ReplicaStore: from the overlay into the batch of the turn, and out of it once durable.
+// The writes and erasures of a ReplicaStore. Each enters the overlay and the turn's batch, and leaves the overlay once
+// it is durable.
 #include <algorithm>
 #include <utility>
 
@@ -9,13 +10,13 @@
 namespace henge {
 namespace {
 
-// About 2 MiB for a shard that writes.
+// These bound the overlay nodes that are kept for reuse to about 2 MiB per shard.
 constexpr size_t kSpareEntriesMax = 2048;
 constexpr size_t kSpareEntryBytesMax = 768;
 
 }  // namespace
 
-// Bytes that are no record hold no version that a merge could lose.
+// Undecodable bytes become an empty object. That is safe: they hold no version that a merge could lose.
 BaseRecord ReplicaStore::Impl::Entry::AsBase() {
   if (!undecoded.empty()) object = Object::Decode(std::exchange(undecoded, {})).value_or(Object());
   return {object, mark, batch == nullptr};
@@ -142,7 +143,8 @@ void ReplicaStore::Impl::AddItem(Batch::Written written, KeyKind kind, CommitIte
   batch.items.push_back(std::move(item));
 }
 
-// This store makes all writes of the key, in order, so none comes between the comparison and the commit.
+// No write can come between the comparison of the hash and the commit: this store makes all writes of the key, in
+// order.
 void ReplicaStore::Impl::Erase(RecordKey key, uint64_t hash, Sync sync, EraseCallback done) {
   HENGE_CHECK(engine_.tree_key() != ClusterId{});
   if (SummaryOfBase(key, overlay_.find(key)).hash != hash) {
@@ -155,8 +157,10 @@ void ReplicaStore::Impl::Erase(RecordKey key, uint64_t hash, Sync sync, EraseCal
         });
 }
 
-// A write that the root doesn't show yet is still in the overlay.
+// The root and the overlay together reveal any change of the records: a write that the root doesn't show yet is still
+// in the overlay.
 void ReplicaStore::Impl::EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done) {
+  HENGE_CHECK(!records.empty());
   const auto in_use = [this](const ListedRecord& record) {
     const HashedKey key(record.key);
     return IsOverlaid(key) || IsOnDisk(key);
@@ -181,6 +185,7 @@ void ReplicaStore::Impl::DropLeaf(LeafId leaf, uint64_t hash, EraseCallback done
 }
 
 void ReplicaStore::Impl::FlushCommit() {
+  HENGE_CHECK(batch_ != nullptr);
   std::shared_ptr<Batch> batch = std::exchange(batch_, nullptr);
   std::vector<CommitItem> items = std::exchange(batch->items, {});
   for (const CommitItem& item : items) open_deltas_[item.key.partition] = 0;
@@ -199,7 +204,7 @@ void ReplicaStore::Impl::OnCommitted(Batch& batch, const absl::Status& status, s
       Entry& entry = written.entry->second;
       const HashedKey key(written.entry->first, written.key_hash);
       if (entry.sequence != written.sequence) {
-        cache_.Erase(key);  // the cached record is out of date, and this one is about to be
+        cache_.Erase(key);  // The cached record is stale, and a later batch is about to replace this one.
         continue;
       }
       entry.batch = nullptr;

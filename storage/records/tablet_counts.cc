@@ -8,7 +8,7 @@
 namespace henge {
 namespace {
 
-// Each page has a tag of its own, before the key of its head.
+// Returns whether the key begins with its partition's tag. A page's key has a tag of its own before its head's key.
 bool HasTabletTag(const RecordKey& key) {
   const size_t begin = IsPageBucket(key.bucket) ? kPartitionTagBytes : 0;
   const std::string_view head = std::string_view(key.key).substr(std::min(begin, key.key.size()));

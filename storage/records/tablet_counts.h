@@ -1,7 +1,9 @@
-// The keys and bytes of each tablet in a store. A bucket's own counts also include the copies that a split makes (T58).
+// Counts the keys and bytes of each tablet in a store. A bucket's own counts can't serve for that: they also include
+// the copies that a split makes (T58).
 //
-// Owned by the engine. Only its commit worker changes them; any thread reads them, and nobody waits under the lock. The
-// store knows a tablet's records by their tags. A together bucket may be older than these counts, and needs none.
+// Owned by the engine. Only its commit worker changes the counts. Any thread may read them, and nobody blocks while
+// holding the lock. A tablet's records are recognized by their hash tags. A together bucket may be older than these
+// counts, and doesn't need them.
 #pragma once
 
 #include <map>
@@ -19,7 +21,7 @@ namespace henge {
 class TabletCounts {
  public:
   struct OfTablet {
-    KeyCounts keys;  // of its one bucket
+    KeyCounts keys;  // Holds only the tablet's bucket.
     uint64_t bytes = 0;
   };
   using Counts = std::map<std::pair<BucketId, PartitionId>, OfTablet>;
@@ -29,19 +31,20 @@ class TabletCounts {
     uint64_t replaced_bytes = 0;
   };
 
-  // These two put the counts of a tablet into `changed`, with the change.
+  // Apply and Empty put the tablet's new counts into `changed`. The counts take effect with Publish.
   void Apply(const RecordKey& key, const Change& change, int64_t now_ms, Counts* changed) const;
   void Empty(BucketId bucket, PartitionId partition, Counts* changed) const;
-  // The names and values of the metadata that the same batch has to store (docs/internals/FORMAT.md, "Key counts").
+  // Returns the names and values of the metadata notes that must be stored in the batch that makes the changes
+  // (docs/internals/FORMAT.md, "Key counts").
   static std::vector<std::pair<std::string, std::string>> NotesOf(const Counts& changed);
-  // After that batch.
+  // Makes the changed counts visible. Call it once the batch with their notes is stored.
   void Publish(Counts changed);
 
-  // `name` is that of a note, without kKeyCountsPrefix. DATA_LOSS if either has another form.
+  // Loads one tablet's counts from a note. `name` omits kKeyCountsPrefix. Returns DATA_LOSS if either is malformed.
   absl::Status Load(std::string_view name, std::string_view note);
   static bool IsNameOfTablet(std::string_view name) { return name.find('-') != std::string_view::npos; }
   void Clear();
-  // For the commit worker.
+  // Returns all counts without locking. Only the commit worker may call this.
   const Counts& all() const { return counts_; }
 
   BucketKeys At(BucketId bucket, PartitionId partition, int64_t now_ms) const;

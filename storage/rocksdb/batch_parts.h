@@ -1,4 +1,4 @@
-// Puts the store's own entries into a batch. Internal to storage; pure.
+// Adds the store's own rows, metadata notes and Merkle leaves, to a write batch. Internal to storage; pure.
 #pragma once
 
 #include <rocksdb/write_batch.h>
@@ -30,7 +30,7 @@ inline rocksdb::Status PutNotes(const NoteChanges& changes, rocksdb::WriteBatch*
   return rocksdb::Status::OK();
 }
 
-// At least what PutNotes adds to a batch.
+// Returns an upper bound on the bytes that PutNotes adds to a batch.
 inline size_t BytesOfNotes(const NoteChanges& changes) {
   constexpr size_t kNoteOverheadBytes = 32 + RecordHeader::kBytesMax;
   size_t bytes = 0;

@@ -13,8 +13,8 @@
 namespace henge {
 namespace {
 
-// One visit takes at most so many times a run's even share of the page, but a few rows in any case. Otherwise the first
-// runs would fill the page with keys that the later ones displace. Few runs need a second visit.
+// One visit takes at most kSharesPerVisit times a run's even share of the page, but may always take kRowsPerVisitMin.
+// Without a limit, the first runs would fill the page with keys that later runs displace. Few runs need a second visit.
 constexpr size_t kSharesPerVisit = 3;
 constexpr size_t kRowsPerVisitMin = 4;
 
@@ -28,8 +28,8 @@ class RowPicker {
     at_ = OpenIterator(db, options);
   }
 
-  // Takes up to `rows_max` rows of the run. `after` is the last key of the visit before, or empty. Returns the last key
-  // of this visit if the run may have more for the page, and otherwise nothing.
+  // Takes up to `rows_max` rows of the run. `after` is the last key of the previous visit, or empty. Returns the last
+  // key of this visit if the run may have more rows for the page, and an empty string otherwise.
   std::string Visit(const std::string& run, std::string_view after, size_t rows_max) {
     if (!after.empty() && !open_.Contains(after)) return {};
     Seek(run, after);
@@ -69,7 +69,7 @@ class RowPicker {
 
   static size_t BytesOf(const FirstRows::Row& row) { return row.key.size() + row.value.size(); }
 
-  // RocksDB reads the bounds through their pointers, and lets them change before a seek.
+  // One iterator serves all runs: RocksDB reads its bounds through pointers, and allows them to change before a seek.
   void Seek(const std::string& run, std::string_view after) {
     lower_.assign(run).append(open_.start);
     upper_.assign(run).append(open_.end);
@@ -106,13 +106,13 @@ class RowPicker {
   RecordRange open_;  // the keys that may still enter the page
   const size_t bytes_max_;
   std::map<std::string, Rows, Order> best_;
-  size_t bytes_ = 0;  // of best_
+  size_t bytes_ = 0;  // The size of all rows in `best_`.
   bool has_more_ = false;
   std::string lower_;
   std::string upper_;
   rocksdb::Slice lower_slice_;
   rocksdb::Slice upper_slice_;
-  std::unique_ptr<rocksdb::Iterator> at_;  // last, because it refers to the bounds
+  std::unique_ptr<rocksdb::Iterator> at_;  // Declared last, because it points to the bounds above.
 };
 
 }  // namespace
@@ -122,7 +122,7 @@ FirstRows ReadFirstRows(rocksdb::DB& db, std::span<const std::string> runs, cons
   if (runs.empty() || range.start >= range.end) return {.done = true};
   const size_t rows_max = std::max(kRowsPerVisitMin, kSharesPerVisit * range.limit / runs.size());
   RowPicker picker(db, range, bytes_max);
-  // Each run that is left to visit, with the key behind which it goes on.
+  // Each run that still needs a visit, with the key after which the visit continues.
   std::vector<std::pair<const std::string*, std::string>> visits;
   visits.reserve(runs.size());
   for (const std::string& run : runs) visits.emplace_back(&run, "");

@@ -1,4 +1,4 @@
-// The part of the engine that reads metadata notes, and changes several at once.
+// The part of RocksEngine that reads metadata notes, writes several of them atomically, and takes snapshots.
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/base/text.h"

@@ -1,4 +1,4 @@
-// The reads of a range, among the records and among the hints (P56).
+// Reads a range of keys from the store of records and from the store of hints (P56).
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,7 +18,8 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadRangePage(PartitionId partiti
   std::vector<std::string> runs;
   for (int segment = 0; segment < kTreeLeaves; ++segment) {
     const LeafId leaf{partition, static_cast<uint8_t>(segment)};
-    // A write sets its leaf before it is acknowledged. So a small partition needs few seeks.
+    // Skip the segments with an empty leaf, so that a small partition needs few seeks. That is safe, because a write
+    // sets its leaf before it is acknowledged.
     if (tree_key_ == ClusterId{} || leaves_.Leaf(leaf) != 0) runs.push_back(LeafKey(leaf) + bucket);
   }
   FirstRows first = ReadFirstRows(*parts_.db, runs, range, bytes_max);
@@ -32,7 +33,7 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadRangePage(PartitionId partiti
   return page;
 }
 
-// The delivery of hints sets the damaged ones aside.
+// Skips damaged hints. The delivery of hints sets them aside.
 absl::StatusOr<HintStore::Page> RocksHintStore::RangeNow(const RangeQuery& query, size_t bytes_max) {
   std::vector<std::string> runs;
   runs.reserve(query.targets.size());

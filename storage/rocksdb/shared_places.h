@@ -1,5 +1,6 @@
-// The places of all buckets in one store. Owned by the engine; its commit worker adds to them, and so does the scan
-// worker for a bucket that is older than its note. No loop takes the lock, and nobody waits for other work under it.
+// The BucketPlaces of all buckets in one store. Owned by the engine. Its commit worker adds places, and so does its
+// scan worker for a bucket that is older than its stored note. No loop takes the lock, and nobody waits for other work
+// while holding it.
 #pragma once
 
 #include <map>

@@ -6,7 +6,8 @@
 namespace henge {
 namespace {
 
-// A removed record leaves no tombstone: all older versions of its key are hidden as well.
+// Removes hidden records without leaving tombstones. That is safe, because all older versions of their keys are hidden
+// too.
 class DroppedFilter final : public rocksdb::CompactionFilter {
  public:
   explicit DroppedFilter(const Generations& generations) : generations_(generations) {}
@@ -21,7 +22,7 @@ class DroppedFilter final : public rocksdb::CompactionFilter {
     return Decision::kRemoveAndSkipUntil;
   }
 
-  // To judge a large value, RocksDB has to read it from its blob file.
+  // Keeps a blob by its key alone where possible, because RocksDB would otherwise read it from its blob file.
   Decision FilterBlobByKey(int /*level*/, const rocksdb::Slice& key, std::string* /*new_value*/,
                            std::string* /*skip_until*/) const override {
     const bool may_be_hidden = generations_.has_leftovers() && generations_.OfKey(key.ToStringView()) != 0;

@@ -1,4 +1,5 @@
-// Lets flushes and compactions leave out the records of dropped partitions (P46). Internal to storage.
+// A compaction filter by which RocksDB omits the records of dropped partitions from each new table (P46). Internal to
+// storage.
 //
 // Thread-safe; RocksDB calls it on its own threads.
 #pragma once

@@ -1,5 +1,5 @@
-// Computes the CRC32C of RocksDB's log and blob files with the processor's instruction. Debian builds RocksDB for
-// processors without it. The linker leads RocksDB's calls here (storage/CMakeLists.txt), and the values are the same.
+// Computes the CRC32C of RocksDB's log and blob files with the SSE 4.2 instruction, which Debian's build of RocksDB
+// doesn't use. The linker redirects RocksDB's calls here (storage/CMakeLists.txt). The checksums are the same.
 #if defined(HENGE_FAST_CRC)
 
 #include <nmmintrin.h>

@@ -1,6 +1,7 @@
-// The snapshots of one RocksDB. Their holders may outlive the database, which refuses to close while it has one.
+// Tracks the open snapshots of one RocksDB. A snapshot's user may outlive the database, which refuses to close while a
+// snapshot is open.
 //
-// Shared by the engine and those holders; thread-safe.
+// Shared by the engine and the snapshots' users; thread-safe.
 #pragma once
 
 #include <memory>
@@ -21,7 +22,7 @@ class OpenSnapshots : public std::enable_shared_from_this<OpenSnapshots> {
             }};
   }
 
-  // Nobody reads any more.
+  // Releases all snapshots, so that the database can close. No read may use them any more.
   void ReleaseAll(rocksdb::DB& db) {
     const std::lock_guard lock(mutex_);
     for (const rocksdb::Snapshot* const snapshot : open_) db.ReleaseSnapshot(snapshot);

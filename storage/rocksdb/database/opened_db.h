@@ -1,5 +1,5 @@
-// The result of rocksdb::DB::Open and its relatives. Older versions of RocksDB give a plain pointer, and newer ones
-// only an owning one.
+// The type of the out parameter of rocksdb::DB::Open and its relatives: a raw pointer before RocksDB 10, and a
+// unique_ptr from then on.
 #pragma once
 
 #include <rocksdb/db.h>

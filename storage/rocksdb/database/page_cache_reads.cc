@@ -12,21 +12,23 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
-// A loop would spend too long on a larger one.
+// The largest read that a loop makes itself. A larger one would hold the loop up for too long.
 constexpr size_t kPageCacheReadBytesMax = size_t{64} << 10;
 
 thread_local OnlyPageCache* only_page_cache = nullptr;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
 rocksdb::IOStatus MissPageCache() {
+  HENGE_CHECK(only_page_cache != nullptr);
   only_page_cache->NoteMiss();
   return rocksdb::IOStatus::IOError("needs the disk");
 }
 
-// In the words of RocksDB's own file system, by which errors are told apart (rocks_status.h).
+// Words the error as RocksDB's own file system does, because rocks_status.h tells errors apart by their text.
 rocksdb::IOStatus FailedFileCall(const char* call, const std::string& path) {
   const int error = errno;
   const std::string text = absl::StrCat("While ", call, ": ", path, ": ", std::strerror(error));

@@ -1,6 +1,6 @@
-// Lets a loop read records that the system's page cache holds, and never wait for the disk. Internal to storage.
+// Lets a loop read records from the system's page cache, without ever waiting for the disk. Internal to storage.
 //
-// RocksDB passes nothing from a read to its file system, so the wish to wait for nothing is the calling thread's.
+// RocksDB passes no such option from a read to its file system, so the option is a thread-local variable.
 #pragma once
 
 #include <memory>
@@ -11,10 +11,10 @@ class Env;
 
 namespace henge {
 
-// The system's files. It must outlive the database.
+// Returns an Env on the system's files that obeys OnlyPageCache. It must outlive the database.
 std::unique_ptr<rocksdb::Env> MakeEnvWithPageCacheReads();
 
-// While it lives, this thread's reads through that Env fail unless they are small, and need no disk.
+// While this object exists, the thread's reads through the Env above fail unless they are small and in the page cache.
 class OnlyPageCache {
  public:
   OnlyPageCache();
@@ -22,7 +22,7 @@ class OnlyPageCache {
   OnlyPageCache(const OnlyPageCache&) = delete;
   OnlyPageCache& operator=(const OnlyPageCache&) = delete;
 
-  // Whether a read has failed for that reason.
+  // Returns whether a read has failed because it was too large or needed the disk.
   bool missed() const { return missed_; }
   void NoteMiss() { missed_ = true; }
 
