@@ -1,4 +1,4 @@
-// The part of a replica that reads and writes the records of typed buckets, several at a time.
+// The part of Replica that reads and writes the records of typed buckets in batches.
 #include <utility>
 
 #include "core/base/check.h"
@@ -8,13 +8,15 @@
 namespace henge {
 namespace {
 
-// Calls `done` with the first error, once it has had as many results as it expects, and one more.
-class Gathering {
+// Collects the results of several operations, then calls `done` with the first error. It needs one Take for each
+// Expect, and one more Take from the caller once all operations have begun.
+class StatusCollector {
  public:
-  explicit Gathering(absl::AnyInvocable<void(absl::Status)> done) : done_(std::move(done)) {}
+  explicit StatusCollector(absl::AnyInvocable<void(absl::Status)> done) : done_(std::move(done)) {}
 
   void Expect() { ++open_; }
   void Take(const absl::Status& status) {
+    HENGE_CHECK(open_ > 0);
     status_.Update(status);
     if (--open_ == 0) done_(status_);
   }
@@ -47,7 +49,7 @@ void Replica::Impl::ReadAll(const Place& place, std::vector<RecordKey> keys, Rea
   if (!fits.ok()) return done(std::move(fits));
   auto objects = std::make_unique<std::vector<std::string>>(keys.size());
   std::string* const first = objects->data();
-  const auto all = std::make_shared<Gathering>(
+  const auto all = std::make_shared<StatusCollector>(
       [objects = std::move(objects), done = std::move(done)](const absl::Status& status) mutable {
         if (!status.ok()) return done(status);
         done(std::move(*objects));
@@ -97,7 +99,8 @@ void Replica::Impl::MergeAll(const Place& place, Merges merges, absl::AnyInvocab
   store_.HoldBases(std::move(to_read), [this, place, root, merges = std::move(merges), done = std::move(done)](
                                            const absl::Status& held, ReplicaStore::BaseAt base_at) mutable {
     if (!held.ok()) return done(held);
-    // Somebody has written while the other records were read.
+    // Another write changed the root during the reads, so the overwrites may be stale. Start again, and read all
+    // records.
     if (!merges.overwrites.empty() && store_.NewestRoot(place.partition) != root) {
       merges.overwrites.clear();
       return MergeAll(place, std::move(merges), std::move(done));
@@ -110,9 +113,9 @@ void Replica::Impl::MergeAll(const Place& place, Merges merges, absl::AnyInvocab
 
 void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::vector<Object> incoming,
                              absl::AnyInvocable<void(absl::Status)> done) {
-  const auto all = std::make_shared<Gathering>(std::move(done));
+  const auto all = std::make_shared<StatusCollector>(std::move(done));
   const int64_t now_ms = WallMs();
-  std::vector<ReapPlaces::Place> places;  // of the records that are not merged
+  std::vector<ReapPlaces::Place> places;  // Reaping's places for the records that are overwritten, not merged.
   const RecordKey* overwritten = nullptr;
   size_t merged = 0;
   writes_own_batch_ = merges.own;

@@ -23,7 +23,7 @@ bool IsAnyToGetAnotherN(const ClusterState& state) {
   return false;
 }
 
-// A member that is still joining counts only for the wish, since it can own nothing yet.
+// A joining member can own nothing yet. So it counts when a new N is staged (`counts_joining`), but not for a plan.
 absl::Status CheckEnoughMembers(const ClusterState& state, bool counts_joining) {
   if (!ChangesReplicas(state) || !IsAnyToGetAnotherN(state)) return absl::OkStatus();
   std::vector<MemberId> able;

@@ -1,6 +1,6 @@
-// The order that stages another number of copies, and the rules by which it or its plan is refused.
+// The state change that stages a new number of replicas (N), and the checks that refuse the change or its plan.
 //
-// Pure. Like a weight, the number moves no data until an operator commits a plan.
+// Pure functions. Like a member's weight, a staged N moves no data until an operator commits a plan.
 #pragma once
 
 #include <cstdint>
@@ -13,14 +13,16 @@
 
 namespace henge {
 
-// The next plan gives each key `replicas` copies. INVALID_ARGUMENT for a number out of 1..kReplicasMax.
-// FAILED_PRECONDITION before kLevelOfReplicaChanges, if too few members stay, and if a bucket's R or W is greater.
+// Returns a change after which the next plan gives each key `replicas` copies. The change fails with INVALID_ARGUMENT
+// outside 1..kReplicasMax. It fails with FAILED_PRECONDITION before kLevelOfReplicaChanges, if too few members stay, or
+// if a bucket's R or W exceeds `replicas`.
 StateChange SetReplicas(uint32_t replicas);
 
-// FAILED_PRECONDITION if the next plan would change the N of a partition, and too few members may own it.
+// Returns FAILED_PRECONDITION if the next plan would change a partition's N, but too few members can be owners.
 absl::Status CheckMembersForReplicas(const ClusterState& state);
 
-// One sentence for each versioned bucket whose reads meet all its writes now, and would not with the wanted N.
+// Returns a warning for each versioned bucket whose read and write quorums overlap at the current N, but would not at
+// the staged N.
 std::vector<std::string> QuorumsThatStopOverlapping(const ClusterState& state);
 
 }  // namespace henge

@@ -1,9 +1,10 @@
-// Bounds the bytes that the copies of one round have in flight, and sizes their pages.
+// Bounds the bytes that the partition copies of one round have in flight, and chooses the size of their pages.
 //
-// Each page costs the peer a seek in every level of its store. So large partitions come in a few large pages at a
-// time. Small ones mostly wait for a sync, so many of them come at once. The window begins small and grows while
-// pages come quickly, so that none times out behind the others on a slow link. Clients' requests wait in
-// the same queues as the pages. So the window shrinks for them, but only to a quarter: load must not stop a copy.
+// Each page costs the peer a seek in every level of its store, so large partitions are fetched in a few large pages at
+// a time. Small partitions mostly wait for a sync, so many are fetched at once. The window starts small and grows while
+// pages arrive quickly, so that no page times out behind the others on a slow link. Clients' requests wait in the same
+// queues as the pages, so the window shrinks when clients are slow. It shrinks only to a quarter, because load must not
+// stop a copy.
 //
 // Owned by a Round, on its loop.
 #pragma once
@@ -13,6 +14,7 @@
 #include <cstddef>
 #include <map>
 
+#include "core/base/check.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/runtime/task.h"
@@ -21,7 +23,7 @@ namespace henge {
 
 class CopyWindow {
  public:
-  // It grows to `pages` of the least size. `timeout` is that of one page.
+  // The window grows to at most `pages` times `page_bytes_min`. `timeout` is the timeout of one page's call.
   CopyWindow(size_t page_bytes_min, size_t pages, Duration timeout)
       : timeout_(timeout),
         page_bytes_min_(page_bytes_min),
@@ -30,20 +32,23 @@ class CopyWindow {
         page_bytes_(page_bytes_min),
         window_bytes_(window_bytes_min_) {}
 
-  // The size of the partition's next page, once there is room. The lowest partition goes first, so that the store
-  // gets its records nearly in order.
+  // Waits for capacity in the window, and yields the size of the partition's next page. The lowest partition goes
+  // first, so that the store gets its records nearly in order.
   Completion<size_t> Take(PartitionId partition) {
     Completion<size_t> granted = waiting_.emplace(partition, Completion<size_t>())->second;
     Grant();
     return granted;
   }
 
+  // Gives back the bytes that Take() granted.
   void Return(size_t bytes) {
+    HENGE_CHECK(bytes <= taken_bytes_);
     taken_bytes_ -= bytes;
     Grant();
   }
 
-  // `bytes` is what Take() has granted, and `took` the time until the page came or its call failed.
+  // Resizes the window after a page. `bytes` is what Take() granted, and `took` is the time until the page arrived or
+  // its call failed.
   void NoteTime(size_t bytes, Duration took, bool clients_are_slow) {
     fastest_ = std::min(fastest_, took);
     size_t goal = window_bytes_max_;

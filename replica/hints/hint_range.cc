@@ -1,4 +1,4 @@
-// The part of the keeper and its shelf that lists the hints of a range (P57).
+// The part of HintKeeper and HintShelf that lists the hints in a range of keys (P57).
 #include <algorithm>
 #include <utility>
 
@@ -25,7 +25,7 @@ void HintKeeper::ServeRange(ScanRequest request, PeerHandler::ReplyFn reply) {
   const RecordRange range = request.range.value_or(RecordRange());
   absl::Status status = CheckRecordKey(*ring_, {partition, range.bucket, range.start.substr(0, kKeyBytesMax)});
   if (status.ok()) status = CheckEpoch(*ring_, partition, request.epoch);
-  // The caller's era only has to show whether this node is behind. It may be older than the floor.
+  // The caller's era serves only to detect that this node is behind. An era below the floor is no reason to refuse.
   if (status.ok()) status = CheckAge(partition, std::max(request.era, EraOf(partition)));
   if (!status.ok()) {
     ++shelf_.figures().fenced;
@@ -33,7 +33,7 @@ void HintKeeper::ServeRange(ScanRequest request, PeerHandler::ReplyFn reply) {
   }
   if (reaping_ != nullptr && reaping_->doubts.Has(partition)) {
     const size_t bytes = range.start.size() + range.end.size();
-    if (absl::Status room = reaping_->doubts.CheckRoom(bytes); !room.ok()) return reply(std::move(room));
+    if (absl::Status capacity = reaping_->doubts.CheckRoom(bytes); !capacity.ok()) return reply(std::move(capacity));
     return reaping_->doubts.Await(partition, bytes,
                                   [this, request = std::move(request), reply = std::move(reply)]() mutable {
                                     ServeRange(std::move(request), std::move(reply));
@@ -44,7 +44,7 @@ void HintKeeper::ServeRange(ScanRequest request, PeerHandler::ReplyFn reply) {
     if (!page.ok()) return reply(std::move(page).status());
     ScanReply listed{.items = {}, .cursor = std::move(page->cursor), .done = page->done, .era = era};
     for (auto& [key, hint] : page->items) {
-      // A hint from below the floor came back with an old copy of the disk, and may hold an erased value (P24).
+      // A hint with an era below the floor came back with an old copy of the disk, and may hold an erased value (P24).
       if (hint.era >= floor.value()) listed.items.push_back({std::move(key.record), std::move(hint.object)});
     }
     reply(PeerReply(std::move(listed)));

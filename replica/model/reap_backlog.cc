@@ -13,7 +13,7 @@ constexpr size_t kBacklogScaleStep = 4;
 
 void ReapBacklog::NoteFullRound(size_t records) {
   had_full_round_ = true;
-  // The search for the records takes time too, and so do the pauses. So a round must be well ahead of the writers.
+  // Searching for records and pausing between rounds take time too, so a round must be well ahead of the writers.
   if (4 * arrivals_ > records) scale_ = std::min(kBacklogScaleStep * scale_, kBacklogScaleMax);
 }
 

@@ -8,7 +8,7 @@ namespace henge {
 
 void ReapSlots::Expect(size_t records, MonotonicTime now) {
   if (waiting_ == 0) {
-    // The time in which nothing has waited earns no credit.
+    // Idle time earns no credit.
     slot_begun_ = std::max(slot_begun_, now - kSlotTime);
     waiting_peak_ = 0;
   }
@@ -21,7 +21,7 @@ size_t ReapSlots::Take(size_t wanted, double usual_rate, MonotonicTime now) {
   if (now >= next_slot()) {
     const double rate = std::max(usual_rate, static_cast<double>(waiting_peak_) / kSecondsForAll);
     const double earned = rate * std::chrono::duration<double>(now - slot_begun_).count();
-    // A fraction of a record is kept, so that even the lowest rate gets on.
+    // Unused credit of up to one record carries over, so that even the lowest rate makes progress.
     credit_ = std::min<double>(std::min(credit_, 1.0) + earned, kSlotRecordsMax);
     slot_begun_ = now;
   }

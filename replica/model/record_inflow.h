@@ -1,4 +1,4 @@
-// Measures how fast new records come into a store, from the key counts of its buckets. Pure; a value of its one owner.
+// Measures how fast new records enter a store, from the key counts of its buckets. A pure value with a single owner.
 #pragma once
 
 #include <algorithm>
@@ -15,10 +15,10 @@ namespace henge {
 
 class RecordInflow {
  public:
-  // Whether enough time has passed since the last counts.
+  // Returns whether it is time for the next call of NoteCounts().
   bool WantsCounts(MonotonicTime now) const { return !counted_at_.has_value() || now - *counted_at_ >= kPeriod; }
 
-  // A bucket that shrinks takes nothing from the growth of the others.
+  // Updates the rate from each bucket's record count. A bucket that shrinks does not offset the growth of the others.
   void NoteCounts(std::map<BucketId, uint64_t> records, MonotonicTime now) {
     if (counted_at_.has_value() && now > *counted_at_) {
       uint64_t growth = 0;
@@ -29,7 +29,7 @@ class RecordInflow {
     counted_at_ = now;
   }
 
-  // Returns the new records of a second, between the last two counts.
+  // Returns the new records per second between the last two counts.
   double per_second() const { return per_second_; }
 
  private:

@@ -1,4 +1,4 @@
-// Tells what a replica has to note about a record that it writes. Pure.
+// Derives from a record what a replica notes when it writes it: its kind for the key counts, and when to reap it. Pure.
 #pragma once
 
 #include "core/model/versions/record_summary.h"
@@ -8,7 +8,8 @@
 namespace henge {
 
 inline RecordTraits TraitsOfRecord(const Object& record) {
-  // A value has replaced a collection. Its sequencer may die before it has swept the pages (T15).
+  // A head with only empty pages is due at once: a value has replaced a collection, and the sequencer may die before it
+  // has swept the pages (T15).
   if (HoldsEmptyPages(record)) return {KeyKind::Of(record), 0};
   return {KeyKind::Of(record), ReapPlaces::DueOf(record)};
 }

@@ -8,13 +8,14 @@
 namespace henge {
 namespace {
 
-// If the records still grow after so many periods at the lowest rate, something else than the load holds the rounds up,
-// such as a member's full disk. Slower writers don't help then.
+// The limit is lifted if the records still grow after this many periods at the lowest rate. Something other than load
+// then holds the rounds up, such as a member's full disk, and slower writers don't help.
 constexpr int kFutilePeriodsMax = 4;
-// One command may delete a million keys. The next one must still get its turn before its client gives up.
+// Caps the time that writes owe. After one command deletes a million keys, the next must still run before its client
+// gives up.
 constexpr Duration kDebtMax = std::chrono::seconds(30);
 constexpr Duration kSmallRetryAfterMin = std::chrono::milliseconds(20);
-// A script shows its size only by running, so each refusal of a large one has cost that time.
+// Large writes are retried rarely: a script reveals its size only by running, so each refusal wastes a run.
 constexpr Duration kLargeRetryAfterMin = std::chrono::milliseconds(500);
 constexpr double kRateGrowth = 1.25;
 
@@ -26,7 +27,7 @@ double PerSecond(uint64_t count_of_period) {
 
 }  // namespace
 
-// The records that were dead long ago, less all that were erased or written again since.
+// Returns the records that were dead kOverduePeriods ago, minus all that were erased or written again since.
 uint64_t WriteThrottle::OverdueRecords() const {
   if (history_.size() <= kOverduePeriods) return 0;
   const uint64_t cleared = Growth(history_.front().cleared, history_.back().cleared);
@@ -42,7 +43,8 @@ void WriteThrottle::NoteCounts(const Counts& counts) {
   const double cleared_rate = PerSecond(Growth(before.cleared, counts.cleared));
   // Once the rounds work again, slower writers help again.
   if (!is_behind || cleared_rate >= kRateMin) futile_periods_ = 0;
-  // Neither an old backlog that shrinks nor a growth of live keys is a reason to slow anybody down.
+  // Tighten only while dead and total records both grow. A shrinking backlog or more live keys is no reason to
+  // throttle.
   if (is_behind && counts.dead > before.dead && counts.records > before.records) return Tighten(written_rate);
   if (!rate_.has_value()) return;
   const bool catches_up_fast = 2 * Growth(counts.dead, before.dead) > Growth(before.cleared, counts.cleared);
@@ -54,7 +56,7 @@ void WriteThrottle::NoteCounts(const Counts& counts) {
 }
 
 void WriteThrottle::Tighten(double written_rate) {
-  // The writes go through another owner or shard, or this one is refusing them all.
+  // Nothing was written here: the writes go through another owner or shard, or this throttle refuses them all.
   if (written_rate == 0) return;
   if (rate_ == kRateMin) ++futile_periods_;
   if (futile_periods_ >= kFutilePeriodsMax) {

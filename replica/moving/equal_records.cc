@@ -1,4 +1,5 @@
-// Erases the records of a former partition that all holders have, in one pass and without sending any (P28).
+// The part of FormerRecords that erases the records of a partition that has moved away, if all its holders have them.
+// It takes one pass, and need not send those records (P28).
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -11,15 +12,17 @@ namespace henge {
 namespace {
 
 constexpr size_t kPassPageBytes = size_t{256} << 10;
-// Of the list of one segment. A larger one is given up record by record.
+// Bounds the list of one segment's records. A larger segment is handed over record by record.
 constexpr size_t kPassListBytesMax = size_t{4} << 20;
-// The same for a drop, which has no such way out. A partition of 10^8 keys stays below it.
+// Bounds the same list when a whole partition is dropped, which can't skip a segment. A partition of 10^8 keys stays
+// below it.
 constexpr size_t kDropListBytesMax = size_t{64} << 20;
-// With fewer records, sending them is cheaper than asking for lists.
+// If a segment has fewer records, sending them is cheaper than asking the holders for their lists.
 constexpr size_t kRecordsWorthListing = 3;
-// Clients' requests wait for so many.
+// Bounds the erasures in one step, because clients' requests wait while they run.
 constexpr size_t kErasuresAtOnce = 256;
-// In the budget, which counts bytes of copies: for each erasure, and a share of the bytes that were read for it.
+// What an erasure costs in the budget, which counts copied bytes: a fixed price, plus one byte for every
+// kReadBytesForEach bytes that were read.
 constexpr uint64_t kErasurePriceBytes = 128;
 constexpr uint64_t kReadBytesForEach = 4;
 
@@ -28,14 +31,14 @@ constexpr uint64_t kReadBytesForEach = 4;
 struct FormerRecords::EqualPass {
   PartitionId partition;
   Segments& segments;
-  PartitionTree tree;           // at the start
-  uint64_t root = tree.root();  // without the records that were erased since
-  bool holders_list = true;     // an earlier release doesn't
-  uint8_t segment = 0;          // that is being read
+  PartitionTree tree;           // The partition's tree at the start of the pass.
+  uint64_t root = tree.root();  // The expected root: that of `tree` without the records erased since.
+  bool holders_list = true;     // False once a holder has failed to list records, as an earlier release does.
+  uint8_t segment = 0;          // The segment that is being read.
   size_t listed_bytes = 0;
-  std::vector<ListedRecord> listed = {};  // of that segment
-  std::vector<ListedRecord> proved = {};  // all holders have them
-  WholePartition whole = {partition};     // for a drop: what has been read so far
+  std::vector<ListedRecord> listed = {};  // The records of `segment` that were read so far.
+  std::vector<ListedRecord> proved = {};  // The records that all holders are known to have.
+  WholePartition whole = {partition};     // When dropping the partition: a summary of what has been read so far.
   std::vector<RecordKey> announced = {};
 };
 
@@ -94,7 +97,7 @@ Task<std::optional<bool>> FormerRecords::DropWhole(PartitionId partition, std::s
   }
   if (stopped_ || ring_->Epoch(partition) != segments->epoch || Holders(partition).empty()) co_return false;
   if (!is_shared || engine_.ReadRoot(partition) != pass.root) co_return false;
-  if (pass.whole.root != pass.root) co_return std::nullopt;  // some records can't be read
+  if (pass.whole.root != pass.root) co_return std::nullopt;  // The roots differ because some records are unreadable.
   uint64_t count = 0;
   for (const auto& [kind, records] : pass.whole.records) count += records;
   Completion<bool> done;
@@ -110,7 +113,7 @@ Task<bool> FormerRecords::ShareSegment(EqualPass* pass) {
     pass->whole.root ^= record.hash;
     pass->whole.bytes += record.key.key.size() + record.bytes;
     ++pass->whole.records[{record.key.bucket, record.kind}];
-    // The voters of terms keep notes on promises, entries and linearizable keys.
+    // The drop must be announced for promises, entries and linearizable keys, because the voters of terms track them.
     if (ring_->ConflictOf(record.key.bucket) == ConflictPolicy::kNone) pass->announced.push_back(record.key);
   }
   co_await ProveSegment(pass);
@@ -132,7 +135,7 @@ Task<void> FormerRecords::ProveSegment(EqualPass* pass) {
   const auto& left = pass->segments.left;
   const auto told =
       std::ranges::lower_bound(left, pass->segment, {}, [](const auto& one) { return one.first.segment; });
-  // A segment that has changed, or is only partly in the list, has another hash.
+  // A segment that has changed since the start, or is only partly listed, has a different hash and can't be proved.
   if (told == left.end() || told->first.segment != pass->segment || hash != pass->tree.leaf(pass->segment)) co_return;
   if (told->second != hash) {
     // Under load the holders soon have later writes in every segment, but most of its records are still the same.

@@ -1,4 +1,4 @@
-// The part of a replica that takes copies as tables (P45), and drops whole partitions (P46).
+// The part of Replica that ingests copied records as table files (P45), and drops whole partitions (P46).
 #include <algorithm>
 #include <utility>
 
@@ -7,12 +7,14 @@
 
 namespace henge {
 
-// A merge checks versions of this very store (P7), and tells the sequencer's voter of promises and entries.
+// Returns whether the record may skip the merge and go into a table file. Only a merge checks versions that this store
+// minted (P7), and tells the voter of terms about promises and entries.
 bool Replica::Impl::FitsTable(const RecordKey& key, const Object& object) const {
   const auto is_own = [this](const VersionVector::Entry& entry) {
     return entry.actor.store == minter_.store && entry.actor.lifetime == minter_.lifetime;
   };
-  // A table makes no entries in the journal. Only an owner that recovers has marks in their place (S12).
+  // A table file adds nothing to the sites' journal. Only a recovering owner may omit entries: marks replace them
+  // (S12).
   const bool needs_entry = ring_->state().FindShared(key.bucket) != nullptr && IsOwner(key.partition) &&
                            (recovery_ == nullptr || !recovery_->IsRecovering(key.partition));
   return !needs_entry && key.bucket != kPromiseBucket && CheckKey(key).ok() && !object.empty() &&
@@ -33,14 +35,15 @@ void Replica::Impl::AddToTable(CopyTable::Page page, std::vector<ScannedRecord> 
     ObserveStamp(ring_->ConflictOf(record.key.bucket), *object);
     if (const auto place = ReapPlaces::PlaceOf(record.key, *object); place.has_value())
       table->to_reap.push_back(*place);
-    // As after a merge, reaping has to see that these siblings are joined (S26).
+    // As after a merge, the reaper must make sure that the siblings of a shared typed key get joined (S26).
     const Bucket* const shared = ring_->state().FindShared(record.key.bucket);
     if (shared != nullptr && shared->typed && object->siblings().size() > 1)
       table->to_reap.push_back({record.key.partition, SegmentOf(record.key.bucket, record.key.key)});
   }
 }
 
-// The checks of a merge, in the step that hands the table over: the pages may have waited for long (P22, P33).
+// Repeats a merge's checks in the step that hands the table to the store, because the pages may have waited long (P22,
+// P33).
 void Replica::Impl::Ingest(CopyTable table, TableFn done) {
   const bool has_capacity = CheckDisk(engine_.disk_class(), WriteClass::kCopy).ok() && !store_.IsIngesting();
   std::bitset<kPartitionCount> refused;
@@ -78,7 +81,7 @@ void Replica::Impl::AfterTable(const CopyTable& table) {
   }
   for (const TableRecord& record : table.records) {
     const Bucket* const bucket = ring_->state().FindBucket(ListedBucketOf(record.key.bucket));
-    // Only an owner can be the sequencer, which has to doubt the keys that it has loaded.
+    // Report the write only on an owner: it may be the sequencer, whose loaded copy of the key is then stale.
     if (record.is_left || !written_ || bucket == nullptr || !bucket->typed || !IsOwner(record.key.partition)) continue;
     written_(record.key, Object::Decode(record.object).value_or(Object()));
   }

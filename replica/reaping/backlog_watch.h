@@ -19,15 +19,15 @@ namespace henge {
 
 class BacklogWatch {
  public:
-  // Returns the bucket if all members and sites that its rounds need are there, and otherwise null.
+  // Returns the bucket if all members and sites that its rounds need are reachable, and null otherwise.
   using FindReapable = std::function<const Bucket*(BucketId)>;
 
-  // All references outlive it.
+  // All referenced objects must outlive the watch.
   BacklogWatch(ShardEnvironment environment, const StoreEngine& engine, ReapBooks& books, ReapingFigures& figures,
                FindReapable find)
       : env_(environment), engine_(engine), books_(books), figures_(figures), find_reapable_(std::move(find)) {}
 
-  // Begins to watch if some bucket has many dead records. The watch ends by itself.
+  // Starts watching if some bucket has many dead records. The watch stops by itself once none has.
   void Check();
 
  private:
@@ -35,7 +35,7 @@ class BacklogWatch {
 
   Task<void> Watch();
   void Adjust(BucketId bucket, const WriteThrottle::Counts& counts);
-  // Returns the counts of the buckets that need a throttle, each together with its pages.
+  // Returns the counts of the buckets that need a throttle. A bucket's counts include its collections' pages.
   CountsOfBuckets CountWatchedBuckets() const;
 
   ShardEnvironment env_;

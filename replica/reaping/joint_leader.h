@@ -1,4 +1,5 @@
-// What a Reaper needs for the records of shared buckets, which only a round of all sites may erase (S16, S18).
+// The interface through which a Reaper erases records of shared buckets. Only a joint round of all sites may erase them
+// (S16, S18).
 //
 // Implemented by sites/; called on the shard's loop.
 #pragma once
@@ -11,9 +12,10 @@
 
 namespace henge {
 
+// The result of a joint round.
 struct JointEnd {
   bool done = false;
-  std::vector<bool> proved = {};  // for each record, if it is done
+  std::vector<bool> proved = {};  // If `done`: whether each record of the round was proved.
   ReapWait wait = {};
 };
 
@@ -21,13 +23,13 @@ class JointLeader {
  public:
   virtual ~JointLeader() = default;
 
-  // Whether the links to all other sites are open.
+  // Returns whether the links to all other sites are open.
   virtual bool ReachesAllSites() const = 0;
-  // Whether this is the first site and all others are in reach, so that a round is worth trying.
+  // Returns whether a round is worth trying: this is the first site, and all other sites are reachable.
   virtual bool MayBegin() const = 0;
-  // Only at the first site.
+  // Runs a joint round for `records`. Only the first site may call this.
   virtual Task<JointEnd> Lead(PartitionId partition, std::vector<ReapRecord> records) = 0;
-  // Has the record offered to the other sites once more.
+  // Queues the record to be shipped to the other sites again.
   virtual void ShipAgain(const RecordKey& key, size_t bytes) = 0;
 };
 

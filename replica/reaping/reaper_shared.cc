@@ -1,4 +1,4 @@
-// The part of a reaper that finds the work in shared buckets. Only the first site leads their rounds (S18).
+// The part of Reaper that finds the work in shared buckets. Only the first site leads their rounds (S18).
 #include <algorithm>
 
 #include "core/base/check.h"
@@ -15,7 +15,7 @@ int64_t WholeMs(Duration time) { return std::chrono::duration_cast<std::chrono::
 
 }  // namespace
 
-// Another site waits for the join, but looks again in case it becomes the first.
+// Only the first site has a record's siblings joined. Other sites check again later, in case they become the first.
 void Reaper::ConsiderSiblings(const RecordKey& key, const StoredRecord& stored, Found* found) {
   const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
   const bool joins = ring_->state().sites.is_first();
@@ -30,7 +30,7 @@ void Reaper::ConsiderShared(const RecordKey& key, const StoredRecord& stored, co
   const uint8_t segment = SegmentOf(key.bucket, key.key);
   const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
   if (!ring_->state().sites.is_first()) {
-    // The first site may have erased its copy already. It takes the record up again when it gets that back.
+    // The first site may have erased its copy already. Shipping the record again makes that site reap it once more.
     const int64_t since_ms = std::max(stored.written_at_ms, ReapPlaces::DueOf(object).value_or(0));
     if (std::abs(now_ms - since_ms) >= WholeMs(options_.remind_after)) joint_->ShipAgain(key, stored.object.size());
     return books_.places.Note(ReapPlaces::Place{key.partition, segment, now_ms + WholeMs(options_.remind_after)});
@@ -54,11 +54,11 @@ void Reaper::ResumeDeferred() {
   for (const auto& [partition, segments] : std::exchange(deferred_, {})) books_.places.Add(partition, segments);
 }
 
-// A failure is no setback of the partition, whose local records don't wait for other sites.
+// A failed joint round defers only the shared records. The partition's local records don't wait for other sites.
 Task<void> Reaper::ReapShared(PartitionId partition, Records records) {
   JointEnd end;
   if (!stopped_) end = co_await joint_->Lead(partition, records);
-  HENGE_CHECK(!end.done || end.proved.size() == records.size());  // S16: each record has its own proof
+  HENGE_CHECK(!end.done || end.proved.size() == records.size());  // Each record has its own proof (S16).
   for (size_t i = 0; i < records.size(); ++i) {
     const uint8_t segment = SegmentOf(records[i].bucket, records[i].key);
     if (!end.done) {

@@ -8,11 +8,11 @@
 namespace henge {
 namespace {
 
-// Whether the answer says that the member is at work, or waits for requests, which have a deadline. The leader waits
-// for both, however long they take: a slow disk would otherwise end each round.
-bool ComesToAnEnd(ReapAnswer answer) { return answer == ReapAnswer::kWorking || answer == ReapAnswer::kDraining; }
+// Returns whether the member is working, or is waiting for requests that have a deadline. The leader waits for both
+// without a limit, because a slow disk would otherwise abort every round.
+bool IsMakingProgress(ReapAnswer answer) { return answer == ReapAnswer::kWorking || answer == ReapAnswer::kDraining; }
 
-// The calls of a large round have megabytes, so their timeouts grow with its records.
+// Returns a factor for timeouts. It grows with the records, because the calls of a large round carry megabytes.
 int TimeScaleOf(const ReapRequest& request) {
   constexpr size_t kRecordsOfUsualTime = 32'768;
   return 1 + static_cast<int>(request.records.size() / kRecordsOfUsualTime);
@@ -55,10 +55,10 @@ Task<PhaseEnd> RoundPhases::Prove(ReapRequest request) {
 
 Task<PhaseEnd> RoundPhases::AskAll(ReapRequest request, std::vector<MemberId> missing) {
   PhaseEnd end{.votes = std::vector<uint32_t>(request.records.size())};
-  // Once some owners have erased, the others should, too.
+  // Wait longer in the last phases: once some owners have erased the records, the others should too.
   const bool has_erased = request.call.phase == ReapPhase::kErase || request.call.phase == ReapPhase::kForget;
-  const int patience = (has_erased ? 4 : 1) * TimeScaleOf(request);
-  MonotonicTime until = env_.clock.Now() + patience * options_.patience;
+  const int timeout_scale = (has_erased ? 4 : 1) * TimeScaleOf(request);
+  MonotonicTime until = env_.clock.Now() + timeout_scale * options_.patience;
   co_await SleepUntil(env_.executor, NextTick(env_.clock.Now()));
   while (!missing.empty()) {
     std::vector<Completion<absl::StatusOr<ReapReply>>> answers;
@@ -69,12 +69,12 @@ Task<PhaseEnd> RoundPhases::AskAll(ReapRequest request, std::vector<MemberId> mi
     for (size_t i = 0; i < answers.size(); ++i) {
       const absl::StatusOr<ReapReply> reply = co_await answers[i];
       if (reply.ok()) heard_[request.partition] = std::max(heard_[request.partition], reply->eras.known);
-      if (reply.ok() && ComesToAnEnd(reply->answer)) until = env_.clock.Now() + patience * options_.patience;
+      if (reply.ok() && IsMakingProgress(reply->answer)) until = env_.clock.Now() + timeout_scale * options_.patience;
       if (reply.ok() && reply->answer == ReapAnswer::kDone && MayLead(books_.eras.Of(request.partition), reply->eras)) {
         for (uint32_t index : reply->proved) {
           if (index < end.votes.size()) ++end.votes[index];
         }
-      } else if (MayComeRound(missing[i], request, reply, &end.wait)) {
+      } else if (ShouldAskAgain(missing[i], request, reply, &end.wait)) {
         again.push_back(missing[i]);
       } else {
         failed = true;
@@ -108,8 +108,8 @@ Completion<absl::StatusOr<ReapReply>> RoundPhases::Ask(MemberId member, ReapRequ
   return answer;
 }
 
-bool RoundPhases::MayComeRound(MemberId member, const ReapRequest& request, const absl::StatusOr<ReapReply>& reply,
-                               ReapWait* wait) {
+bool RoundPhases::ShouldAskAgain(MemberId member, const ReapRequest& request, const absl::StatusOr<ReapReply>& reply,
+                                 ReapWait* wait) {
   if (!reply.ok()) {
     *wait = {.why = ReapHold::kDown, .member = member};
     return absl::IsUnavailable(reply.status()) || absl::IsDeadlineExceeded(reply.status());
@@ -120,7 +120,7 @@ bool RoundPhases::MayComeRound(MemberId member, const ReapRequest& request, cons
     return false;
   }
   *wait = reply->wait;
-  return ComesToAnEnd(reply->answer) || reply->answer == ReapAnswer::kShipping ||
+  return IsMakingProgress(reply->answer) || reply->answer == ReapAnswer::kShipping ||
          (reply->answer == ReapAnswer::kHints && request.call.phase != ReapPhase::kProve);
 }
 

@@ -18,18 +18,19 @@
 
 namespace henge {
 
-// A removed member keeps nothing for others, and never will again (P19).
+// Returns whether a member takes part in rounds. A removed member keeps no hints, and never will again (P19).
 inline bool TakesPart(const Member& member) { return member.status != MemberStatus::kRemoved; }
 
 struct PhaseEnd {
   bool done = false;
-  std::vector<uint32_t> votes;  // kProve: how many owners hold each record in the same form
-  ReapWait wait;                // what the last member that did not finish waits for
+  std::vector<uint32_t> votes;  // After kProve: how many owners hold each record in the same form.
+  ReapWait wait;                // What the last unfinished member is waiting for.
 };
 
 class RoundPhases {
  public:
-  // All references outlive it. `behind` runs if a member shows that this node's disk is old (P24).
+  // All referenced objects must outlive this one. `behind` runs if a member's reply shows that this node's disk is an
+  // old copy (P24).
   RoundPhases(const ReapingOptions& options, MemberId self, ShardEnvironment environment, ReapMember& member,
               const ReapBooks& books, RingPtr ring, std::function<void(PartitionId)> behind)
       : options_(options),
@@ -43,26 +44,26 @@ class RoundPhases {
   void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
   void Stop() { stopped_ = true; }
 
-  // A second round in a partition would end the first. False if one is under way.
+  // Claims the partition for a round. Returns false if a round is in progress there, which a second one would abort.
   bool Enter(PartitionId partition) { return in_round_.insert(partition).second; }
   void Leave(PartitionId partition) { in_round_.erase(partition); }
 
-  // The newest round that any member is known to have heard of.
+  // Returns the newest round that any member is known to have heard of.
   Era NewestRound(PartitionId partition) const;
-  // All members know what this one knows.
+  // Notes that a round has ended, so no member knows of a newer round than this node does.
   void NoteEnded(PartitionId partition) { heard_.erase(partition); }
 
   Task<PhaseEnd> Run(ReapRequest request);
 
  private:
-  // This node's own part comes last (MayLead).
+  // Asks the other members first and this node last (see MayLead).
   Task<PhaseEnd> Prove(ReapRequest request);
   Task<PhaseEnd> AskAll(ReapRequest request, std::vector<MemberId> missing);
   std::vector<MemberId> AskedIn(const ReapRequest& request) const;
   Completion<absl::StatusOr<ReapReply>> Ask(MemberId member, ReapRequest request);
-  // Whether the member is to be asked again. `wait` becomes what it waits for.
-  bool MayComeRound(MemberId member, const ReapRequest& request, const absl::StatusOr<ReapReply>& reply,
-                    ReapWait* wait);
+  // Returns whether to ask the member again. Sets `wait` to what the member is waiting for.
+  bool ShouldAskAgain(MemberId member, const ReapRequest& request, const absl::StatusOr<ReapReply>& reply,
+                      ReapWait* wait);
 
   const ReapingOptions& options_;
   const MemberId self_;
@@ -71,7 +72,7 @@ class RoundPhases {
   const ReapBooks& books_;
   RingPtr ring_;
   std::function<void(PartitionId)> behind_;
-  std::map<PartitionId, Era> heard_;  // the newest round that a member knows, if the last one did not end
+  std::map<PartitionId, Era> heard_;  // The newest round that any member reported, until a round of the partition ends.
   std::set<PartitionId> in_round_;
   bool stopped_ = false;
 };
