@@ -14,7 +14,7 @@
 namespace henge {
 namespace {
 
-// Room for all digits of the greatest long double.
+// This buffer size holds all digits of the greatest long double.
 constexpr size_t kFloatTextBytes = 5 * 1024;
 
 template <typename Float>

@@ -1,4 +1,4 @@
-// Reads the arguments of commands as Redis does. Pure.
+// Parses the arguments of commands as Redis does. Pure functions.
 #pragma once
 
 #include <cstddef>
@@ -19,51 +19,53 @@ inline constexpr std::string_view kNotAFloat = "ERR value is not a valid float";
 inline constexpr std::string_view kNotPositive = "ERR value is out of range, must be positive";
 inline constexpr std::string_view kNoSuchDatabase = "ERR DB index is out of range";
 
-// Whether `word` is `lower` in any case of letters.
+// Returns whether `word` equals `lower`, ignoring case. `lower` must be in lower case.
 bool IsWord(std::string_view word, std::string_view lower);
-// The same, and sets `flag` if it is.
+// Like IsWord, and also sets `*flag` on a match.
 bool TakeFlag(std::string_view word, std::string_view lower, bool* flag);
 
-// Only the shortest decimal form: no '+', space, leading zero or "-0".
+// Parses an integer in its shortest decimal form: no '+', space, leading zero or "-0".
 std::optional<int64_t> ParseRedisInteger(std::string_view text);
-// Infinite perhaps, but a number.
+// Parses a floating-point number. Accepts infinity, but not NaN.
 std::optional<long double> ParseRedisFloat(std::string_view text);
-// Of a finite number: without an exponent, and with at most 17 decimals.
+// Formats a finite number without an exponent, and with at most 17 decimals.
 std::string FormatRedisFloat(long double number);
-// For scores.
+// Like ParseRedisFloat, but with the precision of a sorted set's scores.
 std::optional<double> ParseRedisDouble(std::string_view text);
-// Also takes spaces in front, anything after a NUL, and an empty text as 0. Unless `in_range`, it may overflow.
+// Like ParseRedisDouble, but skips leading spaces, ignores all after a NUL, and reads an empty text as 0. It refuses
+// overflow and underflow only with `in_range`.
 std::optional<double> ParseLenientDouble(std::string_view text, bool in_range = false);
 
-// The message of an error is the reply's text.
+// Parses a database number. An error's message is the text of the reply.
 absl::StatusOr<int> ParseDatabase(std::string_view word);
 
 std::string OutOfRange(int64_t least, int64_t most);
 // Returns the error for keys of several hash slots in the spread bucket of this name.
 std::string CrossSlotError(std::string_view bucket);
-// `name` is in lower case, such as "get" or "config|get".
+// Returns the error for a wrong number of arguments. `name` is in lower case, such as "get" or "config|get".
 std::string WrongArity(std::string_view name);
-// For words[1].
+// Returns the error that words[1] is not a subcommand of words[0].
 std::string UnknownSubcommand(const CommandWords& words);
 
-// The views point into the words.
+// The options of SCAN and its relatives. The views point into the command's words.
 struct ScanArguments {
   uint64_t cursor = 0;
   std::string_view pattern = "*";
   int64_t count = 10;                         // at least 1
-  std::optional<std::string_view> type = {};  // in any case of letters
+  std::optional<std::string_view> type = {};  // A type's name, in upper or lower case.
   bool no_values = false;
   bool no_scores = false;
 };
 
-// The cursor is word 1 of SCAN, and word 2 of HSCAN, which has no TYPE. The message of an error is the reply's text.
+// Parses the cursor at word `cursor_at` and the options after it. `cursor_at` is 1 for SCAN, and 2 for HSCAN and its
+// relatives, which take no TYPE. An error's message is the text of the reply.
 absl::StatusOr<ScanArguments> ParseScanArguments(const CommandWords& words, size_t cursor_at = 1);
 std::optional<uint64_t> ParseScanCursor(const std::string& word);
 
-// The destination of SORT or GEORADIUS, if the options from word `at` on name one.
+// Appends the destination key of SORT or GEORADIUS to `keys`, if the options from word `at` on name one.
 void AppendStoreKey(const CommandWords& words, size_t at, std::vector<std::string_view>* keys);
 
-// Whether FLUSHDB or FLUSHALL has no argument but SYNC or ASYNC.
+// Returns whether FLUSHDB or FLUSHALL has valid arguments: none, SYNC or ASYNC.
 bool AreFlushArguments(const CommandWords& words);
 
 }  // namespace henge

@@ -1,7 +1,7 @@
-// One command while it runs: what its handler works with.
+// The context of one running command: everything that its handler works with.
 //
-// Lives on the stack of the sequencer's loop. A function that fails has written the error reply, so the handler
-// returns.
+// Lives on the stack of the sequencer's loop. A method that fails has already written the error reply or aborted the
+// run, so the handler just returns.
 #pragma once
 
 #include <cstddef>
@@ -22,81 +22,84 @@ namespace henge {
 
 class ScriptEngine;
 
-// The steps of handling one key or field.
+// The cost in work steps (see WorkBudget) of handling one key or field.
 inline constexpr size_t kStepsOfElement = 20;
 
-// The steps of adding, changing or removing one member of a collection.
+// The cost in work steps of adding, changing or removing one member of a collection.
 inline constexpr size_t kStepsOfMemberWrite = 200;
 
 struct CommandCall {
   const CommandSpec& spec;
-  const CommandWords& words;  // they have passed CheckWords
+  const CommandWords& words;  // The command's name and arguments. They have passed CheckWords.
   Keyspace& keys;
   ReplyWriter& reply;
-  size_t reply_begin;  // of the whole transaction, if this is part of one
+  size_t reply_begin;  // The offset in `reply` at which this command's reply begins, or that of its whole transaction.
   WorkBudget& budget;
   ScriptEngine& scripts;
-  std::optional<BlockedCommand>* blocked = nullptr;  // null within a transaction or script, where nothing waits
-  bool has_waited = false;                           // this is not the command's first run
+  // Receives what Block() is given. It is null within a transaction or script, where no command waits.
+  std::optional<BlockedCommand>* blocked = nullptr;
+  bool has_waited = false;  // The command has blocked before, and is running again.
   bool in_script = false;
 
   const std::string& key() const { return words[1]; }
-  // Returns false.
+  // Writes the error reply, and returns false.
   bool Refuse(std::string_view error);
 
+  // These parse word `at` as an integer, an integer within bounds, or a database number.
   std::optional<int64_t> Integer(size_t at);
   std::optional<int64_t> Integer(size_t at, int64_t least, int64_t most);
   std::optional<int> Database(size_t at);
 
-  // Whether the client has the command's role in the selected database.
+  // Returns whether the client has the role that the command needs in the selected database.
   bool Permitted();
-  // Aborts if the database is out of reach.
+  // Selects a database. Aborts the run if that database lies in another partition.
   bool Select(int number);
 
-  // The key's type. An absent key is the event "keymiss".
+  // Returns the key's type, and counts that as a read. An absent key publishes the event "keymiss".
   KeyType Peek(std::string_view key);
-  // Whether the key exists; fails if it has another type. Only the first one counts as a miss.
+  // Return whether the key exists, or nullopt after WRONGTYPE if it has another type. Only FindToRead counts an absent
+  // key as a miss.
   std::optional<bool> FindToRead(std::string_view key, KeyType type);
   std::optional<bool> FindToWrite(std::string_view key, KeyType type);
   std::string_view TextOrEmpty(std::string_view key) {
     return keys.TypeOf(key) == KeyType::kString ? keys.Text(key) : "";
   }
-  // Keyspace::AllKeys, with its work counted. Empty after an abort.
+  // Calls Keyspace::AllKeys, and charges the work. Returns no keys after an abort.
   std::vector<std::string> AllKeys();
-  // Whether a value may have this size, and whether a string may grow to it.
+  // Fits checks that a value may have this size. MayGrowTo checks that partial writes may grow a string to it.
   bool Fits(uint64_t bytes);
   bool MayGrowTo(uint64_t bytes);
 
-  // Gives the key a string, in place of its value and its expiry.
+  // Replaces the key's value and expiry by a new string.
   void Replace(std::string_view key, std::string text);
-  // Of a key that exists; both with their events. A time that has passed removes the key.
+  // Remove or expire an existing key, and publish the event. An expiry in the past removes the key.
   void Remove(std::string_view key);
   void Expire(std::string_view key, int64_t at_ms);
 
-  // `letter` is the event's class in notify-keyspace-events.
+  // Publishes a keyspace event. `letter` is the event's class in notify-keyspace-events.
   void Notify(char letter, std::string_view event, std::string_view key);
-  // The same for key(), after the event "new" if it did not exist.
+  // Publishes `event` for key(), preceded by the event "new" unless the key `existed`.
   void NotifyWrite(bool existed, char letter, std::string_view event);
 
-  // Word `at` as the seconds for which a command may wait, in milliseconds.
+  // Parses word `at` as a blocking command's timeout in seconds. Returns it in milliseconds.
   std::optional<int64_t> Timeout(size_t at);
-  // The handler also writes the reply for the case that the time runs out.
+  // Makes the command wait, where that is allowed. The handler must also write the reply for the case of a timeout.
   void Block(BlockedCommand command) const {
     if (blocked != nullptr) *blocked = std::move(command);
   }
 
-  // Counts work. Aborts if that or the reply is beyond its bound. False after any abort.
+  // Charges `steps` of work. Aborts the run if its work or its reply exceeds the limit. Returns false after any abort.
   bool Spend(uint64_t steps);
-  // The same for work that can't pause, and so has the bound of a run without pauses.
+  // Like Spend, for work that can't pause. `steps` must therefore fit the limit of a run without pauses, kStepsMax.
   bool SpendAtOnce(uint64_t steps);
 };
 
 void PublishKeyEvent(char letter, std::string_view event, std::string_view key, Keyspace& keys);
-// Aborts if the database is out of reach: later commands must not run in the wrong one.
+// Selects a database. Aborts the run if that fails, because later commands must not run in the wrong database.
 bool SelectOrAbort(int number, Keyspace& keys);
 std::string NoPermission(std::string_view command);
 
-// Selects the present database again at the end of a scope.
+// Restores the selected database at the end of a scope.
 class DatabaseRestorer {
  public:
   explicit DatabaseRestorer(Keyspace& keys) : keys_(keys), number_(keys.database().number) {}

@@ -13,7 +13,7 @@ WorkBudget BudgetFor(Keyspace& keys) {
   return {keys.length(), [&keys] { return keys.Pause(); }, keys.command_bytes_max()};
 }
 
-// Null after an error reply, which begins with `prefix`.
+// Returns the command's row. If the words are invalid, writes an error that begins with `prefix`, and returns null.
 const CommandRow* CheckedRow(const CommandWords& words, const char* prefix, ReplyWriter& reply) {
   const CommandRow* row = words.empty() ? nullptr : FindCommandRow(words[0]);
   const std::optional<std::string> error = CheckWords(row == nullptr ? nullptr : &row->spec, words);
@@ -22,7 +22,7 @@ const CommandRow* CheckedRow(const CommandWords& words, const char* prefix, Repl
   return nullptr;
 }
 
-// False after a reply or an abort.
+// Returns true if no watched key has changed. Returns false after a reply or an abort.
 bool WatchedKeysStand(const std::vector<KeyVersion>& watched, Keyspace& keys, ReplyWriter& reply) {
   bool changed = false;
   for (const KeyVersion& key : watched) {
@@ -32,7 +32,7 @@ bool WatchedKeysStand(const std::vector<KeyVersion>& watched, Keyspace& keys, Re
       reply.Error(NoPermission("watch"));
       return false;
     }
-    // It asks for each key, so that one run finds all that aren't loaded.
+    // Check every key even after a change, so that one run finds all keys that aren't loaded.
     changed = keys.HasChanged(key.key, key.version) || changed;
   }
   if (changed) reply.NullArray();

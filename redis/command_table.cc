@@ -41,9 +41,9 @@ struct CommandIndex {
     Add("transactions", WatchRows());
     Add("pubsub", PublishRows());
     Add("connection", ConnectionRows());
-    // Without a group, since no client of the Redis port is to find them.
+    // The SDKs' commands are in no group, so that COMMAND doesn't show them to clients of the Redis port.
     for (const CommandRow& row : SdkRows()) by_name.emplace(row.spec.name, &row);
-    // The port has rows of its own for its subcommands.
+    // FUNCTION is in no group either, because the Redis port has its own rows for the subcommands.
     by_name.emplace(FunctionRow().spec.name, &FunctionRow());
   }
 
@@ -114,7 +114,7 @@ void AppendKeys(const CommandSpec& spec, const CommandWords& words, std::vector<
   }
   if (places.find != nullptr) places.find(words, keys);
   if (places.counted_at != 0) {
-    // The handler refuses a wrong number.
+    // An invalid count yields no keys here. The handler replies with the error.
     const int64_t count = ParseRedisInteger(words[places.counted_at]).value_or(0);
     if (count >= size - places.counted_at) return;
     for (int64_t i = 1; i <= count; ++i) keys->emplace_back(words[places.counted_at + i]);

@@ -1,4 +1,4 @@
-// The rows of the commands with their handlers. A new command is a function and a row in the file of its group.
+// The table of commands: each row has a spec and a handler. To add a command, add both to the file of its group.
 //
 // Constant data; any thread.
 #pragma once
@@ -15,7 +15,7 @@ struct CommandRow {
   CommandSpec spec;
   void (*handler)(CommandCall&) = nullptr;
 
-  // Checks the role before the handler, and the bounds after it.
+  // Checks the client's role, runs the handler, and then checks the limits on work and reply size.
   void Run(CommandCall call) const;
 };
 
@@ -53,7 +53,7 @@ std::span<const CommandRow> ConnectionRows();
 std::span<const CommandRow> SdkRows();
 const CommandRow& FunctionRow();
 
-// In any case of letters. Null if there is none.
+// Returns the row of the command with this name, ignoring case, or null.
 const CommandRow* FindCommandRow(std::string_view name);
 
 }  // namespace henge

@@ -7,7 +7,8 @@ namespace {
 
 constexpr int64_t kGlobStepsPerByte = 16;
 
-// `rest` begins after the '['. A class that isn't closed ends with the pattern.
+// Consumes a character class, and returns whether `byte` matches it. `rest` begins after the '['. An unclosed class
+// ends with the pattern.
 bool TakeGlobClass(std::string_view* rest, char byte) {
   const bool negated = rest->starts_with('^');
   if (negated) rest->remove_prefix(1);
@@ -24,7 +25,7 @@ bool TakeGlobClass(std::string_view* rest, char byte) {
   return found != negated;
 }
 
-// Takes what stands for one byte off `rest`, and says whether `byte` fits it.
+// Consumes the pattern for one byte from `rest`, and returns whether `byte` matches it.
 bool TakeGlobItem(std::string_view* rest, char byte) {
   const bool escaped = rest->size() >= 2 && rest->front() == '\\';
   const char item = (*rest)[escaped ? 1 : 0];
@@ -35,7 +36,7 @@ bool TakeGlobItem(std::string_view* rest, char byte) {
 
 }  // namespace
 
-// Only the latest star ever needs to take more bytes, so there is no recursion.
+// Backtracks only to the latest star, which always suffices, so there is no recursion.
 bool Glob::Matches(std::string_view text) {
   if (too_costly()) return false;
   steps_max_ += kGlobStepsPerByte * static_cast<int64_t>(text.size() + 1);

@@ -1,4 +1,4 @@
-// The patterns of KEYS, SCAN and PSUBSCRIBE: *, ?, [a-z], [^a], and \ before a literal byte. Pure.
+// Matches the glob patterns of KEYS, SCAN and PSUBSCRIBE: *, ?, [a-z], [^a], and \ before a literal byte. Pure.
 #pragma once
 
 #include <cstddef>
@@ -7,17 +7,17 @@
 
 namespace henge {
 
-// The comparisons that one Glob may make, beyond a few for each byte of its texts.
+// The most comparisons that one Glob may make, in addition to a few for each byte that it is given to match.
 inline constexpr int64_t kGlobStepsMax = 10'000'000;
 inline constexpr std::string_view kGlobTooCostly = "ERR the pattern needs too many comparisons: use a simpler one";
 
-// Use one for all texts of a command, so that the command's work is bounded. It keeps a view of the pattern.
+// Use one Glob for all texts of a command, so that the command's work is bounded. The pattern must outlive the Glob.
 class Glob {
  public:
   explicit Glob(std::string_view pattern) : pattern_(pattern) {}
 
   bool Matches(std::string_view text);
-  // It has given up, and matches nothing any more.
+  // Returns whether the Glob has exceeded its steps. From then on it matches nothing.
   bool too_costly() const { return steps_ > steps_max_; }
   int64_t steps() const { return steps_; }
 

@@ -1,8 +1,8 @@
-// The keys that a command works on. A sequencer implements this, and replicates what the command has changed.
+// The interface through which a command reads and writes keys. A sequencer implements it, and replicates the changes.
 //
-// Used by one command at a time, on the sequencer's loop. A key that has expired is absent. So is a key that is not
-// loaded: the sequencer then discards the run, and repeats it later (T37). So commands must have no other effects.
-// A view is valid until its key changes.
+// Used by one command at a time, on the sequencer's loop. An expired key looks absent. So does a key that is not
+// loaded: the sequencer then discards the run, and repeats it after the load (T37). Commands must therefore have no
+// other side effects. A returned view is valid until its key changes.
 #pragma once
 
 #include <algorithm>
@@ -29,73 +29,79 @@ class Keyspace {
  public:
   virtual ~Keyspace() = default;
 
-  // Unix time. It stands still during a command, a transaction or a script (T18).
+  // Returns the Unix time, which stands still during a command, a transaction or a script (T18).
   virtual int64_t now_ms() const = 0;
   virtual uint64_t Random() = 0;
 
-  // The selected database, with the client's role in it.
+  // Returns the selected database, with the client's role in it.
   virtual const JobDatabase& database() const = 0;
-  // False if this command can't reach that database. `number` is below kRedisDatabases, or one that database() has had.
+  // Selects a database. Returns false if this command can't reach it. `number` must be below kRedisDatabases, or a
+  // number that database() has returned.
   virtual bool Select(int number) = 0;
 
-  // The calls from here on are those of this command.
+  // Announces the command on whose behalf the following calls are made.
   virtual void BeginCall(const CommandSpec& /*command*/) {}
 
-  // Returns the error for a command that names a key of another hash slot than the run may use. Using that key would
-  // abort the run. The words have passed CheckWords.
+  // Returns an error if the command names a key outside the hash slot that the run may use. Using such a key would
+  // abort the run. The words must have passed CheckWords.
   virtual std::optional<std::string> CheckSlotOf(const CommandSpec& /*command*/, const CommandWords& /*words*/) {
     return std::nullopt;
   }
 
   virtual KeyType TypeOf(std::string_view key) = 0;
   virtual void Delete(std::string_view key) = 0;
-  // The key is absent. If it has only expired, it now stays away even if another side has renewed it (T18).
+  // Deletes a key that looks absent. If it has only expired, it stays deleted even if another side has renewed it
+  // (T18).
   virtual void DeleteExpired(std::string_view /*key*/) {}
-  // Whether other sites may write the selected database, as any can after a forced move of its home. A command that
-  // changes nothing here may have to outlast their writes, so it is written all the same (S29).
+  // Returns whether other sites may write the selected database, as any site can after a forced move of its home. A
+  // command that changes nothing here must then still be written, to override their concurrent writes (S29).
   virtual bool others_write() const { return false; }
-  // For a command that would have deleted or replaced the key, and finds it absent.
+  // Call this if a command would have deleted or replaced the key, but finds it absent. Another site may have the key.
   void DeleteUnseen(std::string_view key) {
     if (others_write()) DeleteExpired(key);
   }
-  // Deletes all keys of the selected database. False if the caller has to delete them one by one.
+  // Deletes all keys of the selected database. Returns false if the caller has to delete them one by one instead.
   virtual bool Flush() { return false; }
-  // Of a key that exists; 0 = never. A new key has the expiry that its bucket gives it.
+  // Get and set the expiry of an existing key, in Unix time; 0 = never. A new key starts with its bucket's default.
   virtual int64_t ExpiresAt(std::string_view key) = 0;
   virtual void SetExpiry(std::string_view key, int64_t expires_at_ms) = 0;
-  // Of a key that exists. None if the database doesn't track it. No abort undoes SetUse.
+  // Get and set the usage of an existing key. UseOf returns nullopt if the database doesn't track it. An abort doesn't
+  // undo SetUse.
   virtual std::optional<KeyUse> UseOf(std::string_view /*key*/) { return std::nullopt; }
   virtual void SetUse(std::string_view /*key*/, KeyUse /*use*/) {}
-  // For WATCH.
+  // WATCH takes a key's version with VersionOf, and EXEC checks it with HasChanged.
   virtual int64_t VersionOf(std::string_view key) = 0;
   virtual bool HasChanged(std::string_view key, int64_t version) = 0;
-  // Of the selected database, ascending.
+  // Returns the keys of the selected database in ascending order.
   virtual std::vector<std::string> AllKeys() = 0;
-  // Whether the next two work. They need no list of all keys.
+  // Returns whether SelectKeys and SegmentOfKey are implemented. They avoid listing all keys.
   virtual bool selects_keys() const { return false; }
-  // It may have further keys, and some that are absent.
+  // The result of SelectKeys. It may include keys that were not asked for, and keys that are absent.
   struct Selected {
     std::vector<std::string> names;
-    uint32_t end = KeySelection::kSegments;  // as far as it goes, which is at least as wanted
+    // The segment before which the result ends. It is at least the `end` that was asked for.
+    uint32_t end = KeySelection::kSegments;
   };
   virtual Selected SelectKeys(const KeySelection& /*wanted*/) { return {AllKeys()}; }
   virtual uint32_t SegmentOfKey(std::string_view /*key*/) { return 0; }
 
-  // Of one value, and of a string that grows by writes of its parts. If these differ, strings may lie in pieces.
+  // Return the size limits of one value, and of a string that grows by partial writes. If the limits differ, long
+  // strings are stored in pieces.
   virtual size_t value_bytes_max() const { return kValueBytesMax; }
   virtual size_t text_bytes_max() const { return value_bytes_max(); }
 
-  // The key is a string or absent. These create it, and keep its expiry. They differ in how they merge.
+  // Functions on strings. The key must be a string or absent. The writes create an absent key, and keep the expiry of
+  // an existing one. They differ in how they merge with concurrent writes.
   virtual std::string_view Text(std::string_view key) = 0;
   virtual void SetText(std::string_view key, std::string text) = 0;
-  // `text` has all bits that the string has.
+  // Writes a `text` that clears none of the string's bits. Concurrent writes of this kind are ORed.
   virtual void SetBits(std::string_view key, std::string text) = 0;
-  // The string is an integer, and the sum fits.
+  // Increments the string, which must be an integer. The sum must not overflow.
   virtual void Add(std::string_view key, int64_t delta) = 0;
-  // `text` is a HyperLogLog in which no register is lower than in the string.
+  // Writes a HyperLogLog in which no register is lower than in the current string.
   virtual void SetRegisters(std::string_view key, std::string text) { SetText(key, std::move(text)); }
 
-  // For parts of a string that may be too long for Text. Zeros stand for the bytes beyond its end.
+  // These access parts of a string that may be too long for Text. Bytes beyond the string's end read as zeros.
   virtual size_t TextSize(std::string_view key) { return Text(key).size(); }
   virtual std::string ReadText(std::string_view key, size_t offset, size_t size);
   enum class TextEdit : uint8_t {
@@ -103,82 +109,89 @@ class Keyspace {
     kBits,
     kOnlySetsBits,
   };
-  // Lengthens the string as far as needed. Returns the number of the bytes that it has written.
+  // Writes `bytes` at `offset`, and lengthens the string if needed. Returns how many bytes it had to rewrite.
   virtual size_t WriteText(std::string_view key, size_t offset, std::string_view bytes, TextEdit edit);
 
-  // The key is a collection of `type`, or absent. It exists while it has a member. The value of a sorted set's member
-  // is its score as a decimal number. An index is valid until its key changes, its elements until the command ends.
-  // As they are here, these functions fit a database that holds only strings.
+  // Functions on collections. The key must be a collection of `type`, or absent. It exists while it has a member. The
+  // value of a sorted set's member is its score as decimal text. The default implementations suit a database that holds
+  // only strings.
+  //
+  // Returns the key's members. The index is valid until the key changes, and its elements until the command ends.
   virtual const MemberIndex& Members(std::string_view /*key*/) { return no_members_; }
-  // Of concurrent values the newest wins, that with the greatest bytes, or the highest, lowest or first score. The last
-  // three are as kNewest unless sites share the database.
+  // Which of a member's concurrent values wins: the newest, the one with the greatest bytes, or the highest, lowest or
+  // first score. The last three act like kNewest unless sites share the database.
   enum class Winner : uint8_t { kNewest, kGreatest, kHighest, kLowest, kFirst };
   virtual void SetMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/,
                          std::string_view /*value*/, Winner /*winner*/) {
     RefuseCollections();
   }
-  // The member is absent, or an integer in its shortest form, and the sum fits. Concurrent increments add up.
+  // Increments a member, which must be absent or an integer in its shortest form. The sum must not overflow. Concurrent
+  // increments add up.
   virtual void AddToMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/, int64_t /*delta*/) {
     RefuseCollections();
   }
-  // Takes a number to `sum` by an increment that adds up with concurrent ones. A string has no `name`. False if it
-  // can't, and the caller has to set the value.
+  // Changes a number to `sum` by an increment, which adds up with concurrent increments. For a string, `name` is empty.
+  // Returns false if that is not possible; the caller must then set the value.
   virtual bool AddUpTo(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/,
                        std::string_view /*sum*/) {
     return false;
   }
   virtual void DeleteMember(std::string_view /*key*/, std::string_view /*name*/) {}
-  // The field is absent. If it has only expired, it now stays away even if another site has renewed it (S29).
+  // Deletes a field that looks absent. If it has only expired, it stays deleted even if another site has renewed it
+  // (S29).
   virtual void DeleteExpiredField(std::string_view /*key*/, std::string_view /*name*/) {}
-  // Of a field that a hash has; the time lies ahead, or is 0 for never. A new value ends it, but an increment doesn't.
+  // Sets the expiry of an existing field of a hash, to a future time or to 0 for never. A new value clears the expiry,
+  // but an increment doesn't.
   virtual void SetFieldExpiry(std::string_view /*key*/, std::string_view /*name*/, int64_t /*expires_at_ms*/) {
     RefuseCollections();
   }
 
-  // For the names of new members, which must differ from those that another sequencer makes meanwhile.
+  // Identifies a write. New members are named after it, so that their names differ from those that another sequencer
+  // makes concurrently.
   struct Origin {
-    uint64_t stamp = 0;   // (Unix milliseconds << 16) + a counter, below 2^63; grows with each write of the key
-    uint64_t writer = 0;  // random, for each tenure
-    std::optional<MemberId> alone;      // this node, if it serves without a majority (T7)
-    std::optional<uint32_t> site = {};  // in a shared database: the number of this site, which is 0 for the oldest
+    // (Unix milliseconds << 16) + a counter. It is below 2^63, and grows with each write of the key.
+    uint64_t stamp = 0;
+    uint64_t writer = 0;                // A random id of the tenure.
+    std::optional<MemberId> alone;      // This node's id, if it serves without a majority (T7).
+    std::optional<uint32_t> site = {};  // This site's number, if the database is shared. The oldest site has 0.
   };
   virtual Origin OriginOfNextWrite(std::string_view /*key*/) { return {}; }
-  // Whether it serves alone, and marks the stream entries that it adds and delivers (T53).
+  // Returns whether this node serves alone, and so marks the stream entries that it adds and delivers (T53).
   virtual bool marks_streams() const { return false; }
-  // Whether a stream's consumer stores the time of its last entry beside that of its last poll.
+  // Returns whether a stream's consumer stores when it last got an entry, in addition to when it last polled.
   virtual bool keeps_consumer_times() const { return true; }
-  // Says that the last write can't let a blocked command end, so that none has to try.
+  // Notes that the last write can't unblock any command, so that no blocked command is retried for it.
   virtual void NoteQuietWrite() {}
-  // Whether the streams of the selected database note which entries they owe to their groups (S38).
+  // Returns whether the streams of the selected database track which entries they owe to their groups (S38).
   virtual bool shares_streams() const { return false; }
-  // Returns a time up to which all other sites know the writes of the selected database. It has all that they have
-  // written without that knowledge.
+  // Returns a time up to which all other sites know this site's writes to the selected database. This site also has
+  // everything that they wrote before they knew those writes.
   virtual int64_t sites_exchanged_until_ms() const { return INT64_MAX; }
 
-  // The functions after this one are only for a cache. Each new value resets the marks, and has a new `cas`.
+  // The four functions after this one are only for caches. Each new value resets a key's marks, and gets a new `cas`.
   virtual bool is_cache() const { return false; }
   virtual CacheMarks MarksOf(std::string_view /*key*/) { return {}; }
   virtual void SetMarks(std::string_view /*key*/, const CacheMarks& /*marks*/) {}
   virtual CacheHistory HistoryOf(std::string_view /*key*/) { return {}; }
-  // For the hit rate, and for eviction.
+  // Counts a read for the cache's hit rate, and for eviction.
   virtual void NoteRead(std::string_view /*key*/, bool /*hit*/) {}
 
-  // The message leaves once the changes are replicated.
+  // Queues a pub/sub message, which is sent once the run's changes are replicated.
   virtual void Publish(ChannelMessage message) = 0;
-  // Those of the whole cluster. They stay the same during a run.
+  // Returns the subscriber counts of the whole cluster. They don't change during a run.
   virtual SubscriberCountsPtr Subscribers() { return std::make_shared<const SubscriberCounts>(); }
 
-  // Undoes the whole command, transaction or script. Its reply is `error`, such as "ERR ...". The keyspace does this
-  // itself for a key of another partition and beyond its limits; a write may then have no effect.
+  // Undoes the whole command, transaction or script, and makes `error`, such as "ERR ...", its reply. The keyspace also
+  // aborts by itself, on a key of another partition or when a limit is exceeded. So any write may have no effect.
   virtual void Abort(std::string error) = 0;
   virtual bool aborted() const = 0;
 
   virtual RunLength length() const { return RunLength::kOnly; }
-  // For BoundForCommandSize.
+  // Returns the limit on a command's size, from which BoundForCommandSize derives other limits.
   virtual size_t command_bytes_max() const { return kLongJobBytesMax; }
-  // As Abort, for a bound that depends on the length. A long run may follow.
+  // Like Abort, for a limit that depends on length(). The job may then be repeated as a long run.
   virtual void Exceed(std::string error) { Abort(std::move(error)); }
-  // Only in a long run: it may let the loop do other work. No key changes meanwhile. False after an abort.
+  // In a long run, may let the loop do other work. No key changes meanwhile. Returns false after an abort.
   virtual bool Pause() { return !aborted(); }
 
  private:

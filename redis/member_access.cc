@@ -18,11 +18,12 @@ namespace {
 // The default of Redis's set-max-intset-entries.
 constexpr size_t kSortedIntegersOfSet = 512;
 
-// A page of a scan ends before this size, unless its first member is larger. Each member counts with some more bytes.
+// A scan's reply stays below this size, unless its first member is larger. Each member counts kScannedMemberBytes
+// extra.
 constexpr size_t kMemberScanBytesMax = size_t{2} << 20;
 constexpr size_t kScannedMemberBytes = 16;
 
-// By a number that is computed once for each, then by name.
+// Sorts the members by `number_of`, which is computed once per member, and then by name.
 template <typename Number>
 void SortMembersBy(Number (*number_of)(const Element&), ElementList* members) {
   std::vector<std::pair<Number, const Element*>> numbered;
@@ -123,7 +124,7 @@ void SortIfFewIntegers(ElementList* members) {
   SortMembersBy<int64_t>([](const Element& member) { return *ParseRedisInteger(member.name()); }, members);
 }
 
-// The first steps of a Fisher-Yates shuffle of the ranks. It stores only those that have moved.
+// Runs the first `count` steps of a Fisher-Yates shuffle of the ranks, and stores only the ranks that have moved.
 ElementList SampleMembers(CommandCall& call, const MemberIndex& index, uint64_t count) {
   if (count >= index.size()) return AllMembersInOrder(call, index);
   if (!call.Spend((kStepsOfMemberSearch + kStepsOfElement) * count)) return {};

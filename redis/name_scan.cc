@@ -9,9 +9,10 @@
 namespace henge {
 namespace {
 
-// A position is a segment above 45 bits of a hash, since Lua keeps 53 bits of a number.
+// A key's position is its segment followed by 45 bits of its hash. That fits the 53 bits that Lua keeps of a number.
 constexpr int kPositionHashBits = 45;
-// Each page looks at all selected names, so it may be larger than COUNT. But Lua can unpack only 8,000 values.
+// Each page examines all selected names, so pages may exceed COUNT to keep their number low. They stay well below the
+// 8,000 values that Lua can unpack.
 constexpr size_t kPagesOfNames = 16;
 constexpr size_t kEnlargedPageNamesMax = 2000;
 
@@ -31,7 +32,7 @@ Keyspace::Selected SelectForScan(CommandCall& call, const ScanArguments& scan) {
 std::optional<KeyPage> ScanKeys(CommandCall& call, const ScanArguments& scan) {
   Keyspace::Selected selected = SelectForScan(call, scan);
   Glob glob(scan.pattern);
-  std::vector<std::pair<uint64_t, size_t>> ahead;  // the position of each match, and its place among the names
+  std::vector<std::pair<uint64_t, size_t>> ahead;  // The position of each match, and its index in `selected.names`.
   for (size_t i = 0; i < selected.names.size(); ++i) {
     const std::string& name = selected.names[i];
     const int64_t before = glob.steps();

@@ -1,6 +1,6 @@
 // Scans the keys that a script or transaction sees.
 //
-// A cursor is a position that follows from a key's name. So it stays valid while keys come and go, and on any node.
+// A cursor is a position derived from a key's name. So it stays valid while keys come and go, and on any node.
 #pragma once
 
 #include <cstddef>
@@ -13,18 +13,18 @@
 
 namespace henge {
 
-// As in Redis, a small collection is one page.
+// As in Redis, a scan returns a collection of up to this many names in one page.
 inline constexpr size_t kNamesOfOnePage = 128;
 
 struct KeyPage {
   uint64_t cursor = 0;
-  std::vector<std::string> names = {};  // ascending
+  std::vector<std::string> names = {};  // In ascending order.
 };
 
-// Nothing after an abort. With a count of INT64_MAX there is only one page.
+// Returns one page of keys, or nullopt after an abort. With a count of INT64_MAX, that page has all keys.
 std::optional<KeyPage> ScanKeys(CommandCall& call, const ScanArguments& scan);
 
-// The elements follow.
+// Writes the cursor and the array header of a scan's reply. The caller then writes the elements.
 void BeginScanReply(uint64_t cursor, size_t elements, ReplyWriter& reply);
 
 }  // namespace henge

@@ -1,5 +1,5 @@
-// Arguments that the ordered collections share: counts, ranks and pops from several keys. A function that fails has
-// replied.
+// Parses the arguments that lists and sorted sets share: counts, ranks, and pops from several keys. A function that
+// fails has written the error reply.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +14,10 @@
 
 namespace henge {
 
-// Word `at` as an integer from `least` on. Anything else gets `error`.
+// Parses word `at` as an integer of at least `least`. Otherwise replies with `error`.
 std::optional<int64_t> ReadCount(CommandCall& call, size_t at, int64_t least, std::string_view error);
 
-// `end` doesn't belong to it, and is at least `begin`.
+// The half-open range of ranks [begin, end). `end` is at least `begin`.
 struct RankSpan {
   size_t begin = 0;
   size_t end = 0;
@@ -34,7 +34,7 @@ struct MultiPop {
   int64_t count = 1;
 };
 
-// The words from `at` on: numkeys key [key ...] `front`|`back` [COUNT count].
+// Parses the words from `at` on as: numkeys key [key ...] `front`|`back` [COUNT count].
 std::optional<MultiPop> ReadMultiPop(CommandCall& call, size_t at, std::string_view front, std::string_view back);
 
 }  // namespace henge

@@ -1,4 +1,5 @@
-// Reads and changes the members of a list or a stream, and counts that work. For handlers, on the sequencer's loop.
+// Reads and changes the members of a list or a stream, and charges that work. Handlers call this on the sequencer's
+// loop.
 #pragma once
 
 #include <initializer_list>
@@ -10,9 +11,10 @@
 
 namespace henge {
 
-// Ends early after an abort, or when `visit` returns false. That must not change the key.
+// Visits the members in `ranks`. Stops after an abort, or when `visit` returns false. `visit` must not change the key.
 void VisitRanks(CommandCall& call, std::string_view key, RankSpan ranks, bool backwards, MemberIndex::Visitor visit);
-// The first `most` in that direction. They stay valid while the command changes the key.
+// Returns the first `most` members of `ranks` in the given direction. They stay valid while the command changes the
+// key.
 std::vector<const Element*> MembersAtRanks(CommandCall& call, std::string_view key, RankSpan ranks,
                                            size_t most = SIZE_MAX, bool backwards = false);
 
@@ -21,11 +23,11 @@ bool WriteRankedMember(CommandCall& call, std::string_view key, KeyType type, st
                        std::string_view value, Keyspace::Winner winner = Keyspace::Winner::kNewest);
 bool EraseRankedMember(CommandCall& call, std::string_view key, std::string_view name);
 
-// To remove more one by one would take most of a command's steps.
+// The most members that are removed one by one. More would use up most of a command's work steps.
 inline constexpr size_t kSinglyErasedMembersMax = 200'000;
 
-// `spans` ascend. Beyond kSinglyErasedMembersMax it deletes the key and writes the others again, if those are fewer.
-// That merges as DEL does.
+// Removes the members in `spans`, which must ascend. If they are more than kSinglyErasedMembersMax and more than half
+// of the key, it deletes the key and rewrites the rest instead. That merges as DEL does.
 void EraseRanks(CommandCall& call, std::string_view key, std::initializer_list<RankSpan> spans);
 
 }  // namespace henge

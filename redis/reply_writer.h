@@ -20,7 +20,7 @@ class ReplyWriter {
   size_t size() const { return out_->size(); }
 
   void Ok() { Raw("+OK\r\n"); }
-  // Both turn line ends into spaces. The text of an error begins with its code, such as "ERR".
+  // Simple and Error replace line ends by spaces. The text of an error begins with its code, such as "ERR".
   void Simple(std::string_view text) { Line('+', text); }
   void Error(std::string_view text) { Line('-', text); }
   void Integer(int64_t number) { absl::StrAppend(out_, ":", number, "\r\n"); }
@@ -30,7 +30,7 @@ class ReplyWriter {
     out_->append(bytes).append("\r\n");
   }
   void Double(std::string_view digits) { three_ ? Line(',', digits) : Bulk(digits); }
-  // Text for people. `format` has three letters.
+  // Writes text meant for people. `format` has three letters.
   void Verbatim(std::string_view text, std::string_view format = "txt") {
     if (!three_) return Bulk(text);
     Counted("=", format.size() + 1 + text.size());
@@ -39,13 +39,13 @@ class ReplyWriter {
   void Null() { Raw(three_ ? "_\r\n" : "$-1\r\n"); }
   void NullArray() { Raw(three_ ? "_\r\n" : "*-1\r\n"); }
 
-  // The elements follow.
+  // These write only a header. The caller then writes the elements.
   void Array(size_t count) { Counted("*", count); }
   void Map(size_t pairs) { three_ ? Counted("%", pairs) : Array(2 * pairs); }
   void Set(size_t count) { Counted(three_ ? "~" : "*", count); }
   void Push(size_t count) { Counted(three_ ? ">" : "*", count); }
 
-  // A reply that is encoded already.
+  // Appends a reply that is already encoded.
   void Raw(std::string_view bytes) { out_->append(bytes); }
 
  private:

@@ -6,18 +6,18 @@
 
 namespace henge {
 
-// A node, which never changes once it is shared. All leaves have the same depth, and an empty node is null.
+// A node of the trie. It never changes once it is shared. All leaves have the same depth, and an empty node is null.
 struct SubscriberCounts::Trie {
   using Ptr = std::shared_ptr<const Trie>;
   using Visit = absl::FunctionRef<bool(const std::string&, uint32_t)>;
 
-  // A leaf has about 15 of a million names.
+  // With a million names, a leaf holds about 15.
   static constexpr size_t kFanOut = 16;
   static constexpr int kHeight = 4;
 
   size_t names = 0;
-  std::vector<Ptr> children;               // none in a leaf
-  std::map<std::string, uint32_t> counts;  // only in a leaf
+  std::vector<Ptr> children;               // Empty in a leaf.
+  std::map<std::string, uint32_t> counts;  // Empty in an inner node.
 
   static size_t NamesOf(const Ptr& node) { return node == nullptr ? 0 : node->names; }
 

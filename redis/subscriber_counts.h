@@ -1,7 +1,7 @@
-// How many subscribers each channel and pattern has. Pure.
+// Counts the subscribers of each channel and pattern. A pure value.
 //
-// A copy shares its memory with the original, and a change copies one path of a hash trie. So each change of the
-// cluster's subscriptions makes a new snapshot, which the scripts of all shards read without a lock.
+// A copy shares its memory with the original, and a change copies only one path of a hash trie. So each change of the
+// cluster's subscriptions can make a new snapshot, which the scripts of all shards read without a lock.
 #pragma once
 
 #include <array>
@@ -19,11 +19,11 @@
 
 namespace henge {
 
-// What SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE name.
+// The kinds of name that SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE take.
 enum class ChannelKind : uint8_t { kPlain = 0, kPattern = 1, kSharded = 2 };
 inline constexpr size_t kChannelKinds = 3;
 
-// Each message is compared with all patterns, within so many steps.
+// The most steps for matching one message's channel against all patterns.
 inline constexpr int64_t kChannelMatchStepsMax = 1'000'000;
 
 struct ChannelCount {
@@ -41,18 +41,20 @@ class SubscriberCounts {
   bool empty() const;
   size_t names(ChannelKind kind) const;
   uint32_t Of(ChannelKind kind, const std::string& name) const;
-  // Visits the names with subscribers, until `visit` returns false.
+  // Visits each name that has subscribers, until `visit` returns false.
   void ForEach(ChannelKind kind, absl::FunctionRef<bool(const std::string&, uint32_t)> visit) const;
 
-  // A count of 0 removes its name.
+  // Sets the counts of the given names. A count of 0 removes its name.
   void Set(std::span<const ChannelCount> counts);
-  // Appends the counts that make `earlier` equal to this. False if it has left some out, to stay near `bytes_max`.
+  // Appends the counts that turn `earlier` into this snapshot. Returns false if it left some out to stay near
+  // `bytes_max`.
   bool ChangesSince(const SubscriberCounts& earlier, size_t bytes_max, std::vector<ChannelCount>* changes) const;
 
  private:
   struct Trie;
 
-  std::array<std::shared_ptr<const Trie>, kChannelKinds> roots_;  // null without names
+  // One trie for each ChannelKind; null if the kind has no names.
+  std::array<std::shared_ptr<const Trie>, kChannelKinds> roots_;
 };
 
 using SubscriberCountsPtr = std::shared_ptr<const SubscriberCounts>;

@@ -41,7 +41,7 @@ std::optional<std::string> FloatSum(CommandCall& call, long double a, long doubl
     return std::nullopt;
   }
   std::string text = FormatRedisFloat(a + b);
-  if (!call.Spend(kStepsOfElement * text.size())) return std::nullopt;  // it may have thousands of digits
+  if (!call.Spend(kStepsOfElement * text.size())) return std::nullopt;  // The sum may have thousands of digits.
   return text;
 }
 

@@ -1,6 +1,7 @@
 // Memcached's meta commands, for caches. The Memcached port and the SDKs send them (docs/guide/caches.md).
 //
-// A reply is an array: the code, the flags with a space before each, and the value if it was asked for.
+// A reply is an array of the status code, the returned flags with a space before each, and the value if it was
+// requested.
 #include <algorithm>
 #include <utility>
 
@@ -17,11 +18,11 @@ constexpr size_t kMetaOpaqueBytesMax = 32;
 struct MetaCall {
   CommandCall& call;
   const MetaFlags flags;
-  const std::string_view shown;  // the flags by which this command tells of its item
+  const std::string_view shown;  // The flags with which this command may return facts about its item.
   Keyspace& keys = call.keys;
   const std::string& key = call.key();
   CacheHistory history = {};
-  bool is_new = false;  // the flag N has created the item
+  bool is_new = false;  // The flag N has created the item.
 
   bool Begin(bool terse = false) {
     if (!keys.is_cache()) return call.Refuse("ERR this command needs a cache: use a bucket made with --kind cache");
@@ -43,7 +44,7 @@ struct MetaCall {
     if (!std::exchange(marks.was_read, true)) keys.SetMarks(key, marks);
   }
 
-  // The key keeps its expiry, and gets a new cas.
+  // Stores a new value. The key keeps its expiry, and gets a new cas.
   void Store(std::string text, CacheMarks marks) {
     if (text.size() > kValueBytesMax) return keys.Abort("SERVER_ERROR object too large for cache");
     keys.SetText(key, std::move(text));
@@ -53,19 +54,21 @@ struct MetaCall {
   void Expire(char letter) {
     if (flags.Has(letter)) keys.SetExpiry(key, flags.Expiry(letter, keys.now_ms()));
   }
-  // A new key without a lifetime keeps the TTL of its bucket.
+  // Sets a new key's expiry from the flag `letter`. Without a lifetime there, the key keeps its bucket's default TTL.
   void ExpireNew(char letter) {
     if (flags.Expiry(letter, keys.now_ms()) != 0) Expire(letter);
   }
 
-  // The flags of mg and ma act in their order, so `letter` sees only the lifetimes before it. None comes after all.
+  // Returns the expiry as the flag `letter` sees it. The flags of mg and ma act in order, so only the lifetimes before
+  // `letter` count. With nullopt, all count.
   int64_t ExpiryBefore(std::optional<char> letter) const {
     int64_t expiry = keys.ExpiresAt(key);
     for (const std::string& flag : flags.words()) {
       if (flag[0] == letter) break;
       if (flag[0] != 'T' && (flag[0] != 'N' || !is_new)) continue;
       expiry = flags.Expiry(flag[0], keys.now_ms());
-      if (flag[0] == 'N' && expiry == 0) expiry = keys.ExpiresAt(key);  // as in ExpireNew
+      // The bucket's default TTL stays, as in ExpireNew.
+      if (flag[0] == 'N' && expiry == 0) expiry = keys.ExpiresAt(key);
     }
     return expiry;
   }
@@ -106,7 +109,7 @@ struct MetaCall {
     }
     bool shows_value = code == "HD" && flags.Has('v') && shown.find('v') != std::string_view::npos;
     bool has_value = shows_value;
-    // A quiet ma is silent unless it has created its counter. The port drops only a reply that has no value.
+    // A quiet ma replies only if it has created its counter. The Memcached port drops only replies that have no value.
     if (flags.Has('q') && call.spec.name == "meta.incr") {
       has_value = is_new;
       shows_value = shows_value && is_new;
@@ -116,7 +119,8 @@ struct MetaCall {
     call.reply.Bulk(answers.append(more_flags));
     if (has_value) call.reply.Bulk(call.TextOrEmpty(key));
   }
-  // A lifetime that is over ends the key only after the reply has shown it.
+  // Replies first and sets the expiry afterwards, so that the reply still shows an item whose new lifetime is already
+  // over.
   void ExpireAndAnswer(std::string_view more_flags = "") {
     const int64_t expiry = ExpiryBefore(std::nullopt);
     Answer("HD", more_flags);
@@ -129,7 +133,8 @@ MetaCall MetaCallOf(CommandCall& call, size_t first_flag, std::string_view shown
   return {call, MetaFlags(std::span(call.words).subspan(first_flag)), shown};
 }
 
-// W: this client computes the next value. Z: another one does. X: the value is stale.
+// Lets this client claim the computation of the next value, if one is due. Returns the reply's flags: W if this client
+// has the claim, Z if another has it, and X if the value is stale.
 std::string ClaimIfDue(MetaCall& meta) {
   Keyspace& keys = meta.keys;
   CacheMarks marks = keys.MarksOf(meta.key);
@@ -146,7 +151,8 @@ std::string ClaimIfDue(MetaCall& meta) {
   return stale + (wins ? " W" : "");
 }
 
-// The caller still computes the value. With `p` only the key lasts, and another caller may take the claim over.
+// Extends the claim of a client that is still computing the value. With the flag p, only the key's lifetime is
+// extended, and another client may take the claim over.
 void RenewClaim(MetaCall& meta) {
   Keyspace& keys = meta.keys;
   const int64_t until = meta.flags.Expiry('N', keys.now_ms());
@@ -170,7 +176,7 @@ void RunMetaGet(CommandCall& call) {
   if (!call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
   if (meta.flags.Has('C') && meta.flags.Has('N') && !touches) return RenewClaim(meta);
   const CacheMarks marks = call.keys.MarksOf(call.key());
-  // The commands touch and me read no value, so they find a stale item, too.
+  // Memcached's commands touch and me read no value, so they find a stale item too.
   const bool metadata_only = meta.flags.Has('u') && !meta.flags.Has('v');
   const bool is_hidden = meta.flags.Has('p') && marks.hidden() && !metadata_only;
   if (meta.flags.Has('h') || meta.flags.Has('l')) meta.history = call.keys.HistoryOf(call.key());
@@ -214,7 +220,7 @@ void RunMetaSet(CommandCall& call) {
   }
   call.NotifyWrite(exists, '$', "set");
   meta.Answer("HD");
-  // The reply has the cas even if this ends the item.
+  // Set the expiry after the reply, so that the reply has the cas even if the item expires at once.
   if (lifetime.has_value()) meta.ExpireNew(*lifetime);
 }
 
@@ -237,8 +243,8 @@ void RunMetaDelete(CommandCall& call) {
   meta.Answer("HD");
 }
 
-// Memcached pads a counter that gets shorter, and clients may store that again. So it takes spaces around the number,
-// and ignores what follows them.
+// Parses a counter. Allows spaces around the number and ignores what follows them, because Memcached pads a counter
+// that gets shorter, and clients may store the padded text again.
 std::optional<uint64_t> ParseCounter(std::string_view text) {
   constexpr std::string_view kSpaces = " \t\n\v\f\r";
   text.remove_prefix(std::min(text.find_first_not_of(kSpaces), text.size()));
@@ -277,7 +283,7 @@ void RunMetaIncr(CommandCall& call) {
   meta.ExpireAndAnswer();
 }
 
-// Other reads may tell one caller to compute a value.
+// Returns whether clients may share this read. Any other META.GET may tell one client to compute the value.
 bool IsPlainPeek(const CommandWords& words) {
   return words.size() > 2 && words[2] == "p" && !MetaFlags(std::span(words).subspan(2)).Has('N');
 }

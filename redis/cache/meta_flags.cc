@@ -3,12 +3,12 @@
 namespace henge {
 namespace {
 
-// P and L are for proxies, and only Henge has e and p.
+// The known flags. P and L are meant for proxies, and e and p are Henge's extensions.
 constexpr std::string_view kMetaFlagLetters = "bcefhklpqstuvxCDEFIJLMNOPRT";
-// A greater lifetime is a Unix time.
+// As in Memcached, a lifetime above 30 days is read as a Unix time.
 constexpr int64_t kMetaRelativeSecondsMax = 30 * 86'400;
 
-// Null if the token fits.
+// Returns the error text if the token is invalid for the flag `letter`, and null otherwise.
 const char* ErrorOfMetaToken(char letter, std::string_view token) {
   constexpr const char* kBadToken = "CLIENT_ERROR bad token in command line format";
   const std::string_view number = WithoutPlus(token);

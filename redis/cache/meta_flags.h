@@ -1,4 +1,4 @@
-// The flags of Memcached's meta commands: each is a letter, some with a token behind it. Pure.
+// Parses the flags of Memcached's meta commands. Each flag is a letter, and some are followed by a token. Pure.
 #pragma once
 
 #include <charconv>
@@ -10,10 +10,10 @@
 
 namespace henge {
 
-// Memcached's md and ma don't tell what is wrong with their flags.
+// Memcached's md and ma give this one error for anything that is wrong with their flags.
 inline constexpr char kTerseFlagError[] = "CLIENT_ERROR invalid or duplicate flag";
 
-// Only digits, after a minus if the type has a sign.
+// Parses a number of digits only, with an optional minus if `Number` is signed.
 template <class Number>
 std::optional<Number> ParseMetaNumber(std::string_view text) {
   Number number = 0;
@@ -21,25 +21,25 @@ std::optional<Number> ParseMetaNumber(std::string_view text) {
   return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
-// Memcached takes a plus before a number.
+// Strips a leading plus, which Memcached allows before a number.
 inline std::string_view WithoutPlus(std::string_view token) {
   return token.size() > 1 && token[0] == '+' && token[1] != '-' ? token.substr(1) : token;
 }
 
-// A view of the words.
+// The flags of one command. The words must outlive this view.
 class MetaFlags {
  public:
   explicit MetaFlags(std::span<const std::string> words) : words_(words) {}
 
-  // The text of the error if there is an unknown flag, or one twice, or a bad token. Otherwise null, and the functions
-  // below may be used. As in Memcached, a command ignores the flags of the others.
+  // Returns the error text for an unknown flag, a duplicate flag or a bad token, and null otherwise. Use the functions
+  // below only after a null. As in Memcached, a command ignores the flags of other commands.
   const char* Check() const;
 
   std::span<const std::string> words() const { return words_; }
   bool Has(char letter) const { return Token(letter).has_value(); }
   std::optional<std::string_view> Token(char letter) const;
   uint64_t Number(char letter, uint64_t otherwise = 0) const;
-  // Of a lifetime: Unix time in milliseconds, or 0 for never.
+  // Converts the flag's lifetime into Unix milliseconds, or 0 for never.
   int64_t Expiry(char letter, int64_t now_ms) const;
 
  private:

@@ -17,7 +17,7 @@
 namespace henge {
 namespace {
 
-// The steps of measuring the distance to a member, and of printing its place.
+// The costs in work steps of measuring the distance to a member, and of printing its coordinates.
 constexpr size_t kStepsOfGeoTest = 80;
 constexpr size_t kStepsOfGeoReply = 300;
 
@@ -92,10 +92,10 @@ void RunGeoDist(CommandCall& call) {
   (from && to) ? ReplyWithDistance(from->MetersTo(*to) / *unit_m, call.reply) : call.reply.Null();
 }
 
-// GEORADIUS, GEORADIUSBYMEMBER and GEOSEARCH.
+// The syntaxes of GEORADIUS, GEORADIUSBYMEMBER and GEOSEARCH, in that order.
 enum class GeoSyntax : uint8_t { kAroundPoint, kAroundMember, kOptions };
 
-// One command. A function that returns false has replied.
+// Parses and runs one search command. A method that returns false has written the error reply.
 class GeoSearch {
  public:
   GeoSearch(CommandCall& call, GeoSyntax syntax) : call_(call), syntax_(syntax) {}
@@ -121,14 +121,14 @@ class GeoSearch {
 
   bool may_store() const { return call_.spec.role >= Role::kWrite; }
   bool Has(size_t words) const { return at_ + words <= call_.words.size(); }
-  // Returns the place of the first.
+  // Consumes `words` words, and returns the index of the first.
   size_t Take(size_t words) { return std::exchange(at_, at_ + words); }
 
   bool ReadFixedWords() {
     if (syntax_ == GeoSyntax::kOptions) return true;
     if (syntax_ == GeoSyntax::kAroundPoint) return ReadCenter() && ReadRadius();
     if (!index_->empty()) return ReadCenterMember() && ReadRadius();
-    Take(3);  // Redis doesn't check them then
+    Take(3);  // Redis doesn't check these words if the key is absent.
     return true;
   }
 
@@ -255,7 +255,7 @@ class GeoSearch {
 
   CommandCall& call_;
   GeoSyntax syntax_;
-  size_t at_ = 1;  // the next word
+  size_t at_ = 1;  // The index of the next word to parse.
   const MemberIndex* index_ = nullptr;
 
   GeoArea area_;

@@ -12,21 +12,21 @@ namespace {
 constexpr double kEarthRadiusM = 6372797.560856;
 constexpr double kRadiansOfDegree = std::numbers::pi / 180;
 constexpr double kGreatestLongitude = 180;
-constexpr double kGreatestLatitude = 85.05112878;  // that of the Web Mercator projection
+constexpr double kGreatestLatitude = 85.05112878;  // The limit of the Web Mercator projection.
 constexpr double kLatitudeOfPole = 90;
 
 constexpr int kGeoAxisBits = 26;
 constexpr double kGeoAxisSteps = 1 << kGeoAxisBits;
-// The greatest longitude and latitude take one more bit each.
+// The number of possible scores. The greatest longitude and the greatest latitude each need one extra bit.
 constexpr uint64_t kGeoScores = uint64_t{1} << 2 * (kGeoAxisBits + 1);
 constexpr uint64_t kGeoScoresOfHemisphere = uint64_t{1} << (2 * kGeoAxisBits - 1);
 
-// So few members are tested faster than their rectangle is halved.
+// A rectangle with at most this many members is not halved, because testing them all is faster.
 constexpr size_t kFewGeoMembers = 8;
 // Widens a bounding box by more than its rounding errors.
 constexpr double kGeoMarginDegrees = 1e-5;
 
-// The bits of the coordinate, in the even places.
+// Returns the coordinate's bits, spread to the even bit positions.
 uint64_t GeoAxisBitsOf(double degrees, double greatest) {
   const auto step = static_cast<uint64_t>((degrees + greatest) / (2 * greatest) * kGeoAxisSteps);
   uint64_t bits = 0;
@@ -49,7 +49,7 @@ GeoPoint PointOfGeoBits(uint64_t bits) {
   return {DegreesOfGeoAxis(bits >> 1, kGreatestLongitude), DegreesOfGeoAxis(bits, kGreatestLatitude)};
 }
 
-// How many degrees the area reaches from its center, to each side.
+// Returns how many degrees of longitude and latitude the area extends from its center.
 GeoPoint ReachOf(const GeoArea& area) {
   const double north = area.height_m / 2 / kEarthRadiusM;
   const double latitude = std::abs(area.center.latitude) * kRadiansOfDegree;
@@ -64,7 +64,7 @@ GeoPoint ReachOf(const GeoArea& area) {
 
 enum class GeoOverlap : uint8_t { kNone, kPart, kWhole };
 
-// How much of the degrees from `low` to `high` lies within `reach` of `center`, the short way round.
+// Returns how much of the interval from `low` to `high` lies within `reach` degrees of `center`, the short way round.
 GeoOverlap OverlapOnAxis(double low, double high, double center, double reach) {
   const double apart = std::abs(std::remainder((low + high) / 2 - center, 2 * kGreatestLongitude));
   const double half = (high - low) / 2;
@@ -138,7 +138,7 @@ void VisitRanksNear(const MemberIndex& index, const GeoArea& area, GeoRunVisitor
     const size_t middle = rank_of(first_score + half);
     stack.push_back({first_score + half, half, middle, end});
     stack.push_back({first_score, half, begin, middle});
-    // The scores ascend, but the center's hemisphere comes first, as in Redis.
+    // Rectangles are visited by ascending score, except that the center's hemisphere comes first, as in Redis.
     if (half == kGeoScoresOfHemisphere && area.center.longitude >= 0) std::reverse(stack.end() - 2, stack.end());
   }
 }

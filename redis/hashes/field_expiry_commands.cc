@@ -1,5 +1,5 @@
-// The fields of a hash that expire: HEXPIRE and its family as in Redis 7.4, and HSETEX, HGETEX and HGETDEL as in
-// Valkey.
+// The commands for hash fields that expire: HEXPIRE and its family as in Redis 7.4, and HSETEX, HGETEX and HGETDEL as
+// in Valkey.
 #include <algorithm>
 #include <utility>
 
@@ -11,10 +11,10 @@
 namespace henge {
 namespace {
 
-// As in Redis.
+// The latest expiry of a field, the same as in Redis.
 constexpr int64_t kFieldExpiryMsMax = (int64_t{1} << 46) - 1;
 
-// The replies for one field.
+// The integer codes that the replies give for each field.
 constexpr int64_t kNoSuchField = -2;
 constexpr int64_t kNoFieldExpiry = -1;
 constexpr int64_t kConditionUnmet = 0;
@@ -31,7 +31,7 @@ void NotifyOfFields(CommandCall& call, bool any, std::string_view event) {
   if (call.keys.TypeOf(call.key()) == KeyType::kNone) call.Notify('g', "del", call.key());
 }
 
-// "FIELDS count field ..." from word `at` to the end. Empty after an error reply.
+// Parses "FIELDS count field ..." from word `at` to the end. Returns the fields, or none after an error reply.
 Words ReadFieldList(CommandCall& call, size_t at, const char* bad_count) {
   const int64_t count = ParseRedisInteger(call.words[at + 1]).value_or(0);
   if (!IsWord(call.words[at], "fields")) {
@@ -53,7 +53,7 @@ std::optional<int64_t> ReadFieldExpiry(CommandCall& call, size_t at, TimeForm fo
   return std::nullopt;
 }
 
-// An empty condition allows all.
+// Returns whether the condition NX, XX, GT or LT allows the new expiry. An empty condition always does.
 bool AllowsFieldExpiry(std::string_view condition, int64_t old_ms, int64_t new_ms) {
   if (IsWord(condition, "nx")) return old_ms == 0;
   if (IsWord(condition, "xx")) return old_ms != 0;
@@ -61,7 +61,7 @@ bool AllowsFieldExpiry(std::string_view condition, int64_t old_ms, int64_t new_m
   return !IsWord(condition, "lt") || old_ms == 0 || new_ms < old_ms;
 }
 
-// Of a field that exists. A time that has passed deletes it.
+// Sets the expiry of an existing field, or deletes the field if that time has passed. Returns the reply's code.
 int64_t ExpireField(CommandCall& call, std::string_view name, int64_t at_ms) {
   if (at_ms <= call.keys.now_ms()) {
     call.keys.DeleteMember(call.key(), name);
@@ -99,7 +99,7 @@ void RunFieldExpire(CommandCall& call) {
 
 constexpr char kBadFieldCount[] = "ERR Number of fields must be a positive integer";
 
-// Seconds are rounded up.
+// Replies with each field's TTL or expiry. Seconds are rounded up.
 template <const TimeForm& Form>
 void RunFieldTtl(CommandCall& call) {
   if (!call.FindToRead(call.key(), KeyType::kHash)) return;
@@ -141,18 +141,18 @@ struct FieldOptions {
   size_t time_at = 0;
   bool keeps = false;
   bool persists = false;
-  std::optional<bool> key_exists;    // as a condition
-  std::optional<bool> fields_exist;  // likewise
-  Words rest;                        // after the count
+  std::optional<bool> key_exists;    // Set by NX or XX: whether the key must exist.
+  std::optional<bool> fields_exist;  // Set by FNX or FXX: whether the fields must exist.
+  Words rest;                        // The words after the count of fields.
   std::optional<int64_t> at_ms;
 };
 
-// False if it contradicts an earlier one.
+// Sets `*condition`. Returns false if an earlier option has set it to the opposite.
 bool SetCondition(bool wanted, std::optional<bool>* condition) {
   return std::exchange(*condition, wanted).value_or(wanted) == wanted;
 }
 
-// False for a syntax error. Leaves `at` at the option's last word.
+// Parses the option at `*at`, and leaves `*at` at its last word. Returns false on a syntax error.
 bool TakeFieldOption(Words words, bool sets, size_t* at, FieldOptions* options) {
   const std::string& word = words[*at];
   if (const std::optional<TimeForm> form = TimeFormNamed(word)) {
@@ -165,7 +165,7 @@ bool TakeFieldOption(Words words, bool sets, size_t* at, FieldOptions* options) 
   return TakeFlag(word, "keepttl", &options->keeps);
 }
 
-// Of HSETEX if it `sets`, else of HGETEX and HGETDEL.
+// Parses the options of HSETEX if `sets` is true, and otherwise those of HGETEX and HGETDEL.
 std::optional<FieldOptions> ReadFieldOptions(CommandCall& call, bool sets) {
   const Words words = call.words;
   const auto fields_at = static_cast<size_t>(

@@ -1,4 +1,4 @@
-// Hashes.
+// The commands on hashes, except those for fields that expire.
 #include <cmath>
 
 #include "redis/command_table.h"
@@ -17,7 +17,7 @@ void SetFieldNamedAt(CommandCall& call, size_t at, std::string_view value) {
   call.keys.SetMember(call.key(), KeyType::kHash, call.words[at], value, Keyspace::Winner::kNewest);
 }
 
-// Returns the number of new fields.
+// Sets the fields that the command lists. Returns how many are new, or nullopt after an error reply.
 std::optional<int64_t> SetFields(CommandCall& call) {
   if (call.words.size() % 2 != 0) {
     call.reply.Error(WrongArity(call.spec.name));

@@ -1,4 +1,4 @@
-// Whole databases, and the time. These handlers run only within scripts and transactions.
+// The commands on whole databases, and TIME. These handlers run only within scripts and transactions.
 #include "redis/command_table.h"
 
 namespace henge {

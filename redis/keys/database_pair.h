@@ -1,4 +1,4 @@
-// The arguments of SWAPDB, for the dispatcher and the sequencer. Pure.
+// Parses the arguments of SWAPDB, for both the dispatcher and the sequencer. Pure.
 #pragma once
 
 #include <array>
@@ -10,7 +10,7 @@ namespace henge {
 
 using DatabasePair = std::array<int, 2>;
 
-// `words` have passed CheckWords. The message of an error is the text of the reply.
+// Returns the two database numbers. `words` must have passed CheckWords. An error's message is the text of the reply.
 absl::StatusOr<DatabasePair> ParseDatabasePair(const CommandWords& words);
 
 }  // namespace henge

@@ -11,7 +11,7 @@
 namespace henge {
 namespace {
 
-// Of the bytes of a payload, which are checked, and then read twice.
+// Returns the cost in work steps of a payload, whose bytes are checksummed and then read twice.
 constexpr size_t StepsOfPayload(size_t bytes) { return bytes; }
 
 size_t StepsOfRow(const RdbRow& row) {
@@ -62,7 +62,8 @@ bool ReadRestoreOptions(CommandCall& call, RestoreOptions* options) {
   return true;
 }
 
-// In a transaction, a command that fails must leave the others alone. So the payload is read once without a write.
+// Reads the payload once without writing. A bad payload must fail before any write, because an abort would undo the
+// other commands of a transaction too.
 bool CheckPayload(CommandCall& call, const RdbPayload& payload) {
   bool has_row = false;
   const std::string error = payload.Read(call.keys.command_bytes_max(), [&](RdbSection /*section*/, const RdbRow& row) {

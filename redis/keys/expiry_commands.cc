@@ -1,4 +1,4 @@
-// The expiry of keys.
+// The commands that set, read and remove the expiry of a key.
 #include "redis/command_table.h"
 #include "redis/value_rules.h"
 

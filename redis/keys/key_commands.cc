@@ -1,4 +1,4 @@
-// Keys of any type. SCAN, KEYS, RANDOMKEY and SWAPDB run here only within scripts and transactions.
+// The commands on keys of any type. SCAN, KEYS, RANDOMKEY and SWAPDB run here only within scripts and transactions.
 #include <algorithm>
 #include <utility>
 
@@ -14,7 +14,7 @@ namespace henge {
 namespace {
 
 constexpr std::string_view kSameKeyError = "ERR source and destination objects are the same";
-// By KeyType. Henge stores all collections alike, but clients expect a name that Redis has for the type.
+// The replies of OBJECT ENCODING, by KeyType. Henge stores all collections alike, but clients expect Redis's names.
 constexpr std::string_view kEncodingNames[] = {"", "raw", "listpack", "hashtable", "skiplist", "quicklist", "stream"};
 constexpr size_t kIntegerBytesMax = 20;
 constexpr int64_t kMemorySamplesMin = 1024;
@@ -47,7 +47,7 @@ struct CopiedValue {
   ElementList members = {};
 };
 
-// Of a key that exists. It also counts the work of writing the copy, so a collection that is too large aborts early.
+// Copies an existing key's value. It also charges for writing the copy, so that too large a collection aborts early.
 CopiedValue CopyOfValue(CommandCall& call, std::string_view key) {
   CopiedValue value{call.keys.TypeOf(key), call.keys.ExpiresAt(key)};
   if (value.type == KeyType::kString) {
@@ -60,7 +60,7 @@ CopiedValue CopyOfValue(CommandCall& call, std::string_view key) {
   return value;
 }
 
-// The target is absent. False after an abort.
+// Writes `value` to `target`, which must be absent. Returns false after an abort.
 bool StoreCopy(CommandCall& call, std::string_view target, CopiedValue value) {
   if (value.type == KeyType::kString) value.text.Store(call, target);
   for (const Element* member : value.members) {
@@ -73,8 +73,8 @@ bool StoreCopy(CommandCall& call, std::string_view target, CopiedValue value) {
   return true;
 }
 
-// Copies the command's key, which exists, and says whether it did. Without `replace` the target must be absent.
-// Nothing after an error reply or an abort.
+// Copies the command's key, which must exist. Returns true if it did, false if the target exists and `replace` is not
+// set, and nullopt after an error reply or an abort.
 std::optional<bool> CopyKeyTo(CommandCall& call, int database, std::string_view target, bool replace) {
   const DatabaseRestorer restorer(call.keys);
   const int source = call.keys.database().number;
@@ -106,7 +106,7 @@ void RenameKey(CommandCall& call, bool replace) {
 void RunRename(CommandCall& call) { RenameKey(call, /*replace=*/true); }
 void RunRenameNx(CommandCall& call) { RenameKey(call, /*replace=*/false); }
 
-// Copies the command's key, which exists, and replies whether it did.
+// Like CopyKeyTo, and also replies with 1 or 0. Returns whether it copied the key.
 bool CopyIntoDatabase(CommandCall& call, int database, std::string_view target, bool replace) {
   const std::optional<bool> copied = CopyKeyTo(call, database, target, replace);
   if (copied) call.reply.Integer(*copied);
@@ -157,7 +157,7 @@ void StoreAllKeys(CommandCall& call, int database, TakenKeys taken) {
   }
 }
 
-// A change of the cluster state can't be part of a transaction, so the keys themselves change places.
+// Exchanges the keys themselves, because a change of the cluster state can't be part of a transaction.
 void RunSwapDb(CommandCall& call) {
   const absl::StatusOr<DatabasePair> numbers = ParseDatabasePair(call.words);
   if (!numbers.ok()) return call.reply.Error(StdText(numbers.status().message()));
@@ -213,7 +213,7 @@ void RunObject(CommandCall& call) {
   call.reply.Bulk(is_integer ? "int" : kEncodingNames[static_cast<size_t>(type)]);
 }
 
-// From evenly spread samples; 0 takes all members.
+// Estimates the members' total size from evenly spread samples. With `samples` of 0 it measures all members.
 size_t BytesOfMembers(CommandCall& call, const MemberIndex& members, int64_t samples) {
   const size_t count =
       std::min<size_t>(members.size(), samples == 0 ? INT64_MAX : std::max(samples, kMemorySamplesMin));

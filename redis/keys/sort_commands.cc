@@ -1,4 +1,4 @@
-// SORT, of a list, a set or a sorted set. ALPHA compares bytes, whatever the locale.
+// SORT and SORT_RO, for lists, sets and sorted sets. ALPHA compares bytes, whatever the locale.
 #include <algorithm>
 #include <compare>
 #include <cstdint>
@@ -17,7 +17,7 @@
 namespace henge {
 namespace {
 
-// The steps of reading a key that a pattern names.
+// The cost in work steps of reading a key that a BY or GET pattern names.
 constexpr size_t kStepsOfSortLookup = 100;
 
 struct SortOptions {
@@ -25,7 +25,7 @@ struct SortOptions {
   bool descending = false;
   bool alphabetic = false;
   int64_t offset = 0;
-  int64_t count = -1;  // a negative one takes all
+  int64_t count = -1;  // A negative count takes all items.
   std::optional<std::string_view> by;
   std::vector<std::string_view> gets;
   std::optional<std::string_view> destination;
@@ -60,13 +60,15 @@ std::string_view SortItemOf(const Element& member) {
   return member.type() == KeyType::kList ? member.value() : member.name();
 }
 
-// "#" is the item. Otherwise the item replaces the first "*" in the name of a string, or in "hash->field".
+// Resolves a BY or GET pattern for `item`. "#" gives the item itself. Otherwise the item replaces the first "*", and
+// the result names a string or, as "hash->field", a field.
 std::optional<std::string_view> LookUpSortPattern(CommandCall& call, std::string_view pattern, std::string_view item) {
   if (pattern == "#") return item;
   if (!call.Spend(kStepsOfSortLookup + StepsToRead(pattern.size() + item.size()))) return std::nullopt;
   const size_t star = pattern.find('*');
   if (star == std::string_view::npos) return std::nullopt;
-  const size_t arrow = pattern.substr(0, pattern.size() - 1).find("->", star);  // a field's name is not empty
+  // The field's name can't be empty, so an arrow at the very end doesn't count.
+  const size_t arrow = pattern.substr(0, pattern.size() - 1).find("->", star);
   const std::string key = std::string(pattern.substr(0, arrow)).replace(star, 1, item);
   const KeyType type = call.Peek(key);
   if (arrow == std::string_view::npos)
@@ -77,11 +79,11 @@ std::optional<std::string_view> LookUpSortPattern(CommandCall& call, std::string
 
 struct SortEntry {
   double number = 0;
-  std::optional<std::string_view> text;  // decides between equal numbers
+  std::optional<std::string_view> text;  // Breaks ties between equal numbers.
   const Element* member = nullptr;
 };
 
-// Only those within the limit. Nothing after an error.
+// Returns the sorted items within LIMIT, or nullopt after an error.
 std::optional<ElementList> SortedItems(CommandCall& call, const MemberIndex& index, const SortOptions& options) {
   const RankSpan all{0, index.size()};
   if (!options.sorts) {
@@ -114,7 +116,8 @@ std::optional<ElementList> SortedItems(CommandCall& call, const MemberIndex& ind
 }
 
 void DeliverSortedItems(CommandCall& call, const ElementList& members, const SortOptions& options) {
-  std::vector<std::string> stored;  // copies, because a pattern may name the destination
+  // Holds copies, because a pattern may name the destination that is about to be cleared.
+  std::vector<std::string> stored;
   if (!options.destination) call.reply.Array(members.size() * options.gets.size());
   for (const Element* member : members) {
     for (const std::string_view pattern : options.gets) {
@@ -141,7 +144,7 @@ void RunSort(CommandCall& call) {
   const bool is_set = type == KeyType::kSet || type == KeyType::kSortedSet;
   const MemberIndex* index = MembersToRead(call, call.key(), is_set ? type : KeyType::kList);
   if (index == nullptr) return;
-  // A set has no order of its own. Redis promises one for what it stores, and to scripts.
+  // A set has no order of its own, but Redis promises a sorted result with STORE and in scripts.
   if (!options.sorts && type == KeyType::kSet && (options.destination || call.in_script)) {
     options.sorts = options.alphabetic = true;
     options.by.reset();

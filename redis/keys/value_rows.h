@@ -1,4 +1,4 @@
-// Turns the key of a command into the rows of Redis's format, and back. It runs within that command.
+// Converts a command's key to and from the rows of Redis's RDB format, for DUMP and RESTORE. Runs within that command.
 #pragma once
 
 #include "absl/functional/function_ref.h"
@@ -7,12 +7,12 @@
 
 namespace henge {
 
-// Returns false after an abort.
+// Takes one row. Returns false after an abort, which ends the visit.
 using RowVisitor = absl::FunctionRef<bool(RdbSection, const RdbRow&)>;
 
-// The key exists, and has this type.
+// Passes each row of the command's key to `visit`. The key must exist and have this type.
 void VisitRowsOfKey(CommandCall& call, KeyType type, RowVisitor visit);
-// The key was absent before its first row. False after an abort.
+// Writes one row to the command's key, which must be absent before the first row. Returns false after an abort.
 bool RestoreRow(CommandCall& call, RdbSection section, RdbRow row);
 
 }  // namespace henge

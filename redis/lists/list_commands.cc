@@ -1,4 +1,4 @@
-// The items of a list by index and by value.
+// The commands that access a list's items by index or by value.
 #include "redis/command_table.h"
 #include "redis/lists/list_items.h"
 #include "redis/ranked_members.h"
@@ -8,7 +8,7 @@ namespace {
 
 size_t ListLength(CommandCall& call) { return call.keys.Members(call.key()).size(); }
 
-// Null if there is none.
+// Returns the item at `index`, or null if the index is out of range.
 const Element* ItemAtIndex(CommandCall& call, int64_t index) {
   const RankSpan ranks = RanksOf({index, index}, ListLength(call));
   return ranks.empty() ? nullptr : &call.keys.Members(call.key()).At(ranks.begin);
@@ -65,9 +65,9 @@ void RunLTrim(CommandCall& call) {
 struct ItemSearch {
   std::string_view item;
   bool backwards = false;
-  uint64_t skipped = 0;   // matches
-  uint64_t matches = 1;   // at most; 0 = all
-  uint64_t compared = 0;  // the same
+  uint64_t skipped = 0;   // How many matches to skip first.
+  uint64_t matches = 1;   // The most matches to return; 0 = all.
+  uint64_t compared = 0;  // The most items to compare; 0 = all.
 };
 
 struct FoundItem {

@@ -1,4 +1,4 @@
-// Lists as queues: pushes, pops and moves, with their blocking forms.
+// The commands that use lists as queues: pushes, pops and moves, with their blocking forms.
 #include "redis/command_table.h"
 #include "redis/lists/list_items.h"
 #include "redis/ranked_members.h"
@@ -21,7 +21,7 @@ void RunListPush(CommandCall& call) {
   call.NotifyWrite(*exists, 'l', PushEvent(kEnd));
 }
 
-// Of a list that exists. With a count, the reply is an array.
+// Pops items from an existing list, and replies with them. The reply is an array only if `count` is given.
 void PopItems(CommandCall& call, std::string_view key, ListEnd end, std::optional<int64_t> count) {
   const std::vector<const Element*> items =
       MembersAtRanks(call, key, {0, call.keys.Members(key).size()}, count.value_or(1), end == ListEnd::kRight);
@@ -47,7 +47,7 @@ void RunListPop(CommandCall& call) {
   PopItems(call, call.key(), kEnd, count);
 }
 
-// A command that waits already goes on waiting if its key gets another type.
+// Returns whether the key is a list. A command that has already blocked keeps waiting if the key gets another type.
 std::optional<bool> FindListToPop(CommandCall& call, std::string_view key) {
   if (call.has_waited) return call.keys.TypeOf(key) == KeyType::kList;
   return call.FindToWrite(key, KeyType::kList);
@@ -87,7 +87,7 @@ void MoveItem(CommandCall& call, ListEnd from, ListEnd to, bool blocks) {
   const std::optional<int64_t> timeout_ms = blocks ? call.Timeout(call.words.size() - 1) : 0;
   if (!timeout_ms) return;
   const std::string& target = call.words[2];
-  call.keys.TypeOf(target);  // so that both keys load at once
+  call.keys.TypeOf(target);  // Touch the target early, so that both keys are loaded together.
   const std::optional<bool> exists = FindListToPop(call, call.key());
   if (!exists) return;
   if (!*exists) {
@@ -99,7 +99,7 @@ void MoveItem(CommandCall& call, ListEnd from, ListEnd to, bool blocks) {
   if (!target_exists || call.keys.aborted()) return;
   const Element& item = ItemAtEnd(call.keys.Members(call.key()), from);
   call.reply.Bulk(item.value());
-  // In this order a list that rotates its only item keeps its expiry.
+  // Push before erasing, so that a list that rotates its only item keeps its expiry.
   if (!PushItem(call, target, to, item.value()) || !EraseRankedMember(call, call.key(), item.name())) return;
   if (!*target_exists) call.Notify('n', "new", target);
   call.Notify('l', PushEvent(to), target);

@@ -1,10 +1,12 @@
 #include "redis/lists/list_items.h"
 
+#include "core/base/check.h"
 #include "redis/ranked_members.h"
 
 namespace henge {
 
 const Element& ItemAtEnd(const MemberIndex& items, ListEnd end) {
+  HENGE_CHECK(!items.empty());
   return items.At(end == ListEnd::kLeft ? 0 : items.size() - 1);
 }
 

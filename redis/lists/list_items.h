@@ -1,4 +1,5 @@
-// A list's member has its position as the name, and the item as the value. For handlers, on the sequencer's loop.
+// Helpers for the handlers of list commands, on the sequencer's loop. A list's member has the item's position as its
+// name, and the item as its value.
 #pragma once
 
 #include <string_view>
@@ -8,11 +9,11 @@
 
 namespace henge {
 
-// Of a list that exists.
+// Returns the first or last item. The list must not be empty.
 const Element& ItemAtEnd(const MemberIndex& items, ListEnd end);
-// The key is a list or absent. Publishes no event. False after an abort.
+// Pushes an item onto the key, which must be a list or absent. Publishes no event. Returns false after an abort.
 bool PushItem(CommandCall& call, std::string_view key, ListEnd end, std::string_view item);
-// The event, and "del" if the list is gone.
+// Publishes `event`, and also "del" if the list has become empty.
 void NotifyItemsRemoved(CommandCall& call, std::string_view event, std::string_view key);
 
 }  // namespace henge

@@ -23,7 +23,7 @@ constexpr size_t kFunctionNameBytesMax = 1024;
 constexpr size_t kFunctionsOfLibraryMax = 1024;
 constexpr size_t kDescriptionBytesMax = 4096;
 
-// The places of the arguments on Lua's stack, once they have been sorted.
+// The positions of register_function's arguments on Lua's stack, after SortFunctionArguments.
 enum FunctionArgument : uint8_t { kFunctionName = 1, kFunctionCallback, kFunctionDescription, kFunctionFlagList };
 
 bool IsFunctionName(std::string_view name) {
@@ -34,7 +34,8 @@ bool IsFunctionName(std::string_view name) {
 
 bool AreEqualNames(std::string_view a, std::string_view b) { return absl::EqualsIgnoreCase(AbslText(a), AbslText(b)); }
 
-// These return the text of an error, or null. The table is the only argument.
+// Spreads a table of named arguments, the only argument, over the stack. Like the next three functions, it returns the
+// text of an error, or null.
 const char* SortNamedArguments(lua_State* lua) {
   constexpr std::string_view kNames[] = {"function_name", "callback", "description", "flags"};
   lua_settop(lua, kFunctionFlagList);

@@ -1,4 +1,4 @@
-// A library of Redis functions: a Lua text whose body registers them. Pure; any thread.
+// A library of Redis functions: a Lua text whose body registers the functions. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -11,16 +11,16 @@
 
 namespace henge {
 
-// Errors name a library so.
+// The name under which Lua's error messages refer to a library.
 inline constexpr const char* kLibraryChunkName = "@user_function";
 
-// For the body of one library. Its loop does nothing else meanwhile.
+// The time limit for running a library's body. The loop that runs it does nothing else meanwhile.
 inline constexpr Duration kLibraryTimeMax = std::chrono::milliseconds(250);
 
 struct LibraryFunction {
   std::string name;
   std::optional<std::string> description = {};
-  std::vector<std::string_view> flags = {};  // constants
+  std::vector<std::string_view> flags = {};  // The views point to string constants.
 
   bool only_reads() const;
 };
@@ -29,20 +29,21 @@ struct FunctionLibrary {
   std::string name;
   std::vector<LibraryFunction> functions = {};
 
-  // In any case of letters. Null if there is none.
+  // Returns the function with this name, ignoring case, or null.
   const LibraryFunction* Find(std::string_view function) const;
 };
 
 struct LibraryText {
   std::string_view name;
-  std::string_view code;  // without the first line, but with its end
+  // The text after the first line. It keeps that line's newline, so that line numbers stay right.
+  std::string_view code;
 };
 
-// Reads the first line, "#!lua name=...". The message of an error is the reply's text.
+// Splits a library at its first line, "#!lua name=...". An error's message is the text of the reply.
 absl::StatusOr<LibraryText> ReadLibraryText(std::string_view text);
 
-// The argument of FCALL that a sequencer gets in place of the function's name. Without a text there is no such
-// function.
+// Returns the word that replaces the function's name in the FCALL that a sequencer gets. It includes the library's
+// text. An empty `library_text` means that no such function exists.
 std::string ResolvedFunction(std::string_view name, std::string_view library_text);
 inline bool IsResolvedFunction(std::string_view word) { return word.find('\n') != std::string_view::npos; }
 

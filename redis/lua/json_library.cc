@@ -1,5 +1,5 @@
-// The library cjson. It allocates outside of Lua and can't be interrupted, so each function gets a guard that bounds
-// its work beforehand. The function itself is the guard's upvalue.
+// The Lua library cjson. It allocates outside of Lua and can't be interrupted, so each of its functions is wrapped in a
+// guard that bounds the work beforehand. The wrapped function is the guard's upvalue.
 #include <algorithm>
 
 #include "absl/strings/str_split.h"
@@ -14,7 +14,7 @@ namespace henge {
 namespace {
 
 constexpr int kJsonDepthMax = 1000;
-// The places that a sparse array may have for each of its values.
+// The most positions that a sparse array may have for each of its values.
 constexpr int kJsonSparsenessMax = 100;
 constexpr size_t kJsonEscapeBytes = 6;
 constexpr size_t kJsonScalarBytes = 24;
@@ -24,10 +24,10 @@ int CallJson(lua_State* lua) {
   lua_pushvalue(lua, lua_upvalueindex(1));
   lua_insert(lua, 1);
   if (LuaSandbox::CallUninterrupted(lua, lua_gettop(lua) - 1) == 0) return lua_gettop(lua);
-  return luaL_error(lua, "%s", lua_tostring(lua, -1));  // adds the script's line
+  return luaL_error(lua, "%s", lua_tostring(lua, -1));  // luaL_error adds the script's line to the message.
 }
 
-// The most bytes that the JSON of the value on top of the stack can have.
+// Returns an upper bound on the size of the JSON for the value on top of the stack.
 uint64_t MeasureJson(lua_State* lua, int depth) {
   const size_t text = lua_type(lua, -1) == LUA_TSTRING ? lua_objlen(lua, -1) : 0;
   LuaSandbox::Spend(lua, (lua_type(lua, -1) == LUA_TNUMBER ? 6 : 2) * kStepsOfLuaValue + StepsToRead(text));
@@ -55,7 +55,8 @@ int GuardJsonEncode(lua_State* lua) {
   return CallJson(lua);
 }
 
-// Lua may take quadratic time to make many long and similar strings. Here that can be stopped, and in cjson it can't.
+// Creates the text's long strings in Lua before cjson does. Lua may take quadratic time for many long, similar strings,
+// and that can be interrupted here but not inside cjson.
 void RehearseJsonStrings(lua_State* lua, std::string_view text) {
   constexpr size_t kRehearsedTextBytesMin = size_t{256} << 10;
   constexpr size_t kRehearsedStringBytesMin = 32;
@@ -104,7 +105,7 @@ int GuardJsonSparseness(lua_State* lua) {
   return GuardJsonSetting(lua);
 }
 
-// Always off: a buffer that is kept would be memory that nothing counts.
+// Always turns encode_keep_buffer off, because a kept buffer would be memory that nothing accounts for.
 int GuardJsonBuffer(lua_State* lua) {
   lua_settop(lua, 0);
   lua_pushboolean(lua, 0);

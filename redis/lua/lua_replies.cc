@@ -23,7 +23,8 @@ void PushReplyElements(lua_State* lua, const RespValue& reply) {
   if (map || set) WrapInTable(lua, map ? "map" : "set");
 }
 
-// Tables may refer to each other, so a small value can make a huge reply. This counts what it builds.
+// Converts a script's result, and charges for what it builds: tables may share subtables, so a small value can make a
+// huge reply.
 class ScriptResultReader {
  public:
   explicit ScriptResultReader(lua_State* lua) : lua_(lua) {}
@@ -60,7 +61,7 @@ class ScriptResultReader {
     out->text = text;
   }
 
-  // Pushes the field if it has this type.
+  // Pushes the table's field `name` and returns true if it has this type. Otherwise pushes nothing.
   bool Finds(int table, const char* name, int type) {
     lua_pushstring(lua_, name);
     lua_rawget(lua_, table);

@@ -1,4 +1,4 @@
-// Converts between replies and Lua's values, by the rules of Redis. Each function runs within LuaSandbox::Enter.
+// Converts between replies and Lua values by the rules of Redis. Each function must run within LuaSandbox::Enter.
 #pragma once
 
 #include <lua.hpp>
@@ -8,16 +8,16 @@
 
 namespace henge {
 
-// Of the tables in a script's result. It leaves room within kRespDepthMax for a transaction around it.
+// The deepest nesting of tables in a script's result. It is below kRespDepthMax, so a transaction's reply can hold it.
 inline constexpr int kScriptReplyDepthMax = 100;
 
 void PushReply(lua_State* lua, const RespValue& reply);
-// Pops the result of a script. It runs no metamethod.
+// Pops a script's result, and converts it into `reply`. Runs no metamethod.
 void PopReply(lua_State* lua, RespValue* reply);
 
 // Replaces the value on top of the stack by a table with that value under `name`.
 void WrapInTable(lua_State* lua, const char* name);
-// With all its digits, which Lua's own conversion would round.
+// Formats a number with all its digits. Lua's own conversion would round it.
 std::string FormatLuaNumber(lua_Number number);
 
 }  // namespace henge

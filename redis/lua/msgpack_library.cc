@@ -1,4 +1,4 @@
-// The library cmsgpack: MessagePack without extension types.
+// The Lua library cmsgpack: MessagePack without extension types.
 #include <algorithm>
 #include <cmath>
 
@@ -8,11 +8,11 @@
 namespace henge {
 namespace {
 
-// As in Redis, a deeper table is packed as nil. That ends cycles.
+// As in Redis, a table nested deeper than this is packed as nil. That ends cycles.
 constexpr int kPackDepthMax = 16;
 constexpr int kUnpackDepthMax = 1000;
 
-// The first bytes of values. Each wider form of a type follows the one before, with twice as many bytes.
+// The first byte of each kind of value. A type's wider forms have the next tags, each with twice as many bytes.
 enum MsgpackTag : uint8_t {
   kTagFixMap = 0x80,
   kTagFixArray = 0x90,
@@ -30,7 +30,7 @@ enum MsgpackTag : uint8_t {
   kTagFixNegative = 0xe0,
 };
 
-// In the narrowest form that has room for `bits`. The form `tag` has `size` bytes.
+// Packs `value` in the narrowest form that holds `bits` bits. `tag` is the type's first form, which has `size` bytes.
 void PackNarrowest(uint64_t value, size_t bits, int tag, size_t size, LuaPacker& out) {
   for (; 8 * size < bits; size *= 2) ++tag;
   out.AddInteger(tag, 1);
@@ -52,7 +52,7 @@ void PackMsgpackNumber(lua_Number number, LuaPacker& out) {
 
 void PackMsgpack(lua_State* lua, int index, int depth, LuaPacker& out);
 
-// It is an array if its keys are exactly 1 to n.
+// Packs a table as an array if its keys are exactly 1 to n, and otherwise as a map.
 void PackMsgpackTable(lua_State* lua, int table, int depth, LuaPacker& out) {
   luaL_checkstack(lua, 4, "in cmsgpack.pack");
   uint32_t count = 0;
@@ -158,7 +158,8 @@ class MsgpackReader {
   std::string_view rest_;
 };
 
-// The offset of the rest comes before the values, -1 at the end. If both numbers are 0: all values, and no offset.
+// Pushes the offset of the unread bytes (-1 at the end), and then up to `limit` values. If `limit` and `offset` are
+// both 0, pushes all values and no offset.
 int UnpackMsgpack(lua_State* lua, int limit, int offset) {
   const std::string_view bytes = LuaText(lua, 1);
   const int size = static_cast<int>(bytes.size());

@@ -1,4 +1,4 @@
-// Integers and floats as bytes, for cmsgpack and struct.
+// Converts integers and floats to and from bytes, for the Lua libraries cmsgpack and struct.
 #pragma once
 
 #include <bit>
@@ -11,7 +11,7 @@
 
 namespace henge {
 
-// Builds a string in the run's `bytes`, within the script's bounds.
+// Builds a string in ScriptRun::bytes, within the script's limits on work and memory.
 class LuaPacker {
  public:
   explicit LuaPacker(lua_State* lua) : lua_(lua), out_(RunOf(lua).bytes) { out_.clear(); }
@@ -22,7 +22,7 @@ class LuaPacker {
     Need(bytes.size());
     out_.append(bytes);
   }
-  // Beyond 8 bytes it fills with zeros.
+  // Appends `bits` as an integer of `size` bytes. Bytes beyond the eighth are zeros.
   void AddInteger(uint64_t bits, size_t size, std::endian order = std::endian::big) {
     Need(size);
     for (size_t i = 0; i < size; ++i) {
@@ -30,7 +30,7 @@ class LuaPacker {
       out_ += static_cast<char>(place < 8 ? bits >> (8 * place) : 0);
     }
   }
-  // Of 4 or 8 bytes.
+  // Appends a float of `size` bytes, which is 4 or 8.
   void AddFloat(double number, size_t size, std::endian order = std::endian::big) {
     AddInteger(size == 4 ? std::bit_cast<uint32_t>(static_cast<float>(number)) : std::bit_cast<uint64_t>(number), size,
                order);
@@ -51,7 +51,7 @@ class LuaPacker {
   std::string& out_;
 };
 
-// The lowest 64 bits.
+// Parses an unsigned integer. Of more than 8 bytes, only the lowest 64 bits are kept.
 inline uint64_t UnpackUnsigned(std::string_view bytes, std::endian order = std::endian::big) {
   uint64_t bits = 0;
   for (size_t i = 0; i < bytes.size(); ++i) {

@@ -1,4 +1,4 @@
-// string.find, match, gmatch and gsub, on a matcher that counts its steps.
+// Implements string.find, match, gmatch and gsub on a matcher that counts its steps.
 #include <algorithm>
 #include <cstring>
 
@@ -48,7 +48,7 @@ int LuaMatch(lua_State* lua) {
   return matcher.Search(StartOfSearch(lua, text)) ? matcher.PushCaptures() : PushNoMatch(lua);
 }
 
-// Its upvalues are the text, the pattern and the place.
+// The iterator that gmatch returns. Its upvalues are the text, the pattern and the next position.
 int NextOfGmatch(lua_State* lua) {
   LuaPatternMatcher matcher(lua, LuaText(lua, lua_upvalueindex(1)), LuaText(lua, lua_upvalueindex(2)),
                             /*may_anchor=*/false);
@@ -72,7 +72,7 @@ void AddCounted(lua_State* lua, std::string_view text, luaL_Buffer* out) {
   luaL_addlstring(out, text.data(), text.size());
 }
 
-// Argument 3 is a string, in which %0 to %9 stand for the match and its captures.
+// Appends gsub's replacement if argument 3 is a string. In that string, %0 to %9 stand for the match and its captures.
 void AddExpanded(lua_State* lua, const LuaPatternMatcher& matcher, std::string_view match, luaL_Buffer* out) {
   std::string_view rest = LuaText(lua, 3);
   for (size_t at = rest.find('%'); at != std::string_view::npos; at = rest.find('%')) {
@@ -90,7 +90,7 @@ void AddExpanded(lua_State* lua, const LuaPatternMatcher& matcher, std::string_v
   AddCounted(lua, rest, out);
 }
 
-// Argument 3 is a function or a table.
+// Appends gsub's replacement if argument 3 is a function or a table.
 void AddLookedUp(lua_State* lua, const LuaPatternMatcher& matcher, std::string_view match, luaL_Buffer* out) {
   if (lua_istable(lua, 3)) {
     matcher.PushCapture(0);

@@ -8,10 +8,10 @@
 namespace henge {
 namespace {
 
-// The repetitions and parentheses of one pattern, as in later versions of Lua.
+// Bounds the recursion over one pattern's repetitions and parentheses, as later versions of Lua do.
 constexpr int kPatternDepthMax = 200;
 
-// `letter` follows a '%'.
+// Returns whether `byte` matches the escape of '%' and `letter`.
 bool FitsEscape(unsigned char byte, unsigned char letter) {
   const bool wanted = absl::ascii_islower(letter);
   switch (absl::ascii_tolower(letter)) {
@@ -96,7 +96,7 @@ int LuaPatternMatcher::PushCaptures() const {
   return count;
 }
 
-// Whether the `rest` of the pattern matches at `at`. If not, the captures are as before.
+// Returns whether `rest`, the remaining pattern, matches at `at`. A failed match leaves the captures unchanged.
 bool LuaPatternMatcher::Match(size_t at, std::string_view rest, int depth) {
   if (depth > kPatternDepthMax) luaL_error(lua_, "pattern too complex");
   Spend(2);
@@ -137,7 +137,7 @@ bool LuaPatternMatcher::MatchCapture(size_t at, std::string_view rest, int depth
   return false;
 }
 
-// `rest` begins with the sign of the repetition.
+// Matches a repeated `item`, and then the remaining pattern. `rest` begins with the quantifier: *, +, - or ?.
 bool LuaPatternMatcher::MatchRepeated(size_t at, std::string_view item, std::string_view rest, int depth) {
   const char sign = rest[0];
   rest.remove_prefix(1);
@@ -155,7 +155,7 @@ bool LuaPatternMatcher::MatchRepeated(size_t at, std::string_view item, std::str
   return false;
 }
 
-// A frontier, a balanced pair or an earlier capture. Returns the place after its match.
+// Consumes and matches a frontier (%f), a balanced pair (%b) or a back reference. Returns the position after the match.
 std::optional<size_t> LuaPatternMatcher::TakeSpecial(size_t at, std::string_view* rest) {
   Spend(2);
   const char kind = (*rest)[1];
@@ -188,12 +188,12 @@ std::optional<size_t> LuaPatternMatcher::TakeSpecial(size_t at, std::string_view
   return at + earlier.size();
 }
 
-// What stands for one byte: itself, '.', an escape or a set.
+// Consumes and returns the pattern for one byte: a literal, '.', an escape or a set.
 std::string_view LuaPatternMatcher::TakeItem(std::string_view* rest) {
   size_t size = rest->starts_with('%') || rest->starts_with("[^") ? 2 : 1;
   if (size > rest->size()) luaL_error(lua_, "malformed pattern (ends with '%%')");
   if (rest->starts_with('[')) {
-    const size_t first = size;  // a ']' here belongs to the set
+    const size_t first = size;  // A ']' in the first position is a member of the set.
     while (size < rest->size() && (size == first || (*rest)[size] != ']')) size += (*rest)[size] == '%' ? 2 : 1;
     if (++size > rest->size()) luaL_error(lua_, "malformed pattern (missing ']')");
   }

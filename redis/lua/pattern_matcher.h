@@ -1,6 +1,7 @@
-// Lua's string patterns. The library's own matcher can't be stopped, and recurses until the stack overflows.
+// Matches Lua's string patterns. Lua's own matcher can't be interrupted, and recurses until the stack overflows.
 //
-// Lives on the stack of a function that Lua has called, and raises Lua's errors. It keeps views of both strings.
+// Lives on the stack of a function that Lua has called, and raises Lua errors. The text and the pattern must outlive
+// it.
 #pragma once
 
 #include <array>
@@ -15,19 +16,19 @@ namespace henge {
 
 class LuaPatternMatcher {
  public:
-  // If `may_anchor`, a first '^' allows only a match at the place where the search begins.
+  // With `may_anchor`, a leading '^' allows a match only at the position where the search begins.
   LuaPatternMatcher(lua_State* lua, std::string_view text, std::string_view pattern, bool may_anchor);
 
   bool anchored() const { return anchored_; }
   // Finds the first match that begins at `from` or later.
   bool Search(size_t from);
 
-  // Of the match.
+  // These describe the match that the last Search found.
   size_t begin() const { return begin_; }
   size_t end() const { return end_; }
   size_t next_from() const { return end_ > begin_ ? end_ : end_ + 1; }
   int capture_count() const { return capture_count_; }
-  // From 0. Without captures, the first one is the whole match.
+  // Pushes the capture with this index, counted from 0. Without captures, index 0 is the whole match.
   void PushCapture(int index) const;
   int PushCaptures() const;
 

@@ -1,7 +1,7 @@
-// Tables that scripts can read but not change, so that no script leaves anything to the next one.
+// Makes Lua tables read-only, so that no script can leave state behind for the next one.
 //
-// A script sees only an empty stand-in, whose hidden metatable leads to the table. Each function of the libraries that
-// bypasses metatables must use one of the last two functions.
+// A script sees only an empty stand-in, whose hidden metatable leads to the real table. Each library function that
+// bypasses metatables must call RefuseReadOnly or UnwrapReadOnly.
 #pragma once
 
 #include <lua.hpp>
@@ -11,8 +11,8 @@ namespace henge {
 // Replaces the table on top of the stack by its stand-in.
 void MakeReadOnly(lua_State* lua);
 
-// Both take a positive index, and ignore values that are no stand-ins. The first raises an error. The second puts the
-// table in the stand-in's place, and the caller must keep it from the script.
+// If the value at `index` is a stand-in, RefuseReadOnly raises an error, and UnwrapReadOnly replaces it by the real
+// table, which the caller must hide from the script. Both ignore other values. `index` must be positive.
 void RefuseReadOnly(lua_State* lua, int index);
 void UnwrapReadOnly(lua_State* lua, int index);
 

@@ -1,4 +1,4 @@
-// The library redis. Its errors are tables with the field "err".
+// The Lua library redis. Its errors are tables with the field "err".
 #include <algorithm>
 #include <utility>
 
@@ -23,7 +23,7 @@ int RaiseRedisError(lua_State* lua, const char* text) {
   return lua_error(lua);
 }
 
-// Into the run's `words`. Returns what is wrong with the arguments, or null.
+// Copies the Lua arguments into ScriptRun::words. Returns the text of an error, or null.
 const char* ReadCommandWords(lua_State* lua) {
   const int count = lua_gettop(lua);
   if (count == 0) return "Please specify at least one argument for this redis lib call";
@@ -45,7 +45,7 @@ const char* ReadCommandWords(lua_State* lua) {
   return nullptr;
 }
 
-// From the run's `bytes` into its `value`. It doesn't call Lua, so it may have objects with destructors.
+// Parses ScriptRun::bytes into ScriptRun::value. It doesn't call Lua, so it may have objects with destructors.
 void ParseCommandReply(ScriptRun& run) {
   absl::StatusOr<RespValue> reply = ParseRespValue(run.bytes);
   if (!reply.ok()) reply = RespValue{.kind = RespValue::Kind::kError, .text = "ERR " + reply.status().ToString()};
@@ -61,10 +61,10 @@ int LuaRedisCall(lua_State* lua) {
   ScriptRun& run = RunOf(lua);
   run.bytes.clear();
   if (!run.host->Call(run.words, run.protocol, &run.bytes)) LuaSandbox::Stop(lua, "ERR the script was undone");
-  // A string in a collection takes two lines.
+  // Estimate the number of values from the lines: a string in a collection takes two.
   const size_t values = run.bytes.starts_with('$') ? 1 : std::ranges::count(run.bytes, '\r') / 2;
   const size_t parsed_bytes = 2 * run.bytes.size() + values * sizeof(RespValue);
-  // Also for what the script makes of it, and for returning it.
+  // Allow three times the size: for the reply, for what the script makes of it, and for returning that.
   LuaSandbox::AddCapacity(lua, 3 * parsed_bytes);
   LuaSandbox::RequireCapacity(lua, parsed_bytes);
   LuaSandbox::Spend(lua, 2 * StepsToCopy(run.bytes.size()));
@@ -90,7 +90,8 @@ int LuaStatusReply(lua_State* lua) {
   return 1;
 }
 
-// The first of several words is the error's code.
+// Implements redis.error_reply. If the text has several words, the first is the error's code; otherwise the code is
+// ERR.
 int LuaErrorReply(lua_State* lua) {
   if (!HasOneString(lua)) return PushRedisError(lua, "wrong number or type of arguments");
   std::string_view text = lua_tostring(lua, 1);
@@ -122,7 +123,7 @@ int LuaSetResp(lua_State* lua) {
   return 0;
 }
 
-// It writes nothing: a run may be repeated, and the node's log holds no keys or values.
+// redis.log writes nothing, because a run may be repeated, and the node's log must hold no keys or values.
 int LuaRedisLog(lua_State* lua) {
   if (lua_gettop(lua) < 2) return RaiseRedisError(lua, "redis.log() requires two arguments or more.");
   if (lua_isnumber(lua, 1) == 0) return RaiseRedisError(lua, "First argument must be a number (log level).");
@@ -130,7 +131,7 @@ int LuaRedisLog(lua_State* lua) {
   return level < 0 || level > 3 ? RaiseRedisError(lua, "Invalid debug level.") : 0;
 }
 
-// All changes are replicated, whatever a script asks for.
+// redis.set_repl only checks its argument. All changes are replicated, whatever a script asks for.
 int LuaSetRepl(lua_State* lua) {
   if (lua_gettop(lua) != 1) return RaiseRedisError(lua, "redis.set_repl() requires two arguments.");
   const lua_Integer flags = lua_tointeger(lua, 1);
@@ -156,7 +157,7 @@ constexpr luaL_Reg kRedisFunctions[] = {
     {"log", LuaRedisLog},
     {"set_repl", LuaSetRepl},
     {"replicate_commands", LuaAnswer<true>},
-    // As in Redis without its debugger.
+    // These two do nothing, as in Redis without its debugger.
     {"breakpoint", LuaAnswer<false>},
     {"debug", [](lua_State*) { return 0; }},
     {},

@@ -14,12 +14,13 @@ constexpr std::string_view kTooMuchMemory =
 
 constexpr int kInstructionsPerHook = 32;
 constexpr int64_t kStepsPerClockReading = 1024;
-// With such a string or table a single instruction may be slow, so each hook reads the clock.
+// Once a string or table has this size, a single instruction may be slow, so every hook reads the clock.
 constexpr size_t kLargeBlockBytes = size_t{64} << 10;
-// With a huge one the hook comes sooner: before the instructions can have compared more than this.
+// With huge strings the hook runs more often: before the instructions can have compared more than this many bytes.
 constexpr size_t kComparedBytesOfHook = size_t{32} << 20;
 
-// The compiler walks its list of open jumps for each one that it adds.
+// Returns the cost of compiling. It is quadratic in the jumps, because the compiler walks its list of open jumps for
+// each new one.
 uint64_t StepsToCompile(std::string_view code) {
   uint64_t jumps = 0;
   for (const std::string_view word : {"and", "or", "break", "elseif"}) {
@@ -46,7 +47,7 @@ bool LuaSandbox::Enter(ScriptRun& run, lua_CFunction body, void* data) {
   clock_due_at_step_ = 0;
   has_large_block_ = false;
   instructions_of_hook_ = kInstructionsPerHook;
-  // Coroutines inherit the hook. Since it also sees calls, a stopped script can't begin another pcall.
+  // Coroutines inherit the hook. The hook also runs on calls, so a stopped script can't begin another pcall.
   lua_sethook(lua_, Hook, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsPerHook);
   const int status = lua_cpcall(lua_, body, data);
   lua_settop(lua_, 0);
@@ -106,7 +107,7 @@ bool LuaSandbox::Compile(lua_State* lua, std::string_view code, const char* name
     return false;
   }
   Spend(lua, StepsToCompile(code));
-  // The parser of Lua 5.1.5 doesn't keep the chunk's name from the collector (CVE-2025-49844).
+  // Stop the collector, because the parser of Lua 5.1.5 doesn't protect the chunk's name from it (CVE-2025-49844).
   lua_gc(lua, LUA_GCSTOP, 0);
   const int status = luaL_loadbuffer(lua, code.data(), code.size(), name);
   lua_gc(lua, LUA_GCRESTART, 0);
@@ -128,7 +129,7 @@ void* LuaSandbox::Allocate(void* self, void* block, size_t old_bytes, size_t new
       box.has_refused_memory_ = true;
       return nullptr;
     }
-    // This also pays for filling and collecting the block. The next hook acts on it.
+    // The charge includes filling and collecting the block. If it exhausts the budget, the next hook stops the run.
     box.run_->budget.Spend(4 * (kStepsOfLuaValue + StepsToCopy(more)));
     box.has_large_block_ = box.has_large_block_ || new_bytes >= kLargeBlockBytes;
     if (new_bytes > kComparedBytesOfHook / kInstructionsPerHook) {

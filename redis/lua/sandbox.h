@@ -1,7 +1,7 @@
 // A Lua state whose steps and memory are bounded. Its owner uses it on one thread, for one run at a time.
 //
-// Lua raises an error by longjmp, also for a lack of memory, and so skips destructors. A function that calls Lua
-// therefore has no local object with a destructor. It keeps such things in the ScriptRun.
+// Lua raises errors by longjmp, also when out of memory, and so skips destructors. A function that calls Lua must
+// therefore have no local object with a destructor. It keeps such objects in the ScriptRun.
 #pragma once
 
 #include <cstddef>
@@ -19,26 +19,26 @@
 
 namespace henge {
 
-// The memory that one run may add to the state, with its garbage.
+// The memory that one run may add to the Lua state, including its garbage.
 inline constexpr size_t kScriptMemoryBytesMax = size_t{64} << 20;
-// A long run gets more for the replies of its commands, up to this.
+// A long run gets extra memory for the replies of its commands, up to this total.
 inline constexpr size_t kLongScriptMemoryBytesMax = size_t{768} << 20;
 
-// The steps of a call, and of handling one value in a library.
+// The cost in work steps of a Lua call, and of handling one value in a library.
 inline constexpr size_t kStepsOfLuaValue = 10;
 
 struct ScriptRun {
   WorkBudget& budget;
-  ScriptHost* host = nullptr;                // null while no script runs
-  RespVersion protocol = RespVersion::kTwo;  // of redis.call
-  std::optional<uint64_t> random = {};       // the state of math.random
-  int objects_named = 0;                     // by tostring
+  ScriptHost* host = nullptr;                // Null while no script runs.
+  RespVersion protocol = RespVersion::kTwo;  // The protocol in which redis.call gets its replies.
+  std::optional<uint64_t> random = {};       // The state of math.random.
+  int objects_named = 0;                     // How many objects tostring has numbered.
   bool json_configured = false;
   std::string error_place = {};
-  FunctionLibrary* library = nullptr;  // not null while its body registers its functions
-  std::string_view stopped = {};       // not empty: the run ends with this error, whatever the script catches
+  FunctionLibrary* library = nullptr;  // The library whose body is registering its functions, or null.
+  std::string_view stopped = {};       // If not empty, the run ends with this error, even if the script catches it.
 
-  // For any function that runs no Lua code meanwhile.
+  // Scratch space. Any function may use it while it runs no Lua code.
   CommandWords words = {};
   std::string bytes = {};
   RespValue value = {};
@@ -46,34 +46,36 @@ struct ScriptRun {
 
 class LuaSandbox {
  public:
-  // `now` may be empty.
+  // `now` is the clock for time limits. If it is empty, only steps are limited.
   explicit LuaSandbox(std::function<MonotonicTime()> now);
   ~LuaSandbox();
   LuaSandbox(const LuaSandbox&) = delete;
   LuaSandbox& operator=(const LuaSandbox&) = delete;
 
-  // Calls `body`, whose argument is `data` as light userdata. False if it has raised an error or was stopped.
+  // Calls `body` with `data` as a light userdata argument. Returns false if it raised an error or was stopped.
   bool Enter(ScriptRun& run, lua_CFunction body, void* data);
 
   size_t used_bytes() const { return used_bytes_; }
-  // Lua may have been interrupted anywhere, even in its collector. Don't enter it again.
+  // Returns whether an allocation was refused. Lua may then have been interrupted anywhere, even in its collector, so
+  // the sandbox must not be entered again.
   bool has_refused_memory() const { return has_refused_memory_; }
 
-  // The rest is for functions that Lua calls. `lua` may be a coroutine.
+  // The remaining methods are for functions that Lua calls. `lua` may be a coroutine.
   static LuaSandbox& Of(lua_State* lua);
   ScriptRun& run() { return *run_; }
 
-  // These raise an error that ends the run: always, beyond the budget, or if so many more bytes would not fit.
+  // These raise an error that ends the run. Stop always does, Spend does once the budget is exhausted, and
+  // RequireCapacity does if `bytes` more would exceed the memory limit.
   static void Stop(lua_State* lua, std::string_view error);
   static void Spend(lua_State* lua, uint64_t steps);
   static void RequireCapacity(lua_State* lua, uint64_t bytes);
-  // Raises the bound of a long run.
+  // Raises the memory limit of a long run by up to `bytes`. Does nothing in other runs.
   static void AddCapacity(lua_State* lua, uint64_t bytes);
 
-  // lua_pcall for a C function that leaks if it is interrupted. The caller must have bounded its work and memory.
+  // Like lua_pcall, for a C function that would leak if interrupted. The caller must have bounded its work and memory.
   static int CallUninterrupted(lua_State* lua, int arguments);
 
-  // Pushes the function, or else the error's text. It takes no bytecode.
+  // Compiles `code`, and pushes the function. On an error it pushes the message and returns false. Refuses bytecode.
   static bool Compile(lua_State* lua, std::string_view code, const char* name);
 
  private:
@@ -95,7 +97,8 @@ class LuaSandbox {
 
 inline ScriptRun& RunOf(lua_State* lua) { return LuaSandbox::Of(lua).run(); }
 
-// Raises an error unless the value is a string or a number, which it turns into a string. A zero follows the view.
+// Returns the string at `index`, converting a number in place. Raises an error for any other type. The view is followed
+// by a NUL.
 inline std::string_view LuaText(lua_State* lua, int index) {
   size_t size = 0;
   const char* text = luaL_checklstring(lua, index, &size);
@@ -103,11 +106,12 @@ inline std::string_view LuaText(lua_State* lua, int index) {
 }
 
 inline void PushLuaText(lua_State* lua, std::string_view text) {
-  LuaSandbox::Spend(lua, StepsToCopy(text.size()));  // the allocator doesn't see a string that Lua has already
+  // Charge here, because the allocator never sees a string that Lua has already interned.
+  LuaSandbox::Spend(lua, StepsToCopy(text.size()));
   lua_pushlstring(lua, text.data(), text.size());
 }
 
-// Towards zero. A number out of range gives the least integer, as in Redis on x86.
+// Rounds towards zero. A number out of range gives INT64_MIN, as in Redis on x86.
 inline int64_t TruncateLuaNumber(lua_Number number) {
   return number >= -0x1p63 && number < 0x1p63 ? static_cast<int64_t>(number) : INT64_MIN;
 }

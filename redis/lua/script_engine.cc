@@ -14,7 +14,7 @@
 namespace henge {
 namespace {
 
-// In the registry: the table behind the read-only globals, and the compiled scripts by their code.
+// The keys in Lua's registry of the real table behind the read-only globals, and of the compiled scripts by their code.
 constexpr const char* kGlobalsEntry = "henge.globals";
 constexpr const char* kScriptsEntry = "henge.scripts";
 
@@ -22,7 +22,7 @@ int RefuseUnknownGlobal(lua_State* lua) {
   return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", luaL_checkstring(lua, 2));
 }
 
-// Pops a table.
+// Pops a table, and stores its read-only stand-in as the global `name`.
 void SetLibrary(lua_State* lua, int globals, const char* name) {
   MakeReadOnly(lua);
   lua_setfield(lua, globals, name);
@@ -44,9 +44,9 @@ int OpenScriptGlobals(lua_State* lua) {
     SetLibrary(lua, globals, name);
   }
   lua_getfield(lua, globals, "redis");
-  lua_setfield(lua, globals, "server");  // as in Valkey
+  lua_setfield(lua, globals, "server");  // Valkey calls the library "server".
 
-  // The metatable of strings would lead to the string library itself.
+  // Hide the metatable of strings, which would let a script reach the writable string library.
   lua_pushliteral(lua, "");
   lua_getmetatable(lua, -1);
   lua_getfield(lua, globals, "string");
@@ -66,7 +66,7 @@ int OpenScriptGlobals(lua_State* lua) {
   return 0;
 }
 
-// The handler of a script's errors. It notes the innermost line of Lua while the frames are still there.
+// The handler for a script's errors. It notes the innermost Lua line while the stack frames still exist.
 int NoteErrorPlace(lua_State* lua) {
   lua_Debug frame;
   for (int level = 1; lua_getstack(lua, level, &frame) != 0; ++level) {
@@ -77,7 +77,7 @@ int NoteErrorPlace(lua_State* lua) {
   return 1;
 }
 
-// Of the error on top of the stack.
+// Returns the reply's text for the error value on top of the stack.
 const char* PushErrorText(lua_State* lua) {
   if (lua_istable(lua, -1)) {
     lua_pushliteral(lua, "err");
@@ -106,7 +106,7 @@ struct ScriptEntry {
   void Refuse(std::string text) { reply = {.kind = RespValue::Kind::kError, .text = std::move(text)}; }
 };
 
-// The body of a library runs no command.
+// The host while a library's body runs. Such a body may run no command.
 class HostOfLibrary final : public ScriptHost {
  public:
   bool Call(const CommandWords& /*words*/, RespVersion /*protocol*/, std::string* /*reply*/) override { return false; }
@@ -114,7 +114,7 @@ class HostOfLibrary final : public ScriptHost {
   uint64_t Random() override { return 0; }
 };
 
-// Pushes the function, or else the error's text.
+// Pushes the script's function, from the cache or newly compiled. On an error it pushes the message and returns false.
 bool PushCompiledScript(lua_State* lua, ScriptEntry& entry, const char* chunk_name) {
   lua_getfield(lua, LUA_REGISTRYINDEX, kScriptsEntry);
   const int scripts = lua_gettop(lua);
@@ -130,7 +130,7 @@ bool PushCompiledScript(lua_State* lua, ScriptEntry& entry, const char* chunk_na
   return true;
 }
 
-// Calls the function that lies below its arguments.
+// Calls the function below the `arguments` values on the stack, and puts its result or error into `entry.reply`.
 void CallForReply(lua_State* lua, int arguments, ScriptEntry& entry) {
   const int handler = lua_gettop(lua) - arguments;
   lua_pushcfunction(lua, NoteErrorPlace);
@@ -158,7 +158,8 @@ int RunScriptEntry(lua_State* lua) {
   return 0;
 }
 
-// Fills in the entry's library, and the registry's table of its functions. False after an error reply.
+// Runs a library's body, which fills `entry.library` and the registry's table of functions. Returns false after an
+// error reply.
 bool RunLibraryBody(lua_State* lua, ScriptEntry& entry) {
   lua_getfield(lua, LUA_REGISTRYINDEX, kGlobalsEntry);
   for (const char* const name : {"KEYS", "ARGV"}) {
@@ -213,7 +214,7 @@ int RenewJsonAndNames(lua_State* lua) {
   return 0;
 }
 
-// For the engine's own work, which no script pays for.
+// Runs the engine's own work in the sandbox, on a budget that no script pays for.
 bool EnterWithoutScript(LuaSandbox& sandbox, lua_CFunction body) {
   WorkBudget budget;
   ScriptRun run{budget};
@@ -233,7 +234,7 @@ absl::StatusOr<RespValue> ScriptEngine::Run(const ScriptCall& call, ScriptHost& 
   return std::move(entry.reply);
 }
 
-// The body runs again with each call of a function, so it has the bounds of a short run.
+// The body gets the limits of a short run, because it runs again with each call of a function.
 absl::StatusOr<FunctionLibrary> ScriptEngine::ReadLibrary(std::string_view text) {
   HENGE_ASSIGN_OR_RETURN(const LibraryText read, ReadLibraryText(text));
   HostOfLibrary host;

@@ -1,7 +1,7 @@
-// Runs Lua scripts, one at a time, and keeps them compiled.
+// Runs Lua scripts, one at a time, and caches their compiled form.
 //
-// Owned by a CommandRunner, on its loop. A script sees nothing of earlier ones. Its result follows from its arguments
-// and its host, unless it asks for the collector's state or walks a table whose keys are tables or functions.
+// Owned by a CommandRunner, on its loop. A script sees nothing of earlier scripts. Its result depends only on its
+// arguments and its host, unless it asks for the collector's state or walks a table whose keys are tables or functions.
 #pragma once
 
 #include <cstddef>
@@ -24,42 +24,43 @@ namespace henge {
 class LuaSandbox;
 struct ScriptRun;
 
-// Of the compiled scripts and the garbage between two runs. Beyond it the engine begins anew.
+// These bound the compiled scripts and the garbage between two runs. Beyond either, the engine drops its Lua state.
 inline constexpr size_t kCompiledScriptBytesMax = size_t{16} << 20;
 inline constexpr int kCompiledScriptsMax = 1000;
 
 struct ScriptCall {
   std::string_view body;
-  std::string_view code;  // the body without its shebang
+  std::string_view code;  // The body without its shebang line.
   std::span<const std::string> keys;
   std::span<const std::string> arguments;
-  // Not empty: `code` is that of a library. Its body runs first, for each call, and then this function.
+  // If not empty, `code` is a library. Each call runs the library's body first, and then the function of this name.
   std::string_view function = {};
-  bool read_only = false;  // refuses a function that may write
+  bool read_only = false;  // If set, a function without the flag no-writes is refused.
 };
 
 class ScriptEngine {
  public:
-  // `now` may be empty.
+  // `now` is the clock for time limits. If it is empty, only steps are limited.
   explicit ScriptEngine(std::function<MonotonicTime()> now);
   ~ScriptEngine();
   ScriptEngine(const ScriptEngine&) = delete;
   ScriptEngine& operator=(const ScriptEngine&) = delete;
 
-  // The script's reply, which may be an error. ABORTED, with the text of an error reply, if it must be undone.
+  // Runs the script and returns its reply, which may be an error reply. Returns ABORTED, with the text of an error
+  // reply, if the script must be undone.
   absl::StatusOr<RespValue> Run(const ScriptCall& call, ScriptHost& host, WorkBudget& budget);
 
-  // Runs the body of a library, to learn its functions. The message of an error is the reply's text.
+  // Runs a library's body to learn which functions it registers. An error's message is the text of the reply.
   absl::StatusOr<FunctionLibrary> ReadLibrary(std::string_view text);
 
   size_t used_bytes() const;
 
  private:
-  // Calls `body` with `entry`, and renews what the run has changed. ABORTED as above.
+  // Calls `body` with `entry` in the sandbox, then resets whatever the run has changed there. Fails like Run.
   absl::Status Enter(ScriptRun& run, int (*body)(lua_State*), void* entry);
 
   std::function<MonotonicTime()> now_;
-  std::unique_ptr<LuaSandbox> sandbox_;  // made for the first script
+  std::unique_ptr<LuaSandbox> sandbox_;  // Created on demand by the next script.
   int compiled_ = 0;
 };
 

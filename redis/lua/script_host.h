@@ -1,4 +1,4 @@
-// All that a script can reach outside of Lua.
+// The interface through which a script reaches everything outside of Lua.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +14,12 @@ class ScriptHost {
  public:
   virtual ~ScriptHost() = default;
 
-  // Runs a command and appends its reply. False: the script must end at once.
+  // Runs a command and appends its reply. Returns false if the script must end at once.
   virtual bool Call(const CommandWords& words, RespVersion protocol, std::string* reply) = 0;
-  // Whether the client may run the command. Nothing if there is no such command.
+  // Returns whether the client may run the command, or nullopt if there is no such command.
   virtual std::optional<bool> Permits(std::string_view command) = 0;
   virtual uint64_t Random() = 0;
-  // The script has turned out to be one that only reads.
+  // Refuses write commands from here on, because the running function has the flag no-writes.
   virtual void ForbidWrites() {}
 };
 

@@ -14,7 +14,7 @@
 namespace henge {
 namespace {
 
-// Leaves the text of an error in the run's `bytes`.
+// Compiles the code that argument 1 points to. On an error it leaves the reply's text in ScriptRun::bytes.
 int TryToCompile(lua_State* lua) {
   const auto& code = *static_cast<std::string_view*>(lua_touserdata(lua, 1));
   if (!LuaSandbox::Compile(lua, code, kScriptChunkName)) RunOf(lua).bytes = CompileError(LuaText(lua, -1));

@@ -1,4 +1,4 @@
-// What is known of a Lua script without running it. Pure; any thread.
+// Inspects the text of a Lua script without running it. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -11,24 +11,27 @@
 namespace henge {
 
 inline constexpr size_t kScriptBytesMax = size_t{256} << 10;
-// Errors name a script so.
+// The name under which Lua's error messages refer to a script.
 inline constexpr const char* kScriptChunkName = "@user_script";
 
-// 40 hex digits in lower case.
+// Returns the SHA-1 of the script as 40 hex digits in lower case.
 std::string ScriptSha1(std::string_view body);
 
-// For SCRIPT LOAD: the text of the error reply if the script is too long, or its shebang or its syntax is wrong.
+// Checks a script for SCRIPT LOAD. Returns the text of the error reply if it is too long, or has a bad shebang or
+// syntax.
 std::optional<std::string> CheckScript(std::string_view body);
-// The text of the error reply for a message of the compiler.
+// Returns the text of the error reply for a compiler's message.
 std::string CompileError(std::string_view message);
 
 struct ScriptText {
-  std::string_view code;  // without the shebang, but with its line end
+  // The script after its shebang line, if any. It keeps that line's newline, so that line numbers stay right.
+  std::string_view code;
   bool has_shebang = false;
   bool no_writes = false;
 };
 
-// Checks the size, and reads a first line such as "#!lua flags=no-writes". The message of an error is the reply's text.
+// Checks the script's size, and parses a first line such as "#!lua flags=no-writes". An error's message is the text of
+// the reply.
 absl::StatusOr<ScriptText> ReadShebang(std::string_view body);
 
 }  // namespace henge

@@ -1,5 +1,5 @@
-// Lua's own libraries. A function that could run for long, crash, or change what scripts share gets a guard: that runs
-// in its place, has it as upvalue 1, and calls it after its checks.
+// Lua's standard libraries. A function that could run for long, crash, or change state that scripts share is replaced
+// by a guard. The guard holds the original function as upvalue 1, and calls it after its checks.
 #include <algorithm>
 #include <cmath>
 
@@ -17,7 +17,7 @@ namespace {
 constexpr const char* kObjectNames = "henge.object_names";
 constexpr size_t kStepsToFormat = 5 * kStepsOfLuaValue;
 
-// In the guard's own frame, so that errors have the function's name and the script's line.
+// Calls the original function in the guard's own frame, so that errors show the function's name and the script's line.
 int CallGuarded(lua_State* lua) { return lua_tocfunction(lua, lua_upvalueindex(1))(lua); }
 
 size_t StepsToReadValue(lua_State* lua, int index) {
@@ -46,7 +46,7 @@ int GuardReadsTable(lua_State* lua) {
   return CallGuarded(lua);
 }
 
-// Its upvalue is the guarded `next`.
+// Implements pairs. Its upvalue is the guarded `next`.
 int LuaPairs(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   lua_pushvalue(lua, lua_upvalueindex(1));
@@ -58,11 +58,11 @@ int LuaPairs(lua_State* lua) {
 int LengthOfTable(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   const size_t length = lua_objlen(lua, 1);
-  luaL_argcheck(lua, length < INT32_MAX / 2, 1, "array too big");  // a few keys can fake any length
+  luaL_argcheck(lua, length < INT32_MAX / 2, 1, "array too big");  // A few keys can fake any length.
   return static_cast<int>(length);
 }
 
-// The library's own count overflows (CVE-2025-46817).
+// Replaces unpack, because the original's count of results can overflow (CVE-2025-46817).
 int LuaUnpack(lua_State* lua) {
   const int length = LengthOfTable(lua);
   const int64_t first = luaL_optint(lua, 2, 1);
@@ -75,7 +75,7 @@ int LuaUnpack(lua_State* lua) {
   return static_cast<int>(count);
 }
 
-// As in Redis, the error of a command arrives as its text.
+// As in Redis, pcall returns a command's error as a string instead of a table.
 int GuardPcall(lua_State* lua) {
   const int results = CallGuarded(lua);
   if (lua_toboolean(lua, -results) != 0 || !lua_istable(lua, -1)) return results;
@@ -85,12 +85,13 @@ int GuardPcall(lua_State* lua) {
   return results;
 }
 
-// The handler of an error that the hook has raised would run without the hook.
+// Calls the script's xpcall handler, unless the run was stopped. For an error that the hook raised, Lua would run the
+// handler without the hook.
 int HandleUnlessStopped(lua_State* lua) {
   if (!RunOf(lua).stopped.empty()) return 1;
   lua_pushvalue(lua, lua_upvalueindex(1));
   lua_insert(lua, 1);
-  // Protected, since each error of a handler would call the handler again.
+  // The call is protected, because an error in the handler would call the handler again.
   lua_pcall(lua, 1, 1, 0);
   return 1;
 }
@@ -110,7 +111,7 @@ int LuaLoadString(lua_State* lua) {
   return 2;
 }
 
-// It reads all pieces first: no script may run inside the compiler.
+// Replaces load. It reads all pieces before it compiles them, because no script code may run inside the compiler.
 int LuaLoad(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TFUNCTION);
   lua_settop(lua, 2);
@@ -143,12 +144,12 @@ int GuardCollectGarbage(lua_State* lua) {
   return CallGuarded(lua);
 }
 
-// Objects get numbers in place of their addresses, which differ from run to run and are not for clients to know.
+// Shows objects with serial numbers instead of addresses, which differ between runs and must not reach clients.
 int GuardToString(lua_State* lua) {
   LuaSandbox::Spend(lua, kStepsToFormat);
   if (!lua_istable(lua, 1) && !lua_isfunction(lua, 1) && !lua_isthread(lua, 1)) return CallGuarded(lua);
   if (luaL_callmeta(lua, 1, "__tostring") != 0) return 1;
-  luaL_newmetatable(lua, kObjectNames);  // finds or makes this table of the registry
+  luaL_newmetatable(lua, kObjectNames);  // This finds or creates the registry's table of names.
   lua_pushvalue(lua, 1);
   lua_rawget(lua, -2);
   if (!lua_isnil(lua, -1)) return 1;
@@ -182,7 +183,8 @@ int GuardConcat(lua_State* lua) {
   return CallGuarded(lua);
 }
 
-// With so many arguments, table.insert and table.remove move all elements after a position.
+// Charges for the elements that table.insert and table.remove shift when they get a position, that is, `Arguments`
+// arguments.
 template <int Arguments>
 int GuardShift(lua_State* lua) {
   const int length = LengthOfTable(lua);
@@ -212,7 +214,7 @@ int GuardSort(lua_State* lua) {
   return GuardWritesTable(lua);
 }
 
-// The library writes beyond its buffer for a width of -2^31 (CVE-2024-31449).
+// Clamps the width, because bit.tohex overruns its buffer for a width of -2^31 (CVE-2024-31449).
 int GuardToHex(lua_State* lua) {
   if (!lua_isnone(lua, 2)) {
     lua_pushinteger(lua, std::clamp<int64_t>(TruncateLuaNumber(luaL_checknumber(lua, 2)), -8, 8));
@@ -221,7 +223,7 @@ int GuardToHex(lua_State* lua) {
   return CallGuarded(lua);
 }
 
-// The generator is lrand48 of POSIX, so a seed gives the numbers that it gives in Redis.
+// The generator is POSIX's lrand48, so a seed gives the same numbers as in Redis.
 int LuaRandomSeed(lua_State* lua) {
   RunOf(lua).random = uint64_t{static_cast<uint32_t>(luaL_checkinteger(lua, 1))} << 16 | 0x330E;
   return 0;
@@ -287,7 +289,7 @@ void OpenStandardLibraries(lua_State* lua) {
     lua_pushcfunction(lua, open);
     lua_call(lua, 0, 0);
   }
-  // Only newproxy could give a script a finalizer, which would run without the hook.
+  // Remove the unsafe functions. newproxy is the only way to get a finalizer, which would run without the hook.
   for (const char* name : {"dofile", "loadfile", "print", "getfenv", "setfenv", "newproxy"}) {
     lua_pushnil(lua);
     lua_setglobal(lua, name);

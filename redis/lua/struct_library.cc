@@ -1,4 +1,4 @@
-// The library struct: values as the bytes of a C struct, by a format such as ">I2c0".
+// The Lua library struct, which packs values like a C struct, by a format such as ">I2c0".
 #include <algorithm>
 #include <optional>
 
@@ -14,17 +14,17 @@ constexpr int kStructIntegerBytes = 32;
 struct StructItem {
   enum class Kind { kSigned, kUnsigned, kFloat, kPadding, kChars, kZeroEnded } kind;
   size_t size;
-  size_t padding = 0;  // before it, for its alignment
+  size_t padding = 0;  // The bytes before the item that align it.
 };
 
-// Reads argument 1.
+// Parses the format string in Lua argument 1.
 class StructFormat {
  public:
   explicit StructFormat(lua_State* lua) : lua_(lua), next_(luaL_checkstring(lua, 1)) {}
 
   std::endian order() const { return order_; }
 
-  // The item that follows `offset` bytes.
+  // Returns the next item, aligned to follow `offset` bytes, or nullopt at the end of the format.
   std::optional<StructItem> Next(size_t offset) {
     while (*next_ != '\0') {
       LuaSandbox::Spend(lua_, kStepsOfLuaValue);

@@ -1,6 +1,7 @@
 // Bounds the work of one command, transaction or script, during which its partition does nothing else.
 //
-// A step is about one instruction of Lua. Steps are counted, so a command ends the same way on each machine.
+// A step is about one Lua instruction. Work is counted in steps rather than time, so a command ends the same way on
+// every machine.
 #pragma once
 
 #include <algorithm>
@@ -16,26 +17,28 @@
 
 namespace henge {
 
-// docs/internals/design/0075-long-jobs.md.
+// Which kind of run a job gets (docs/internals/design/0075-long-jobs.md).
 enum class RunLength : uint8_t {
-  kOnly,   // there is no other run
-  kShort,  // beyond its bounds a long one follows
-  kLong,   // it lets its loop serve other partitions in between
+  kOnly,   // The job's only run: exceeding a limit is final.
+  kShort,  // A first try with tight limits. If it exceeds them, a long run follows.
+  kLong,   // A run with wide limits. It pauses, so that its loop can serve other partitions.
 };
 
-// About 200 ms.
+// The step limits of the three kinds of run. kStepsMax takes about 200 ms.
 inline constexpr int64_t kStepsMax = 50'000'000;
 inline constexpr int64_t kShortStepsMax = 10'000'000;
 inline constexpr int64_t kLongStepsMax = 3'000'000'000;
-// In a long run a script gets kStepsMax, and so many more for each step of its commands. So an idle loop ends early.
+// In a long run a script gets kStepsMax steps, plus this many for each step of its commands. So a script that loops
+// without commands ends early.
 inline constexpr int64_t kScriptStepsOfKeyStep = 32;
-// A few instructions of Lua, such as a comparison of huge strings, have a cost that its library doesn't show. So
-// scripts also end after this time. Each step adds far more than it takes, so that a busy machine ends none.
+// A few Lua instructions, such as comparing huge strings, have a cost that no step counts. So scripts also have a time
+// limit. Each step extends that limit by far more than it takes, so that a busy machine alone ends no script.
 inline constexpr Duration kScriptTimeMax = std::chrono::seconds(1);
 inline constexpr Duration kTimeAddedByStep = std::chrono::nanoseconds(100);
 inline constexpr Duration kShortScriptTimeMax = std::chrono::milliseconds(100);
 inline constexpr Duration kLongScriptTimeMax = std::chrono::seconds(25);
-// Lua 5.1 is slow to tell long strings apart that differ in few bytes, as the jobs of a queue do.
+// Each step of a long run's commands adds this much time. Lua 5.1 is slow to tell apart long strings that differ in few
+// bytes, as a queue's jobs do.
 inline constexpr Duration kTimeAddedByKeyStep = std::chrono::microseconds(40);
 inline constexpr size_t kReplyBytesMax = size_t{16} << 20;
 inline constexpr size_t kLongReplyBytesMax = size_t{128} << 20;
@@ -53,21 +56,21 @@ constexpr std::string_view ReplyTooLargeFor(RunLength length) {
   return "ERR the reply would exceed 16 MiB, so the command was undone: ask for less at a time";
 }
 
-// The steps of copying so many bytes, and of looking at each.
+// Return the cost in steps of copying `bytes` bytes, and of examining each of them.
 constexpr size_t StepsToCopy(size_t bytes) { return bytes / 64; }
 constexpr size_t StepsToRead(size_t bytes) { return bytes / 2; }
 
 class WorkBudget {
  public:
   WorkBudget() = default;
-  // A long run calls `pause` again and again, until that returns false.
+  // A long run calls `pause` at regular intervals. If that returns false, the budget is exhausted.
   WorkBudget(RunLength length, std::function<bool()> pause, size_t command_bytes_max = kLongJobBytesMax)
       : length_(length), command_bytes_max_(command_bytes_max), pause_(std::move(pause)) {
     if (length == RunLength::kShort) steps_max_ = kShortStepsMax;
     if (length == RunLength::kLong) pause_due_ = 0;
   }
 
-  // False from the first step beyond the bound on.
+  // Charges `steps`. Returns false once the budget is exhausted, and from then on.
   bool Spend(uint64_t steps) {
     spent_ += static_cast<int64_t>(std::min<uint64_t>(steps, kLongStepsMax + 1));
     is_exhausted_ = is_exhausted_ || spent_ > steps_max_;
@@ -77,7 +80,7 @@ class WorkBudget {
     }
     return !is_exhausted_;
   }
-  // The same for the work of a command.
+  // Like Spend, for the work of a command. In a long run this also raises the limit (see kScriptStepsOfKeyStep).
   bool SpendOnKeys(uint64_t steps) {
     if (length_ == RunLength::kLong) {
       on_keys_ = std::min(on_keys_ + static_cast<int64_t>(std::min<uint64_t>(steps, kLongStepsMax)), kLongStepsMax);
@@ -85,9 +88,9 @@ class WorkBudget {
     }
     return Spend(steps);
   }
-  // Of a short run.
+  // Sets the time limit of a short run.
   void AllowTime(Duration time) { short_time_max_ = time; }
-  // The time counts from the first call.
+  // Exhausts the budget if the time limit has passed. Time counts from the first call.
   void NoteTime(MonotonicTime now) {
     if (!begun_) begun_ = now;
     Duration allowed = kScriptTimeMax + spent_ * kTimeAddedByStep + on_keys_ * kTimeAddedByKeyStep;
@@ -112,7 +115,7 @@ class WorkBudget {
   MonotonicTime noted_;
   bool is_exhausted_ = false;
   int64_t spent_ = 0;
-  int64_t on_keys_ = 0;  // only of a long run
+  int64_t on_keys_ = 0;  // The steps that commands have spent. Only a long run counts them.
   int64_t steps_max_ = kStepsMax;
   int64_t pause_due_ = INT64_MAX;
   std::function<bool()> pause_;

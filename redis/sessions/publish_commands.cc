@@ -1,5 +1,5 @@
-// Pub/sub in scripts, and for the SDKs. A message leaves only after the run, so its receivers are counted in the
-// snapshot of the cluster's subscriptions that the keyspace has.
+// The pub/sub commands for scripts and the SDKs. A message is sent only after the run, so PUBLISH counts its receivers
+// in the keyspace's snapshot of the cluster's subscriptions.
 #include <algorithm>
 
 #include "absl/strings/ascii.h"

@@ -11,8 +11,8 @@ namespace {
 
 constexpr size_t kShownChannelBytesMax = 128;
 
-// Redis Sentinel's events without their sign. The sign alone reserves nothing, because applications name channels after
-// telephone numbers and negative ids.
+// Redis Sentinel's events, without their leading + or -. Not every name with such a sign is reserved, because
+// applications name channels after telephone numbers and negative ids.
 // clang-format off
 constexpr std::string_view kSentinelEvents[] = {
     "config-update-from", "convert-to-slave", "dup-sentinel", "elected-leader", "fix-slave-config", "monitor",
@@ -22,11 +22,11 @@ constexpr std::string_view kSentinelEvents[] = {
 // clang-format on
 constexpr std::string_view kSentinelEventFamilies[] = {"failover-", "replica-", "sentinel-", "slave-"};
 
-// StackExchange.Redis publishes here by itself, to make its other instances ask for the servers' roles again.
+// StackExchange.Redis itself publishes on this channel, to make its other instances query the servers' roles again.
 constexpr std::string_view kReconfigureChannel = "__Booksleeve_MasterChanged";
 
-// Lettuce and node-redis listen for the first four without a sign. StackExchange.Redis takes the last one for the
-// server's notices of maintenance.
+// Lettuce and node-redis listen on the first four channels, without a sign. StackExchange.Redis reads the last one as
+// the server's maintenance notices.
 constexpr std::string_view kObeyedChannels[] = {"failover-end",  "failover-end-for-timeout", "fix-slave-config",
                                                 "switch-master", kReconfigureChannel,        "AzureRedisEvents"};
 constexpr std::string_view kServerPrefixes[] = {"__redis__:",  "__sentinel__:", "__keyspace@",
@@ -39,7 +39,7 @@ bool IsSentinelEvent(std::string_view channel) {
          std::ranges::any_of(kSentinelEventFamilies, [event](auto family) { return event.starts_with(family); });
 }
 
-// Redis's manual tells the subscribers of all key events to use the pattern __key*__:*.
+// Returns whether the channel matches __key*__:*, the pattern that Redis's manual recommends for all key events.
 bool PassesForKeyEvent(std::string_view channel) {
   return channel.starts_with("__key") && channel.find("__:") != std::string_view::npos;
 }
@@ -47,14 +47,15 @@ bool PassesForKeyEvent(std::string_view channel) {
 }  // namespace
 
 bool IsReservedChannel(std::string_view channel) {
-  // A subscriber in C gets a longer name through its pattern, and compares it only up to the first zero byte.
+  // A client in C can receive a longer name through a pattern, and then compares it only up to the first NUL.
   const std::string_view name = channel.substr(0, channel.find('\0'));
   return IsSentinelEvent(name) || PassesForKeyEvent(channel) || std::ranges::count(kObeyedChannels, name) > 0 ||
          std::ranges::any_of(kServerPrefixes, [name](auto prefix) { return name.starts_with(prefix); });
 }
 
 void AnswerOnReservedChannel(std::string_view channel, ReplyWriter reply) {
-  // An error would reach applications that have done nothing wrong. No role ever changes here, so nobody misses it.
+  // Drop this message silently, because an error would reach applications that did nothing wrong. Nobody misses the
+  // message: a node's role never changes.
   if (channel == kReconfigureChannel) return reply.Integer(0);
   reply.Error(absl::StrCat("NOPERM only the nodes publish on the channel '",
                            AbslText(channel.substr(0, kShownChannelBytesMax)),

@@ -1,5 +1,5 @@
-// The channels whose messages client libraries obey: they follow a sentinel's event to another address, drop their
-// cached keys, or end a session that has expired. Only nodes publish there. Pure.
+// The channels on which only nodes may publish, because client libraries obey their messages. On such a message a
+// library may switch to another address, drop its cached keys, or end an expired session. Pure.
 #pragma once
 
 #include <string_view>

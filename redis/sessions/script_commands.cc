@@ -1,4 +1,5 @@
-// Lua scripts and functions. The client's node has turned EVALSHA into EVAL, and given FCALL its library.
+// The commands that run Lua scripts and functions. The client's node has already turned EVALSHA into EVAL, and added
+// the library's text to FCALL.
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
@@ -10,7 +11,7 @@
 namespace henge {
 namespace {
 
-// The Redis port serves these itself, so they have no row here.
+// The Redis port serves these commands itself, so they have no row in the command table.
 constexpr std::string_view kCommandsOfThePort[] = {
     "acl",         "auth",         "client",   "cluster", "command",  "config",     "discard",    "evalsha",
     "evalsha_ro",  "exec",         "function", "hello",   "info",     "multi",      "psubscribe", "lastsave",
@@ -46,7 +47,7 @@ class CommandsOfScript final : public ScriptHost {
   uint64_t Random() override { return eval_.keys.Random(); }
   void ForbidWrites() override { read_only_ = true; }
 
-  // Whether the script has ended with the refusal of another slot's key, which it might have caught.
+  // Returns whether the script ended with the error for a key of another hash slot, instead of catching that error.
   bool IsSlotError(const RespValue& result) const {
     return slot_error_.has_value() && result.kind == RespValue::Kind::kError && result.text.starts_with(*slot_error_);
   }
@@ -72,8 +73,9 @@ class CommandsOfScript final : public ScriptHost {
   std::optional<std::string> slot_error_;
 };
 
-// A cluster client follows such an error to the address in it, and shows its token there. Another client may have
-// written the function. Some libraries compare only the start of the code, and some skip "ERR" before it.
+// Returns whether a client could take this error for a redirection. A cluster client would connect to the address in it
+// and present its token there, and the function may come from another client. The test is loose, because some libraries
+// compare only the start of the code, and some skip a leading "ERR".
 bool ReadsAsRedirection(std::string_view error) {
   // The reply turns line ends into spaces, and libraries split at any white space.
   const auto skip_white_space = [&error] {
@@ -127,7 +129,7 @@ void WriteScriptValue(const RespValue& value, ReplyWriter& reply) {
   for (const RespValue& element : value.elements) WriteScriptValue(element, reply);
 }
 
-// `key_count` is that of word 2. Fills in the keys and the arguments.
+// Fills in the script's keys and arguments. `key_count` is the number in word 2. Returns false after an error reply.
 bool SplitScriptWords(CommandCall& call, int64_t key_count, ScriptCall* script) {
   const auto rest = std::span(call.words).subspan(3);
   if (key_count > std::ssize(rest)) return call.Refuse("ERR Number of keys can't be greater than number of args");
@@ -143,7 +145,7 @@ void RunScript(CommandCall& call, const ScriptCall& script, bool read_only) {
   const absl::StatusOr<RespValue> result = call.scripts.Run(script, host, call.budget);
   if (call.keys.aborted()) return;
   if (!result.ok()) return call.keys.Exceed(std::string(result.status().message()));
-  // Such a script was written for one Redis, where it would not have stopped half way.
+  // Undo the script. It was written for a single Redis, where this error would not have stopped it halfway.
   if (host.IsSlotError(*result)) return call.keys.Abort(result->text);
   WriteScriptValue(*result, call.reply);
 }
@@ -160,7 +162,7 @@ void RunFunction(CommandCall& call) {
   if (SplitScriptWords(call, *key_count, &script)) RunScript(call, script, script.read_only);
 }
 
-// A dispatcher answers it, but not within a transaction.
+// The dispatcher answers FUNCTION itself, so the command gets here only within a transaction.
 void RefuseFunctionCommand(CommandCall& call) { call.reply.Error("ERR FUNCTION is not allowed in this transaction"); }
 
 void RunEval(CommandCall& call) {

@@ -1,4 +1,4 @@
-// The conditional writes and the increments that the SDKs make of keys in typed buckets
+// The commands for the SDKs' conditional writes and increments on keys of typed buckets
 // (coordinator/dispatch/typed_operation.h). The Redis port doesn't offer them.
 #include "redis/sessions/sdk_commands.h"
 
@@ -15,7 +15,7 @@ struct SdkExpiry {
   int64_t at_ms = 0;
 };
 
-// The words from `at` on.
+// Parses the optional expiry in the words from `at` on. Returns nullopt after an error reply.
 std::optional<SdkExpiry> ReadSdkExpiry(CommandCall& call, size_t at) {
   const size_t count = call.words.size() - at;
   if (count == 0) return SdkExpiry();
@@ -37,7 +37,7 @@ void SetSdkExpiry(CommandCall& call, const SdkExpiry& expiry) {
   call.Notify('g', "persist", call.key());
 }
 
-// If the condition in words 2 and 3 fails, the reply is what the key holds.
+// Returns whether the condition in words 2 and 3 holds. If it doesn't, replies with the key's value or null.
 bool SdkConditionHolds(CommandCall& call) {
   const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kString);
   if (!exists.has_value()) return false;

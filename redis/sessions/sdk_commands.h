@@ -1,6 +1,6 @@
-// The words of the commands that serve the SDKs' calls on typed keys. Constants.
+// The names and keywords of the internal commands that serve the SDKs' calls on typed keys. Constants.
 //
-// A conditional write replies 1 if it was made, and else with the value of the key, or null.
+// A conditional write replies 1 if it was applied. Otherwise it replies with the key's value, or null.
 #pragma once
 
 namespace henge {
@@ -12,7 +12,7 @@ inline constexpr char kSdkIncrement[] = "sdk.increment";
 inline constexpr char kSdkIfAbsent[] = "absent";
 inline constexpr char kSdkIfEqual[] = "equal";
 
-// The codes of the errors of an increment.
+// The error codes of kSdkIncrement.
 inline constexpr char kSdkNoInteger[] = "NOINTEGER";
 inline constexpr char kSdkOverflow[] = "OVERFLOW";
 

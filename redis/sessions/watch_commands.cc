@@ -9,7 +9,7 @@ void RunWatch(CommandCall& call) {
   call.reply.Integer(call.keys.VersionOf(call.key()));
 }
 
-// Within a transaction, whose watched keys have been checked already.
+// UNWATCH gets here only within a transaction, whose watched keys were already checked. So it has nothing to do.
 void RunUnwatch(CommandCall& call) { call.reply.Ok(); }
 
 constexpr CommandRow kWatchRows[] = {

@@ -12,7 +12,7 @@
 namespace henge {
 namespace {
 
-// Below it, sums of integers are exact.
+// Below this magnitude, doubles add integers exactly.
 constexpr double kExactScores = 0x1p53;
 
 bool IsExactInteger(double score) { return std::abs(score) < kExactScores && score == std::trunc(score); }
@@ -68,7 +68,7 @@ void AddScores(CommandCall& call, std::span<const ScoredName> members, const Sco
     if (call.keys.aborted()) return;
     const Element* old = call.keys.Members(call.key()).Find(member.name);
     if (old != nullptr ? options.only_new : options.only_existing) continue;
-    // No comparison with NaN is true, so a new member passes them all.
+    // A new member gets NaN as its old score. No comparison with NaN is true, so neither GT nor LT skips it.
     const double before = old != nullptr ? old->score() : NAN;
     const double score = old != nullptr && options.increment ? before + member.score : member.score;
     if (std::isnan(score)) return call.reply.Error("ERR resulting score is not a number (NaN)");

@@ -1,6 +1,7 @@
-// How scores are read from words and written to sorted sets. A function that fails has replied.
+// Parses scores from a command's words, and writes them to sorted sets. A function that fails has replied.
 //
-// A score is stored as the shortest decimal text that gives it back, and an integer up to 2^53 as its digits.
+// A score is stored as the shortest decimal text that parses back to it. An integer below 2^53 is stored as plain
+// digits.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +18,7 @@ struct ScoredName {
   std::string_view name;
 };
 
-// Word `at`: infinite perhaps, but a number.
+// Parses word `at` as a double, infinity included. Otherwise replies with `error`.
 std::optional<double> ReadDouble(CommandCall& call, size_t at, std::string_view error = kNotAFloat);
 
 std::string StoredScore(double score);
@@ -29,21 +30,22 @@ struct ScoreOptions {
   bool only_greater = false;
   bool only_less = false;
   bool count_changes = false;
-  bool increment = false;  // of one member
+  bool increment = false;  // INCR, which takes exactly one member.
 
-  // Sets the option that `word` names. False if it names none.
+  // Sets the option that `word` names. Returns false if it names none.
   bool Take(std::string_view word);
-  // The same for those that GEOADD has too.
+  // Like Take, but only for NX, XX and CH, which GEOADD has too.
   bool TakeBasic(std::string_view word);
 };
 
-// The rest of ZADD after its words are read, with its event and its reply.
+// Runs ZADD once its words are parsed: writes the scores, publishes the event, and replies.
 void AddScores(CommandCall& call, std::span<const ScoredName> members, const ScoreOptions& options);
 
-// Replaces `key` by a set or sorted set, or removes it if there are no members. Replies with their number.
+// Replaces `key` by a set or sorted set, or removes it if there are no members. Replies with the number of members.
 void StoreMembers(CommandCall& call, std::string_view key, KeyType type, std::span<const ScoredName> members,
                   std::string_view event);
-// The first step of that, with the event "new" or "del". Whether there is something to write then.
+// Prepares `key` for a stored result of `members` members: deletes it, publishes "new" or "del", and replies with that
+// number. Returns whether there is anything to write.
 bool ClearDestination(CommandCall& call, std::string_view key, size_t members);
 
 }  // namespace henge

@@ -1,6 +1,6 @@
 // The commands for unions, intersections and differences of sets and sorted sets.
 //
-// An intersection walks only its smallest input, and a difference its first.
+// An intersection walks only its smallest input, and a difference only its first.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ enum class SetOperation : uint8_t { kUnion, kIntersection, kDifference };
 enum class SetResult : uint8_t { kReturn, kStore, kCount };
 
 void RunSetAlgebra(CommandCall& call, SetOperation operation, SetResult result);
-// An input may be a set, whose members have the score 1.
+// Runs the command on sorted sets. An input may also be a plain set, whose members have the score 1.
 void RunSortedSetAlgebra(CommandCall& call, SetOperation operation, SetResult result);
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// The libraries of functions in the form that FUNCTION DUMP and FUNCTION RESTORE exchange. Pure.
+// Encodes and decodes function libraries in the format of FUNCTION DUMP and FUNCTION RESTORE. Pure.
 #pragma once
 
 #include <cstddef>
@@ -11,11 +11,12 @@
 
 namespace henge {
 
-// As an RDB file has it, too.
+// Appends one library in the form that both a payload and an RDB file use.
 void AppendRdbLibrary(std::string_view text, std::string* out);
 
 std::string FunctionPayloadOf(std::span<const std::string_view> texts);
-// The texts have at most `bytes_max` together. The message of an error is the reply's text.
+// Returns the libraries' texts, or an error if they exceed `bytes_max` together. An error's message is the text of the
+// reply.
 absl::StatusOr<std::vector<std::string>> ReadFunctionPayload(std::string_view payload, size_t bytes_max);
 
 }  // namespace henge

@@ -13,7 +13,8 @@ constexpr size_t kZiplistHeaderBytes = 10;
 constexpr size_t kListpackHeaderBytes = 6;
 constexpr char kPackedEnd = '\xff';
 
-// An entry of a listpack ends with its size, in groups of 7 bits, so that it can be read backwards.
+// Returns the size of an entry's trailer. A listpack's entry ends with its own size, in groups of 7 bits, so that the
+// list can be read backwards.
 size_t BytesOfBackLength(size_t size) {
   if (size <= 127) return 1;
   size_t bytes = 2;
@@ -21,7 +22,8 @@ size_t BytesOfBackLength(size_t size) {
   return bytes;
 }
 
-// Both begin with their whole size.
+// Strips the end mark of a ziplist or listpack. Both begin with their total size; if that is wrong, the result is
+// empty.
 std::string_view WithoutEndMark(Packing packing, std::string_view bytes) {
   if (packing == Packing::kIntset) return bytes;
   const bool whole = bytes.ends_with(kPackedEnd) && LittleEndianNumber(bytes.substr(0, 4)) == bytes.size();
@@ -90,7 +92,8 @@ std::string PackedWords::TakeOfListpack() {
   } else {
     in_.Fail();
   }
-  // Servers differ in whether a size such as 2^14 - 1 takes a further group, so this reads up to the size.
+  // Servers differ in whether a size such as 2^14 - 1 takes an extra group, so stop as soon as the value reaches
+  // `size`.
   const size_t size = before - in_.remaining();
   size_t told = 0;
   for (size_t i = 0; i < BytesOfBackLength(size) && told < size; ++i) told = told << 7 | (in_.Byte() & 0x7f);

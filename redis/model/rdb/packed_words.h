@@ -1,4 +1,4 @@
-// The forms in which Redis packs the words of a small collection into one string. Pure.
+// Reads and writes the encodings in which Redis packs the words of a small collection into one string. Pure.
 #pragma once
 
 #include <cstddef>
@@ -12,14 +12,15 @@ namespace henge {
 
 enum class Packing : uint8_t { kZiplist, kListpack, kIntset };
 
-// Takes any bytes, and views them. After an error ok() is false, and no word is left.
+// Reads the words from `bytes`, which may be malformed and must outlive the reader. After an error, ok() is false and
+// empty() is true.
 class PackedWords {
  public:
   PackedWords(Packing packing, std::string_view bytes);
 
   bool ok() const { return in_.ok(); }
   bool empty() const { return !ok() || in_.remaining() == 0; }
-  // An integer becomes its digits.
+  // Returns the next word. A packed integer is returned as its decimal digits.
   std::string Take();
   int64_t TakeInteger();
 
@@ -29,7 +30,7 @@ class PackedWords {
 
   const Packing packing_;
   ByteReader in_;
-  size_t integer_bytes_ = 0;  // of an intset
+  size_t integer_bytes_ = 0;  // The width of each integer in an intset.
 };
 
 class ListpackWriter {

@@ -65,7 +65,7 @@ void AppendBigEndian(uint64_t number, size_t bytes, std::string* out) {
   for (size_t i = bytes; i-- > 0;) out->push_back(static_cast<char>(number >> (8 * i)));
 }
 
-// The first two bits tell its size.
+// The first two bits of the encoding tell how many bytes it has.
 void AppendRdbLength(uint64_t length, std::string* out) {
   if (length < 0x40) return AppendBigEndian(length, 1, out);
   if (length < 0x4000) return AppendBigEndian(0x4000 | length, 2, out);

@@ -11,22 +11,24 @@
 
 namespace henge {
 
-// The rows of a stream come in this order, but each group is followed by its own consumers and pending entries.
+// What a row holds; the comments list its words. A stream's rows come in this order, except that each group is followed
+// by its own consumers and pending entries.
 enum class RdbSection : uint8_t {
-  kField,     // name, value; perhaps the Unix milliseconds at which it expires
-  kMember,    // of a set
-  kScore,     // member, score
-  kItem,      // of a list
-  kEntry,     // id, then names and values
-  kState,     // last id, entries added, greatest deleted id
-  kGroup,     // name, last delivered id, entries read or -1
-  kConsumer,  // group, name; perhaps the Unix milliseconds at which it was seen, and at which it was active or -1
-  kPending,   // group, consumer, id, Unix milliseconds of the delivery, deliveries
+  kField,   // name, value, and optionally the expiry in Unix milliseconds
+  kMember,  // a set's member
+  kScore,   // member, score
+  kItem,    // a list's item
+  kEntry,   // a stream entry's id, then its field names and values
+  kState,   // a stream's last id, count of entries added, and greatest deleted id
+  kGroup,   // group name, last delivered id, and count of entries read or -1
+  // group, consumer name, and optionally when it was last seen and last active (or -1), in Unix milliseconds
+  kConsumer,
+  kPending,  // group, consumer, id, time of delivery in Unix milliseconds, and count of deliveries
   kString,
 };
 using RdbRow = std::vector<std::string>;
 
-// The byte before a value.
+// The type byte that precedes a value.
 enum class RdbType : uint8_t {
   kString = 0,
   kList = 1,
@@ -50,14 +52,14 @@ enum class RdbType : uint8_t {
   kValkeyHashWithExpiries = 22,
   kHashWithExpiries = 24,
   kHashListpackWithExpiries = 25,
-  kStream4 = 26,  // with the ids of idempotent producers
-  kStream5 = 27,  // with entries that XNACK has released
+  kStream4 = 26,  // Adds the ids of idempotent producers.
+  kStream5 = 27,  // Adds the entries that XNACK has released.
   kArray = 28,
 };
 
 // Markers that a file may have in place of a type byte.
 enum class RdbOpcode : uint8_t {
-  kKeyMetadata = 243,  // in Valkey: slots that are being imported
+  kKeyMetadata = 243,  // Valkey uses this number for hash slots that are being imported.
   kSlotInfo = 244,
   kFunction = 245,
   kModuleData = 247,
@@ -72,14 +74,14 @@ enum class RdbOpcode : uint8_t {
 };
 
 inline constexpr int kRdbVersionOfRedis5 = 9;
-// The first that has all that Henge knows of a stream.
+// The first RDB version that can hold everything that Henge stores about a stream.
 inline constexpr int kRdbVersionOfRedis7 = 10;
-// The first with fields that expire.
+// The first RDB version with hash fields that expire.
 inline constexpr int kRdbVersionOfRedis74 = 12;
-// From 9 on Valkey counts from here, and its new types have numbers that Redis uses otherwise.
+// Valkey's RDB versions start here from Valkey 9 on. Its new types use numbers that mean other types in Redis.
 inline constexpr int kRdbVersionOfValkey9 = 80;
 
-// It holds the pending entries that XNACK has released. Redis shows them under this name, too.
+// The consumer that holds the pending entries which XNACK has released. Redis shows them under this name too.
 inline constexpr char kConsumerOfReleased[] = "";
 
 // The flags of an entry in a stream's listpack.
@@ -92,14 +94,14 @@ struct RdbStreamId {
 
   auto operator<=>(const RdbStreamId&) const = default;
   std::string Text() const;
-  // A part that is no number counts as 0.
+  // Parses "ms-sequence". A part that is not a number counts as 0.
   static RdbStreamId Parse(std::string_view text);
 };
 
-// Goes on from `crc`, which is 0 at first. The polynomial is that of Jones.
+// Extends `crc`, which starts at 0, over `bytes`. This is CRC-64 with the Jones polynomial.
 uint64_t RdbChecksum(uint64_t crc, std::string_view bytes);
 
-// Of at most 8 bytes.
+// These parse and append integers of at most 8 bytes.
 uint64_t LittleEndianNumber(std::string_view bytes);
 uint64_t BigEndianNumber(std::string_view bytes);
 int64_t SignedLittleEndianNumber(std::string_view bytes);

@@ -67,7 +67,8 @@ std::string RdbInput::CompressedString() {
   return std::move(text).value_or("");
 }
 
-// A control byte below 32 counts the literal bytes that follow. Any other begins a copy of earlier bytes.
+// In LZF, a control byte below 32 gives the count of the literal bytes that follow, minus 1. Any other control byte
+// begins a copy of earlier bytes.
 std::optional<std::string> UnpackLzf(std::string_view packed, size_t bytes) {
   constexpr size_t kLongCopy = 7;
   std::string text;

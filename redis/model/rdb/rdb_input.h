@@ -1,7 +1,7 @@
-// Reads the numbers and strings of Redis's format from bytes that come in pieces.
+// Reads the numbers and strings of Redis's RDB format from bytes that arrive in pieces.
 //
-// It takes any bytes, and allocates for those that have come, never for a length that is claimed. After the first error
-// each read returns zero or nothing, so a loop has to check ok(). One thread uses it.
+// The input may be malformed: memory is allocated for the bytes that have arrived, never for a claimed length. After
+// the first error each read returns zero or an empty string, so a loop must check ok(). Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -15,22 +15,22 @@ namespace henge {
 
 class RdbInput {
  public:
-  // Returns the next bytes, which stay valid until the next call. Empty at the end.
+  // A Source returns the next bytes, which stay valid until its next call, or an empty view at the end.
   using Source = std::function<std::string_view()>;
 
-  // A longer string is an error.
+  // A string longer than `string_bytes_max` is an error.
   RdbInput(Source source, size_t string_bytes_max) : source_(std::move(source)), string_bytes_max_(string_bytes_max) {}
 
   size_t string_bytes_max() const { return string_bytes_max_; }
-  // It is an error if its compressed strings have more bytes together.
+  // Limits the total unpacked size of all compressed strings. Exceeding the limit is an error.
   void LimitUnpacked(uint64_t bytes) { unpacked_left_ = bytes; }
 
   bool ok() const { return error_.empty(); }
-  // What is wrong, as a phrase.
+  // Returns the first error as a phrase, or an empty string.
   const std::string& error() const { return error_; }
   void Fail(std::string_view why);
 
-  // Of the bytes that were read, up to an error.
+  // Return the count and the checksum of the bytes read so far. Both stop at an error.
   uint64_t offset() const { return offset_; }
   uint64_t checksum() const { return checksum_; }
   void RestartChecksum() { checksum_ = 0; }
@@ -40,7 +40,7 @@ class RdbInput {
   std::string Raw(uint64_t bytes);
   uint64_t LittleEndian(size_t bytes);
   uint64_t Length();
-  // It may be stored as an integer, or compressed.
+  // Reads a string in any of its encodings: plain, integer or compressed.
   std::string String();
 
  private:
@@ -56,7 +56,7 @@ class RdbInput {
   std::string error_;
 };
 
-// None unless `packed` is LZF for exactly so many bytes.
+// Decompresses LZF. Returns nullopt unless `packed` is valid and unpacks to exactly `bytes` bytes.
 std::optional<std::string> UnpackLzf(std::string_view packed, size_t bytes);
 
 }  // namespace henge

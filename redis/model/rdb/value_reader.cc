@@ -16,7 +16,7 @@ namespace {
 
 constexpr char kDamagedPacking[] = "a packed collection is damaged";
 constexpr size_t kRawStreamIdBytes = 16;
-// As much as the largest XADD may take.
+// The most memory for the row of one stream entry. It matches the largest XADD.
 constexpr size_t kEntryRowBytesMax = size_t{128} << 20;
 
 int64_t AsCount(uint64_t number) { return static_cast<int64_t>(std::min<uint64_t>(number, INT64_MAX)); }
@@ -25,7 +25,7 @@ class CollectionDecoder {
  public:
   CollectionDecoder(RdbInput& in, RdbRowSink sink) : in_(in), sink_(sink) {}
 
-  // The reads in the braces of a row run from left to right.
+  // Callers may read several words inside the braces of `row`, because those are evaluated from left to right.
   void Add(RdbSection section, RdbRow row) {
     if (in_.ok()) sink_(section, std::move(row));
   }
@@ -85,7 +85,7 @@ class CollectionDecoder {
     });
   }
 
-  // Each expiry counts from 1 at the earliest one.
+  // Each field's expiry is stored as 1 + its distance from the earliest expiry, or as 0 for none.
   void ReadHashWithExpiries() {
     const uint64_t earliest = in_.LittleEndian(8);
     Repeat([&] {
@@ -110,7 +110,7 @@ class CollectionDecoder {
     return !text.empty() && end == text.c_str() + text.size() ? score : NAN;
   }
 
-  // Three lengths stand for scores without digits.
+  // Reads a score that is stored as text. The lengths 253 to 255 stand for NaN, infinity and minus infinity.
   double ScoreAsText() {
     const uint8_t bytes = in_.Byte();
     if (bytes < 253) return ScoreOfText(in_.Raw(bytes));
@@ -132,7 +132,7 @@ class StreamDecoder : CollectionDecoder {
     const RdbStreamId last = std::max(Id(), last_entry_);
     RdbStreamId deleted;
     if (type_ != RdbType::kStream1) {
-      Id();  // of the first entry
+      Id();  // Skip the id of the first entry.
       deleted = std::min(Id(), last);
       added = in_.Length();
     }
@@ -142,13 +142,13 @@ class StreamDecoder : CollectionDecoder {
   }
 
  private:
-  // The time and the number of the deliveries of each entry that no consumer has named yet.
+  // The pending entries that no consumer has listed yet, each with its delivery time and its count of deliveries.
   using Unclaimed = std::map<RdbStreamId, std::pair<int64_t, int64_t>>;
 
-  // What XADD with IDMP remembers. Henge has no such option.
+  // Skips the state of idempotent producers (XADD with IDMP), which Henge doesn't support.
   void SkipProducers() {
-    in_.Length();  // for how long
-    in_.Length();  // how many ids of each producer
+    in_.Length();  // How long ids are remembered.
+    in_.Length();  // How many ids are remembered for each producer.
     Repeat([this] {
       in_.String();
       Repeat([this] {
@@ -156,8 +156,8 @@ class StreamDecoder : CollectionDecoder {
         Id();
       });
     });
-    in_.Length();  // the ids that were ever added
-    in_.Length();  // the duplicates among them
+    in_.Length();  // How many ids were ever added.
+    in_.Length();  // How many of those ids were duplicates.
   }
 
   RdbStreamId Id() { return {in_.Length(), in_.Length()}; }
@@ -169,7 +169,8 @@ class StreamDecoder : CollectionDecoder {
     return {};
   }
 
-  // A word of two bytes takes many times that in memory. The row of an entry has a name and a value for each field.
+  // Takes `count` times `times` words. It limits `count` first, because a packed word of two bytes takes many times
+  // that in memory, and an entry's row has two strings for each field.
   std::vector<std::string> TakeWords(PackedWords& words, int64_t count, int times) {
     std::vector<std::string> taken;
     if (count > 0 &&
@@ -182,7 +183,7 @@ class StreamDecoder : CollectionDecoder {
     return taken;
   }
 
-  // A node begins with two counts, and with the names that most of its entries have.
+  // Reads one node of a stream. A node begins with two counts, and with the field names that most of its entries share.
   void ReadNode() {
     const RdbStreamId base = IdOfBytes(in_.String());
     const std::string bytes = in_.String();
@@ -202,7 +203,7 @@ class StreamDecoder : CollectionDecoder {
     const bool has_same_names = (flags & kRdbEntryHasSameNames) != 0;
     std::vector<std::string> own =
         has_same_names ? TakeWords(words, std::ssize(names), 1) : TakeWords(words, words.TakeInteger(), 2);
-    words.TakeInteger();  // the number of its words, for reading backwards
+    words.TakeInteger();  // Skip the entry's count of words, which serves reading backwards.
     if (!words.ok() || (flags & kRdbEntryDeleted) != 0) return;
     if (own.empty() || id <= std::exchange(last_entry_, id)) in_.Fail("a stream's entries are empty or out of order");
     RdbRow row = {id.Text()};
@@ -214,14 +215,15 @@ class StreamDecoder : CollectionDecoder {
     Add(RdbSection::kEntry, std::move(row));
   }
 
-  // Before Redis 7.0 a group didn't count what it had read. That is known only at the stream's ends, and -1 elsewhere.
+  // Estimates how many entries a group has read, which Redis before 7.0 didn't store. Returns -1 unless the group's
+  // position is at either end of the stream.
   int64_t EstimateRead(RdbStreamId position, RdbStreamId end) const {
     if (entries_ == 0 || position == end) return static_cast<int64_t>(entries_);
     if (position > first_entry_) return -1;
     return position == first_entry_ ? 1 : 0;
   }
 
-  // The group lists its pending entries, and each consumer then names its own.
+  // Reads one group. The group lists all its pending entries, and each consumer then lists the ids of its own.
   void ReadGroup(RdbStreamId end) {
     const std::string group = in_.String();
     const RdbStreamId last = Id();
@@ -264,7 +266,7 @@ class StreamDecoder : CollectionDecoder {
   uint64_t entries_ = 0;
 };
 
-// False if `type` has no packed form.
+// Reads a value that is one packed string. Returns false, without reading, if `type` is not such a type.
 bool ReadPackedValue(CollectionDecoder& decoder, RdbType type) {
   struct Form {
     RdbType type;
@@ -284,7 +286,7 @@ bool ReadPackedValue(CollectionDecoder& decoder, RdbType type) {
   return true;
 }
 
-// Each of a module's numbers and strings has a mark.
+// Skips a module's data, in which a mark precedes each number and string.
 void SkipMarkedData(RdbInput& in) {
   enum Mark : uint8_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
   for (uint64_t mark = in.Length(); mark != kEnd; mark = in.Length()) {
@@ -303,9 +305,9 @@ void SkipMarkedData(RdbInput& in) {
 void SkipSparseArray(RdbInput& in) {
   enum Tag : uint8_t { kString, kInteger, kDouble, kShortString };
   uint64_t left = in.Length();
-  if (in.Length() != 0) in.Length();  // the cursor of ARINSERT
+  if (in.Length() != 0) in.Length();  // Skip the cursor of ARINSERT.
   for (; left > 0 && in.ok(); --left) {
-    in.Length();  // the index
+    in.Length();  // Skip the index.
     const uint64_t tag = in.Length();
     if (tag == kString || tag == kShortString) {
       in.String();
@@ -355,7 +357,7 @@ void ReadRdbValue(RdbInput& in, uint8_t type, int version, RdbRowSink sink) {
       break;
     case RdbType::kHashListpackWithExpiries:
       if (of_valkey) break;
-      in.LittleEndian(8);  // the earliest expiry
+      in.LittleEndian(8);  // Skip the earliest expiry.
       return decoder.ReadPacked(Packing::kListpack, RdbSection::kField, /*with_expiries=*/true);
     default:
       if (ReadPackedValue(decoder, known)) return;
@@ -363,7 +365,7 @@ void ReadRdbValue(RdbInput& in, uint8_t type, int version, RdbRowSink sink) {
   in.Fail(absl::StrCat("the type ", int{type}, " is unknown"));
 }
 
-// Its id has nine letters of 6 bits each, and a version of 10 bits.
+// A module's id consists of nine letters of 6 bits each, and a version of 10 bits.
 std::string SkipRdbModule(RdbInput& in) {
   constexpr std::string_view kLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   const uint64_t id = in.Length();

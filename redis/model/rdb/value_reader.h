@@ -1,4 +1,4 @@
-// Reads one value of Redis 5 to 8.8 or of Valkey up to 9, in any of the forms that these write. Pure.
+// Reads one RDB value, in any encoding that Redis 5 to 8.8 or Valkey up to 9 writes. Pure.
 #pragma once
 
 #include <optional>
@@ -11,28 +11,28 @@
 
 namespace henge {
 
-// It may end the reading by RdbInput::Fail().
+// Takes one row. It may stop the reading by calling RdbInput::Fail().
 using RdbRowSink = absl::FunctionRef<void(RdbSection, RdbRow)>;
 
-// `type` is its first byte, and `version` that of the file or the payload. `in` tells of an error, which may come after
-// some rows. A type that Henge lacks is one, too.
+// Reads a value, and passes its rows to `sink`. `type` is the value's type byte, and `version` is the RDB version of
+// the file or payload. Errors are reported through `in`, possibly after some rows. A type that Henge lacks is an error.
 void ReadRdbValue(RdbInput& in, uint8_t type, int version, RdbRowSink sink);
 
-// Passes over the value or the data of a module, and returns the name of its type.
+// Skips a module's value or data, and returns the name of the module's type.
 std::string SkipRdbModule(RdbInput& in);
-// Passes over what modules have attached to a key, after RdbOpcode::kKeyMetadata.
+// Skips the metadata that modules have attached to a key. It follows RdbOpcode::kKeyMetadata.
 void SkipRdbKeyMetadata(RdbInput& in);
-// If Henge lacks this type, passes over the value and returns a phrase that says so. Otherwise it reads nothing.
+// If Henge lacks this type, skips the value and returns a phrase that says so. Otherwise reads nothing.
 std::optional<std::string> SkipForeignRdbValue(RdbInput& in, uint8_t type, int version);
 
 // The value in a reply of DUMP.
 struct RdbPayload {
-  std::string_view value;  // with its type
+  std::string_view value;  // Begins with the type byte.
   int version = 0;
 
-  // None if the checksum is wrong, or the version unknown.
+  // Checks and splits a payload. Returns nullopt if its checksum is wrong or its version is unknown.
   static std::optional<RdbPayload> Open(std::string_view payload);
-  // Gives the rows to `goes_on` until that returns false. Returns why it has ended early, or nothing.
+  // Passes the rows to `goes_on` until that returns false. Returns why the reading ended early, or an empty string.
   std::string Read(size_t string_bytes_max, absl::FunctionRef<bool(RdbSection, RdbRow)> goes_on) const;
 };
 

@@ -7,7 +7,7 @@
 namespace henge {
 namespace {
 
-// The defaults of Redis for the nodes of a stream.
+// Redis's default limits for one node of a stream.
 constexpr int64_t kStreamNodeEntriesMax = 100;
 constexpr size_t kNodeBytesMax = 4096;
 
@@ -51,7 +51,8 @@ void RdbValueWriter::Add(RdbSection section, const RdbRow& row) {
   }
 }
 
-// Once a field expires, each begins with its expiry. These count from 1 at a base, which is 1 here, and 0 is none.
+// Once any field has an expiry, every field must begin with one: 1 + its distance from a base, or 0 for none. The base
+// is 1 here, so the stored number is the time itself.
 void RdbValueWriter::AddField(const RdbRow& row) {
   if (row.size() > 2 && type_ != RdbType::kHashWithExpiries) {
     type_ = RdbType::kHashWithExpiries;
@@ -101,7 +102,7 @@ void RdbValueWriter::AddToStream(RdbSection section, const RdbRow& row) {
   if (group.pending.try_emplace(id, NumberOfWord(row[3]), NumberOfWord(row[4])).second) consumer.pending.push_back(id);
 }
 
-// An entry with the names of the node's first one has only its values.
+// An entry that has the same field names as the node's first entry stores only its values.
 void RdbValueWriter::AddEntry(const RdbRow& row) {
   if (node_entries_ == kStreamNodeEntriesMax || node_.bytes() >= kNodeBytesMax) EndNode();
   last_ = RdbStreamId::Parse(row[0]);
@@ -128,7 +129,7 @@ void RdbValueWriter::EndNode() {
   if (node_entries_ == 0) return;
   ListpackWriter whole;
   whole.AddInteger(std::exchange(node_entries_, 0));
-  whole.AddInteger(0);  // deleted entries
+  whole.AddInteger(0);  // The count of deleted entries.
   whole.AddInteger(std::ssize(node_names_));
   for (const std::string& name : node_names_) whole.AddText(name);
   whole.AddInteger(0);
@@ -176,7 +177,7 @@ std::string RdbValueWriter::TakeValue() {
   return std::move(members_);
 }
 
-// The lowest version that has the type, since a server refuses all that are newer than its own.
+// The payload names the lowest possible version, because a server refuses versions newer than its own.
 std::string RdbValueWriter::TakePayload() {
   std::string payload = TakeValue();
   payload.insert(payload.begin(), static_cast<char>(type_));

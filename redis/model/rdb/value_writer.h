@@ -1,6 +1,6 @@
-// Writes one value in the plainest forms of Redis's format, which Redis and Valkey convert as they load them.
+// Writes one value in the plainest encodings of Redis's RDB format, which Redis and Valkey convert when they load it.
 //
-// A pure value. Counts come before members, so it keeps all bytes until the end.
+// A pure value. It buffers all bytes until the end, because the format puts counts before members.
 #pragma once
 
 #include <cstdint>
@@ -16,20 +16,20 @@ namespace henge {
 
 class RdbValueWriter {
  public:
-  // A consumer without a time was seen at `now_ms`.
+  // A consumer whose row has no time is written as last seen at `now_ms`.
   explicit RdbValueWriter(int64_t now_ms) : now_ms_(now_ms) {}
 
-  // All rows are of one type, and have the words of their section.
+  // Adds a row. All rows must belong to one type, and each must have the words that its section requires.
   void Add(RdbSection section, const RdbRow& row);
   size_t bytes() const { return members_.size(); }
 
-  // After at least one row.
+  // Returns the value's type. At least one row must have been added.
   RdbType type() const { return type_; }
-  // The lowest that has the type.
+  // Returns the lowest RDB version that has the type.
   int version() const;
-  // Once, and only one of the two.
+  // Returns the encoded value, without its type byte. Call either this or TakePayload, and only once.
   std::string TakeValue();
-  // The reply of DUMP.
+  // Returns the reply of DUMP: the type, the value, the version and a checksum.
   std::string TakePayload();
 
  private:
@@ -40,7 +40,8 @@ class RdbValueWriter {
   struct Group {
     RdbStreamId last;
     int64_t read = -1;
-    std::map<RdbStreamId, std::pair<int64_t, int64_t>> pending;  // the time and the number of its deliveries
+    // Each pending entry's delivery time and count of deliveries.
+    std::map<RdbStreamId, std::pair<int64_t, int64_t>> pending;
     std::map<std::string, Consumer> consumers;
   };
 
@@ -52,12 +53,12 @@ class RdbValueWriter {
 
   const int64_t now_ms_;
   RdbType type_ = RdbType::kString;
-  std::string members_;  // of a stream: its whole nodes
-  uint64_t count_ = 0;   // of these
+  std::string members_;  // The encoded members, or a stream's finished nodes.
+  uint64_t count_ = 0;   // How many members or nodes `members_` holds.
 
-  std::vector<size_t> field_starts_;  // in `members_`, until the first field that expires
+  std::vector<size_t> field_starts_;  // The offset of each field in `members_`, until a field has an expiry.
 
-  // Of a stream:
+  // The remaining fields are used only for a stream.
   ListpackWriter node_;
   int64_t node_entries_ = 0;
   RdbStreamId node_base_;

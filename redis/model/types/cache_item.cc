@@ -14,7 +14,7 @@ constexpr uint8_t kItemTypeBits = 0x07;
 constexpr uint8_t kItemStaleBit = 0x08;
 constexpr uint8_t kItemPlaceholderBit = 0x10;
 constexpr uint8_t kItemExpiringFieldsBit = 0x20;
-// A string has no fields, so release 0.4 ignores this bit there.
+// A string has no expiring fields, so it reuses their bit. Release 0.4 ignores the bit in a string.
 constexpr uint8_t kItemWasReadBit = kItemExpiringFieldsBit;
 constexpr uint8_t kItemPagedBit = 0x40;
 
@@ -33,7 +33,7 @@ void PackMembers(const MemberIndex& index, ByteWriter* out) {
   }
 }
 
-// All that comes before the string or the members. `form` has further bits of the first byte.
+// Writes the part of an item that precedes the string or the members. `form` holds extra bits for the first byte.
 void PackItemHead(const TypedKey& key, const CacheMarks& marks, uint8_t form, ByteWriter* out) {
   out->Byte(static_cast<uint8_t>(key.type()) | (marks.stale ? kItemStaleBit : 0) |
             (marks.was_read && key.type() == KeyType::kString ? kItemWasReadBit : 0) |
@@ -41,7 +41,7 @@ void PackItemHead(const TypedKey& key, const CacheMarks& marks, uint8_t form, By
   out->Varint(marks.cas);
   out->Varint(static_cast<uint64_t>(marks.claimed_until_ms));
   out->Varint(marks.flags);
-  // The places of a list's next items come from it.
+  // A list derives the positions of its next items from the newest stamp.
   if (IsCollection(key.type())) out->Varint(key.head.newest);
 }
 

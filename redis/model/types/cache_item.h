@@ -1,7 +1,7 @@
-// An item: the type, the marks and the value of a cache's key as bytes (docs/internals/FORMAT.md, "Caches"). Copies of
-// a cache never merge, so it has none of the stamps of a head.
+// Packs and unpacks cache items. An item is the type, the CacheMarks and the value of a cache's key as bytes
+// (docs/internals/FORMAT.md, "Caches"). Copies of a cache never merge, so an item has none of a head's stamps.
 //
-// Pure.
+// Pure functions.
 #pragma once
 
 #include <string>
@@ -12,16 +12,17 @@
 
 namespace henge {
 
-// Empty if the key is absent.
+// Returns the key's item, or an empty string if the key is absent.
 std::string PackItem(const TypedKey& key, const CacheMarks& marks);
-// `key` is absent. It stays so if the bytes are no item.
+// Fills `key`, which must be absent, and `marks` from `item`. The key stays absent if the item is malformed.
 void UnpackItem(std::string_view item, const HeadWrite& write, int64_t expires_at_ms, TypedKey* key, CacheMarks* marks);
 
-// The item of a large collection has no members. They lie in pages, which are packed one by one.
+// Returns the item of a large collection, which omits the members. PackPage packs those, page by page.
 std::string PackPagedItem(const TypedKey& key, const CacheMarks& marks);
 bool IsPagedItem(std::string_view item);
 std::string PackPage(const Collection& collection, PageNumber number);
-// After UnpackItem, once for each page. False, without a change, if the bytes are no page of this key.
+// Adds one page's members to a key that UnpackItem has filled. Call it once per page. Returns false and changes nothing
+// if the bytes are not a valid page for this key.
 bool UnpackPage(std::string_view page, PageNumber number, const HeadWrite& write, TypedKey* key);
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// The data that a key of a cache has beside its value and its expiry. Plain values.
+// The metadata that a cache's key has beside its value and its expiry. Plain values.
 #pragma once
 
 #include <cstdint>
@@ -6,19 +6,21 @@
 namespace henge {
 
 struct CacheMarks {
-  uint64_t cas = 0;              // grows with each new value of the key
-  int64_t claimed_until_ms = 0;  // Unix time; until then, one client computes the next value
-  uint32_t flags = 0;            // of a Memcached client
-  bool stale = false;            // it was invalidated, and is kept for those who would rather not wait
-  bool placeholder = false;      // it has no value yet
-  bool was_read = false;         // before a write that Memcached does in place; any write ends the CacheHistory
+  uint64_t cas = 0;              // The compare-and-swap token. It grows with each new value of the key.
+  int64_t claimed_until_ms = 0;  // Until this Unix time, one client has the right to compute the next value.
+  uint32_t flags = 0;            // The opaque flags that a Memcached client stored with the value.
+  bool stale = false;            // The value was invalidated, and is kept for clients that prefer it to waiting.
+  bool placeholder = false;      // The key has no value yet.
+  // The key was read before a write that Memcached would do in place. Such a write must keep that fact, but every write
+  // resets the CacheHistory.
+  bool was_read = false;
 
   bool operator==(const CacheMarks&) const = default;
-  // Only META.GET shows such a key.
+  // Returns whether the key is hidden from all commands except META.GET.
   bool hidden() const { return stale || placeholder; }
 };
 
-// The reads of a key, as its sequencer has seen them.
+// What a key's sequencer knows about the reads of the key.
 struct CacheHistory {
   bool was_read = false;
   int64_t idle_s = 0;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kPartHeaderBytes = 24;
 
-// The sum of some increments.
+// Accumulates the increments of several parts.
 struct Addends {
   void Add(const CellPart& part, std::span<const SubtotalReset> resets) {
     const std::pair subtotal(part.writer, part.since);
@@ -27,7 +27,8 @@ struct Addends {
     fraction = sum.Text();
   }
 
-  // A value that is no fitting number hides the increments that were concurrent with it.
+  // Adds the sum to the number in `text`. A text that is not a suitable number stays, and so hides the increments that
+  // were concurrent with it.
   void AddTo(std::string* text) const {
     int64_t integer = 0;
     if (fraction.empty() && absl::SimpleAtoi(*text, &integer) && absl::StrCat(integer) == *text) {
@@ -47,7 +48,7 @@ double ScoreOfPart(const CellPart& part) {
   return score;
 }
 
-// The stamp of the newest plain value that one of the bounds follows.
+// Returns the stamp of the newest plain value that any bound among `parts` follows.
 uint64_t ReplacedBefore(std::span<const CellPart> parts) {
   uint64_t stamp = 0;
   for (const CellPart& part : parts) {
@@ -62,7 +63,7 @@ size_t EndOfValues(std::span<const CellPart> parts) {
   return end;
 }
 
-// As if concurrent scores had been written in the order of their stamps. The last part is a bound.
+// Returns the score that wins if concurrent scores are applied in stamp order. The last part must be a bound.
 const CellPart& WinningScoreOf(std::span<const CellPart> parts) {
   const uint64_t replaced_before = ReplacedBefore(parts);
   const CellPart* winner = nullptr;
@@ -76,9 +77,9 @@ const CellPart& WinningScoreOf(std::span<const CellPart> parts) {
   return winner == nullptr ? parts.back() : *winner;
 }
 
-// Whether these increments are a life of their own, which has begun after `expiry` had passed. Only writers that have
-// not seen the earlier parts make such a life, and any other one has recorded the life that it found. Parts of releases
-// before 0.6 have no such record, but one that has taken an older expiry over has seen the earlier parts, too.
+// Returns whether the increments in `parts` form a new life that began after `expiry` had passed. Only a writer that
+// has not seen the earlier parts begins a new life; any other writer records the life that it found. Releases before
+// 0.6 record no life. For their parts, an inherited older expiry shows that the writer saw the earlier parts.
 bool BeginAfter(const FieldExpiry& expiry, std::span<const CellPart> parts) {
   // Stamps that ran ahead of the clock can't be compared with a time.
   if (expiry.at_ms == 0 || expiry.stamp >= StampAt(expiry.at_ms)) return false;
@@ -95,7 +96,7 @@ void DropVoidRenewals(Cell* cell) {
   cell->RemoveParts([first](const CellPart& part) { return part.kind == PartKind::kRenewal && part.since < first; });
 }
 
-// The text of the last part, which is a value.
+// Returns the text of the last part, which must be a value, merged with the concurrent parts of its kind.
 std::string NewestValueOf(std::span<const CellPart> parts) {
   const CellPart& newest = parts.back();
   if (newest.is_bound()) return WinningScoreOf(parts).bytes;
@@ -113,7 +114,7 @@ std::string NewestValueOf(std::span<const CellPart> parts) {
 
 }  // namespace
 
-// An expiry may lie beyond the times that stamps can tell.
+// Clamps the time, because an expiry may lie beyond the range of stamps.
 uint64_t StampAt(int64_t unix_ms) {
   constexpr int64_t kLatestMs = UINT64_MAX >> HybridClock::kLogicalBits;
   return static_cast<uint64_t>(std::clamp<int64_t>(unix_ms, 0, kLatestMs)) << HybridClock::kLogicalBits;
@@ -130,7 +131,8 @@ size_t Cell::bytes() const {
   return sum;
 }
 
-// A bound replaces only the increments that it has seen. The others count as if they had come after it (S33).
+// A bound replaces only the increments that its writer has seen. Concurrent increments count as if they had come after
+// the bound (S33).
 size_t Cell::FirstCounted() const {
   size_t first = EndOfValues(parts);
   if (first == 0 || !parts[first - 1].is_bound()) return first;
@@ -163,7 +165,7 @@ size_t Cell::FirstLiving() const {
 uint64_t Cell::LifeToRecord() const {
   const auto has_expiry = [](const CellPart& part) { return part.expiry.stamp != 0; };
   if (std::ranges::none_of(parts, has_expiry)) return 0;
-  // A sum has forgotten its beginning, so the least stamp stands for it.
+  // A folded sum has lost its first stamp, so the lowest stamp, 1, stands in for it.
   return std::max<uint64_t>(std::ranges::min_element(parts, {}, &CellPart::alive_since)->alive_since(), 1);
 }
 
@@ -191,7 +193,7 @@ void Cell::Compute(std::span<const SubtotalReset> resets) {
   addends.AddTo(&*computed);
 }
 
-// The sum is no new write: a concurrent removal of the cell takes it along.
+// The sum reuses a part's identity and is not a new write, so a concurrent removal of the cell removes the sum too.
 void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
   const auto folds = [settled](const CellPart& part) { return part.adds() && part.writer.era < settled; };
   std::optional<CellPart> sum;
@@ -203,7 +205,8 @@ void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
     if (!folds(part)) continue;
     addends.Add(part, resets);
     const FieldExpiry expiry = std::max(part.expiry, sum.has_value() ? sum->expiry : FieldExpiry());
-    // The next renewal at another site removes this one, and would take a sum with its identity along.
+    // The sum avoids a renewal's identity: another site's next renewal removes that renewal, and would remove the sum
+    // with it.
     if (!has_increments || part.kind != PartKind::kRenewal)
       sum = CellPart{.stamp = part.stamp, .writer = part.writer, .kind = PartKind::kSum, .place = part.place};
     has_increments = has_increments || part.kind != PartKind::kRenewal;

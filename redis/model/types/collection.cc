@@ -1,18 +1,19 @@
-// The writes of a collection, and their undoing.
+// The writes of a Collection, and how they are undone.
 #include "redis/model/types/collection.h"
 
 #include <algorithm>
 #include <utility>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
-// A long value that grows leaves a record which would get larger than this.
+// A growing value longer than kLongValueBytes moves to a page of its own if its record would exceed kGrownPageBytesMax.
 constexpr size_t kLongValueBytes = 1024;
 constexpr size_t kGrownPageBytesMax = size_t{64} << 10;
 constexpr size_t kJournalStepsKept = 4;
 
-// The stamp of the last plain value of a member, which may be null.
+// Returns the stamp of the member's last plain value, or 0 if it has none. `member` may be null.
 uint64_t LastPlainWriteOf(const Element* member) {
   Cell cell;
   if (member != nullptr) member->Unpack(&cell);
@@ -94,7 +95,7 @@ void Collection::SetPiece(const HeadWrite& write, std::string_view name, std::st
           [&](CellPart& part) { part.since = only_sets_bits ? since : part.stamp; });
 }
 
-// A piece gets a page of its own even while it is short, since it will grow.
+// A piece of a string gets a page of its own even while it is short, because it will grow.
 void Collection::SetPart(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value,
                          Finisher finish) {
   const ShownMembers::Copies copies = life_.shown.CopiesOf(name);
@@ -103,7 +104,7 @@ void Collection::SetPart(const HeadWrite& write, std::string_view name, PartKind
   const PageNumber number = old != nullptr ? old->page() : PageFor(may_share ? name.size() + value.size() : SIZE_MAX);
   const uint64_t place = !copies.empty() ? copies.back()->place() : head_.head.NewPlace(members().type());
   for (const Element* const copy : copies) {
-    // A value that has moved leaves an older one behind, since a repair may bring only the old page.
+    // A long value that moves leaves its old copy behind, because a repair may bring only the old page.
     if (copy == old || (!keeps_single_copies_ && value.size() > kLongValueBytes && IsPlainValue(*copy))) continue;
     Write(copy->page(), name, copy, [&write](Head& page, Cell* cell) { page.Empty(write, cell); });
   }
@@ -124,7 +125,7 @@ void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t 
   const Element* const old = copies.empty() ? nullptr : copies.back();
   const PageNumber number = old != nullptr ? old->page() : PageFor(name.size());
   const uint64_t place = old != nullptr ? old->place() : head_.head.NewPlace(members().type());
-  // The page doesn't know the parts in other pages.
+  // A page can't see the member's parts in other pages, so the life is computed from the joined cell.
   Cell joined;
   if (copies.size() > 1 && write.records_lives) members().Find(name)->Unpack(&joined);
   Write(number, name, old, [&](Head& page, Cell* cell) {
@@ -136,7 +137,8 @@ void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t 
   });
 }
 
-// A page doesn't know of the values in other pages. It would go on with such a subtotal, or fold it.
+// Drops the member's subtotals that a value in another page has replaced. Their own page can't see that value, and
+// would continue or fold them.
 void Collection::DropReplacedSubtotals(std::string_view name) {
   Cell joined;
   members().Find(name)->Unpack(&joined);
@@ -166,7 +168,7 @@ void Collection::Clear(const HeadWrite& write) {
   journal_.emplace_back(Grow());
 }
 
-// An undone write leaves its stamp in the page. That is harmless, since the page's later stamps lie above it.
+// An undone write leaves its stamp in the page. That is harmless, because the page's later stamps are greater.
 void Collection::Write(PageNumber number, std::string_view name, const Element* old,
                        absl::FunctionRef<void(Head&, Cell*)> change) {
   Head& page = RecordOf(number).head;
@@ -199,6 +201,7 @@ Element::Ptr Collection::Exchange(PageNumber number, const Element* old, Element
   } else {
     Count(page, *old, -1);
     const auto at = std::ranges::find(page.elements, old, &Element::Ptr::get);
+    HENGE_CHECK(at != page.elements.end());
     taken = std::exchange(*at, std::move(fresh));
     if (*at == nullptr) page.elements.erase(at);
   }
@@ -219,7 +222,7 @@ std::vector<Element::Ptr> Collection::ExchangeAll(PageNumber number, std::vector
 }
 
 void Collection::Count(Page& page, const Element& element, int sign) {
-  const auto factor = static_cast<size_t>(sign);  // modulo 2^64
+  const auto factor = static_cast<size_t>(sign);  // A sign of -1 wraps around, so the additions below subtract.
   page.bytes += static_cast<uint32_t>(factor * element.bytes());
   element_bytes_ += factor * MemoryOf(element);
   if (page.changed) changed_bytes_ += factor * element.bytes();
@@ -239,8 +242,8 @@ void Collection::NoteFreeSpace(PageNumber number) {
   note(life_.empty, number != 0 && page.elements.empty());
 }
 
-// The first one with room, so that a queue uses the same records again, and the last ones fall empty (T36). A large
-// member gets a page of its own, and is not written again with the changes of others.
+// Returns the first page with room, so that a queue reuses the same records and the last pages become empty (T36). A
+// large member gets a page of its own, so that changes of other members don't rewrite it.
 PageNumber Collection::PageFor(size_t bytes) {
   const absl::btree_set<PageNumber>& fitting = bytes < kPageFullBytes ? life_.roomy : life_.empty;
   if (fitting.empty()) journal_.emplace_back(Grow());
@@ -267,7 +270,7 @@ void Collection::GrowTo(PageNumber last) {
   while (life_.pages <= last) Grow();
 }
 
-// The clear's stamp hides a subtotal only until its writer adds to it (T12).
+// Notes the resets of cleared subtotals. The clear stamp alone hides a subtotal only until its writer adds to it (T12).
 void Collection::NoteResets(PageNumber number, std::span<const Element::Ptr> hidden) {
   Cell cell;
   for (const Element::Ptr& element : hidden) {
@@ -294,6 +297,7 @@ void Collection::Undo(Written& step) {
   if (step.changed) return;
   pages_[number].changed = false;
   changed_bytes_ -= pages_[number].bytes;
+  HENGE_CHECK(!changed_.empty());
   changed_.pop_back();
 }
 

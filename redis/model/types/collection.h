@@ -1,8 +1,8 @@
 // A collection in memory: its members, and the pages that store them (docs/internals/design/0072-collections.md).
 //
-// A pure value, owned by its TypedKey. Page 0 is the key's head. Each further page is a record in the form of a head,
-// and joins as one. But the type, the expiry and the clear stamp are only in the head, and stamps ascend over all
-// pages.
+// A pure value, owned by its TypedKey. Page 0 is the key's head. Each further page is a record that has the form of a
+// head, and is joined like one. Only the real head holds the type, the expiry and the clear stamp. Stamps ascend across
+// all pages.
 #pragma once
 
 #include <cstddef>
@@ -21,46 +21,50 @@
 
 namespace henge {
 
-// No further member goes into a record with so many, or with so many bytes.
+// A head or page takes no further member once it has this many members, or kPageFullBytes bytes.
 inline constexpr size_t kHeadMembersMax = 64;
 inline constexpr size_t kPageMembersMax = 32;
 inline constexpr size_t kPageFullBytes = 4096;
 
-// The type of the members that a collection with this head shows. The head has its fields.
+// Returns the type of the members that a collection with this head shows. `head.fields` must be filled.
 inline KeyType IndexTypeOf(const Head& head) {
   return head.type() == KeyType::kNone ? head.created.second : head.type();
 }
 
 class Collection {
  public:
-  // `head` outlives it, and keeps no fields: they are elements here.
+  // `head` must outlive the collection. Its `fields` stay empty, because the collection holds them as elements.
   explicit Collection(TypedRecord* head);
 
   const MemberIndex& members() const { return life_.shown.index(); }
-  // In memory: of the members, and of all.
+  // Return the memory that the members take, and that the whole collection takes.
   size_t member_bytes() const { return life_.shown.bytes(); }
   size_t bytes() const;
-  // As those of ShownMembers. They change no record. A write of a hidden field creates it anew.
+  // These three forward to ShownMembers, and change no record. A write to a hidden field creates the field again.
   const MemberIndex* hidden() const { return life_.shown.hidden(); }
   void HideExpired(int64_t by_ms) { life_.shown.HideExpired(by_ms); }
   void ShowExpired(int64_t by_ms) { life_.shown.ShowExpired(by_ms); }
 
   // ---- Writes. All but Clear need a complete collection.
-  // There is no member.
+  //
+  // Sets the type of the members. The collection must have none.
   void SetType(KeyType type);
   void Set(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value);
   void Add(const HeadWrite& write, std::string_view name, int64_t delta, std::string_view fraction = {});
-  // Of a field that a hash has. It is a write of the field: an increment by 0 of a counter, or else its value again.
+  // Sets the expiry of an existing field of a hash. This writes the field again: a counter gets an increment of 0, and
+  // any other field gets its own value.
   void SetExpiry(const HeadWrite& write, std::string_view name, int64_t expires_at_ms);
-  // The same as Head::Renew does it. Nobody may remove an expired field while such a renewal can be on its way.
+  // Sets a field's expiry without writing a value, like Head::Renew. Nobody may remove an expired field while such a
+  // renewal may still be in flight.
   void Renew(const HeadWrite& write, std::string_view name, int64_t expires_at_ms);
-  // Of a string. With `only_sets_bits` it joins with concurrent writes of that kind on the same bytes.
+  // Writes one piece of a long string. With `only_sets_bits`, concurrent writes of that kind to the piece are joined.
   void SetPiece(const HeadWrite& write, std::string_view name, std::string_view bytes, bool only_sets_bits);
   void Remove(const HeadWrite& write, std::string_view name);
-  // The head's clear stamp was raised above all members. This changes no further page (T12).
+  // Hides all members. The caller has raised the head's clear stamp above them, so no further page is written (T12).
   void Clear(const HeadWrite& write);
 
-  // Writes can be undone until Keep, and replaced elements stay valid for as long. The caller restores the HeadCore.
+  // UndoTo undoes the writes made since steps() returned `steps`; the caller restores the HeadCore. Keep makes all
+  // writes final. Replaced elements stay valid until then.
   size_t steps() const { return journal_.size(); }
   void UndoTo(size_t steps);
   void Keep();
@@ -69,19 +73,21 @@ class Collection {
   size_t head_bytes() const { return pages_[0].bytes; }
   size_t changed_pages() const { return changed_.size(); }
   size_t changed_page_bytes() const { return changed_bytes_; }
+  // Marks the page as changed, so that TakeChanges includes it.
   void Rewrite(PageNumber number);
-  // Gives `take` the head and each changed page, with their elements.
+  // TakeChanges passes the head and each changed page, with their elements, to `take`, and marks them unchanged.
   using Taker = absl::FunctionRef<void(PageNumber, TypedRecord&, std::span<const Element::Ptr>)>;
   void TakeChanges(Taker take);
 
-  // ---- In a cache, whose pages have no stamps, and never merge.
-  // From now on a member that moves leaves no copy behind.
+  // ---- Methods for caches, whose pages have no stamps and never merge.
+  //
+  // Makes a member that moves to another page leave no copy behind.
   void KeepSingleCopies() { keeps_single_copies_ = true; }
-  // The pages from this number on have no members.
+  // Returns the number of pages in use. The pages from this number on have no members.
   PageNumber live_pages() const { return life_.pages; }
   std::span<const Element::Ptr> ElementsOf(PageNumber number) const { return pages_[number].elements; }
   size_t BytesOf(PageNumber number) const { return pages_[number].bytes; }
-  // Whether the members of page 0 may have changed since TakeChanges.
+  // Returns whether the members of page 0 may have changed since the last TakeChanges.
   bool has_changed_head() const { return has_changed_head_; }
   struct PlainMember {
     std::string_view name;
@@ -89,68 +95,73 @@ class Collection {
     uint64_t place = 0;
     int64_t expires_at_ms = 0;
   };
-  // Fills an empty page. That is no change, and can't be undone.
+  // Fills an empty page with `plain`. This does not count as a change, and can't be undone.
   void Restore(const HeadWrite& write, PageNumber number, std::span<const PlainMember> plain);
 
   // ---- Loads.
   bool complete() const { return unread_.empty(); }
   const absl::btree_set<PageNumber>& unread() const { return unread_; }
-  // Around a join of the head: it has its fields in between. Afterwards all pages are unread.
+  // These two enclose a join of the head. LendFields moves the members of page 0 into the head's `fields`. TakeFields
+  // moves them back, and marks all further pages unread.
   void LendFields();
   void TakeFields();
-  // In the place of that, after a join without a new clear or type, if the caller has heard of all writes of the pages.
-  // The pages that were read stay so (S25).
+  // Like TakeFields, but pages that were read stay read (S25). The join must have brought no new clear or type, and the
+  // caller must have heard of all writes to the pages.
   void TakeFieldsInPlace();
-  // The store has exactly the page that was minted last.
+  // Notes that the store holds exactly the last minted version of the page.
   void NoteStored(PageNumber number) { blind_.erase(number); }
-  // Somebody else writes this version of a page. If that is news, the page is unread.
+  // Notes that another writer has made version `vv` of the page. If that version is new here, marks the page unread and
+  // returns true.
   bool NoteWrite(PageNumber number, const VersionVector& vv);
-  // Counts such news. A page that was read at `read_at` stays unread if there was any for it since.
+  // Returns a counter that grows whenever new versions of pages are noted. Pass it to Absorb as `read_at`, taken before
+  // the read. The page then stays unread if a new version was noted meanwhile.
   uint64_t news() const { return news_; }
-  // `number` is from 1 to the count in the head. Returns whether the result is in no record yet.
+  // Joins a stored record into the page `number`, which is from 1 to the head's page count. Returns whether the result
+  // differs from every stored record, and so has to be written.
   absl::StatusOr<bool> Absorb(PageNumber number, const Object& record, uint64_t read_at);
 
   // ---- Upkeep of a complete collection.
   bool NeedsSweep() const { return life_.pages < pages_.size() || !unswept_.empty(); }
-  // Changes up to `count` pages whose records have hidden members. Returns how many.
+  // Marks up to `count` pages as changed whose records still hold hidden members. Returns how many it marked.
   size_t Sweep(size_t count);
-  // The same for those in which a clear has hidden the subtotals of other writers. Ends the time for undoing.
+  // Like Sweep, but only for pages in which a clear has hidden other writers' subtotals. Calls Keep first.
   size_t SweepSubtotals(size_t count);
   bool IsEmpty(PageNumber number) const { return pages_[number].elements.empty(); }
-  // Whether this page is empty, and has no change that waits.
+  // Returns whether the page is not the head, is empty, and waits for neither a write nor a sweep.
   bool IsSpare(PageNumber number) const;
-  // The last page is spare, and no member of it can still turn up (T15).
+  // Stops counting the last page. That page must be spare, and none of its members may still be in flight (T15).
   void ReleaseLastPage();
   bool HasCrowdedPages() const { return !crowded_.empty(); }
-  // Up to `count` pages that were written since they have many writers.
+  // Returns and forgets up to `count` pages that had too many writers when they were last written.
   std::vector<PageNumber> TakeCrowdedPages(size_t count);
-  // As Head::Fold.
+  // Folds one page, like Head::Fold.
   void Fold(PageNumber number, Era era);
-  // Null if the page is not in memory. `number` is from 1.
+  // Returns the page's record, or null if it is not in memory. `number` must be at least 1.
   TypedRecord* FindPage(PageNumber number) { return number < pages_.size() ? pages_[number].record.get() : nullptr; }
   const Head& HeadOf(PageNumber number) const { return number == 0 ? head_.head : pages_[number].record->head; }
 
  private:
   struct Page {
-    std::unique_ptr<TypedRecord> record;  // null for the head
+    std::unique_ptr<TypedRecord> record;  // Null in page 0, whose record is `head_`.
     std::vector<Element::Ptr> elements = {};
-    uint64_t news = 0;  // the last one for it
+    uint64_t news = 0;  // The value of `news_` when a new version of this page was last noted.
     uint32_t bytes = 0;
     bool changed = false;
-    bool early = false;  // it has members of another type, from a batch whose head has yet to arrive
+    bool early = false;  // The page has members of another type, from a batch whose head has yet to arrive.
   };
-  // What a clear replaces.
+  // The state that a clear replaces.
   struct Life {
     ShownMembers shown;
-    PageNumber pages = 0;  // from this one on, all elements are hidden
-    absl::btree_set<PageNumber> roomy = {};
-    absl::btree_set<PageNumber> empty = {};  // without the head
+    PageNumber pages = 0;                    // All elements of the pages from this number on are hidden.
+    absl::btree_set<PageNumber> roomy = {};  // The pages with room for another member.
+    absl::btree_set<PageNumber> empty = {};  // The empty pages, never including the head.
   };
-  // The steps of the journal. A type is the one before SetType.
+  // The steps of the undo journal. A Life step holds the state before Clear, and a KeyType step the type before
+  // SetType.
   struct Written {
     Element::Ptr old;
     const Element* fresh = nullptr;
-    std::vector<SubtotalReset> resets;  // of the page before
+    std::vector<SubtotalReset> resets;  // The page's resets before the step.
     bool changed = false;
   };
   struct Grown {
@@ -158,65 +169,67 @@ class Collection {
     bool created = false;
     bool early = false;
     bool unswept = false;
-    std::vector<SubtotalReset> resets = {};  // of the page before
+    std::vector<SubtotalReset> resets = {};  // The page's resets before the step.
   };
   using Step = std::variant<Written, Grown, std::unique_ptr<Life>, KeyType>;
 
   TypedRecord& RecordOf(PageNumber number) { return number == 0 ? head_ : *pages_[number].record; }
-  // `finish` completes the new part.
+  // A Finisher fills in the remaining fields of the part that SetPart has made.
   using Finisher = absl::FunctionRef<void(CellPart&)>;
   void SetPart(const HeadWrite& write, std::string_view name, PartKind kind, std::string_view value, Finisher finish);
   void AddPart(const HeadWrite& write, std::string_view name, int64_t delta, std::string_view fraction,
                std::optional<int64_t> expires_at_ms);
   void RemoveIfHidden(const HeadWrite& write, std::string_view name);
-  // Lets `change` work on the cell of `name` in that page, where `old` is its element or null.
+  // Applies `change` to the cell of `name` in the page `number`, and journals that. `old` is the member's element in
+  // that page, or null.
   void Write(PageNumber number, std::string_view name, const Element* old,
              absl::FunctionRef<void(Head&, Cell*)> change);
   Element::Ptr Exchange(PageNumber number, const Element* old, Element::Ptr fresh);
   void Show(const Element* old, const Element* fresh);
-  // All elements of a page at once, without the index.
+  // Replaces all elements of a page, and returns the old ones. It doesn't update the index.
   std::vector<Element::Ptr> ExchangeAll(PageNumber number, std::vector<Element::Ptr> elements);
   void Count(Page& page, const Element& element, int sign);
   void NoteFreeSpace(PageNumber number);
   PageNumber PageFor(size_t bytes);
-  // Takes the next page into this life, without its hidden members.
+  // Adds the next page to the current life, and takes the page's hidden members out.
   Grown Grow();
-  // The same for all pages up to this one, for good.
+  // Calls Grow for all pages up to `last`. This can't be undone.
   void GrowTo(PageNumber last);
   void NoteResets(PageNumber number, std::span<const Element::Ptr> hidden);
   void Undo(Written& step);
   void Undo(Grown& step);
   bool MustMove(const Element& old, size_t value_bytes) const;
   void DropReplacedSubtotals(std::string_view name);
-  // Makes room for all pages that the head counts. The new ones are unread.
+  // Adds an entry to `pages_` for each further page that the head counts. The new pages are unread.
   void CountPages();
-  // Between elements, and the fields of the page's own head.
-  // With `shown`, members that lie in no other page stay in the index, and go there. Pack() then keeps those whose
-  // cells are the same (S25).
+  // Unpack turns a page's elements into the `fields` of its record, and Pack turns them back. If `shown` is given,
+  // members that lie in no other page stay in the index, and move to `shown`. Pack then reuses those whose cells have
+  // not changed (S25).
   void Unpack(PageNumber number, std::vector<Element::Ptr>* shown = nullptr);
   void Pack(PageNumber number, std::vector<Element::Ptr> shown = {});
-  // Puts the equal ones of `shown` in the place of `elements`, and takes the others out of the index. Both are in the
-  // order of their names. Returns which elements it has replaced.
+  // Replaces each of `elements` by its equal in `shown`, if any, and takes the rest of `shown` out of the index. Both
+  // must be sorted by name. Returns which elements were replaced.
   std::vector<bool> KeepEqual(std::vector<Element::Ptr> shown, std::vector<Element::Ptr>* elements);
-  // Returns whether the head has changed.
+  // Updates the head's `filled`, which says whether further pages have members. Returns whether the head changed.
   bool NoteFilled();
 
   TypedRecord& head_;
   std::vector<Page> pages_;
   Life life_;
-  HeadWrite cleared_by_;  // has hidden the elements beyond this life
+  HeadWrite cleared_by_;  // The write that hid the elements in the pages beyond `life_.pages`.
   size_t element_bytes_ = 0;
   std::vector<Step> journal_;
-  std::vector<Element::Ptr> outdated_;  // joins
-  std::vector<PageNumber> changed_;     // without the head
+  std::vector<Element::Ptr> outdated_;  // Replaced joins of a member's copies. They stay valid until Keep.
+  std::vector<PageNumber> changed_;     // The pages that the next TakeChanges passes on, not including the head.
   size_t changed_bytes_ = 0;
   bool has_changed_head_ = false;
   bool keeps_single_copies_ = false;
   uint64_t news_ = 0;
   absl::btree_set<PageNumber> unread_;
-  absl::btree_set<PageNumber> unswept_;  // have lost their hidden members only in memory
+  absl::btree_set<PageNumber> unswept_;  // The pages whose hidden members are gone from memory, but still stored.
   absl::btree_set<PageNumber> crowded_;
-  // Were begun without a read, so the store may have a version that a repair has brought before its head.
+  // The pages that were begun without a read. The store may hold a version of such a page that a repair brought ahead
+  // of its head.
   absl::btree_set<PageNumber> blind_;
 };
 

@@ -1,8 +1,9 @@
-// A collection and its records: what it takes from them, what it gives them, and their upkeep.
+// The part of Collection that reads its records, hands changed records out, and sweeps and folds them.
 #include <algorithm>
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "redis/model/types/collection.h"
 
@@ -83,7 +84,8 @@ void Collection::Pack(PageNumber number, std::vector<Element::Ptr> shown) {
   elements.reserve(page.fields.size());
   for (auto& [field, cell] : page.fields) {
     const KeyType type = TypeOfField(field);
-    // Repairs go record by record. A part that the head has not seen may be of the type that the key is about to get.
+    // Repairs go record by record, so a page may arrive before its head. A part of another type that the head has not
+    // seen is kept, because the key may be about to get that type.
     const auto is_hidden = [&](const CellPart& part) {
       return type == members().type() ? part.stamp <= head.cleared : head.HasSeen(part);
     };
@@ -111,7 +113,8 @@ void Collection::Pack(PageNumber number, std::vector<Element::Ptr> shown) {
   outdated_.clear();
 }
 
-// Before any join, the pages note the subtotals that a clear has seen. The join may replace these by later ones.
+// Before any join, the pages must note the resets of cleared subtotals. The join may replace those subtotals by later
+// ones.
 void Collection::LendFields() {
   GrowTo(static_cast<PageNumber>(pages_.size() - 1));
   Unpack(0);
@@ -127,7 +130,8 @@ void Collection::CountPages() {
   head.pages = static_cast<PageNumber>(pages_.size() - 1);
 }
 
-// The new head may hide members. It may also come with a version of a page that was begun here without a read.
+// All pages become unread. The new head may hide members, or may come with a version of a page that was begun here
+// without a read.
 void Collection::TakeFields() {
   const Head& head = head_.head;
   CountPages();
@@ -156,6 +160,7 @@ bool Collection::NoteWrite(PageNumber number, const VersionVector& vv) {
 }
 
 absl::StatusOr<bool> Collection::Absorb(PageNumber number, const Object& record, uint64_t read_at) {
+  HENGE_CHECK(number < pages_.size());
   TypedRecord& page = RecordOf(number);
   if (page.vv.Covers(record.vv()) && !unread_.contains(number)) return false;
   const bool joins = page.Joins(record);
@@ -194,6 +199,7 @@ bool Collection::IsSpare(PageNumber number) const {
 }
 
 void Collection::ReleaseLastPage() {
+  HENGE_CHECK(pages_.size() > 1);
   const PageNumber number = head_.head.pages--;
   life_.pages = std::min(life_.pages, number);
   NoteFreeSpace(number);

@@ -9,7 +9,7 @@
 namespace henge {
 namespace {
 
-// A sum may have the whole digits of one number and the fraction of another.
+// Parse accepts more than kExactDigitsMax, because a sum may combine one number's integer part with another's fraction.
 constexpr int kParsedDigitsMax = 4 * kExactDigitsMax;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Exact sums of decimal numbers, for increments with fractions. Unlike those of floating-point numbers they don't
-// depend on their order, so all sites get the same digits (S33).
+// An exact decimal number, for increments with fractions. Unlike floating-point sums, its sums don't depend on the
+// order of the additions, so all sites get the same digits (S33).
 //
 // A pure value.
 #pragma once
@@ -11,28 +11,28 @@
 
 namespace henge {
 
-// Of a value that increments with fractions may lead to. Any other is stored as a whole.
+// The most digits of a result that is stored as an exact increment. A longer result is stored as a plain value.
 inline constexpr size_t kExactDigitsMax = 96;
 
 class Decimal {
  public:
-  // Takes a sign, digits, a point and an exponent. None for anything else, and for very long numbers.
+  // Parses a number with an optional sign, point and exponent. Returns nullopt for other text and very long numbers.
   static std::optional<Decimal> Parse(std::string_view text);
-  // Zero if `text` is no such number.
+  // Like Parse, but returns zero for invalid text.
   static Decimal Of(std::string_view text) { return Parse(text).value_or(Decimal()); }
 
   friend Decimal operator+(Decimal one, Decimal other);
   friend Decimal operator-(Decimal one, Decimal other);
 
-  // The shortest form without an exponent.
+  // Returns the shortest text without an exponent.
   std::string Text() const;
 
  private:
   void Widen(size_t whole, size_t fraction);
 
   bool negative_ = false;
-  std::string digits_ = "0";  // at least one stands before the point
-  size_t fraction_ = 0;       // so many stand behind it
+  std::string digits_ = "0";  // All digits, without the point. At least one precedes the point.
+  size_t fraction_ = 0;       // How many of `digits_` follow the point.
 };
 
 }  // namespace henge

@@ -14,7 +14,8 @@ namespace henge {
 
 std::string FormatRedisDouble(double number) {
   constexpr double kIntegerFormMax = 0x1p62;
-  // Redis uses an exponent in place of more zeros or decimals than these, unless a fraction lies near 1.
+  // Redis switches to an exponent beyond this many trailing zeros or decimals. A fraction whose exponent is within
+  // kPlainExponentMax of 0 keeps the plain form.
   constexpr int kTrailingZerosMax = 7;
   constexpr int kDecimalsMax = 6;
   constexpr int kPlainExponentMax = 3;

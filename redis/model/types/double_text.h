@@ -5,7 +5,7 @@
 
 namespace henge {
 
-// Returns the fewest digits that give the number back, in the notation of Redis 7.4.
+// Returns the shortest text that parses back to `number`, in the notation of Redis 7.4.
 std::string FormatRedisDouble(double number);
 
 }  // namespace henge

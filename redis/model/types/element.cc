@@ -11,7 +11,8 @@
 namespace henge {
 namespace {
 
-// In the byte of a part's kind: its bytes are the element's value, and are not repeated.
+// Flags in the byte of a packed part's kind. The first says that the part's bytes are the element's value, and so are
+// not stored twice.
 constexpr uint8_t kPartIsTheValue = 0x80;
 constexpr uint8_t kPartHasExpiry = 0x40;
 constexpr uint8_t kPartHasFraction = 0x20;
@@ -48,7 +49,7 @@ char* PackPart(const Cell& cell, const CellPart& part, char* to) {
 
 }  // namespace
 
-// The newest part comes first, for place().
+// Packs the newest part first, so that place() reads only the first varint.
 Element::Ptr Element::Make(KeyType type, std::string_view name, const Cell& cell, PageNumber page) {
   const std::string_view value = cell.text();
   size_t parts_bytes = 0;
@@ -82,7 +83,7 @@ double Element::score() const {
 
 uint64_t Element::place() const { return ByteReader(parts()).Varint(); }
 
-// The strings of `cell` are used again, so that a walk over a page allocates little.
+// Reuses the strings of `cell`, so that a walk over a page allocates little.
 void Element::Unpack(Cell* cell) const {
   size_t count = 0;
   for (ByteReader in(parts()); in.remaining() > 0; ++count) {

@@ -1,6 +1,6 @@
-// An element: one member of a collection in memory, with its value and the parts of its cell, in one allocation.
+// An element is one member of a collection in memory. Its name, its value and its cell's parts share one allocation.
 //
-// Immutable. Owned by its page; indexes point to it.
+// Immutable. Its page owns it, and indexes point to it.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@ namespace henge {
 
 struct Cell;
 
-// Of the records that hold a collection. The head is page 0.
+// Numbers the records that hold a collection. The head is page 0.
 using PageNumber = uint32_t;
 
 class Element {
@@ -24,7 +24,7 @@ class Element {
   };
   using Ptr = std::unique_ptr<Element, Deleter>;
 
-  // `cell` has a part, and its text is computed. `page` is at most kPagesMax.
+  // Makes an element from `cell`, which must have a part and an up-to-date text. `page` is at most kPagesMax.
   static Ptr Make(KeyType type, std::string_view name, const Cell& cell, PageNumber page);
 
   Element(const Element&) = delete;
@@ -33,17 +33,17 @@ class Element {
   KeyType type() const { return static_cast<KeyType>(type_); }
   std::string_view name() const { return {tail(), name_bytes_}; }
   std::string_view value() const { return {tail() + name_bytes_, value_bytes_}; }
-  // The value as a decimal number; 0 if it is none.
+  // Returns the value as a decimal number, or 0 if it is not one.
   double score() const;
-  // Of a hash's field, in the order of creation.
+  // Returns the position of a hash's field in the order of creation.
   uint64_t place() const;
-  // Of a hash's field, in Unix time; 0 = never.
+  // Returns when a hash's field expires, in Unix time; 0 = never.
   int64_t expires_at_ms() const;
   PageNumber page() const { return page_; }
 
-  // Sets the parts, but computes no text.
+  // Fills `cell->parts`. It doesn't compute the cell's text.
   void Unpack(Cell* cell) const;
-  // At most its size in a record.
+  // Returns an estimate of the element's size in a record.
   size_t bytes() const { return size_t{name_bytes_} + value_bytes_ + parts_bytes_ + expires_ * sizeof(int64_t); }
   bool IsEqualTo(const Element& other) const {
     return name() == other.name() && value() == other.value() && parts() == other.parts() && page_ == other.page_ &&
@@ -60,7 +60,7 @@ class Element {
   uint32_t parts_bytes_ = 0;
   uint32_t page_ : 24 = 0;
   uint32_t type_ : 7 = 0;
-  uint32_t expires_ : 1 = 0;  // the time follows the parts
+  uint32_t expires_ : 1 = 0;  // If set, the expiry time follows the parts in the allocation.
 };
 
 }  // namespace henge

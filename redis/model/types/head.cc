@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "core/base/check.h"
 #include "core/model/versions/hlc.h"
 #include "redis/model/types/decimal.h"
 
@@ -15,7 +16,7 @@ constexpr size_t kUnfoldedResetsMax = 128;
 
 bool IsClosedRange(const SubtotalReset& reset) { return reset.since >= SubtotalReset::kClosed; }
 
-// Unites the closed ranges that touch, and drops the resets within them. A writer's ranges follow its resets.
+// Merges adjacent closed ranges, and drops the resets within them. A writer's ranges sort after its resets.
 void DropClosedResets(std::vector<SubtotalReset>* resets) {
   std::vector<SubtotalReset> ranges;
   for (const SubtotalReset& range : *resets) {
@@ -37,7 +38,8 @@ void DropClosedResets(std::vector<SubtotalReset>* resets) {
   std::ranges::sort(*resets);
 }
 
-// Compares two parts with one identity. The later fold is the greater one, but a sum may also have replaced a renewal.
+// Returns whether `part` supersedes `other`, which has the same identity. A folded sum supersedes any other kind, a
+// renewal too. Otherwise the greater part is the later one.
 bool IsLaterForm(const CellPart& part, const CellPart& other) {
   const bool is_sum = part.kind == PartKind::kSum;
   return is_sum == (other.kind == PartKind::kSum) ? other < part : is_sum;
@@ -190,7 +192,7 @@ void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* ce
     part.total += old.total;
     part.bytes = old.bytes;
   }
-  if (part.life == part.since) part.life = 0;  // the subtotal says as much by itself
+  if (part.life == part.since) part.life = 0;  // `since` already tells when the life began.
   if (!fraction.empty()) part.bytes = (Decimal::Of(part.bytes) + Decimal::Of(fraction)).Text();
   cell->RemoveParts([&part](const CellPart& old) { return old.adds() && old.writer == part.writer; });
   cell->parts.push_back(std::move(part));
@@ -201,13 +203,15 @@ void Head::Add(const HeadWrite& write, int64_t delta, std::string_view fraction)
   AddTo(write, delta, /*place=*/0, &string, fraction);
 }
 
-// A value keeps its identity, and a join takes its later expiry. A subtotal's next increment would replace that.
+// A value gets the new expiry in place, and a join takes the later expiry. A counter gets a separate renewal part,
+// because its next increment would overwrite an expiry in the subtotal.
 void Head::Renew(const HeadWrite& write, int64_t expires_at, Cell* cell) {
   cell->DropFormerLives();
   if (const size_t first = cell->FirstCounted(); first > 0) {
     cell->parts[first - 1].expiry = {NextStamp(write), expires_at};
   } else {
     CellPart renewal = NewPart(write, PartKind::kRenewal);
+    HENGE_CHECK(!cell->empty());
     renewal.since = std::ranges::max_element(cell->parts, {}, &CellPart::begun)->begun();
     renewal.place = cell->parts.back().place;
     if (write.records_lives) renewal.life = cell->LifeToRecord();
@@ -291,7 +295,7 @@ bool Head::ClearUpTo(uint64_t stamp) {
 }
 
 void Head::CloseSubtotals(uint64_t writer, std::span<const Element::Ptr> elements) {
-  // The beginnings of the subtotals that go on, for each of its eras with a reset.
+  // `open` holds the first stamps of the writer's continuing subtotals, for each era in which the writer has a reset.
   std::map<CellWriter, std::set<uint64_t>> open;
   for (const SubtotalReset& reset : resets) {
     if (reset.writer.id == writer && !IsClosedRange(reset)) open[reset.writer].insert(newest + 1);

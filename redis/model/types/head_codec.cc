@@ -1,4 +1,4 @@
-// The bytes of a head: docs/internals/FORMAT.md, "Typed keys".
+// Encodes and decodes heads as described in docs/internals/FORMAT.md, "Typed keys".
 
 #include <algorithm>
 
@@ -10,22 +10,23 @@
 namespace henge {
 namespace {
 
-// A head has the lowest format that can hold it.
+// The formats of a head. The encoder picks the lowest one that can hold the head.
 constexpr char kHashHeadFormat = 1;
 constexpr char kTypedHeadFormat = 2;
 constexpr char kPagedHeadFormat = 3;
-// Added to the format of a head that has lapsed.
+// This flag is added to the format of a head that has lapsed.
 constexpr char kLapsedHeadFlag = 4;
-// Added to the kind of a part that has an expiry.
+// This flag is added to the kind of a part that has an expiry.
 constexpr uint8_t kExpiringPartFlag = 8;
-// Likewise for increments with a fraction, and in place of the kind's own fourth bit.
+// The first flag marks increments with a fraction. The second stands for the kind's own bit 3 (value 8), which
+// kExpiringPartFlag occupies.
 constexpr uint8_t kFractionPartFlag = 16;
 constexpr uint8_t kHighKindFlag = 32;
-// Added to the kind of a part that has recorded the life of its field or its string.
+// This flag is added to the kind of a part that records its `life`.
 constexpr uint8_t kLifePartFlag = 64;
 constexpr size_t kHeadCoreBytes = 64;
 
-// Stamps are written as their distance from the newest one, and each writer once.
+// Writes each stamp as its distance from the newest one. A writer is written in full once, and later by its index.
 class HeadEncoder : public ByteWriter {
  public:
   HeadEncoder(std::string* out, uint64_t newest) : ByteWriter(out), newest_(newest) {}

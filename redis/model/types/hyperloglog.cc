@@ -75,7 +75,7 @@ std::string HllHeader(char encoding) {
   return text;
 }
 
-// Nothing if the registers need the dense encoding.
+// Returns the sparse encoding, or nullopt if the registers need the dense one.
 std::optional<std::string> EncodeSparseHll(const uint8_t* registers) {
   std::string text = HllHeader(kHllSparse);
   for (size_t at = 0; at < HyperLogLog::kRegisters;) {
@@ -91,8 +91,8 @@ std::optional<std::string> EncodeSparseHll(const uint8_t* registers) {
   return text;
 }
 
-// The series sigma and tau of Otmar Ertl's estimator. They correct for the share of registers that are empty, and for
-// the share of those that are not full.
+// The series sigma and tau of Otmar Ertl's estimator. Sigma takes the share of registers that are empty, and tau the
+// share of registers that are not full.
 double ErtlSigma(double share) {
   double sum = share;
   double before = -1;

@@ -1,6 +1,6 @@
 // When and how often commands have used a key, for OBJECT IDLETIME and OBJECT FREQ.
 //
-// A pure value. It lies in the sequencer's memory alone, so that a read writes nothing.
+// A pure value. It exists only in the sequencer's memory, so that a read writes nothing to disk.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@ class KeyUse {
  public:
   static constexpr int kFrequencyMax = 255;
 
-  // As the last use has left it.
+  // Returns the state of a key that was last used at `used_at_ms`, and had `frequency` then.
   static KeyUse Of(int64_t used_at_ms, int frequency) {
     const int above = std::max(frequency - kFrequencyOfFirstUse, 0);
     KeyUse use;
@@ -31,7 +31,7 @@ class KeyUse {
 
   int64_t IdleSeconds(int64_t now_ms) const { return std::max<int64_t>(int64_t{SecondOf(now_ms)} - used_at_s_, 0); }
 
-  // About what the counter of Redis reaches by default: 9 after a hundred uses, and 146 after 100,000.
+  // Approximates Redis's LFU counter with default settings: 9 after a hundred uses, and 146 after 100,000.
   int Frequency(int64_t now_ms) const {
     const uint32_t uses = UsesAt(now_ms);
     if (uses == 0) return 0;
@@ -46,14 +46,15 @@ class KeyUse {
 
   static uint32_t SecondOf(int64_t ms) { return static_cast<uint32_t>(std::clamp<int64_t>(ms / 1000, 1, UINT32_MAX)); }
 
-  // The uses halve with each full minute of the clock, but for the last one, which lasts for a minute.
+  // Returns the decayed use count, which halves at each full minute of the clock. It stays at least 1 for a minute
+  // after the last use.
   uint32_t UsesAt(int64_t now_ms) const {
     const int64_t halvings = SecondOf(now_ms) / kHalfLifeSeconds - used_at_s_ / kHalfLifeSeconds;
     const uint32_t left = halvings < 32 ? uses_ >> std::max<int64_t>(halvings, 0) : 0;
     return IdleSeconds(now_ms) < kHalfLifeSeconds ? std::max(left, std::min(uses_, 1U)) : left;
   }
 
-  uint32_t used_at_s_ = 0;  // Unix time
+  uint32_t used_at_s_ = 0;  // The Unix time of the last use; 0 if unknown.
   uint32_t uses_ = 0;
 };
 

@@ -8,10 +8,10 @@
 namespace henge {
 namespace {
 
-// JavaScript and Lua keep 53 bits of a number.
+// A cursor must fit a double, because JavaScript and Lua keep only 53 bits of a number.
 constexpr int kCursorBits = 53;
 
-// Ascends with the score. Both zeros have one number.
+// Maps a score to an integer of the same order. 0 and -0 map to the same integer.
 uint64_t NumberOfScore(double score) {
   const auto bits = std::bit_cast<uint64_t>(score == 0 ? 0.0 : score);
   return score < 0 ? ~bits : bits | uint64_t{1} << 63;
@@ -59,7 +59,7 @@ uint64_t MemberIndex::Scan(uint64_t cursor, size_t count, std::vector<const Elem
   uint64_t next = 0;
   size_t taken = 0;
   by_name_.Walk(by_name_.CountBelow(cursor, ""), /*backwards=*/false, [&](const RankTree::Entry& entry) {
-    // Members with one hash share a page.
+    // Members with equal hashes go into one reply, because a cursor can't point between them.
     if (taken++ >= count && entry.number != cursor) next = entry.number;
     if (next == 0) members->push_back(entry.element);
     cursor = entry.number;

@@ -1,8 +1,7 @@
-// The members of one collection, by name and by rank. Each search takes logarithmic time.
+// Indexes the members of one collection by name and by rank. Each search takes logarithmic time.
 //
-// A pure value; it doesn't own the elements. The ranks of a sorted set follow the scores, then the names. Those of a
-// list, a stream or the pieces of a string follow the bytes of the names. Those of a hash or a set follow a fixed hash
-// of the names.
+// A pure value; it doesn't own the elements. A sorted set is ranked by score, then by name. A list, a stream and the
+// pieces of a string are ranked by name. A hash and a set are ranked by a fixed hash of the name.
 #pragma once
 
 #include <cstddef>
@@ -23,33 +22,35 @@ class MemberIndex {
   size_t size() const { return by_name_.size(); }
   bool empty() const { return size() == 0; }
 
-  // Null if there is none.
+  // Returns the member with this name, or null.
   const Element* Find(std::string_view name) const { return by_name_.Find(NumberOfName(name), name); }
-  // `rank` is below size().
+  // Returns the member with this rank, which must be below size().
   const Element& At(size_t rank) const;
   size_t RankOf(const Element& member) const;
-  // Of a list or a stream: the members with a smaller name.
+  // Returns how many members of a list or a stream have a smaller name.
   size_t CountBelow(std::string_view name) const { return by_name_.CountBelow(NumberOfName(name), name); }
-  // Of a sorted set: the members with a smaller score, or with this score and a smaller name.
+  // Returns how many members of a sorted set have a smaller score, or this score and a smaller name.
   size_t CountBelow(double score, std::string_view name) const;
-  // Of a sorted set: the members with at most this score.
+  // Returns how many members of a sorted set have at most this score.
   size_t CountUpTo(double score) const;
 
-  // Goes from `rank`, if there is one, towards the end or the beginning while `visit` returns true. That must not
-  // change the collection.
+  // Walk visits the members from `rank` on, forwards or backwards, while `visit` returns true. It visits none if `rank`
+  // is out of range. `visit` must not change the collection.
   using Visitor = absl::FunctionRef<bool(const Element&)>;
   void Walk(size_t rank, bool backwards, Visitor visit) const;
 
-  // Of a hash, set or sorted set: appends about `count` members from `cursor` on, and returns the next cursor, which is
-  // 0 at the end. A cursor is 53 bits of the hash of a name, so it stays valid on any node.
+  // Appends about `count` members of a hash, set or sorted set, from `cursor` on. Returns the next cursor, or 0 at the
+  // end. A cursor is 53 bits of a name's hash, so it is valid on any node.
   uint64_t Scan(uint64_t cursor, size_t count, std::vector<const Element*>* members) const;
 
-  // Of a hash: the fields that expire, those whose time is over, and the one with this rank by its expiry.
+  // Returns how many fields of a hash have an expiry.
   size_t expiring() const { return type_ == KeyType::kHash ? by_number_.size() : 0; }
+  // Returns how many fields of a hash have expired by `now_ms`.
   size_t CountExpired(int64_t now_ms) const;
+  // Returns the field with this rank in the order of expiry. `rank` must be below expiring().
   const Element& ExpiringAt(size_t rank) const;
 
-  // Returns the element that had the name, or null.
+  // Inserts `member`. Returns the element of the same name that it replaced, or null.
   const Element* Put(const Element& member);
   void Erase(const Element& member);
 
@@ -58,7 +59,7 @@ class MemberIndex {
 
   KeyType type_;
   RankTree by_name_;
-  RankTree by_number_;  // a sorted set by its scores, or the fields of a hash that expire
+  RankTree by_number_;  // Orders a sorted set by score, or a hash's expiring fields by expiry.
 };
 
 }  // namespace henge

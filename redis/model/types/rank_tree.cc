@@ -3,25 +3,26 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
 constexpr size_t kNodeEntriesMax = 64;
 constexpr size_t kNodeEntriesMin = 16;
-// A node grows by so many entries, not by doubling, because the nodes are a third of a collection's memory.
+// A node's capacity grows by this many entries instead of doubling, because nodes are a third of a collection's memory.
 constexpr size_t kNodeGrowth = 8;
 constexpr size_t kEntriesOfCacheLine = 64 / sizeof(RankTree::Entry);
 
 struct NodePlace {
-  size_t below = 0;  // entries
+  size_t below = 0;  // How many entries sort before the searched one.
   bool found = false;
 
   size_t child() const { return found || below == 0 ? below : below - 1; }
 };
 
 NodePlace PlaceAmong(const std::vector<RankTree::Entry>& entries, uint64_t number, std::string_view name) {
-  // In a large tree the search would wait for one cache line after the other.
+  // Prefetch the node: in a large tree, the binary search would otherwise miss one cache line after another.
   for (size_t i = 0; i < entries.size(); i += kEntriesOfCacheLine) __builtin_prefetch(&entries[i]);
   const auto at = std::partition_point(entries.begin(), entries.end(), [&](const RankTree::Entry& entry) {
     return entry.number != number ? entry.number < number : entry.element->name() < name;
@@ -70,7 +71,7 @@ void RankTree::Walk(size_t rank, bool backwards, Visitor visit) const {
 }
 
 bool RankTree::WalkFrom(const Node& node, size_t rank, bool backwards, Visitor visit) {
-  // An index that goes below 0 wraps around, which ends the loops too.
+  // A backward step from index 0 wraps around to SIZE_MAX, which also ends the loops.
   const size_t step = backwards ? SIZE_MAX : 1;
   if (node.children.empty()) {
     while (rank < node.size && visit(node.entries[rank])) rank += step;
@@ -151,6 +152,7 @@ void RankTree::SplitChild(Node& parent, size_t index) {
 }
 
 void RankTree::JoinChildren(Node& parent, size_t left) {
+  HENGE_CHECK(left + 1 < parent.children.size());
   Node& joined = parent.children[left];
   Node& right = parent.children[left + 1];
   MoveTail(right.entries, 0, joined.entries);

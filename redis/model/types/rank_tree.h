@@ -1,7 +1,7 @@
-// A B-tree of elements that also finds them by their rank. They are ordered by a number, then by their names.
+// A B-tree of elements that can also find them by rank. Elements are ordered by a number, then by name.
 //
-// A pure value; it doesn't own the elements. The numbers lie in the nodes, so a search reads few elements. The ordered
-// containers of Abseil know no ranks, and a binary tree takes three times the memory.
+// A pure value; it doesn't own the elements. The nodes hold the numbers, so a search reads few elements. Abseil's
+// ordered containers don't support ranks, and a binary tree takes three times the memory.
 #pragma once
 
 #include <cstddef>
@@ -22,22 +22,22 @@ class RankTree {
   };
 
   size_t size() const { return root_.size; }
-  // Null if there is none.
+  // Returns the element with this number and name, or null.
   const Element* Find(uint64_t number, std::string_view name) const;
-  // The entries before this place.
+  // Returns how many entries sort before this number and name.
   size_t CountBelow(uint64_t number, std::string_view name) const;
-  // Goes from the entry with this rank towards the end, or the beginning, while `visit` returns true.
+  // Walk visits the entries from `rank` on, forwards or backwards, while `visit` returns true.
   using Visitor = absl::FunctionRef<bool(const Entry&)>;
   void Walk(size_t rank, bool backwards, Visitor visit) const;
 
-  // Both return the element that had this place, or null.
+  // Put and Erase return the element that had this number and name before, or null.
   const Element* Put(const Entry& entry);
   const Element* Erase(uint64_t number, std::string_view name);
 
  private:
   struct Node {
     size_t size = 0;
-    std::vector<Entry> entries;  // of a leaf; else the first one of each child
+    std::vector<Entry> entries;  // A leaf's entries, or the first entry of each child of an inner node.
     std::vector<Node> children;
   };
 

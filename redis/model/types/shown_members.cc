@@ -2,14 +2,15 @@
 
 #include <algorithm>
 #include <utility>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
-constexpr size_t kElementSlackBytes = 16;  // its pointer in the page, and the allocator's rounding
+constexpr size_t kElementSlackBytes = 16;  // An element's pointer in its page, plus the allocator's rounding.
 constexpr size_t kTreeEntryBytes = 22;
 
-// Also moves the copy with the newest part to the end.
+// Returns the join of a member's copies. Moves the copy with the newest part to the end of `copies`.
 Element::Ptr JoinCopies(ShownMembers::Copies& copies, ShownMembers::ResetsOf resets_of) {
   Cell all;
   Cell one;
@@ -37,7 +38,8 @@ size_t MemoryOf(const Element& element) {
 }
 
 void ShownMembers::HideExpired(int64_t by_ms) {
-  // The clock has gone back. These fields are still stored, so the next load would show them in any case.
+  // If the clock has gone back, show the fields that are not expired by it. They are still stored, so the next load
+  // would show them anyway.
   while (hidden_ != nullptr && hidden_->ExpiringAt(hidden_->expiring() - 1).expires_at_ms() > by_ms)
     ShowAgain(hidden_->ExpiringAt(hidden_->expiring() - 1));
   for (size_t left = index_.CountExpired(by_ms); left > 0; --left) {
@@ -53,6 +55,7 @@ void ShownMembers::ShowExpired(int64_t by_ms) {
 }
 
 void ShownMembers::ShowAgain(const Element& field) {
+  HENGE_CHECK(hidden_ != nullptr);
   index_.Put(field);
   hidden_->Erase(field);
   if (hidden_->empty()) hidden_.reset();
@@ -66,6 +69,7 @@ ShownMembers::Copies ShownMembers::CopiesOf(std::string_view name) const {
 }
 
 Element::Ptr ShownMembers::Exchange(const Element* old, const Element* fresh, ResetsOf resets_of) {
+  HENGE_CHECK(old != nullptr || fresh != nullptr);
   if (fresh != nullptr) bytes_ += MemoryOf(*fresh);
   if (old != nullptr) bytes_ -= MemoryOf(*old);
   const Element& either = fresh != nullptr ? *fresh : *old;

@@ -1,5 +1,5 @@
-// The members that the pages of a collection show. After a merge or a move, a member may lie in several pages; the
-// index then gets the join of these copies (T35).
+// The visible members of a collection, across all its pages. After a merge or a move, a member may have copies in
+// several pages. The index then holds the join of the copies (T35).
 //
 // A pure value, owned by its Collection. The pages own the copies.
 #pragma once
@@ -19,7 +19,7 @@
 
 namespace henge {
 
-// What an element takes in memory, with its places in a page and in the index.
+// Returns the memory that an element takes, including its entries in a page and in the index.
 size_t MemoryOf(const Element& element);
 
 class ShownMembers {
@@ -29,17 +29,18 @@ class ShownMembers {
   const MemberIndex& index() const { return index_; }
   size_t bytes() const { return bytes_; }
 
-  // Fields that have expired here, and that another site may have renewed, wait outside the index (S28). A change of
-  // such a field brings it back. Null if there is none.
+  // Returns the hidden fields, or null if there are none. A field that has expired here is kept outside the index,
+  // because another site may have renewed it (S28). A change of the field makes it visible again.
   const MemberIndex* hidden() const { return hidden_.get(); }
   void HideExpired(int64_t by_ms);
   void ShowExpired(int64_t by_ms);
 
-  // The last one has the newest part.
+  // A member's elements in all pages. The last copy has the newest part.
   using Copies = absl::InlinedVector<const Element*, 2>;
   Copies CopiesOf(std::string_view name) const;
 
-  // Both have one name, or one of them is null. Returns the join that this has outdated, if there is one.
+  // Exchange replaces the copy `old` by `fresh`. Both have the same name, or one is null. It returns the member's
+  // previous join, if any, which the index has dropped.
   using ResetsOf = absl::FunctionRef<std::span<const SubtotalReset>(PageNumber)>;
   Element::Ptr Exchange(const Element* old, const Element* fresh, ResetsOf resets_of);
 

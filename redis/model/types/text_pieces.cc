@@ -9,7 +9,7 @@ namespace {
 
 constexpr size_t kPieceNameBytes = 3;
 
-// Big-endian, so that names ascend with their numbers.
+// Encodes the number as big-endian, so that names sort like their numbers.
 std::string NameOfPiece(size_t number) {
   return {static_cast<char>(number >> 16), static_cast<char>(number >> 8), static_cast<char>(number)};
 }
@@ -27,7 +27,7 @@ void CopyOverlap(std::string_view part, size_t part_offset, size_t into_offset, 
   if (first < end) part.copy(into->data() + (first - into_offset), end - first, first - part_offset);
 }
 
-// Each batch with a piece also has the head, which must therefore be short.
+// Moves all but the first piece out of the head. The head must be short, because each batch with a piece includes it.
 void TruncateHead(const HeadWrite& write, TypedKey* key) {
   const std::string_view text = key->head.string.text();
   if (text.size() <= kPieceBytes) return;

@@ -1,7 +1,8 @@
-// A string in pieces, so that a change of a few bits writes only one page (docs/internals/design/0072-collections.md).
+// Stores a long string in pieces, so that a change of a few bits writes only one page
+// (docs/internals/design/0072-collections.md).
 //
-// Pure. The head holds the string's first piece. Each other one is a member of the key's collection, named by its
-// number. Bytes that no piece has are zeros. All functions need a string with a complete collection, or with none.
+// Pure functions. The head holds the first piece. Each further piece is a member of the key's collection, named by its
+// number. Bytes that no piece covers are zeros. The key must be a string, and its collection, if any, must be complete.
 #pragma once
 
 #include <cstddef>
@@ -16,10 +17,10 @@ inline constexpr size_t kPieceBytes = 4096;
 
 bool HasPieces(const TypedKey& key);
 size_t SizeOfText(const TypedKey& key);
-// Zeros stand for the bytes beyond its end.
+// Returns `size` bytes of the string from `offset` on. Bytes beyond the string's end read as zeros.
 std::string ReadOfText(const TypedKey& key, size_t offset, size_t size);
 
-// Lengthens the string as far as needed. With `only_sets_bits`, `bytes` have all bits that they replace.
+// Writes `bytes` at `offset`, and lengthens the string if needed. Pass `only_sets_bits` if the write clears no bit.
 void WriteInPieces(const HeadWrite& write, size_t offset, std::string_view bytes, bool only_sets_bits, TypedKey* key);
 
 }  // namespace henge

@@ -5,7 +5,7 @@
 namespace henge {
 namespace {
 
-// Of a record without its key and its cells.
+// The approximate size of a record without its key and its cells.
 constexpr size_t kBareRecordBytes = 64;
 
 }  // namespace

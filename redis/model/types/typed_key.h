@@ -1,6 +1,7 @@
-// The whole state of one key of a typed bucket, as a sequencer holds it: the head, and the members if it has had any.
+// The whole state of one key of a typed bucket, as a sequencer holds it: the head, and a Collection if the key has had
+// members.
 //
-// A pure value that stays in one place.
+// A pure value. It can't be copied or moved, because the collection points to it.
 #pragma once
 
 #include <cstddef>
@@ -19,41 +20,44 @@ struct TypedKey : TypedRecord {
 
   std::unique_ptr<Collection> collection;
 
-  // Ignores the expiry, until the key has lapsed.
+  // Returns the key's type, or kNone once the key has lapsed. It doesn't compare the expiry with a clock.
   KeyType type() const { return head.lapsed ? KeyType::kNone : HeldType(); }
-  // Also of a key that has lapsed, until a clear.
+  // Returns the type of the stored contents. A lapsed key keeps this type until it is cleared.
   KeyType HeldType() const;
   bool hides_fields() const { return collection != nullptr && collection->hidden() != nullptr; }
   bool hides_all_fields() const { return hides_fields() && collection->members().empty(); }
   bool complete() const { return collection == nullptr || collection->complete(); }
-  // About the size of the head's record, and of all that TakeChanges would give if keys have `key_bytes`.
+  // Estimate the size of the head's record, and of all records that TakeChanges would pass on. `key_bytes` is the size
+  // of one record's key.
   size_t head_bytes() const { return head.string.bytes() + (collection == nullptr ? 0 : collection->head_bytes()); }
   size_t ChangedBytes(size_t key_bytes) const;
-  // When its first field expires; 0 = never.
+  // Returns when the key's first field expires; 0 = never.
   int64_t FirstFieldExpiry() const;
   size_t member_bytes() const { return collection == nullptr ? 0 : collection->member_bytes(); }
 
-  // As those of Head.
+  // These three call the same method of Head, and update the collection.
   void Create(const HeadWrite& write, KeyType new_type, int64_t expires_at);
   void Delete(const HeadWrite& write);
   void Expire(const HeadWrite& write);
-  // Returns false if the page has few writers, or `era` is no progress.
+  // Folds a page, like Head::Fold. Returns false and does nothing if the page is not crowded or `era` is already
+  // settled.
   bool Fold(PageNumber number, Era era);
 
   struct Absorbed {
-    bool joined = false;  // from several versions, so that the result is in no record yet
+    bool joined = false;  // Several versions were joined, so no stored record holds the result yet.
     bool type_conflict = false;
   };
-  // kKeep: the caller has heard of all writes of the pages. They stay read, unless a clear or a type is new (S25).
+  // With kKeep, loaded pages stay loaded unless the head brings a new clear or type. The caller must then have heard of
+  // all writes to the pages (S25).
   enum class Pages : uint8_t { kReadAgain, kKeep };
-  // Joins the versions of the head's record that are new.
+  // Joins those versions of the head's record that the key doesn't include yet.
   absl::StatusOr<Absorbed> AbsorbHead(const Object& record, int64_t now_ms, Pages pages = Pages::kReadAgain);
-  // Null if the page is not in memory.
+  // Returns the page's record, or null if it is not in memory.
   TypedRecord* FindRecord(PageNumber page) {
     if (page == 0) return this;
     return collection == nullptr ? nullptr : collection->FindPage(page);
   }
-  // The head always goes with its pages (T16).
+  // Passes the head and each changed page to `take`. Every batch with a page must include its head (T16).
   void TakeChanges(Collection::Taker take) {
     collection == nullptr ? take(0, *this, {}) : collection->TakeChanges(take);
   }

@@ -10,20 +10,21 @@
 namespace henge {
 namespace {
 
-// The stamp of the expiry of `head`, if `other` has created the key after that; otherwise 0.
+// Returns the expiry time of `head` as a stamp, if `other` created the key after that time. Otherwise returns 0.
 uint64_t EndOfLifeBefore(const Head& head, const Head& other) {
   const uint64_t end = StampAt(head.expires_at_ms());
   return other.created.first >= end && other.created.first > head.expiry.first ? end : 0;
 }
 
-// The expiry of a deleted key must not end what `other` has written after the delete, under an expiry that it knew.
+// Returns whether the join must keep the expiry of `other`, which has written after the delete. The deleted key's
+// expiry, which `other` never saw, must not end those writes.
 bool OutlivesExpiry(const Head& deleted, const Head& other) {
   const bool is_unseen = deleted.expiry.first > other.expiry.first && deleted.expires_at_ms() != other.expires_at_ms();
   return is_unseen && deleted.cleared > deleted.expiry.first && other.newest > deleted.cleared &&
          deleted.type() == KeyType::kNone;
 }
 
-// Returns whether the result depends on the versions that have met.
+// Joins `theirs` into `head`. Returns whether the result depends on which versions have met, and so must be minted.
 bool JoinLives(const Head& theirs, Head* head) {
   const uint64_t end = std::max(EndOfLifeBefore(*head, theirs), EndOfLifeBefore(theirs, *head));
   std::optional<int64_t> kept_expiry;
@@ -37,8 +38,9 @@ bool JoinLives(const Head& theirs, Head* head) {
   return head->ClearUpTo(end) || kept_expiry.has_value();
 }
 
-// Owners erase a dead record at different times, so it can meet the key's next life as a sibling. It is the older of
-// the two, even if a fast clock has stamped it. A head with pages is never erased.
+// Returns whether `head` is a dead record from before `other` created the key again. Owners erase dead records at
+// different times, so the two can meet as siblings. The dead head is the older one, even if a fast clock has stamped
+// it. A head with pages is never erased.
 bool IsOfFormerLife(const Head& head, const Head& other, int64_t now_ms) {
   return head.written < other.born && head.pages == 0 && (head.type() == KeyType::kNone || head.HasExpired(now_ms));
 }
@@ -94,7 +96,7 @@ absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms) 
     return value;
   }
   if (value.type == KeyType::kHash && !head.HasExpired(now_ms) && !record.HasLiveValue(now_ms)) {
-    return TypedValue{.pages = head.pages};  // its last field has expired
+    return TypedValue{.pages = head.pages};  // The hash's last field has expired.
   }
   std::erase_if(head.fields, [&](const Head::Fields::value_type& field) {
     const int64_t at_ms = field.second.Expiry().at_ms;

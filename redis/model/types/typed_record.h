@@ -1,4 +1,5 @@
-// A key of a typed bucket between its head and its record. Replicas know only the record, whose siblings are heads.
+// Converts between a Head and the record that replicas store. Replicas know only the record, whose siblings are encoded
+// heads.
 //
 // A pure value.
 #pragma once
@@ -16,30 +17,32 @@ namespace henge {
 
 struct TypedRecord {
   Head head;
-  VersionVector vv;  // the head includes all versions that this covers
-  // Of the newest record in the sequencer's own replica, if each record that is minted from now on includes it (P44).
+  VersionVector vv;  // `head` includes all versions that this vector covers.
+  // Summarizes the newest record in the sequencer's own replica. It is set only if every future mint includes that
+  // record (P44).
   std::optional<RecordSummary> stored = {};
-  int64_t fields_end_ms = 0;  // when the last field of a hash expires, if all of them do
-  bool unjoined = false;      // the stored record has siblings, or will have, until the next mint (S26)
-  // A join has cleared expired contents, or has dropped the expiry of a deleted key. Its result depends on the joined
-  // versions, so the result has to be minted (T54).
+  int64_t fields_end_ms = 0;  // When the last field of a hash expires; 0 unless all its fields expire.
+  bool unjoined = false;      // The stored record has or will get siblings, until the next mint (S26).
+  // A join has cleared expired contents, or has dropped the expiry of a deleted key. The result depends on which
+  // versions were joined, so it must be minted (T54).
   bool has_ended_life = false;
 
-  // Joins the versions of `record` that are new. After an error nothing has changed.
+  // Joins those versions of `record` that `vv` doesn't cover. On an error it changes nothing.
   absl::Status Absorb(const Object& record, int64_t now_ms);
-  // Whether Absorb would make a head that is in no record yet.
+  // Returns whether Absorb would make a head that no stored record holds yet.
   bool Joins(const Object& record) const {
     return !vv.Covers(record.vv()) && (!vv.empty() || record.siblings().size() > 1);
   }
-  // The record whose only version is the head, with `elements` as further fields. It is a tombstone if the key is
-  // absent, and expires with the key or its last field.
+  // Returns a record whose only version is the head, with `elements` as further fields. The version is a tombstone if
+  // the key is absent. Otherwise it expires with the key or with the key's last field.
   Object Mint(const Dot& dot, std::span<const Element::Ptr> elements = {});
 };
 
-// Whether a sibling is a head that counts pages, and says that they show no member. Reads only its first bytes.
+// Returns whether some sibling is a head that counts pages, but says that they have no visible member. Reads only the
+// first bytes of each sibling.
 bool HoldsEmptyPages(const Object& head);
 
-// Whether it has siblings, and each of them is a head.
+// Returns whether the record has at least one sibling, and all siblings decode as heads.
 bool HasOnlyHeads(const Object& record);
 
 }  // namespace henge

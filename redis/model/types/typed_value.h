@@ -1,4 +1,4 @@
-// A key of a typed bucket as a client sees it, for those who read records without a sequencer: scans and explain.
+// A key of a typed bucket as a client sees it. Scans and explain use this to read records without a sequencer.
 //
 // Pure.
 #pragma once
@@ -15,27 +15,27 @@
 
 namespace henge {
 
-// The numbers are those on disk.
+// The numbers of the key types are stored on disk.
 enum class KeyType : uint8_t { kNone = 0, kString = 1, kHash = 2, kSet = 3, kSortedSet = 4, kList = 5, kStream = 6 };
 
-// As the command TYPE says them, by their numbers.
+// The names that the command TYPE replies with, indexed by KeyType.
 inline constexpr std::string_view kKeyTypeNames[] = {"none", "string", "hash", "set", "zset", "list", "stream"};
 constexpr std::string_view NameOf(KeyType type) { return kKeyTypeNames[static_cast<size_t>(type)]; }
 
 constexpr bool IsCollection(KeyType type) { return type >= KeyType::kHash; }
 
-// The records that a collection may have beside its head.
+// The most pages that a collection may have beside its head.
 inline constexpr uint32_t kPagesMax = (uint32_t{1} << 24) - 1;
 
 struct TypedValue {
   KeyType type = KeyType::kNone;
   std::string text = {};
-  // The members in the head: those of a hash in the order of their creation, others by name.
+  // The members that lie in the head. A hash's fields are in the order of creation; other members are sorted by name.
   std::vector<std::pair<std::string, std::string>> fields = {};
-  int64_t expires_at_ms = 0;   // 0 = never
-  uint32_t pages = 0;          // further members may lie in the pages from 1 to this one; also set if the key is absent
-  bool in_pieces = false;      // `text` is only the beginning of a string, whose rest lies in the pages
-  bool fields_expire = false;  // some of `fields` do
+  int64_t expires_at_ms = 0;  // 0 = never
+  uint32_t pages = 0;      // Further members may lie in the pages from 1 to this one. An absent key may have pages too.
+  bool in_pieces = false;  // `text` is only the beginning of a string, whose rest lies in the pages.
+  bool fields_expire = false;  // At least one of `fields` has an expiry.
 
   bool operator==(const TypedValue&) const = default;
   bool IsLiveAt(int64_t now_ms) const {
@@ -43,7 +43,8 @@ struct TypedValue {
   }
 };
 
-// Joins the siblings of `record`. A value that has expired is shown until a sequencer has deleted it.
+// Returns the value that the joined siblings of `record` show. An expired value is returned until a sequencer deletes
+// it.
 absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms);
 
 }  // namespace henge
