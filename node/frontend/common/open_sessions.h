@@ -1,6 +1,6 @@
-// The open connections or streams of one front end, so that a node that shuts down can end each of them in order.
+// Tracks the open connections or streams of one front end, so that a shutdown can close each of them gracefully.
 //
-// Thread-safe; owned by the front end. It keeps a session alive from Add() until Remove() or Close().
+// Thread-safe; the front end owns it. It keeps a session alive from Add() until Remove() or Close().
 #pragma once
 
 #include <map>
@@ -11,11 +11,11 @@
 
 namespace henge {
 
-// `Session` has Finish(status): it sends the replies that wait, then ends.
+// `Session` must have a method Finish(status), which sends the queued replies and then ends the session.
 template <class Session>
 class OpenSessions {
  public:
-  // UNAVAILABLE after Close().
+  // Registers `session`. Returns UNAVAILABLE after Close().
   absl::Status Add(const std::shared_ptr<Session>& session) {
     const std::lock_guard lock(mutex_);
     if (closed_) return ShuttingDown();
@@ -29,7 +29,7 @@ class OpenSessions {
     removed = sessions_.extract(session);
   }
 
-  // For after Node::Drain(): all requests that were admitted have their replies then.
+  // Finishes all sessions. Call it after Node::Drain(), when every admitted request has its reply.
   void Close() {
     Sessions sessions;
     {

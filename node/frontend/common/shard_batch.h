@@ -1,6 +1,7 @@
-// Hands the requests that one read from a connection has brought to their shards, with one wake-up for each shard.
+// Groups the requests from one read of a connection by shard, so that each shard is woken only once.
 //
-// A value of the thread that reads the connection. `Call` has a member `pass`, and what its front end needs to answer.
+// The thread that reads the connection owns it. `Call` must have a member `pass`, besides whatever its front end needs
+// for the reply.
 #pragma once
 
 #include <cstddef>
@@ -15,11 +16,11 @@ namespace henge {
 template <class Call>
 class ShardBatch {
  public:
-  // `expected` is about the number of calls that will be added.
+  // `expected` estimates how many calls will be added.
   ShardBatch(Node& node, size_t expected)
       : node_(node), expected_(expected), by_shard_(static_cast<size_t>(node.shard_count())) {}
 
-  // Returns the shard that will serve it.
+  // Adds `call`, and returns the shard that will serve it.
   int Add(Call&& call) {
     const int shard = node_.ShardOfPartition(PartitionOf(call.pass.request().key));
     std::vector<Call>& calls = by_shard_[static_cast<size_t>(shard)];

@@ -1,6 +1,7 @@
-// A call of Kv.Execute with a blocking command. The wait ends with the call, or with the client's credentials.
+// A call of Kv.Execute that runs a blocking command. The command stops waiting when the call is cancelled or the
+// client's credentials are no longer valid.
 //
-// Owned by gRPC, whose threads run the reactions.
+// gRPC owns the call, and runs its reactions on its own threads.
 #pragma once
 
 #include <grpcpp/support/server_callback.h>
@@ -18,10 +19,11 @@
 
 namespace henge {
 
-// The waits that clients have given an id. An id is random, so only its client knows it. Thread-safe.
+// The blocking commands that clients can stop by id. Ids are random, so only a command's client knows its id.
+// Thread-safe.
 class NamedWaits {
  public:
-  // False if another wait has the id.
+  // Registers `wait`. Returns false if `id` is already in use.
   bool Add(uint64_t id, std::shared_ptr<ClientWait> wait) {
     const std::lock_guard lock(mutex_);
     return waits_.emplace(id, std::move(wait)).second;
@@ -45,7 +47,7 @@ class NamedWaits {
 
 class BlockingCall final : public CancellableCall {
  public:
-  // `named` outlives the call.
+  // `named` must outlive the call.
   BlockingCall(const Door& door, const ClientProof& proof, NamedWaits& named, uint64_t id)
       : door_(door), client_(proof, "unary"), named_(named), id_(id != 0 && named.Add(id, wait_) ? id : 0) {}
 
@@ -61,7 +63,7 @@ class BlockingCall final : public CancellableCall {
     delete this;
   }
 
-  // On the dispatcher's loop.
+  // Stops the wait if the client is no longer authenticated. Runs on the dispatcher's loop.
   void CheckClient() {
     if (!door_.CheckRight(client_.By(door_), {"command", Role::kNone}).ok()) wait_->Stop(ClientWait::Reason::kDenied);
   }
@@ -70,7 +72,7 @@ class BlockingCall final : public CancellableCall {
   ClientIdentity client_;
   const std::shared_ptr<ClientWait> wait_ = std::make_shared<ClientWait>([this] { CheckClient(); });
   NamedWaits& named_;
-  const uint64_t id_;  // 0: it has none
+  const uint64_t id_;  // The wait's id in named_, or 0 if it is not registered there.
 };
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// Who makes a gRPC call. Any thread.
+// Identifies and authorizes the client of a gRPC call. Any thread may call these functions.
 #pragma once
 
 #include <grpcpp/server_context.h>
@@ -8,10 +8,10 @@
 
 namespace henge {
 
-// Refers to `context`.
+// Returns the client's address, certificate and token, as `context` has them.
 ClientProof ProofOf(const grpc::CallbackServerContext& context);
 
-// Ends a single call with the reason if the client may not make it. Null: it may, and the call goes on.
+// Finishes a unary call with an error if the client lacks the right `need`. Returns null if the call may proceed.
 grpc::ServerUnaryReactor* RefuseCall(const Door& door, grpc::CallbackServerContext* context, const Need& need);
 
 }  // namespace henge

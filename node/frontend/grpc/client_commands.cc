@@ -16,7 +16,7 @@ namespace {
 
 constexpr size_t kVerbatimFormatBytes = 4;
 
-// A message that is published twice has an effect, too.
+// Returns true if the request is safe to repeat. Publishing counts as a write, because subscribers would see it twice.
 bool OnlyReads(const v1::ExecuteRequest& request) {
   return std::ranges::all_of(request.commands(), [](const v1::ExecuteRequest::Command& command) {
     const CommandSpec* spec = command.words().empty() ? nullptr : FindKeyCommand(command.words(0));
@@ -86,7 +86,7 @@ void ValueToProto(RespValue value, int depth, v1::CommandValue* out) {
 
 v1::Outcome OutcomeOfCommands(const v1::ExecuteRequest& request, const CommandReply& reply) {
   if (reply.status.ok()) return v1::OUTCOME_APPLIED;
-  // One of the replies tells of the failure. So if they are equal, no command has run.
+  // At least one reply reports the failure. So if all replies are equal, no command has run.
   const bool all_failed = std::ranges::adjacent_find(reply.replies, std::not_equal_to()) == reply.replies.end();
   return (all_failed && !reply.in_doubt) || OnlyReads(request) ? v1::OUTCOME_NOT_APPLIED : v1::OUTCOME_UNKNOWN;
 }

@@ -1,4 +1,4 @@
-// Between the messages of Kv.Execute and the node's Redis commands. Pure.
+// Pure conversions between the messages of Kv.Execute and the node's Redis commands.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -7,15 +7,16 @@
 
 namespace henge {
 
-// Of one request, commands and watched keys each.
+// Bounds the commands of one request and, separately, its watched keys.
 inline constexpr int kExecuteCommandsMax = 65'536;
-// Protobuf's parsers refuse a message that is nested 100 levels deep.
+// Bounds the nesting of a reply, because Protobuf's parsers refuse a message that is 100 levels deep.
 inline constexpr int kExecuteDepthMax = 64;
 
-// Without the budget. INVALID_ARGUMENT, or ABORTED for a retry that might write twice.
+// Converts a request, leaving its budget unset. Returns INVALID_ARGUMENT if it is malformed, and ABORTED if it is a
+// retry that might write twice.
 absl::StatusOr<CommandRequest> CommandRequestFromProto(const v1::ExecuteRequest& in);
 
-// `reply` answers `request`.
+// Converts `reply`, which must be the reply to `request`.
 void CommandReplyToProto(const v1::ExecuteRequest& request, const CommandReply& reply, v1::ExecuteReply* out);
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// Many watches on one stream (client_watch.h).
+// Implements Kv.WatchMany, which carries many watches on one stream (client_watch.h).
 #include <utility>
 
 #include "node/frontend/grpc/call_identity.h"
@@ -9,7 +9,7 @@
 namespace henge {
 namespace {
 
-// The loop serves nothing else meanwhile.
+// Bounds the orders in one message, because the control loop serves nothing else while it handles them.
 constexpr int kWatchOrdersMax = 4096;
 
 }  // namespace
@@ -73,7 +73,8 @@ void ManyWatchesCall::Close(uint64_t id, const absl::Status& why) {
   item->set_message(MessageToWire(why));
 }
 
-// One change may wake thousands of watchers, which then share a frame.
+// Marks a watch as due and posts one Pump() for all. One change may wake thousands of watches, which then share a
+// frame.
 void ManyWatchesCall::Wake(uint64_t id) {
   const auto found = watches_.find(id);
   if (found == watches_.end() || !found->second.is_wanted || std::exchange(found->second.is_due, true)) return;
@@ -120,7 +121,7 @@ void ManyWatchesCall::Pump(bool beats) {
       StartWrite(&*writing_);
     }
   }
-  // Refusals must not pile up for a client that doesn't read.
+  // Orders are read only while no item waits to be written, so errors can't pile up for a client that doesn't read.
   if (next_.items().empty() && !std::exchange(is_reading_, true)) StartRead(&orders_);
 }
 
@@ -163,7 +164,7 @@ void ManyWatchesCall::End(absl::Status why) {
   if (beat_.has_value()) node_.executor(0).Cancel(*beat_);
   while (!watches_.empty()) Close(watches_.begin()->first, absl::OkStatus());
   unread_.Over();
-  // A client that doesn't read would keep the write open for ever.
+  // A write in flight is cancelled, because a client that doesn't read would block it forever.
   writing_.has_value() ? CancelCall(context_, ended_) : Finish(WatchEndOf(ended_));
 }
 

@@ -1,4 +1,4 @@
-// Converts the messages of the call Range. Pure.
+// Pure conversions for the request and the reply of Kv.Range.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -8,7 +8,7 @@
 
 namespace henge {
 
-// INVALID_ARGUMENT for an unknown quorum mode. The coordinator checks the rest.
+// Returns INVALID_ARGUMENT for an unknown quorum mode. The coordinator validates the other fields.
 absl::StatusOr<RangeQuery> RangeQueryFromProto(const v1::RangeRequest& request, Duration budget);
 
 void RangeResultToProto(RangeResult result, v1::RangeReply* out);

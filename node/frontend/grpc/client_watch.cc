@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/check.h"
 #include "node/frontend/grpc/call_identity.h"
 #include "node/grpc_compat/cancel_call.h"
 #include "proto/codec/wire_util.h"
@@ -59,6 +60,7 @@ void WatchCall::Pump(bool beats) {
   if (!ended_.ok()) return;
   if (const absl::StatusOr<Pass<WatchQuery>> pass = Admit(); !pass.ok()) return End(pass.status());
   if (writing_ != nullptr) return;
+  HENGE_CHECK(watcher_.has_value());
   const absl::StatusOr<WatchNews> news = node_.NextOfWatch(*watcher_, kWatchReplyBytes);
   if (!news.ok()) return End(news.status());
   if (news->empty() && !beats) return;
@@ -94,7 +96,7 @@ void WatchCall::End(absl::Status why) {
   if (beat_.has_value()) node_.executor(0).Cancel(*beat_);
   if (watcher_.has_value()) node_.CloseWatch(*watcher_);
   unread_.Over();
-  // A client that doesn't read would keep the write open for ever.
+  // A write in flight is cancelled, because a client that doesn't read would block it forever.
   writing_ != nullptr ? CancelCall(context_, ended_) : Finish(WatchEndOf(ended_));
 }
 

@@ -1,6 +1,7 @@
-// The calls of Kv.Watch and Kv.WatchMany: they write watchers' news to their stream, one message at a time.
+// The calls of Kv.Watch and Kv.WatchMany. They write the changes of watched keys to their stream, one message at a
+// time.
 //
-// Each owns itself until gRPC is done with it. All its work runs on the node's control loop.
+// Each call owns itself until gRPC is done with it. All its work runs on the node's control loop.
 #pragma once
 
 #include <grpcpp/server_context.h>
@@ -20,7 +21,7 @@
 
 namespace henge {
 
-// client.proto promises it. A role that was withdrawn ends an idle watch within this time, too.
+// The heartbeat interval that client.proto promises. An idle watch also ends within this time of losing its role.
 inline constexpr Duration kWatchBeatInterval = std::chrono::seconds(2);
 inline constexpr size_t kWatchReplyBytes = size_t{256} << 10;
 
@@ -30,7 +31,8 @@ std::unique_ptr<v1::WatchReply> WatchReplyOf(const WatchNews& news);
 class WatchCall final : public grpc::ServerWriteReactor<v1::WatchReply>,
                         public std::enable_shared_from_this<WatchCall> {
  public:
-  // Any thread. `node` and `unread` outlive the call. An error in `caller_checked` ends it at once.
+  // Starts a call, from any thread. `node` and `unread` must outlive it. If `caller_checked` is an error, the call ends
+  // with that error.
   static WatchCall* Start(Node& node, UnreadReplies& unread, grpc::CallbackServerContext* context,
                           const v1::WatchRequest& request, const absl::Status& caller_checked);
 
@@ -41,16 +43,16 @@ class WatchCall final : public grpc::ServerWriteReactor<v1::WatchReply>,
   void OnCancel() override;
   void OnDone() override;
 
-  // The caller's role counts as it is now.
+  // Authorizes the query again, because the caller's role may have changed.
   absl::StatusOr<Pass<WatchQuery>> Admit();
   void Open();
-  // `beats`: write even if there is no news.
+  // Writes the next changes, unless a write is in flight. If `beats`, writes a heartbeat when there are no changes.
   void Pump(bool beats);
   void BeatLater();
   void End(absl::Status why);
 
   Node& node_;
-  grpc::CallbackServerContext* const context_;  // until Finish()
+  grpc::CallbackServerContext* const context_;  // valid until Finish()
   const WatchQuery query_;
   ClientIdentity client_;
   UnreadReplies::Call unread_;
@@ -61,11 +63,11 @@ class WatchCall final : public grpc::ServerWriteReactor<v1::WatchReply>,
   absl::Status ended_;
 };
 
-// Kv.WatchMany: opens and closes watchers as its client orders, and writes their news in common frames.
+// Kv.WatchMany opens and closes watches as its client orders. The changes of several watches share a frame.
 class ManyWatchesCall final : public grpc::ServerBidiReactor<v1::WatchOrders, v1::WatchFrame>,
                               public std::enable_shared_from_this<ManyWatchesCall> {
  public:
-  // As WatchCall::Start.
+  // Starts a call. The arguments are as for WatchCall::Start().
   static ManyWatchesCall* Start(Node& node, UnreadReplies& unread, grpc::CallbackServerContext* context,
                                 const absl::Status& caller_checked);
 
@@ -75,8 +77,8 @@ class ManyWatchesCall final : public grpc::ServerBidiReactor<v1::WatchOrders, v1
   struct Watch {
     WatchQuery query;
     WatcherId watcher;
-    bool is_wanted = false;  // the client waits for its next reply
-    bool is_due = false;     // it stands in due_
+    bool is_wanted = false;  // True while the client waits for this watch's next reply.
+    bool is_due = false;     // True while the watch is in due_.
   };
 
   void OnReadDone(bool ok) override;
@@ -84,33 +86,33 @@ class ManyWatchesCall final : public grpc::ServerBidiReactor<v1::WatchOrders, v1
   void OnCancel() override;
   void OnDone() override;
 
-  // The caller's role counts as it is now.
+  // Authorizes `query` with the caller's current role.
   absl::StatusOr<Pass<WatchQuery>> Admit(const WatchQuery& query);
   void TakeOrders();
   void Open(uint64_t id, WatchQuery query);
-  // Unless `why` is OK, the client is told.
+  // Closes the watch `id`. If `why` is an error, the next frame reports it to the client.
   void Close(uint64_t id, const absl::Status& why);
   void Wake(uint64_t id);
   void CollectNews();
-  // `beats`: write even if there is no news.
+  // Writes the next frame, unless a write is in flight. If `beats`, writes a heartbeat when there are no changes.
   void Pump(bool beats);
   void BeatLater();
   void End(absl::Status why);
 
   Node& node_;
-  grpc::CallbackServerContext* const context_;  // until Finish()
+  grpc::CallbackServerContext* const context_;  // valid until Finish()
   ClientIdentity client_;
   UnreadReplies::Call unread_;
   std::shared_ptr<ManyWatchesCall> self_;
   std::map<uint64_t, Watch> watches_;
-  std::deque<uint64_t> due_;  // these may have news
+  std::deque<uint64_t> due_;  // The ids of the watches that may have changes to send.
   std::optional<TimerId> beat_;
   v1::WatchOrders orders_;
   v1::WatchFrame next_;
   std::optional<v1::WatchFrame> writing_;
   bool is_reading_ = false;
   bool is_pump_posted_ = false;
-  bool may_end_ = false;  // the client has had the time to open a watch
+  bool may_end_ = false;  // True once the client has had time to open a watch. A stream without watches then ends.
   absl::Status ended_;
 };
 

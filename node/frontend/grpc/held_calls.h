@@ -1,7 +1,7 @@
-// Keeps a single call from beginning after its client has cancelled it (T51).
+// Prevents a unary call from starting after its client has cancelled it (T51).
 //
-// A process that has stood still finds a call and its cancellation in one socket, and gRPC reports the call first. So
-// the calls that come right after a stall wait a moment.
+// After a stall, the process may find both a call and its cancellation in a socket, and gRPC reports the call first.
+// Calls that arrive right after a stall are therefore delayed, so that their cancellations can catch up.
 #pragma once
 
 #include <grpcpp/support/server_callback.h>
@@ -15,7 +15,7 @@
 
 namespace henge {
 
-// Owned by gRPC, whose threads run the reactions.
+// A unary call that records its cancellation in presence(). gRPC owns it, and runs its reactions on its own threads.
 class CancellableCall : public grpc::ServerUnaryReactor {
  public:
   const std::shared_ptr<ClientPresence>& presence() const { return presence_; }
@@ -28,7 +28,8 @@ class CancellableCall : public grpc::ServerUnaryReactor {
   const std::shared_ptr<ClientPresence> presence_ = std::make_shared<ClientPresence>();
 };
 
-// Shared by the service and a timer of the control loop; any thread.
+// Detects a stall by a late timer, and delays the calls that follow it. Thread-safe. The service shares it with a timer
+// of the control loop.
 class StallGate : public std::enable_shared_from_this<StallGate> {
  public:
   explicit StallGate(Node& node) : node_(node) {}

@@ -18,7 +18,7 @@ void AppendHotKeys(const HotKeyList& list, std::vector<HotKey>* keys) {
 }
 
 void ReportHotKeys(std::vector<HotKey> keys, const BucketFilter& shown, HotKeyList* out) {
-  // A request may name any bytes as its bucket.
+  // Invalid bucket names are dropped too, because a request may name any bytes as its bucket.
   std::erase_if(keys, [&shown](const HotKey& one) { return !CheckBucketName(one.bucket).ok() || !shown(one.bucket); });
   KeepHottest(kHotKeysShown, &keys);
   out->Clear();

@@ -1,4 +1,4 @@
-// The hot keys in a node's status and in the console, for those who may read them. Pure.
+// Builds the list of hot keys for a node's status and the console. A client sees only keys of buckets that it may read.
 #pragma once
 
 #include <functional>
@@ -14,11 +14,11 @@ namespace henge {
 using HotKeyList = google::protobuf::RepeatedPtrField<v1::HotKey>;
 using BucketFilter = std::function<bool(std::string_view bucket)>;
 
-// The buckets that the caller may read now. The result outlives the caller.
+// Returns a filter for the buckets that `caller` may read at this moment. The filter keeps no reference to `caller`.
 BucketFilter ReadableBuckets(const Door& door, const Caller& caller);
 
 void AppendHotKeys(const HotKeyList& list, std::vector<HotKey>* keys);
-// Replaces `out` with the hottest of `keys` in those buckets.
+// Replaces `out` with the hottest of `keys` whose buckets pass the filter `shown`.
 void ReportHotKeys(std::vector<HotKey> keys, const BucketFilter& shown, HotKeyList* out);
 
 }  // namespace henge

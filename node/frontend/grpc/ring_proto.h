@@ -1,4 +1,4 @@
-// The ring as clients need it for routing, in plain fields. A pure function.
+// Converts the ring into the plain fields by which clients route their requests. A pure function.
 #pragma once
 
 #include "core/model/ring/ring.h"

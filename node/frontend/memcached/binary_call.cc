@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/check.h"
 #include "core/model/messages/resp_value.h"
 #include "redis/cache/meta_flags.h"
 
@@ -68,7 +69,7 @@ constexpr BinaryCommand kBinaryCommands[] = {
 };
 // clang-format on
 
-// Null if there is none.
+// Returns null for an unknown opcode.
 const BinaryCommand* FindBinaryCommand(uint8_t opcode) {
   const BinaryCommand* const found = std::ranges::find(kBinaryCommands, opcode, &BinaryCommand::opcode);
   return found == std::end(kBinaryCommands) ? nullptr : found;
@@ -115,12 +116,12 @@ struct BinaryHeader {
   uint64_t cas;
 };
 
-// A lifetime has a sign, as in the text protocol.
+// Returns a meta flag for the lifetime at `extras[at]`. A lifetime is signed, as in the text protocol.
 std::string LifetimeFlag(const char* letter, std::string_view extras, size_t at) {
   return absl::StrCat(letter, static_cast<int32_t>(BigEndianAt(extras, at, 4)));
 }
 
-// With a cas, set, add and replace are the same.
+// Returns the meta.set command for a store. With a cas value, set, add and replace all become compare-and-set.
 CommandWords WordsToStore(BinaryVerb verb, const std::string& key, std::string_view extras, uint64_t cas) {
   CommandWords words = {"meta.set", key, "", "c"};
   if (cas != 0) words.push_back(absl::StrCat("C", cas));
@@ -147,7 +148,7 @@ CommandWords WordsOnKey(const BinaryCommand& command, const std::string& key, st
   words.insert(words.end(),
                {"v", "c", command.verb == BinaryVerb::kIncrement ? "MI" : "MD",
                 absl::StrCat("D", BigEndianAt(extras, 0, 8)), absl::StrCat("J", BigEndianAt(extras, 8, 8))});
-  // This lifetime says that a missing counter is not to be created.
+  // A lifetime of 0xffffffff means that a missing counter must not be created.
   if (BigEndianAt(extras, 16, 4) != UINT32_MAX) words.push_back(LifetimeFlag("N", extras, 16));
   return words;
 }
@@ -211,8 +212,10 @@ BinaryReply ReplyOfError(const std::string& error) {
   return {is_clients ? BinaryStatus::kInvalid : BinaryStatus::kTemporaryFailure, why};
 }
 
-// `key` is that of the request, and `meta` the sequencer's reply: a code, flags and perhaps a value.
+// Builds the reply to a command on `key`. `meta` is the sequencer's reply: a code, flags and a value, which may be
+// empty.
 BinaryReply ReplyOnKey(const BinaryCommand& command, const std::string& key, std::vector<RespValue> meta) {
+  HENGE_CHECK(meta.size() == 3);
   const std::string& code = meta[0].text;
   const std::string shown_key = command.shows_key ? key : "";
   if (code == "EX" || (code == "NS" && command.verb == BinaryVerb::kAdd)) {
@@ -231,6 +234,7 @@ BinaryReply ReplyOnKey(const BinaryCommand& command, const std::string& key, std
 }  // namespace
 
 size_t BytesBeforeValue(std::string_view header) {
+  HENGE_CHECK(header.size() >= kBinaryHeaderBytes);
   const BinaryHeader read(header);
   return kBinaryHeaderBytes + (read.is_well_formed() ? read.extras_bytes + read.key_bytes : 0);
 }
@@ -261,6 +265,7 @@ MemcachedCall CallOfPacket(std::string_view packet) {
 }
 
 bool WriteBinaryReply(const MemcachedCall& call, std::string_view reply, std::string* out) {
+  HENGE_CHECK(call.binary.has_value());
   const BinaryCommand* const command = FindBinaryCommand(call.binary->opcode);
   BinaryReply answer{call.binary->status, call.text};
   bool failed = answer.status != BinaryStatus::kOk;
@@ -273,7 +278,7 @@ bool WriteBinaryReply(const MemcachedCall& call, std::string_view reply, std::st
       answer = ReplyOnKey(*command, call.text, std::move(value.elements));
     }
   }
-  // A quiet read says nothing of a miss, and any other quiet command nothing of its success.
+  // A quiet read sends no reply for a miss. Any other quiet command sends none for a success.
   const bool silent = call.quiet && answer.status == (command->reads() ? BinaryStatus::kNotFound : BinaryStatus::kOk);
   if (!silent) WritePacket(*call.binary, answer, out);
   return !failed;

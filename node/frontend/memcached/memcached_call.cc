@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/base/check.h"
 #include "core/base/text.h"
 #include "core/model/messages/resp_value.h"
 #include "node/frontend/memcached/binary_call.h"
@@ -28,8 +29,8 @@ bool IsNumber(std::string_view token) {
   return ParseMetaNumber<Number>(WithoutPlus(token)).has_value();
 }
 
-// The data is skipped after an error, so that none of it runs as a command. As in Memcached, a set whose value is too
-// large deletes the old one.
+// Sets the size of the call's data block. The block is consumed even after an error, so that it can't run as commands.
+// As in Memcached, a set whose value is too large deletes the old value.
 MemcachedCall WithData(MemcachedCall call, std::string_view length, bool replaces) {
   const std::optional<uint32_t> bytes = ParseMetaNumber<uint32_t>(WithoutPlus(length));
   if (!bytes.has_value()) return Fixed(kBadLine);
@@ -54,7 +55,7 @@ MemcachedCall OnKey(Form form, const char* command, std::string_view key, std::i
 MemcachedCall StoreCall(Tokens tokens, const char* mode) {
   if (tokens.size() < 5) return Fixed("ERROR");
   const bool compares = tokens[0] == "cas";
-  // As in Memcached, a last word other than noreply means nothing.
+  // As in Memcached, one extra word other than noreply is ignored.
   const size_t words = compares ? 6 : 5;
   MemcachedCall call = Fixed("ERROR");
   if (tokens.size() == words || tokens.size() == words + 1) {
@@ -92,10 +93,11 @@ MemcachedCall MetaCallOfLine(Tokens tokens, const char* command) {
   return sets ? WithData(std::move(call), tokens[2], !flags.Has('C') && flags.Token('M').value_or("S") == "S") : call;
 }
 
-// Without noreply.
+// Translates a classic (non-meta) command. The caller has removed `noreply` from `tokens`.
 MemcachedCall ClassicCall(Tokens tokens) {
   constexpr std::pair<std::string_view, const char*> kModes[] = {
       {"set", "MS"}, {"cas", "MS"}, {"add", "ME"}, {"replace", "MR"}, {"append", "MA"}, {"prepend", "MP"}};
+  HENGE_CHECK(!tokens.empty());
   const std::string_view name = tokens[0];
   const size_t count = tokens.size();
   for (const auto& [known, mode] : kModes) {
@@ -139,7 +141,7 @@ std::string LineOfError(const std::string& error) {
   return absl::StrCat(is_clients ? "CLIENT_ERROR " : "SERVER_ERROR ", error.substr(error.find(' ') + 1));
 }
 
-// Empty: there is none.
+// Formats a sequencer's meta reply for the call's form. Returns an empty string if the client gets no reply.
 std::string ReplyOfMeta(const MemcachedCall& call, const std::string& code, const std::string& flags,
                         const std::string& value) {
   const bool done = code == "HD" || code == "VA";
@@ -183,7 +185,7 @@ MemcachedCall CallOfLine(Tokens tokens) {
   if (name == "version") return Fixed(absl::StrCat("VERSION ", kMemcachedVersion));
   if (name == "quit") return {Form::kQuit};
   if (name == "stats") return StatsCall(tokens);
-  // A web page could make a browser send commands in the body of a request.
+  // An HTTP request ends the connection, because a web page could make a browser send commands in its body.
   if (tokens.size() == 3 && tokens[2].starts_with("HTTP/")) return {Form::kBroken, {}, "ERROR"};
   const bool quiet = tokens.size() > (name == "delete" ? 2 : 1) && tokens.back() == "noreply";
   MemcachedCall call = ClassicCall(tokens.first(tokens.size() - (quiet ? 1 : 0)));
@@ -225,7 +227,7 @@ bool WriteMemcachedReply(const MemcachedCall& call, std::string_view reply, std:
       line = ReplyOfMeta(call, value.elements[0].text, value.elements[1].text, value.elements[2].text);
     }
   }
-  // After noreply, a client would take even an error for the reply to its next command.
+  // After noreply, even an error is suppressed. The client would take it for the reply to its next command.
   const bool silent = call.quiet && call.form != Form::kMeta && call.form != Form::kMetaGet;
   if (!line.empty() && !silent) absl::StrAppend(out, line, "\r\n");
   return line != "ERROR" && !line.starts_with("CLIENT_ERROR") && !line.starts_with("SERVER_ERROR");

@@ -1,4 +1,4 @@
-// One command of a Memcached client, as a command of a sequencer and the form of its reply. Pure.
+// Translates a Memcached command into a sequencer's command, and the sequencer's reply back. Pure functions.
 #pragma once
 
 #include <cstddef>
@@ -14,13 +14,13 @@
 namespace henge {
 
 inline constexpr size_t kMemcachedKeyBytesMax = 250;
-// The release whose commands the port has. Clients choose their features by it.
+// The Memcached release that the port reports and implements. Clients choose their features by this version.
 inline constexpr char kMemcachedVersion[] = "1.6.27";
 
 inline constexpr char kBadLifetime[] = "CLIENT_ERROR invalid exptime argument";
 inline constexpr char kFlushHasNoDelay[] = "flush_all takes no delay here: send it when it is due";
 
-// The numbers are those of the binary protocol.
+// The status codes of the binary protocol.
 enum class BinaryStatus : uint8_t {
   kOk = 0,
   kNotFound = 1,
@@ -37,52 +37,55 @@ enum class BinaryStatus : uint8_t {
 
 struct BinaryRequest {
   uint8_t opcode = 0;
-  uint32_t opaque = 0;                      // the reply repeats it
-  BinaryStatus status = BinaryStatus::kOk;  // of a reply that is the call's `text`
+  uint32_t opaque = 0;                      // The client's tag for the request, which the reply echoes.
+  BinaryStatus status = BinaryStatus::kOk;  // The status to send when the reply is the call's `text`.
 };
 
 struct MemcachedCall {
+  // Selects how the reply is formatted.
   enum class Form : uint8_t {
     kFixed,  // the reply is `text`, unless its command fails
     kValue,  // one key of a get; `text` is the key
-    kEnd,    // of a get
+    kEnd,    // the end of a get
     kStore,
     kDelete,
     kTouch,
     kNumber,
     kMetaGet,
     kMeta,
-    kDebug,  // `text` is the key
-    // The session answers these:
-    kMechanisms,  // of SASL
-    kLogin,       // by SASL; words[2] is its message
+    kDebug,  // the meta debug command; `text` is the key
+    // The session answers the forms below itself.
+    kMechanisms,  // lists the SASL mechanisms
+    kLogin,       // a SASL login; words[2] is its message
     kStats,
     kResetStats,
     kQuit,
-    kBroken,  // `text`, then the connection ends
+    kBroken,  // the reply is `text`, and then the connection ends
   };
 
   Form form = Form::kFixed;
-  CommandWords words = {};  // empty: no sequencer is asked
+  CommandWords words = {};  // The sequencer's command, or empty if the call needs none.
   std::string text = {};
-  bool quiet = false;  // noreply, or the flag q
-  // So many bytes follow the line. If the command has a value, they become words[2].
+  bool quiet = false;  // True after `noreply`, the meta flag q, or a quiet opcode.
+  // The size of the data block that follows the command line. If the command stores a value, the data becomes words[2].
   std::optional<size_t> data_bytes = {};
-  std::optional<BinaryRequest> binary = {};  // none in the text protocol
+  std::optional<BinaryRequest> binary = {};  // Set only in the binary protocol.
 };
 
-// For all commands but those that get several keys. `tokens` are the words of the line.
+// Translates the words of a command line. The commands get, gets, gat and gats go to CallOfGet() instead.
 MemcachedCall CallOfLine(std::span<const std::string_view> tokens);
-// For one key of get, gets, gat or gats. `lifetime` is empty for the first two.
+// Returns the call for one key of get, gets, gat or gats. `lifetime` is empty for get and gets.
 MemcachedCall CallOfGet(std::string_view key, bool with_cas, std::string_view lifetime);
 
 bool IsLifetime(std::string_view token);
-// Whether `stats NAME` is about something that Henge doesn't have, such as slabs.
+// Returns true if `stats NAME` asks about something that Henge doesn't have, such as slabs.
 bool IsEmptyGroupOfStats(std::string_view name);
-// An error, or else three elements: those of a meta command, or empty ones.
+// Parses a sequencer's reply. Unless it is an error, its three elements are a meta command's code, flags and value.
+// They are empty for other commands.
 RespValue ReadSequencerReply(std::string_view reply);
 
-// Appends the reply to the client. `reply` is the sequencer's, or empty without one. Returns false for an error.
+// Appends the client's reply to `out`. `reply` is the sequencer's, or empty if none was asked. Returns false for an
+// error.
 bool WriteMemcachedReply(const MemcachedCall& call, std::string_view reply, std::string* out);
 
 }  // namespace henge

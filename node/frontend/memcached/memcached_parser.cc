@@ -4,12 +4,13 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "node/frontend/memcached/binary_call.h"
 
 namespace henge {
 namespace {
 
-// Empty at the end of the line.
+// Returns the next word of `line` and advances `*at`. Returns an empty view at the end of the line.
 std::string_view TakeToken(std::string_view line, size_t* at) {
   const size_t begin = std::min(line.find_first_not_of(' ', *at), line.size());
   *at = std::min(line.find(' ', begin), line.size());
@@ -114,6 +115,7 @@ MemcachedCall MemcachedParser::BeginGet(std::string_view name, size_t at) {
 }
 
 MemcachedCall MemcachedParser::NextKey() {
+  HENGE_CHECK(get_.has_value());
   const std::string_view key = TakeToken(line_, &get_->at);
   if (!key.empty()) return CallOfGet(key, get_->with_cas, get_->lifetime);
   get_.reset();
@@ -121,8 +123,9 @@ MemcachedCall MemcachedParser::NextKey() {
   return {.form = MemcachedCall::Form::kEnd, .text = "END"};
 }
 
-// After a wrong length nobody can tell where the next command begins.
+// Reads the data block of storing_. A wrong length ends the connection, because the next command can't be found.
 std::optional<MemcachedCall> MemcachedParser::ReadData() {
+  HENGE_CHECK(storing_.has_value() && storing_->data_bytes.has_value());
   const bool has_value = storing_->words.size() > 2;
   const size_t piece = std::min(*storing_->data_bytes, unparsed_bytes());
   if (has_value) data_.append(buffer_, at_, piece);

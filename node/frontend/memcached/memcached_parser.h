@@ -1,8 +1,8 @@
-// Divides the bytes of a Memcached client into calls. A get becomes one for each key, and one for its end. The first
-// byte of a connection tells whether it speaks the binary protocol.
+// Parses the input of a Memcached client into calls. A get yields one call for each key and one for its end. The first
+// byte of a connection selects the text or the binary protocol.
 //
-// Pure; owned by a session. It takes any bytes in any pieces, and allocates for the bytes that have come, never for a
-// length that is claimed.
+// A session owns the parser, which does no I/O. Input may be split anywhere. Memory grows with the bytes received,
+// never with a length that the client claims.
 #pragma once
 
 #include <cstddef>
@@ -14,15 +14,16 @@
 
 namespace henge {
 
-// A line, and the value of a client that has yet to authenticate.
+// Bounds a command line, and also the value of a client that has not authenticated.
 inline constexpr size_t kMemcachedLineBytesMax = size_t{8} << 10;
-// The line of a get.
+// Bounds the line of a get, which may list many keys.
 inline constexpr size_t kMemcachedGetBytesMax = size_t{16} << 20;
 
 class MemcachedParser {
  public:
   void Append(std::string_view bytes);
-  // None if it needs more bytes, and for good after a call that ends the connection.
+  // Returns the next call, or nullopt if more input is needed. After a call that ends the connection, it always returns
+  // nullopt. `stranger` is true while the client has not authenticated.
   std::optional<MemcachedCall> Next(bool stranger);
 
   size_t unparsed_bytes() const { return buffer_.size() - at_; }
@@ -31,7 +32,7 @@ class MemcachedParser {
 
  private:
   struct Get {
-    size_t at = 0;  // in line_
+    size_t at = 0;  // The offset of the next key in line_.
     bool with_cas = false;
     std::string lifetime = {};
   };
@@ -47,7 +48,8 @@ class MemcachedParser {
   size_t at_ = 0;
   std::string line_;
   std::optional<Get> get_;
-  std::optional<MemcachedCall> storing_;  // its data_bytes have yet to come
+  // The call whose data block is being read. Its data_bytes counts the bytes still missing.
+  std::optional<MemcachedCall> storing_;
   std::string data_;
   enum class Protocol : uint8_t { kUnknown, kText, kBinary } protocol_ = Protocol::kUnknown;
   bool ended_ = false;

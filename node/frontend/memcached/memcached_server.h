@@ -1,6 +1,6 @@
-// The Memcached port of a node, for one cache (docs/guide/caches.md).
+// The Memcached port of a node, which serves one cache (docs/guide/caches.md).
 //
-// Owned by the process's set-up code, as a PortServer is.
+// The process's startup code owns it. Its threads and lifetime are those of a PortServer.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@ namespace henge {
 
 struct MemcachedOptions {
   std::string bucket;
-  size_t input_bytes_max = 0;      // of the commands that all connections have sent, and that have no reply yet
+  size_t input_bytes_max = 0;      // Bounds the bytes of unanswered commands on all connections together.
   const TlsServer* tls = nullptr;  // null: no encryption
 };
 
@@ -25,7 +25,7 @@ class MemcachedServer {
 
   absl::Status Start() { return sockets_.Start(); }
   void Close() { sockets_.Close(); }
-  // Any thread.
+  // Adds the port's metrics to `sum`. Any thread may call it.
   void AddFigures(FigureList* sum) const;
 
  private:

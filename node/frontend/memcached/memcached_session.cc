@@ -21,7 +21,7 @@ bool AsksForStats(const MemcachedCall& call) {
   return call.form == MemcachedCall::Form::kStats || call.form == MemcachedCall::Form::kResetStats;
 }
 
-// The same request with a reply that needs no sequencer.
+// Returns a replacement for `call` that replies with `status` and `text`, without asking a sequencer.
 MemcachedCall AnsweredWith(const MemcachedCall& call, BinaryStatus status, std::string text) {
   MemcachedCall answered{.text = std::move(text), .binary = call.binary};
   if (answered.binary.has_value()) answered.binary->status = status;
@@ -41,10 +41,10 @@ MemcachedSession::MemcachedSession(MemcachedPort& port, size_t thread, SessionHo
       port_(port),
       metrics_(port.metrics[thread]) {}
 
-bool MemcachedSession::Advance(size_t room) {
+bool MemcachedSession::Advance(size_t capacity) {
   if (stranger_ && IsAuthenticated()) stranger_ = false;
   for (size_t step = 0; phase_ == Phase::kOpen && !waiting_; ++step) {
-    if (output_.size() >= room || step == kMemcachedBatchCallsMax) return true;
+    if (output_.size() >= capacity || step == kMemcachedBatchCallsMax) return true;
     if (answered_ == batch_.size()) ReadBatch();
     if (batch_.empty()) break;
     batch_[answered_].asks ? Submit() : Answer(batch_[answered_++].call, "");
@@ -73,20 +73,20 @@ void MemcachedSession::Introduce(MemcachedCall* call) {
   if (call->form != Form::kStore) return;
   const std::string_view value = call->words[2];
   const size_t space = value.find(' ');
-  // The commands before it must not run in its name.
+  // A login fails behind unsent commands, because those would run with the new user's rights.
   const bool known = unsent_.empty() && space != std::string_view::npos &&
                      Authenticate(value.substr(0, space), value.substr(space + 1));
   *call = {.text = known ? "STORED" : "CLIENT_ERROR authentication failure", .quiet = call->quiet};
 }
 
-// Clients that have a password go on without it if the server doesn't know the command.
+// Without an access file, SASL is reported as unknown. Clients that have a password then continue without it.
 void MemcachedSession::LogIn(MemcachedCall* call) {
   if (port_.node.door().rules() == nullptr) {
     *call = AnsweredWith(*call, BinaryStatus::kUnknownCommand, "Unknown command");
   } else if (call->form == MemcachedCall::Form::kMechanisms) {
     *call = AnsweredWith(*call, BinaryStatus::kOk, "PLAIN");
   } else {
-    // The message has the one to act as, the user and the token.
+    // A PLAIN message has three parts: the identity to act as, the user and the token.
     const std::vector<std::string> parts = absl::StrSplit(call->words[2], absl::MaxSplits('\0', 2));
     const bool known = unsent_.empty() && parts.size() == 3 && Authenticate(parts[1], parts[2]);
     *call = known ? AnsweredWith(*call, BinaryStatus::kOk, "Authenticated")
@@ -100,7 +100,7 @@ void MemcachedSession::Submit() {
   const Bucket* const bucket = ring->state().FindBucket(port_.bucket);
   absl::StatusOr<Pass<CommandRequest>> pass = port_.node.door().Admit(
       caller(), CommandRequest{.bucket = port_.bucket, .commands = std::exchange(unsent_, {}), .client = client()});
-  // Clients turn to another server when a connection ends, and pass an error on to their application.
+  // Closing makes a client try another server, whereas an error reply would reach its application.
   if (absl::IsUnavailable(pass.status())) return End();
   if (pass.ok() && (bucket == nullptr || !bucket->cache.has_value())) {
     pass = absl::NotFoundError(absl::StrCat("there is no cache '", port_.bucket,
@@ -119,7 +119,7 @@ void MemcachedSession::Submit() {
 void MemcachedSession::OnReply(CommandReply reply) {
   waiting_ = false;
   const auto owed = std::ranges::count(std::span(batch_).subspan(answered_), true, &Queued::asks);
-  // The client could no longer tell which reply belongs to which command.
+  // With a wrong number of replies, the client could not match them to its commands.
   if (reply.replies.empty() || std::cmp_not_equal(reply.replies.size() + reply.rest.size(), owed)) return Abort();
   for (const std::string& one : reply.replies) {
     while (!batch_[answered_].asks) Answer(batch_[answered_++].call, "");
@@ -155,7 +155,7 @@ void MemcachedSession::AnswerStats(const MemcachedCall& call) {
   });
 }
 
-// A reset leaves the metrics alone: `stats` subtracts what they were then.
+// Writes the reply to `stats` or `stats reset`. A reset only records the counters, and `stats` subtracts those values.
 void MemcachedSession::WriteStats(const MemcachedCall& call, const FigureList& node) {
   waiting_ = false;
   const bool resets = call.form == MemcachedCall::Form::kResetStats;

@@ -1,7 +1,6 @@
-// The protocol of one Memcached connection: sends the calls that have come in a row as one request, and answers them in
-// order.
+// The protocol of one Memcached connection. It submits consecutive calls as one request, and answers them in order.
 //
-// Owned by its connection; only on that connection's thread.
+// Its connection owns it, and it runs on that connection's loop.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +27,7 @@ struct MemcachedMetrics : FigureSet {
   Counter sent{this, "henge_memcached_sent_bytes_total", "Bytes that the Memcached port has written."};
 };
 
-// The state that all connections share. Each member is constant or thread-safe, but for the last one.
+// The state that all connections of the Memcached port share. Every member but `at_reset` is constant or thread-safe.
 struct MemcachedPort {
   const std::string bucket;
   Node& node;
@@ -37,7 +36,8 @@ struct MemcachedPort {
   std::vector<MemcachedMetrics> metrics = std::vector<MemcachedMetrics>(node.shard_count());  // by thread
 
   std::mutex mutex = {};
-  std::map<std::string_view, uint64_t> at_reset = {};  // the counters of `stats`; protected by the mutex
+  // The value of each counter at the last `stats reset`. Protected by `mutex`.
+  std::map<std::string_view, uint64_t> at_reset = {};
 
   MemcachedMetrics Sum() const;
 };
@@ -50,19 +50,20 @@ class MemcachedSession final : public PortSession {
   size_t unparsed_bytes() const override { return parser_.unparsed_bytes(); }
   void ShrinkInput(size_t kept_bytes) override { parser_.Shrink(kept_bytes); }
   size_t held_bytes() const override { return parser_.held_bytes() + batch_bytes_; }
-  bool Advance(size_t room) override;
+  bool Advance(size_t capacity) override;
   void OnReply(CommandReply reply) override;
 
  private:
   struct Queued {
-    MemcachedCall call;  // without its words
-    bool asks = false;   // a sequencer
+    MemcachedCall call;  // Its words have moved to unsent_.
+    bool asks = false;   // True if a sequencer runs the call.
   };
 
   void ReadBatch();
-  // As Memcached with an auth file: the first command is a set whose value is the user, a space and the token.
+  // Authenticates a text client as Memcached does with an auth file. The first command must be a set whose value is the
+  // user, a space and the token.
   void Introduce(MemcachedCall* call);
-  // The same by SASL, in the binary protocol.
+  // Handles the SASL commands, by which a client of the binary protocol authenticates.
   void LogIn(MemcachedCall* call);
   void Submit();
   void Answer(const MemcachedCall& call, std::string_view reply);
@@ -76,7 +77,7 @@ class MemcachedSession final : public PortSession {
   size_t answered_ = 0;
   size_t batch_bytes_ = 0;
   std::vector<CommandWords> unsent_;
-  bool get_failed_ = false;  // its error has ended its reply
+  bool get_failed_ = false;  // True once a key of the current get has failed. The error ends the get's reply.
 };
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// CLIENT: the connections of the Redis ports.
+// The CLIENT commands, which name, list and close the connections of the Redis ports.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -15,14 +15,15 @@
 namespace henge {
 namespace {
 
-// The filters go to each member in one message.
+// Bounds the filters of one command, because they travel to each member in one message.
 constexpr size_t kClientFiltersBytesMax = size_t{8} << 20;
 
 constexpr size_t kClientNameBytesMax = 1024;
 
 bool IsVisible(unsigned char c) { return absl::ascii_isgraph(c); }
 
-// A label becomes a field in the lines of CLIENT LIST.
+// Validates `text` and stores it in `label`, or writes an error reply and returns false. A label becomes a field of
+// CLIENT LIST, so it must not contain spaces.
 bool SetClientLabel(RespSession& session, const std::string& what, const std::string& text, std::string* label) {
   if (!std::ranges::all_of(text, IsVisible)) {
     session.reply().Error(absl::StrCat("ERR ", what, " cannot contain spaces, newlines or special characters."));
@@ -61,7 +62,7 @@ std::string LineOfClient(RespSession& session) {
 }
 
 struct ClientFilter {
-  std::set<int64_t> ids;  // empty: any
+  std::set<int64_t> ids;  // An empty set matches every client.
   std::optional<std::string> type;
   std::optional<std::string> remote;
   std::optional<std::string> local;
@@ -69,7 +70,7 @@ struct ClientFilter {
   std::optional<int64_t> age_min_s;
   bool spares_caller = true;
 
-  // The text of the error reply, or nothing.
+  // Adds one filter. Returns the text of an error reply, or an empty string on success.
   std::string Add(const std::string& name, const std::string& value) {
     if (IsWord(name, "id")) {
       if (*ids.insert(ParseRedisInteger(value).value_or(0)).first <= 0) return "ERR client-id should be greater than 0";
@@ -96,7 +97,7 @@ struct ClientFilter {
     return "";
   }
 
-  // The same for several names, each followed by its value.
+  // Calls Add() for each pair of name and value in `words`, and returns the first error.
   std::string AddAll(const std::vector<std::string>& words) {
     if (words.size() % 2 != 0) return std::string(kSyntaxError);
     if (MemoryOfWords(words) > kClientFiltersBytesMax) {

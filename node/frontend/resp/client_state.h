@@ -1,4 +1,4 @@
-// The settings of one connection. A plain value of its session; RESET makes a new one.
+// The state and the settings of one Redis connection. Its session owns it, and RESET replaces it.
 #pragma once
 
 #include <algorithm>
@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/model/ring/slot_share.h"
 #include "node/frontend/resp/mailbox.h"
 #include "node/frontend/resp/port_command.h"
@@ -22,48 +23,50 @@ namespace henge {
 struct PortCall {
   const KnownCommand* command = nullptr;
   CommandWords words = {};
-  std::string error = {};                  // why it can't run; never empty without a command
-  std::optional<std::string> answer = {};  // inside EXEC: what the sequencer has replied
-  std::string digest = {};                 // of an EVALSHA whose words have become those of EVAL
+  std::string error = {};                  // Why the call can't run. It is never empty if `command` is null.
+  std::optional<std::string> answer = {};  // Inside EXEC, the reply that the sequencer has already given.
+  std::string digest = {};                 // The original SHA-1, if an EVALSHA was rewritten to EVAL.
 
-  // As the client has sent it, unless it may be a token. The call has a command.
+  // Returns word `at` as the client sent it, or "(redacted)" if it may be a token. `command` must not be null.
   std::string_view ShownWord(size_t at) const {
+    HENGE_CHECK(command != nullptr);
     if (at > 0 && (command->traits & PortCommand::kHasSecrets) != 0) return "(redacted)";
     if (digest.empty() || at > 1) return words[at];
     return at == 0 ? command->spec.name : digest;
   }
 };
 
-// The memory of the commands that wait for EXEC.
+// Bounds the memory of the commands that one transaction queues for EXEC.
 inline constexpr size_t kQueuedBytesMax = size_t{32} << 20;
 inline constexpr std::string_view kTransactionTooLarge = "ERR the transaction is too large: divide it";
 
-// Between MULTI and EXEC.
+// The state of a transaction between MULTI and EXEC.
 struct OpenTransaction {
-  int database = 0;  // after its SELECTs so far
+  int database = 0;  // The database that the SELECTs queued so far will leave selected.
   std::vector<PortCall> calls = {};
   size_t bytes = 0;
   bool failed = false;
 };
 
 struct ClientWatches {
-  std::map<std::pair<int, std::string>, int64_t> versions;  // by database and key
+  std::map<std::pair<int, std::string>, int64_t> versions;  // The watched versions, by database and key.
   size_t bytes = 0;
-  bool failed = false;  // a version is unknown, so EXEC must not run
+  bool failed = false;  // True if a key's version could not be read. EXEC must then not run.
 };
 
 struct ClientSubscriptions {
-  std::shared_ptr<Mailbox> mailbox;  // null until the first one
+  std::shared_ptr<Mailbox> mailbox;  // null until the first subscription
   SubscriptionCounts counts = {};
-  int database = 0;           // whose role has allowed the last one
-  bool awaits_slots = false;  // key events wait for the slot map
-  bool as_guest = false;      // they are among SentinelWatch::guests(), not in the hub
-  bool changing = false;      // messages wait, so that none comes before its confirmation
+  int database = 0;           // The database whose role authorized the last subscription.
+  bool awaits_slots = false;  // True while key events wait for the slot map.
+  bool as_guest = false;      // True if the subscriptions are in SentinelWatch::guests() and not in the ChannelHub.
+  // True while a subscription is in flight. Messages wait, so that none precedes its confirmation.
+  bool changing = false;
 
   bool any() const { return counts != SubscriptionCounts{}; }
 };
 
-// The keys that a client has yet to be told to drop.
+// The keys whose invalidation has not been sent to a tracking client yet.
 struct InvalidKeys {
   bool all = false;
   std::set<std::string> keys = {};
@@ -73,15 +76,15 @@ struct InvalidKeys {
 };
 
 struct ClientTracking {
-  std::vector<std::string> prefixes;  // with BCAST, at least one
+  std::vector<std::string> prefixes;  // Empty unless the mode is BCAST.
   std::optional<int64_t> redirect;
   bool opts_in = false;
   bool opts_out = false;
   bool no_loop = false;
-  bool opted = false;   // by CLIENT CACHING, for the next command
-  bool broken = false;  // the connection of `redirect` has ended
+  bool opted = false;   // True after CLIENT CACHING, until the next command.
+  bool broken = false;  // True if the last invalidation did not reach the connection `redirect`.
   bool tells_broken = false;
-  bool redirecting = false;  // keys are on their way to the connection of `redirect`
+  bool redirecting = false;  // True while an invalidation is in flight to the connection `redirect`.
   InvalidKeys invalid;
 };
 
@@ -97,19 +100,20 @@ struct ClientState {
   std::string library_version;
   bool no_evict = false;
   bool no_touch = false;
-  bool has_seen_role = false;        // in INFO
-  bool was_told_standalone = false;  // by INFO SERVER
+  bool has_seen_role = false;        // True once INFO has shown the replication role.
+  bool was_told_standalone = false;  // True if INFO SERVER has reported standalone mode.
   std::optional<OpenTransaction> transaction;
-  std::shared_ptr<const SlotShare> scanned;  // at the cluster port: what its last SCAN from cursor 0 has covered
+  // At the cluster port, the slots that this node had when the client last began a SCAN at cursor 0.
+  std::shared_ptr<const SlotShare> scanned;
   ClientWatches watched;
   ClientSubscriptions subscriptions;
   std::optional<ClientTracking> tracking;
   std::shared_ptr<Mailbox> monitor;  // null without MONITOR
-  InvalidKeys redirected;            // from other connections
+  InvalidKeys redirected;            // The invalidations that other connections have redirected to this one.
 
-  // Frameworks add their own names in brackets, but not on all connections.
+  // Returns the library's name without a suffix in parentheses. Frameworks add one, but not on all their connections.
   std::string base_library() const { return library.substr(0, std::min(library.find('('), kBaseLibraryBytesMax)); }
-  // Its client takes each reply for a message.
+  // Returns true for a RESP2 subscriber, whose client reads every reply as a pub/sub message.
   bool only_listens() const { return protocol == RespVersion::kTwo && subscriptions.any(); }
 };
 

@@ -1,7 +1,8 @@
-// CLUSTER, and the commands about all keys at the cluster port (slot_map.h).
+// The CLUSTER commands, and the cluster port's handling of commands about all keys, such as SCAN (slot_map.h).
 #include <algorithm>
 #include <map>
 
+#include "core/base/check.h"
 #include "core/model/messages/resp_value.h"
 #include "core/model/ring/databases.h"
 #include "core/model/ring/slot.h"
@@ -21,7 +22,7 @@ struct SlotMaster {
   bool is_self = false;
 };
 
-// A slot map as one client gets it.
+// A slot map with the addresses that one particular client should use.
 struct ShownSlots {
   std::vector<SlotMaster> masters = {};
   uint64_t epoch = 0;
@@ -110,7 +111,7 @@ void WriteClusterInfo(ReplyWriter& out, const ShownSlots& map) {
 MapReader ReaderOfMap(RespSession& session) {
   const int own_connections = session.at_cluster_port() && session.state().scanned == nullptr ? 1 : 0;
   const ClientState& state = session.state();
-  // Older releases of ioredis and Lettuce name no library, but the connection that fetches maps.
+  // Older releases of ioredis and Lettuce send no library name, but do name the connection that fetches maps.
   return {.library = state.base_library(),
           .is_library = !state.library.empty() || !state.name.empty(),
           .forgets = state.name.find("-cluster(refresher)") != std::string::npos,
@@ -120,7 +121,7 @@ MapReader ReaderOfMap(RespSession& session) {
 template <void (*kWrite)(ReplyWriter&, const ShownSlots&)>
 void AnswerFromSlotMap(RespSession& session, CommandWords&) {
   const auto answer = [](RespSession& caller, const SlotMapPtr& map, bool serves) {
-    // A lone node's answers are nobody else's.
+    // The metric counts maps with several plain ports, which each list all keys. A single plain port is harmless.
     if (!map->has_cluster_ports && map->masters.size() > 1) ++caller.tally().figures.plain_slot_maps;
     ReplyWriter out = caller.reply();
     kWrite(out, ShowSlots(caller, *map, serves));
@@ -128,8 +129,9 @@ void AnswerFromSlotMap(RespSession& session, CommandWords&) {
   AwaitSlotMap(session, answer, ReaderOfMap(session));
 }
 
-// A client that takes this node for one Redis, and then learns of other plain ports, takes each for a copy of it. It
-// sends its commands to them in turn, and so out of order. Cluster ports tell it what they are.
+// Refuses CLUSTER NODES to a client that was told the node is standalone, unless there is a cluster port. Such a client
+// would treat the other plain ports as copies of one Redis, and send its commands to them in turn and so out of order.
+// Cluster ports identify themselves, so listing them is safe.
 void AnswerClusterNodes(RespSession& session, CommandWords& words) {
   const bool has_cluster_port = !session.port().options.endpoint.cluster.empty();
   if (has_cluster_port || !session.state().was_told_standalone) {
@@ -147,21 +149,22 @@ void AnswerClusterInfo(RespSession& session, CommandWords&) {
   });
 }
 
-// Some clients send a pattern with a hash tag only to the node that their map names for the tag.
+// Adds the slot of the pattern's hash tag to `share`, if this node has ever had that slot. Some clients send such a
+// pattern only to the node that their map names for the tag.
 void AddSlotOfTag(const SlotMap& map, std::string_view pattern, SlotShare* share) {
   const size_t slot = PartitionOf(pattern).value();
   if (HashTag(pattern) != pattern && map.ever[slot]) share->slots.set(slot);
 }
 
-// The slots that the running command about all keys covers.
+// Returns the slots that this node covers for the running command about all keys.
 std::shared_ptr<const SlotShare> ChooseShare(RespSession& session, const SlotMap& map, const CommandWords& words) {
   const std::string_view name = session.command()->spec.name;
   auto share = std::make_shared<SlotShare>(map.ShareFor(session.state().base_library()));
-  // For these it does no harm if several nodes cover a slot.
+  // Flushes and RANDOMKEY cover every slot that this node has had, because an overlap with other nodes is harmless.
   if (name.starts_with("flush") || name == "randomkey") share->slots = map.ever;
   if (name == "keys") AddSlotOfTag(map, words[1], share.get());
   if (name != "scan") return share;
-  // Slots that this node has lost, as by leaving, may have gone to one that the client is done with.
+  // A node that has lost all its slots still scans them, because the client may have finished their new node already.
   if (map.masters.at(session.port().node.self()).empty()) share->slots = map.ever;
   std::shared_ptr<const SlotShare>& begun = session.state().scanned;
   if (words[1] == "0") begun = std::make_shared<const SlotShare>(*share);
@@ -171,7 +174,7 @@ std::shared_ptr<const SlotShare> ChooseShare(RespSession& session, const SlotMap
   return share;
 }
 
-// Each node is a shard of its own.
+// Also answers CLUSTER MYSHARDID, because each node appears as a Redis shard of its own.
 void AnswerClusterMyId(RespSession& session, CommandWords&) {
   const Node& node = session.port().node;
   session.reply().Bulk(ClusterNodeId(node.ring()->state(), node.self()));
@@ -181,7 +184,7 @@ void AnswerClusterKeySlot(RespSession& session, CommandWords& words) {
   session.reply().Integer(PartitionOf(words[2]).value());
 }
 
-// For the replicas of a node, and for the reports of its failure. Neither exists.
+// Answers CLUSTER REPLICAS with an empty list, and CLUSTER COUNT-FAILURE-REPORTS (kCounts) with 0.
 template <bool kCounts>
 void AnswerAboutClusterNode(RespSession& session, CommandWords& words) {
   const RingPtr ring = session.port().node.ring();
@@ -205,8 +208,9 @@ void RefuseClusterChange(RespSession& session, CommandWords&) {
       "ERR Henge places its slots and replaces failed nodes itself: use 'henge cluster' to change that");
 }
 
-// Without `most`, the reply is their number.
+// Replies with up to `most` keys of `slot`, or with the number of its keys if `most` is nullopt.
 void AskForKeysOfSlot(RespSession& session, int64_t slot, std::optional<int64_t> most) {
+  HENGE_CHECK(slot >= 0 && slot < kPartitionCount);
   auto share = std::make_shared<SlotShare>();
   share->slots.set(static_cast<size_t>(slot));
   CommandRequest request{.database = session.state().database, .commands = {{"keys", "*"}}, .slots = std::move(share)};
@@ -320,7 +324,7 @@ void AwaitSlotMap(RespSession& session, SlotMapStep then, std::optional<MapReade
 }
 
 void AnswerForOwnSlots(RespSession& session, CommandWords& words) {
-  // The pages of a scan follow each other closely, and need not all ask the members.
+  // The later pages of a scan follow closely, so they reuse a recent map and don't ask the members again.
   const bool goes_on = session.command()->spec.name == "scan" && words[1] != "0";
   auto ask = [words = std::move(words)](RespSession& caller, const SlotMapPtr& map, bool /*serves*/) mutable {
     CommandRequest request{.database = caller.state().database, .slots = ChooseShare(caller, *map, words)};

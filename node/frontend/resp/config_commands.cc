@@ -1,4 +1,4 @@
-// CONFIG: the settings of Redis that clients read or set. Those of the node are not among them.
+// The CONFIG commands, for the Redis settings that clients read or set. They don't expose the node's own settings.
 #include <algorithm>
 #include <map>
 
@@ -20,8 +20,8 @@ constexpr std::string_view kSlowThresholdSetting = "slowlog-log-slower-than";
 constexpr std::string_view kSlowEntriesSetting = "slowlog-max-len";
 constexpr size_t kConfigPatternsBytesMax = size_t{64} << 10;
 
-// With their defaults. They choose an encoding, or when a script makes Redis say BUSY. Henge has neither, so any number
-// is as good as another.
+// The Redis settings that accept any number and have no effect, with their defaults. In Redis they choose an encoding,
+// or the time after which a script causes BUSY errors. Henge has neither.
 constexpr std::pair<std::string_view, std::string_view> kInertSettings[] = {
     {"hash-max-listpack-entries", "512"}, {"hash-max-listpack-value", "64"},   {"hash-max-ziplist-entries", "512"},
     {"hash-max-ziplist-value", "64"},     {"list-max-listpack-size", "-2"},    {"list-max-ziplist-size", "-2"},
@@ -82,7 +82,7 @@ std::string ConfigSetFailure(std::string_view name, std::string_view why) {
   return absl::StrCat("ERR CONFIG SET failed (possibly related to argument '", AbslText(name), "') - ", AbslText(why));
 }
 
-// Empty if the setting, which has the value `now`, can take `value`.
+// Returns why the setting `name` can't change from `now` to `value`, or an empty string if it can.
 std::string ObjectionTo(std::string_view name, const std::string& now, const std::string& value) {
   if (name == kKeyEventsSetting) {
     return ParseKeyEvents(value).has_value() ? "" : "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";

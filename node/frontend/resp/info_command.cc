@@ -1,4 +1,4 @@
-// INFO: the fields of Redis that have a meaning here, and a section of Henge's own.
+// The INFO command. It shows the fields of Redis that have a meaning in Henge, and a section of Henge's own.
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -74,7 +74,7 @@ void InfoOfClients(InfoPage& page) {
            page.OfAllMembers(&MemberSummary::subscribed_clients, page.port.node.channels().figures().subscribers));
 }
 
-// Adds the number, and its form for people.
+// Adds the field `name` in bytes, and the field `name`_human with a unit.
 void AddMemory(InfoPage& page, const char* name, uint64_t bytes) {
   constexpr double kUnitFactor = 1024;
   page.Add(name, bytes);
@@ -96,7 +96,7 @@ void InfoOfMemory(InfoPage& page) {
   page.Add("used_memory_peak_perc",
            absl::StrFormat("%.2f%%", 100 * static_cast<double>(usage.resident_bytes) / static_cast<double>(peak)));
   AddMemory(page, "total_system_memory", usage.machine_bytes);
-  page.Add("mem_fragmentation_ratio", "1.00");  // by its definition, used_memory_rss to used_memory
+  page.Add("mem_fragmentation_ratio", "1.00");  // Redis defines it as used_memory_rss / used_memory.
   page.Add("used_memory_scripts", page.port.scripts.bytes());
   page.Add("number_of_cached_scripts", page.port.scripts.count());
   page.Add("used_memory_caches", page.node.figures.Of("henge_cache_bytes"));
@@ -104,8 +104,8 @@ void InfoOfMemory(InfoPage& page) {
   page.Add("maxmemory_policy", NameOf(page.session.SelectedCache().eviction));
 }
 
-// The store's write-ahead log stands for the append-only file. No change waits for a snapshot, so the last one is as
-// new as LASTSAVE says.
+// Reports the store's write-ahead log as the append-only file. No change ever waits for a snapshot, so the last save is
+// always the current time, as in LASTSAVE.
 void InfoOfPersistence(InfoPage& page) {
   const char* const status = page.node.store_health.ok() ? "ok" : "err";
   page.Add("loading", 0);
@@ -207,7 +207,7 @@ void InfoOfHenge(InfoPage& page) {
   page.Add("henge_replies_not_exclusive", page.Counted(&RespFigures::not_exclusive));
 }
 
-// As this node alone sees them.
+// Reports the other sites as this node sees them, without asking other members.
 void InfoOfSites(InfoPage& page) {
   const SiteReport& report = page.sites;
   std::vector<SiteStatus> others = report.sites;
@@ -233,7 +233,8 @@ void InfoOfSites(InfoPage& page) {
   }
 }
 
-// An estimate from the keys of all members, since this node may list slots of which it has no copy. None if it is 0.
+// Estimates the keys in this node's slots from the counts of all members, because the node may list slots of which it
+// has no copy. Returns nullopt instead of 0.
 std::optional<uint64_t> KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket) {
   const SlotShare& share = page.slots->ShareFor(page.session.state().base_library());
   const uint64_t live = share.PartOf(KeysOfDatabase(page.members, *page.ring, bucket).value_or(0));
@@ -283,7 +284,7 @@ bool IsAskedFor(const InfoSection& section, const CommandWords& words) {
   return AsksForInfoSection(words, absl::AsciiStrToLower(section.title), section.by_default);
 }
 
-// A call of INFO, with what has been collected for it.
+// One call of INFO, with the data collected for it so far.
 struct InfoCall {
   CommandWords words;
   SlotMapPtr slots;
@@ -328,7 +329,7 @@ void CollectInfo(RespSession& session, CommandWords words, SlotMapPtr slots) {
 
 // Health checks and connecting clients send INFO, so it must not wait long for a silent member.
 void AnswerInfo(RespSession& session, CommandWords& words) {
-  // A client that names the section may add up the nodes' counts, so it waits for the present share.
+  // A client that asks for the keyspace section may add up all nodes' counts, so that section needs a fresh slot map.
   const bool counts_keys = std::ranges::any_of(words, [](const std::string& word) { return IsWord(word, "keyspace"); });
   const SlotMapPtr slots = session.at_cluster_port() && !counts_keys ? session.port().slots.Last() : nullptr;
   if (!session.at_cluster_port() || slots != nullptr) return CollectInfo(session, std::move(words), slots);

@@ -10,7 +10,7 @@
 namespace henge {
 namespace {
 
-// A sign of service counts for at least half of this time.
+// How long a served request vouches for the node. NoteServed() renews the time only once half of it has passed.
 constexpr Duration kServiceSignLife = std::chrono::milliseconds(500);
 
 KeyReach ReachOfOwners(std::span<const MemberId> owners, const Bucket& bucket, const std::set<MemberId>& up) {
@@ -35,7 +35,8 @@ bool HasPausedDatabase(const ClusterState& state) {
       state.buckets, [&state](const Bucket& one) { return one.redis_db.has_value() && IsPaused(state, one.id); });
 }
 
-// Only a change of the cluster state ends a pause.
+// Returns an error if a database is paused and too few voters are reachable. Only a change of the cluster state ends a
+// pause.
 absl::Status CheckPauseCanEnd(const ClusterState& state, const std::set<MemberId>& up) {
   if (!HasPausedDatabase(state)) return absl::OkStatus();
   const std::vector<MemberId> voters = state.Voters();
@@ -57,7 +58,7 @@ KeyReach ReachOfDatabases(const Ring& ring, const std::set<MemberId>& up) {
     has_database = true;
     best = std::max(best, ReachOfBucket(ring, bucket, up));
   }
-  // The first command has to create its database.
+  // Without a database, the first command has to create one, which needs a majority of the members.
   return !has_database && 2 * up.size() > state.members.size() ? KeyReach::kMajority : best;
 }
 
@@ -80,16 +81,16 @@ absl::Status KeyService::Check() {
     return absl::UnavailableError("this node reaches too few others to serve a key: start them, or ask another node");
   }
   HENGE_RETURN_IF_ERROR(CheckPauseCanEnd(ring_->state(), up_));
-  // The members may be there, and still lack their data or a working disk.
+  // Reachable members may still lack their data or a working disk.
   if (reach_ == KeyReach::kMajority) HENGE_RETURN_IF_ERROR(signs_.service());
   NoteServed(clock_.Now());
   return absl::OkStatus();
 }
 
-// All threads of the port share the value, so it is written seldom.
+// All threads of the port share good_until_, so it is written rarely to avoid contention.
 void KeyService::NoteServed(MonotonicTime now) {
   if (good_until_.load(std::memory_order_relaxed) > now + kServiceSignLife / 2) return;
-  // The reply may be from a tablet that is not paused.
+  // While a database is paused, a reply proves nothing, because it may come from a tablet that is not paused.
   if (HasPausedDatabase(node_.ring()->state())) return;
   good_until_.store(now + kServiceSignLife, std::memory_order_relaxed);
 }

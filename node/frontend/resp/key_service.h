@@ -1,6 +1,7 @@
-// Whether this node can serve any key of a Redis database: what PING and CLUSTER INFO tell load balancers.
+// KeyService decides whether this node can serve any key of a Redis database. PING and CLUSTER INFO report the result
+// to load balancers.
 //
-// It goes by gossip and by the connections between members, so it needs no request for a key. Owned by the PortContext.
+// It relies on gossip and on the connections between members, and sends no request. The PortContext owns it.
 #pragma once
 
 #include <atomic>
@@ -16,28 +17,28 @@ namespace henge {
 
 enum class KeyReach : uint8_t { kNone, kAlone, kMajority };
 
-// The best that any key of any database has, if the members `up` are in reach. Pure.
+// Returns the best reach that any key of any database has if exactly the members `up` are reachable. A pure function.
 KeyReach ReachOfDatabases(const Ring& ring, const std::set<MemberId>& up);
 
-// Both run on the control loop.
+// Callbacks that report the node's connections and health. Both run on the control loop.
 struct NodeSigns {
   std::function<bool(MemberId)> connected;
-  std::function<absl::Status()> service;  // as Node::WatchService() has told it last
+  std::function<absl::Status()> service;  // Returns the status that Node::WatchService() reported last.
 };
 
 class KeyService {
  public:
   KeyService(Node& node, Clock& clock, NodeSigns signs) : node_(node), clock_(clock), signs_(std::move(signs)) {}
 
-  // OK, or why no key is served. Control loop only.
+  // Returns OK if some key can be served, and otherwise the reason. Runs on the control loop.
   absl::Status Check();
-  // Whether another member is connected, and not even suspected. Control loop only.
+  // Returns true if `member` is connected and not suspected. Runs on the control loop.
   bool Reaches(MemberId member) const {
     return node_.gossip().liveness()->Of(member) == Liveness::kAlive && signs_.connected(member);
   }
-  // Whether there is no need for a Check() now. Any thread, as the next one.
+  // Returns true if the node served a key so recently that Check() is unnecessary. Any thread may call it.
   bool WasServingLately() const { return clock_.Now() < good_until_.load(std::memory_order_relaxed); }
-  // A majority has answered, perhaps before gossip has heard of its return.
+  // Records that a majority has answered, which gossip may not know yet. Any thread may call it.
   void NoteServed(MonotonicTime now);
 
  private:
@@ -45,7 +46,8 @@ class KeyService {
   Clock& clock_;
   const NodeSigns signs_;
   std::atomic<MonotonicTime> good_until_{};
-  // Of the control loop. A spread database has many partitions to look at, so the last answer is kept.
+  // The last result of ReachOfDatabases() and its inputs, cached because a spread database has many partitions. Only
+  // the control loop uses them.
   RingPtr ring_;
   std::set<MemberId> up_;
   KeyReach reach_ = KeyReach::kNone;

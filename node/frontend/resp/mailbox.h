@@ -1,6 +1,6 @@
-// The messages for one subscriber, on their way from the control loop to the thread of its connection.
+// A Mailbox queues the messages for one subscriber, on their way from the control loop to the loop of its connection.
 //
-// Shared by the session and the ChannelHub; thread-safe.
+// Thread-safe. The session and the ChannelHub share it.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@
 
 namespace henge {
 
-// A subscriber that is further behind, in its mailbox or in its output, is disconnected.
+// A subscriber is disconnected if its mailbox or its unsent output exceeds this size.
 inline constexpr size_t kSubscriberLagBytesMax = size_t{32} << 20;
 
 class Mailbox final : public Subscriber {
@@ -28,7 +28,7 @@ class Mailbox final : public Subscriber {
     std::optional<std::string> pattern;
   };
 
-  // `wake` runs for the first letter after each Take().
+  // `wake` runs whenever a letter arrives in an empty mailbox.
   Mailbox(uint64_t id, std::function<void()> wake) : id_(id), wake_(std::move(wake)) {}
 
   uint64_t id() const override { return id_; }
@@ -48,7 +48,8 @@ class Mailbox final : public Subscriber {
     return letters_.empty();
   }
 
-  // None once it has overflowed. Without key events, the first of these and all later letters stay, and wake nobody.
+  // Removes and returns the letters, or returns nullopt once the mailbox has overflowed. Unless `with_key_events`, it
+  // stops at the first key event. New letters don't call `wake` while any are left.
   std::optional<std::vector<Letter>> Take(bool with_key_events = true) {
     const std::lock_guard lock(mutex_);
     if (bytes_ > kSubscriberLagBytesMax) return std::nullopt;

@@ -8,7 +8,7 @@
 namespace henge {
 namespace {
 
-// A monitor that has not asked for so long has ended.
+// A remote monitor is dropped if it has not polled for this long.
 constexpr Duration kRemoteMonitorLife = 3 * kChannelTimeout;
 
 void AskOnControlLoop(PortContext& port, ChannelCall question, std::optional<MemberId> only, PortQuestions::Done done) {
@@ -76,7 +76,8 @@ void MemberPort::CountClients(MemberSummary* summary) {
   summary->subscribed_clients = port_.node.channels().figures().subscribers;
 }
 
-// The step of a client that has left is destroyed without a run, so its destruction gives the answer.
+// If the client has left, its step is destroyed without running. So the deleter of `count` sends the answer in both
+// cases.
 void MemberPort::VisitClient(const ChannelCall& question, bool (*use)(RespSession&, const ChannelCall&),
                              PortAnswerFn done) {
   std::shared_ptr<uint32_t> count(new uint32_t(0), [done = std::move(done)](uint32_t* result) mutable {

@@ -1,5 +1,6 @@
-// The plain port stands for one Redis. So a command about clients goes to the ports of all members as a question, and
-// each answers for its own connections. The cluster port asks only its own node, since its clients ask all.
+// Runs commands about clients, such as CLIENT LIST, across the cluster. The plain ports together act as one Redis, so
+// such a command goes to every member as a question, and each answers for its own connections. The cluster port asks
+// only its own node, because cluster clients ask every node themselves.
 #pragma once
 
 #include <cstdint>
@@ -12,19 +13,21 @@
 
 namespace henge {
 
-// Each member has a range of the ids of clients, and of the slow log's entries. They stay exact as doubles.
+// Each member has a range of this many ids for its clients and slow log entries. The ids stay exact as doubles.
 inline constexpr uint64_t kIdsOfMember = 100'000'000'000;
 inline uint64_t FirstIdOf(MemberId member) { return member.value() * kIdsOfMember; }
 inline MemberId MemberOfClient(uint64_t id) { return MemberId(static_cast<uint32_t>(id / kIdsOfMember)); }
 
-// Suspends the running command until the ports that it covers have answered.
+// AskPorts() suspends the running command, sends `question` to the members that it covers, and runs `then` with their
+// answers.
 using AnswersStep = absl::AnyInvocable<void(RespSession&, const PortAnswers&)>;
 void AskPorts(RespSession& session, ChannelCall question, AnswersStep then);
-// Asks the one port that may have the client `question.session`. `done` runs on the control loop.
+// Sends `question` to the member whose id range contains the client `question.session`. `done` runs on the control
+// loop.
 void AskPortOfClient(PortContext& port, ChannelCall question, PortQuestions::Done done);
 int64_t SumOfCounts(const PortAnswers& answers);
 
-// The answers of this node. Each is in the file of its command.
+// These functions answer a question for this node. Each is defined in the file of its command.
 void ListClientsHere(SessionHost& host, const ChannelCall& question, PortAnswerFn done);
 void KillClientsHere(SessionHost& host, const ChannelCall& question, PortAnswerFn done);
 bool UnblockClientHere(RespSession& client, const ChannelCall& question);
@@ -32,7 +35,7 @@ bool RedirectHere(RespSession& client, const ChannelCall& question);
 ChannelAnswer ListSlowCommandsHere(PortContext& port, const ChannelCall& question);
 void ConfigureHere(PortContext& port, const ChannelCall& question);
 
-// Owned by the RespServer; control loop only.
+// Answers the members' questions for this node's Redis port. The RespServer owns it, and it runs on the control loop.
 class MemberPort final : public PortService {
  public:
   MemberPort(PortContext& port, SessionHost& host) : port_(port), host_(host) {}
@@ -41,13 +44,13 @@ class MemberPort final : public PortService {
   void CountClients(MemberSummary* summary) override;
 
  private:
-  // Collects this node's commands for a client of another member.
+  // Collects this node's commands for a MONITOR client that is connected to another member.
   struct RemoteMonitor {
     std::shared_ptr<Mailbox> mailbox;
     TimerId end;
   };
 
-  // The answer counts the client if it exists, and `use` returns true.
+  // Runs `use` on the client `question.session`. The answer's count is 1 if that client exists and `use` returns true.
   void VisitClient(const ChannelCall& question, bool (*use)(RespSession&, const ChannelCall&), PortAnswerFn done);
   ChannelAnswer TakeMonitoredCommands(uint64_t client);
 

@@ -1,6 +1,6 @@
-// The connections of a node that have sent MONITOR. Without any, a command costs one load here.
+// The mailboxes of the clients that MONITOR this node. While there are none, a command pays only one atomic load.
 //
-// Owned by the PortContext; thread-safe.
+// Thread-safe. The PortContext owns it.
 #pragma once
 
 #include <atomic>

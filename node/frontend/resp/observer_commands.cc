@@ -1,10 +1,11 @@
-// SLOWLOG and MONITOR: the commands of all nodes' clients. They show keys and values, so only an administrator sees
-// those of other users.
+// SLOWLOG and MONITOR, which show the commands of all nodes' clients. Commands contain keys and values, so only an
+// administrator sees the commands of other users.
 #include <algorithm>
 #include <chrono>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
+#include "core/base/check.h"
 #include "node/frontend/resp/member_port.h"
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
@@ -13,7 +14,7 @@ namespace henge {
 namespace {
 
 constexpr int64_t kSlowEntriesShown = 10;
-// A monitor asks the other members for their commands after each such pause.
+// The pause between a monitor's polls for the other members' commands.
 constexpr Duration kMonitorPollPause = std::chrono::milliseconds(20);
 
 ChannelCall QuestionForSlowEntries(RespSession& session, size_t most) {
@@ -22,10 +23,11 @@ ChannelCall QuestionForSlowEntries(RespSession& session, size_t most) {
   return question;
 }
 
-// The logs of all nodes together show no more than one of them holds.
+// Returns the most entries that SLOWLOG shows. The merged log of all nodes has the same capacity as one node's log.
 int64_t SlowEntriesKept(RespSession& session) { return std::min(session.port().slow_log.capacity(), kSlowEntriesMax); }
 
-// Otherwise the ids of the slow log count from 0, so a tool can follow it by the greatest id that it has seen.
+// Returns true if SLOWLOG merges several nodes' logs. A single log shows ids that count from 0, so that a tool can
+// follow it by the greatest id seen.
 bool ShowsSeveralSlowLogs(RespSession& session) {
   const RingPtr ring = session.port().node.ring();
   return !session.at_cluster_port() && ring->state().level >= kLevelOfSharedClients && ring->state().members.size() > 1;
@@ -82,7 +84,7 @@ void AnswerSlowlogReset(RespSession& session, CommandWords&) {
   });
 }
 
-// Brings the commands of the other members into a monitor's mailbox, as long as that exists. Control loop only.
+// Polls the other members for their commands until the monitor's mailbox is gone. Runs on the control loop.
 void PollMonitoredCommands(PortContext& port, SessionHost& host, uint64_t id, const std::weak_ptr<Mailbox>& monitor) {
   if (monitor.expired()) return;
   const auto deliver = [&port, &host, id, monitor](PortAnswers answers) {
@@ -113,8 +115,8 @@ void BeginMonitor(RespSession& session, const PortAnswers& /*answers*/) {
 }
 
 void AnswerMonitor(RespSession& session, CommandWords&) {
-  if (session.state().monitor != nullptr) return;  // Redis, too, has no reply then
-  // The members begin to collect their commands before the client hears OK.
+  if (session.state().monitor != nullptr) return;  // Redis doesn't reply to a second MONITOR either.
+  // The members are asked first, so that they are already collecting commands when the client gets OK.
   AskPorts(session, {.op = ChannelCall::Op::kMonitor, .session = session.facts().id}, BeginMonitor);
 }
 
@@ -172,9 +174,10 @@ void ShowToMonitors(RespSession& session, const PortCall& call) {
 }
 
 void WriteMonitoredCommands(RespSession& session) {
+  HENGE_CHECK(session.state().monitor != nullptr);
   const std::optional<std::vector<Mailbox::Letter>> letters = session.state().monitor->Take();
   if (!letters.has_value()) return session.Evict();
-  // The access file may have changed since it began.
+  // The access file may have changed since the client sent MONITOR.
   if (!letters->empty() && !session.IsAdministrator()) return session.Abort();
   for (const Mailbox::Letter& letter : *letters) session.push().Simple(letter.message->payload);
 }

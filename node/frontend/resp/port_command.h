@@ -1,6 +1,7 @@
-// The commands of the Redis port: those that it answers itself, joined with those of the sequencers.
+// The command table of the Redis port. It joins the commands that the port answers itself with those that sequencers
+// run.
 //
-// A new command of the port is a handler and a row in the file of its group. A table is immutable; any thread.
+// To add a port command, write a handler and a row in the file of its group. A table is immutable and thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -17,18 +18,18 @@ namespace henge {
 
 class RespSession;
 
-// The release whose commands and replies the port has. Clients choose their features by it.
+// The Redis release that the port reports and implements. Clients choose their features by this version.
 inline constexpr char kRedisVersion[] = "7.4.0";
 
-// Writes one reply to the session, at once or after RespSession::Await(). It may take the words.
+// A handler writes one reply to the session, at once or after RespSession::Await(). It may move from `words`.
 using PortHandler = void (*)(RespSession& session, CommandWords& words);
 
-// The session heeds these flags of a row:
+// One row of the command table, for a command that the port answers itself. The session obeys these flags of `spec`:
 //   no_auth   runs before the client has authenticated
 //   no_multi  is refused inside MULTI
 //   loading   also runs while the node serves no clients
-// Role::kAdmin is needed in all buckets, and another role in the selected database. A subcommand is named "client|id",
-// and follows the row of its container.
+// A client must have Role::kAdmin in all buckets, but any other role only in the selected database. A subcommand has a
+// name such as "client|id", and its row must follow the row of its container.
 struct PortCommand {
   enum Trait : unsigned {
     kNeverQueued = 1,     // runs at once inside MULTI
@@ -37,7 +38,7 @@ struct PortCommand {
   };
 
   CommandSpec spec;
-  PortHandler handler = nullptr;  // none for a container that needs a subcommand
+  PortHandler handler = nullptr;  // null for a container, such as CLIENT, that needs a subcommand
   unsigned traits = 0;
 };
 
@@ -55,7 +56,7 @@ std::span<const PortCommand> ObserverPortCommands();
 std::span<const PortCommand> ClusterPortCommands();
 std::span<const PortCommand> SentinelPortCommands();
 
-// As much of a word as an error reply repeats.
+// Truncates `word` to the length that an error reply quotes.
 inline std::string Echoed(const std::string& word) { return word.substr(0, 128); }
 
 // The handler of each HELP subcommand.
@@ -67,15 +68,15 @@ constexpr PortCommand HelpRow(std::string_view name) {
 struct KnownCommand {
   const CommandSpec& spec;
   std::string_view group;
-  size_t index;         // in PortCommandTable::all()
-  PortHandler handler;  // null: a sequencer runs it, unless it has subcommands
+  size_t index;         // the position in PortCommandTable::all()
+  PortHandler handler;  // null if a sequencer runs the command, or if it only contains subcommands
   unsigned traits;
   std::vector<std::string_view> flags = {};
   std::vector<const KnownCommand*> subcommands = {};
 
   bool HasFlag(std::string_view flag) const;
   bool is_subcommand() const { return spec.name.find('|') != std::string_view::npos; }
-  // "CLIENT SETNAME name".
+  // Returns the command's syntax, such as "CLIENT SETNAME name".
   std::string Usage() const;
 };
 
@@ -86,9 +87,9 @@ class PortCommandTable {
   PortCommandTable& operator=(const PortCommandTable&) = delete;
 
   const std::deque<KnownCommand>& all() const { return all_; }
-  // In any case of letters, also "client|id". Null if there is none.
+  // Looks up a command, or a subcommand such as "client|id", ignoring case. Returns null if it is unknown.
   const KnownCommand* Named(std::string_view name) const;
-  // The command or subcommand that `words` call, or null. `error` gets the text of the reply if they can't run.
+  // Returns the command or subcommand that `words` call, or null. If they can't run, sets `error` to the reply's text.
   const KnownCommand* Resolve(const CommandWords& words, std::string* error) const;
 
  private:
@@ -98,7 +99,7 @@ class PortCommandTable {
   absl::flat_hash_map<std::string, KnownCommand*> by_name_;
 };
 
-// docs/reference/redis-commands.md.
+// Generates the text of docs/reference/redis-commands.md.
 std::string RedisCommandsPage();
 
 }  // namespace henge

@@ -39,20 +39,20 @@ struct RespOptions {
   RespEndpoint endpoint;
   std::string sentinel_address = {};  // empty without a sentinel port
   std::vector<std::string> sentinel_names = {};
-  bool sentinel_public = false;  // Sentinel's clients need no token to find the nodes
-  bool standalone = false;       // the plain port denies being a cluster
+  bool sentinel_public = false;  // If true, Sentinel clients need no token to find the nodes.
+  bool standalone = false;       // If true, the plain port never reports cluster mode.
   std::string run_id;            // 40 hex digits, new with each start
   int connections_max = 0;
-  size_t input_bytes_max = 0;      // of the commands that all connections have sent, and that don't run yet
+  size_t input_bytes_max = 0;  // Bounds the bytes of commands that have not started yet, on all connections together.
   const TlsServer* tls = nullptr;  // null: no encryption
   Duration outage_wait{0};
   size_t command_bytes_max = kLongJobBytesMax;
-  size_t large_commands_bytes_max = 0;  // of all connections together
+  size_t large_commands_bytes_max = 0;  // Bounds the large commands of all connections together.
   NodeSigns signs = {};
-  MetaStore* notes = nullptr;  // null: the slot roster doesn't outlast the process
+  MetaStore* notes = nullptr;  // Stores the slot roster across restarts. May be null.
 };
 
-// The values that CONFIG SET has given to settings without an effect.
+// Stores the values that CONFIG SET has given to Redis settings that have no effect in Henge.
 class InertSettings {
  public:
   void Set(std::string_view name, std::string value) {
@@ -76,7 +76,7 @@ struct PortContext {
   Clock& clock;
   UnreadReplies& unread;
   UnreadReplies input{options.input_bytes_max};
-  CommandBudget room{options.command_bytes_max, options.large_commands_bytes_max};
+  CommandBudget command_budget{options.command_bytes_max, options.large_commands_bytes_max};
   const MonotonicTime started_at = clock.Now();
   const PortCommandTable table = {};
   PortStats stats{static_cast<size_t>(node.shard_count()), table.all().size()};
@@ -86,11 +86,12 @@ struct PortContext {
   SlotDirectory slots{node, clock, options.endpoint, options.run_id, options.notes};
   SentinelWatch sentinel{
       node, clock, service, options.endpoint.plain, options.sentinel_address, options.sentinel_names};
-  std::vector<PortRole> roles = {PortRole::kPlain};  // by ConnectionFacts::listener; constant once the port has started
+  // The role of each listener, indexed by ConnectionFacts::listener. It is constant once the port has started.
+  std::vector<PortRole> roles = {PortRole::kPlain};
   SlowLog slow_log = {};
   Monitors monitors = {};
-  std::atomic<bool> has_workers = false;  // a blocking command has come
-  std::atomic<bool> winds_down = false;   // blocking commands get nothing more
+  std::atomic<bool> has_workers = false;  // True once any client has sent a blocking command.
+  std::atomic<bool> winds_down = false;   // True during shutdown, when blocking commands get no more elements.
 
   // Runs `use(hub)` on the control loop.
   template <class Use>

@@ -16,7 +16,7 @@ void PortStats::NoteError(std::string_view reply) {
   const std::string_view start = reply.substr(1, kErrorCodeBytesMax);
   const size_t space = start.find(' ');
   std::string code(space == std::string_view::npos ? "ERR" : start.substr(0, space));
-  // It becomes a name in INFO.
+  // The code becomes a field name in INFO, so only letters and digits are kept.
   std::ranges::replace_if(
       code, [](unsigned char c) { return !absl::ascii_isalnum(c); }, '_');
   const std::lock_guard lock(mutex_);

@@ -1,6 +1,6 @@
 // The counters of the Redis port, for the node's metrics and for INFO.
 //
-// Each thread of the port writes a tally of its own. The sums are thread-safe. Owned by the port.
+// The port owns them. Each loop writes its own tally, and any thread may read the sums.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 
 namespace henge {
 
-// Scripts choose the codes of their errors. Further codes count only in the total.
+// Bounds the distinct error codes counted, because scripts can invent codes. Further codes count only in the total.
 inline constexpr size_t kErrorCodesMax = 128;
 
 struct RespFigures : FigureSet {
@@ -52,9 +52,9 @@ struct PortTally {
   std::vector<CommandTally> commands;  // by KnownCommand::index
 };
 
-// Of the last one or two seconds.
+// Rates per second, averaged over the last one or two seconds.
 struct PortRates {
-  double commands = 0;  // each second, as the next two
+  double commands = 0;
   double received_bytes = 0;
   double sent_bytes = 0;
 };
@@ -65,20 +65,20 @@ class PortStats {
       : at_reset_{{}, std::vector<CommandTally>(commands)}, tallies_(threads, at_reset_) {}
 
   PortTally& OfThread(size_t thread) { return tallies_[thread]; }
-  // `reply` begins with '-'.
+  // Counts an error reply under its code. `reply` must begin with '-'.
   void NoteError(std::string_view reply);
 
   PortTally Sum() const;
-  // INFO counts from the last CONFIG RESETSTAT. The metrics go on.
+  // The counters for INFO, which shows `now` minus `at_reset`. CONFIG RESETSTAT thus leaves the node's metrics alone.
   struct Report {
     PortTally at_reset;
     PortTally now;
-    std::map<std::string, uint64_t> errors;  // since the reset, by code
+    std::map<std::string, uint64_t> errors;  // The error replies since the reset, by code.
   };
   Report Read() const;
   void Reset();
 
-  // The rates compare the present counts with those of the oldest sample, so one must be taken at this interval.
+  // TakeSample() must run at this interval, because Rates() compares the current counts with the oldest sample.
   static constexpr Duration kSampleInterval = std::chrono::milliseconds(500);
   void TakeSample(MonotonicTime now);
   PortRates Rates(MonotonicTime now) const;
@@ -94,8 +94,8 @@ class PortStats {
 
   mutable std::mutex mutex_;
   PortTally at_reset_;                      // protected by mutex_
-  std::map<std::string, uint64_t> errors_;  // as well
-  std::deque<Sample> samples_;              // as well; the oldest first
+  std::map<std::string, uint64_t> errors_;  // protected by mutex_
+  std::deque<Sample> samples_;              // protected by mutex_; oldest first
   std::vector<PortTally> tallies_;
 };
 

@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration kWindDownTime = std::chrono::milliseconds(500);
 
-// Clients of other nodes may still know the ids of the process before this one, so the first id follows the clock.
+// Derives the first client id from the clock, because clients of other nodes may still use ids of the previous process.
 uint64_t BaseOfClientIds(PortContext& port) {
   const auto now_ms = static_cast<uint64_t>(port.clock.WallNow().time_since_epoch().count());
   return FirstIdOf(port.node.self()) + now_ms % (kIdsOfMember / 10);
@@ -33,7 +33,7 @@ SocketPort SocketsOfResp(PortContext& port) {
           .id_base = BaseOfClientIds(port)};
 }
 
-// The timer's closure is dropped with its loop, which ends before the port does.
+// Samples the port's counters forever. The timer can't outlive `port`, because its loop is destroyed first.
 void KeepSampling(PortContext& port) {
   const MonotonicTime now = port.clock.Now();
   port.stats.TakeSample(now);
@@ -58,10 +58,10 @@ void RespServer::AddPort(PortRole role, std::unique_ptr<Listener> listener) {
   sockets_.Add(std::move(listener));
 }
 
-Duration RespServer::WindDown(Duration patience) {
+Duration RespServer::WindDown(Duration timeout) {
   port_.winds_down = true;
   if (!port_.has_workers) return Duration{0};
-  const Duration time = std::min(kWindDownTime, patience / 2);
+  const Duration time = std::min(kWindDownTime, timeout / 2);
   std::this_thread::sleep_for(time);
   return time;
 }

@@ -1,6 +1,6 @@
 // The Redis port of a node.
 //
-// Owned by the process's set-up code, as a PortServer is.
+// The process's startup code owns it. Its threads and lifetime are those of a PortServer.
 #pragma once
 
 #include <memory>
@@ -16,14 +16,15 @@ class RespServer {
   RespServer(RespOptions options, std::unique_ptr<Listener> listener, Node& node, Clock& clock, UnreadReplies& unread,
              const SocketThreads& threads);
 
-  // Adds a listener beside the plain one, before Start(). It does nothing if `listener` is null.
+  // Adds a listener besides the plain one. Must be called before Start(). Does nothing if `listener` is null.
   void AddPort(PortRole role, std::unique_ptr<Listener> listener);
   absl::Status Start() { return sockets_.Start(); }
-  // For before Node::Drain(): hands no more elements to blocking commands, and serves all others for a moment. So a
-  // worker can record the job that it has just taken. Returns how long that took, at most half of `patience`.
-  Duration WindDown(Duration patience);
+  // Stops giving elements to blocking commands, and sleeps briefly while other commands are still served. A queue's
+  // worker can thus record the job that it has just taken. Call it before Node::Drain(). Returns the time slept, at
+  // most half of `timeout`.
+  Duration WindDown(Duration timeout);
   void Close() { sockets_.Close(); }
-  // Any thread.
+  // Adds the port's metrics to `sum`. Any thread may call it.
   void AddFigures(FigureList* sum) const;
 
  private:

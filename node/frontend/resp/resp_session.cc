@@ -20,7 +20,7 @@ size_t MemoryOfCall(const PortCall& call) {
 
 std::string TextOfRefusal(const absl::Status& refusal) {
   if (absl::IsUnauthenticated(refusal)) return "NOAUTH Authentication required.";
-  // Nothing has run, and this code makes clients try again.
+  // The command has not run, and LOADING makes clients retry it.
   return absl::StrCat(absl::IsPermissionDenied(refusal) ? "NOPERM " : "LOADING ", refusal.message());
 }
 
@@ -56,7 +56,7 @@ RespSession::~RespSession() {
   SetBlocked(false);
 }
 
-// The session stops its waits before the socket closes, so it doesn't matter who gets the descriptor next.
+// The callback may keep the descriptor, because the session stops its waits before the socket is closed and reused.
 ClientWait::Connection RespSession::ConnectionOfWaits(bool blocking) const {
   return {port_.options.outage_wait, [&port = port_, socket = facts_.descriptor, blocking] {
             return (blocking && port.winds_down) || HasHungUp(socket);
@@ -90,7 +90,7 @@ size_t RespSession::held_bytes() const {
          state_.watched.bytes + (state_.transaction.has_value() ? state_.transaction->bytes : 0);
 }
 
-// ---- Who the client is ----
+// ---- Identity and roles ----
 
 std::string_view RespSession::user() {
   const std::string_view name = caller().name;
@@ -124,7 +124,8 @@ std::string RespSession::CheckRole(const KnownCommand& command, int database) {
   const CommandSpec& spec = command.spec;
   const bool of_node = spec.role == Role::kNone || (spec.role == Role::kAdmin && command.handler != nullptr);
   const std::string bucket = of_node ? std::string(kAllBuckets) : DatabaseName(port_.node.ring()->state(), database);
-  // The audit log limits its different lines, and a stranger's commands must not crowd out its guesses of tokens.
+  // A stranger's commands all share one name in the audit log. The log limits its distinct lines, and these must not
+  // crowd out the lines about guessed tokens.
   const Need need = stranger_ ? Need{"command"} : Need{spec.name, spec.role, bucket};
   const absl::Status verdict = port_.node.door().CheckRight(caller(), need);
   return verdict.ok() ? "" : TextOfRefusal(verdict);
@@ -132,8 +133,8 @@ std::string RespSession::CheckRole(const KnownCommand& command, int database) {
 
 // ---- From bytes to commands ----
 
-bool RespSession::Advance(size_t room) {
-  // The access file may have come to know its certificate.
+bool RespSession::Advance(size_t capacity) {
+  // A changed access file may now accept the client's certificate.
   if (stranger_ && IsAuthenticated()) stranger_ = false;
   for (int step = 0; phase_ == Phase::kOpen; ++step) {
     if (!waiting_ && elements_.empty()) in_exec_ = false;
@@ -142,7 +143,7 @@ bool RespSession::Advance(size_t room) {
     if (!in_exec_ && state_.monitor != nullptr) WriteMonitoredCommands(*this);
     if (waiting_ || phase_ != Phase::kOpen) break;
     if (!next_.has_value()) parser_.ReleaseBudget();
-    if (output_.size() >= room || step == kStepsOfTurnMax) return true;
+    if (output_.size() >= capacity || step == kStepsOfTurnMax) return true;
     if (!rest_.empty()) {
       Submit({.database = state_.database, .commands = std::exchange(rest_, {})});
     } else if (!elements_.empty()) {
@@ -174,19 +175,20 @@ bool RespSession::Peek() {
     next_->command = port_.table.Resolve(next_->words, &next_->error);
     if (at_sentinel_port()) RefuseUnlessOfSentinel(*next_);
   } else if (result == RequestParser::Result::kTooLarge) {
-    const size_t bytes_max = port_.room.command_bytes_max();
+    const size_t bytes_max = port_.command_budget.command_bytes_max();
     next_.emplace().error = bytes_max < kLongJobBytesMax
                                 ? BeyondCommandSize("the command", bytes_max)
                                 : absl::StrCat("ERR a command has at most ", bytes_max >> 20, " MiB: divide it");
-  } else if (result == RequestParser::Result::kNoRoom) {
-    next_.emplace().error =
-        absl::StrCat("OOM the large commands of all clients together would exceed ", port_.room.bytes_max() >> 20,
-                     " MiB, and nothing was changed: try again, or give the nodes more memory (limits.command_memory)");
+  } else if (result == RequestParser::Result::kOverBudget) {
+    next_.emplace().error = absl::StrCat(
+        "OOM the large commands of all clients together would exceed ", port_.command_budget.bytes_max() >> 20,
+        " MiB, and nothing was changed: try again, or give the nodes more memory (limits.command_memory)");
   }
   return next_.has_value();
 }
 
 PortCall RespSession::Take() {
+  HENGE_CHECK(next_.has_value());
   PortCall call = *std::move(next_);
   next_.reset();
   command_ = call.command;
@@ -213,7 +215,7 @@ std::string RespSession::CheckState(const PortCall& call) {
     if (!IsOpenToGuest(*this, call)) return CheckRole(command, state_.database);
     may_stay_ = true;
   }
-  // A cluster client might send it to each node.
+  // A cluster client might send SWAPDB to every node, which would swap several times.
   if (at_cluster_port() && command.spec.name == "swapdb") return "ERR SWAPDB is not allowed in cluster mode";
   if (state_.transaction.has_value() && command.HasFlag("no_multi")) {
     return "ERR Command not allowed inside a transaction";
@@ -234,6 +236,7 @@ void RespSession::Reject(const KnownCommand* command, std::string_view error) {
 }
 
 void RespSession::Enqueue(PortCall call) {
+  HENGE_CHECK(state_.transaction.has_value());
   OpenTransaction& transaction = *state_.transaction;
   std::string error = CheckRole(*call.command, transaction.database);
   if (transaction.bytes + MemoryOfCall(call) > kQueuedBytesMax) error = kTransactionTooLarge;
@@ -248,6 +251,7 @@ void RespSession::Enqueue(PortCall call) {
 // ---- Commands of the port ----
 
 void RespSession::Run(PortCall call) {
+  HENGE_CHECK(call.command != nullptr);
   const KnownCommand& command = *call.command;
   if (call.answer.has_value()) {
     Count(command, 1, Duration{0}, *call.answer);
@@ -257,10 +261,10 @@ void RespSession::Run(PortCall call) {
   if (call.error.empty() && port_.options.standalone && !at_cluster_port() && command.group == "cluster") {
     call.error = "ERR This instance has cluster support disabled";
   }
-  // A transaction passes the door as a whole.
+  // The request gate admits a transaction as a whole, so the commands inside EXEC skip it.
   if (call.error.empty() && !in_exec_ && (!command.HasFlag("loading") || command.spec.name == "exec")) {
     const absl::Status open = port_.node.door().Enter(caller()).status();
-    // All clients retry after a closed connection. PING tells the reason to whoever asks.
+    // A node that isn't serving closes the connection, because all clients retry after that. Only PING gets the reason.
     if (!open.ok() && (command.spec.name != "ping" || state_.subscriptions.any())) return End();
     if (!open.ok()) call.error = TextOfRefusal(open);
   }
@@ -273,6 +277,7 @@ void RespSession::Run(PortCall call) {
   if (port_.slow_log.threshold() >= 0) running_words_.Add(call);
   PortHandler handler = at_sentinel_port() ? HandlerAtSentinelPort(command) : command.handler;
   if (NeedsOwnSlots(call)) handler = AnswerForOwnSlots;
+  HENGE_CHECK(handler != nullptr);
   handler(*this, call.words);
   CompleteUnlessWaiting();
 }
@@ -284,6 +289,7 @@ void RespSession::RefuseForNow(const absl::Status& why) {
 
 void RespSession::CompleteUnlessWaiting() {
   if (waiting_) return;
+  HENGE_CHECK(command_ != nullptr && calls_ > 0);
   const std::string reply = std::exchange(reply_, {});
   const Duration time = port_.clock.Now() - began_at_;
   Count(*command_, calls_, time, reply);
@@ -332,7 +338,7 @@ void RespSession::BeginBatch(PortCall first) {
     bytes += MemoryOfWords(request.commands.emplace_back(std::move(call.words)));
   };
   const bool blocks = first.command->spec.Blocks(first.words);
-  // A client that has sent a pipeline most likely sends such a one again.
+  // The last batch's size is a good guess, because a client tends to repeat its pipelines.
   request.commands.reserve(parser_.unparsed_bytes() == 0 ? 1 : last_batch_size_);
   add(std::move(first));
   if (blocks) {
@@ -391,8 +397,9 @@ void RespSession::SetBlocked(bool blocked) {
 }
 
 void RespSession::RecastRefusals(CommandReply& reply) {
+  HENGE_CHECK(!reply.replies.empty());
   std::vector<std::string>& replies = reply.replies;
-  // The client must not take the command with the unknown outcome for one to repeat (T40).
+  // A command with an unknown outcome keeps its error, because the client must not repeat it (T40).
   if (reply.in_doubt || !SaysTryAgain(replies.back())) return;
   if (!port_.node.door().Check().ok()) {
     while (!replies.empty() && SaysTryAgain(replies.back())) replies.pop_back();
@@ -400,7 +407,7 @@ void RespSession::RecastRefusals(CommandReply& reply) {
   }
   if (pipeline_has_run_ || !std::ranges::all_of(replies, SaysTryAgain)) return;
   for (std::string& error : replies) error.replace(0, error.find(' '), "-LOADING");
-  // The client may repeat the whole pipeline, so its rest must not run.
+  // After LOADING the client may repeat the whole pipeline, so the rest of it must not run.
   if (!reply.rest.empty() || Peek()) End();
 }
 
@@ -411,11 +418,11 @@ void RespSession::OnReply(CommandReply reply) {
   SetBlocked(false);
   const std::shared_ptr<ClientWait> wait = std::exchange(wait_, nullptr);
   if (wait != nullptr && wait->can_give_back() && !muted_) delivery_ = wait;
-  // The client could no longer tell which reply belongs to which command.
+  // With a wrong number of replies, the client could not match them to its commands.
   if (reply.replies.empty() || (!on_reply_ && reply.replies.size() + reply.rest.size() != batch_.size()))
     return Abort();
-  // The client has closed its side, or should wait at another node. As in Redis, the commands behind the wait never
-  // run.
+  // The blocking command ended because the client has closed its side, or should wait at another node. The connection
+  // ends, and as in Redis, the commands queued behind the wait never run.
   if (wait != nullptr && (absl::IsCancelled(reply.status) || reply.in_doubt || SaysTryAgain(reply.replies.front()))) {
     if (phase_ == Phase::kOpen) End();
     return;

@@ -1,9 +1,10 @@
-// The protocol of one connection, without its socket: takes bytes, runs their commands in order, and gives bytes.
+// A RespSession is the Redis protocol of one connection, without its socket. It parses input, runs the commands in
+// order and buffers their replies.
 //
-// One thing runs at a time (T38): a batch of the key commands that have come in a row, a blocking command, or a
-// command of the port.
+// To keep that order, only one request is in flight at a time (T38). It is a batch of consecutive key commands, a
+// blocking command, or a command that the port answers itself.
 //
-// Owned by its connection; only on that connection's thread. Other threads name it by its id, through the SessionHost.
+// Its connection owns it, and it runs on that connection's loop. Other threads reach it by id, through the SessionHost.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +29,7 @@
 
 namespace henge {
 
-// Of one batch. A larger command is a batch by itself.
+// The limits of one batch. A command above kRespBatchBytesMax forms a batch of its own.
 inline constexpr size_t kRespBatchCommandsMax = 1024;
 inline constexpr size_t kRespBatchBytesMax = size_t{1} << 20;
 
@@ -42,7 +43,7 @@ class RespSession final : public PortSession {
   void ShrinkInput(size_t kept_bytes) override { parser_.Shrink(kept_bytes); }
   void Sweep() override { parser_.ReleaseBudgetIfStalled(); }
   size_t held_bytes() const override;
-  bool Advance(size_t room) override;
+  bool Advance(size_t capacity) override;
   void OnReply(CommandReply reply) override;
   bool blocked() const override { return blocked_; }
   bool is_spared() const override { return state_.no_evict; }
@@ -52,31 +53,33 @@ class RespSession final : public PortSession {
     return state_.subscriptions.any() || state_.monitor != nullptr ? kSubscriberLagBytesMax : SIZE_MAX;
   }
 
-  // ---- For handlers ----
+  // ---- Methods for command handlers ----
 
   PortContext& port() { return port_; }
   ClientState& state() { return state_; }
   PortTally& tally() { return tally_; }
-  // It has come by resp_cluster_listen, and gets the keys and the key events of this node's slots alone.
+  // Returns true if the client connected to resp_cluster_listen. It then lists keys and gets key events only for this
+  // node's slots.
   bool at_cluster_port() const { return port_.roles[facts_.listener] == PortRole::kCluster; }
-  // It has come by resp_sentinel_listen, and has only the commands of a sentinel.
+  // Returns true if the client connected to resp_sentinel_listen, which offers only a sentinel's commands.
   bool at_sentinel_port() const { return port_.roles[facts_.listener] == PortRole::kSentinel; }
   MonotonicTime active_at() const { return began_at_; }
-  // The running command, or else the last one. Null if that was unknown.
+  // Returns the running command, or else the last one. Returns null if that command was unknown.
   const KnownCommand* command() const { return command_; }
   bool in_exec() const { return in_exec_; }
 
   ReplyWriter reply() { return {state_.protocol, &reply_}; }
-  // For what a subscriber gets even after CLIENT REPLY OFF.
+  // Returns a writer for push messages, which the client gets even after CLIENT REPLY OFF.
   ReplyWriter push() { return {state_.protocol, &output_}; }
-  // Answers the running command, which a passing condition keeps from its work, with an error that clients retry.
+  // Answers the running command with an error that clients retry. `why` is the temporary condition that prevents it.
   void RefuseForNow(const absl::Status& why);
-  // The running command has only waited so far, which doesn't make it a slow one.
+  // Restarts the running command's timer, so that the time it has waited doesn't count for the slow log.
   void ForgetTimeWaited() { began_at_ = port_.clock.Now(); }
   void SetReplyMode(ReplyMode mode);
   void Reset();
 
-  // Suspends the command. Any thread may call the result once, which makes `then(session, results...)` go on with it.
+  // Suspends the running command, and returns a callback that any thread may run once. The callback resumes the command
+  // by running `then(session, results...)` on the session's loop.
   template <class... Results, class Then>
   absl::AnyInvocable<void(Results...)> Await(Then then) {
     waiting_ = true;
@@ -89,32 +92,34 @@ class RespSession final : public PortSession {
                           }));
     };
   }
-  // The same for commands of a sequencer. The session fills in the protocol.
+  // AwaitReply() suspends the running command, submits `request` to a sequencer, and runs `then` with the reply. It
+  // sets the request's protocol.
   using ReplyStep = absl::AnyInvocable<void(RespSession&, CommandReply)>;
   void AwaitReply(CommandRequest request, ReplyStep then);
-  // The next command, if it has come and is the running one again. The handler then writes its reply, too.
+  // Takes the next command if it has arrived and has the same name as the running one. The handler must answer it too.
   std::optional<CommandWords> TakeRepetition();
-  // The replies of `calls` follow that of the running command, as its elements.
+  // Runs `calls` after the running command, EXEC. Their replies become the elements of its array reply.
   void ContinueWith(std::vector<PortCall> calls);
-  // Whether a sequencer runs it. If so, a script has been kept, or EVALSHA has become EVAL.
+  // Returns true if a sequencer runs `call`. Also caches the script of an EVAL, and rewrites an EVALSHA of a cached
+  // script to EVAL.
   bool PrepareForSequencer(PortCall& call, int database);
 
-  // As ACL WHOAMI shows it.
+  // Returns the user's name, as ACL WHOAMI shows it.
   std::string_view user();
-  // Of the selected database. One that is no cache has no bound, and evicts nothing.
+  // Returns the cache settings of the selected database. If it is not a cache, they have no limit and no eviction.
   CacheSettings SelectedCache() const;
-  // Without a line in the audit log.
+  // Returns true if the client may read `database`. A refusal is not written to the audit log.
   bool MayRead(int database);
   bool IsAdministrator();
-  // Its letters let the session go on.
+  // Returns a mailbox that wakes this session when a letter arrives.
   std::shared_ptr<Mailbox> NewMailbox();
 
  private:
-  // Whether next_ has a command.
+  // Parses the next command into next_, unless one is already there. Returns true if next_ has a value.
   bool Peek();
   PortCall Take();
   void Dispatch();
-  // The text of the error reply, or nothing.
+  // CheckRole() and CheckState() return the text of an error reply, or an empty string if the command may run.
   std::string CheckRole(const KnownCommand& command, int database);
   std::string CheckState(const PortCall& call);
   void Reject(const KnownCommand* command, std::string_view error);
@@ -127,12 +132,14 @@ class RespSession final : public PortSession {
   void BeginBatch(PortCall first);
   void Submit(CommandRequest request);
   ClientWait::Connection ConnectionOfWaits(bool blocking) const;
-  // Gives the refusals for a passing condition a form that the client retries. Those that it removes get no reply.
+  // Rewrites temporary errors into a form that the client retries. If the node is not serving, drops those replies and
+  // ends the connection instead.
   void RecastRefusals(CommandReply& reply);
   void NoteBlocked();
   void SetBlocked(bool blocked);
   void Count(const KnownCommand& command, size_t calls, Duration time, std::string_view reply);
-  // The first `count` of the running commands have ended, each after `time`.
+  // Adds the first `count` running commands to the slow log if `time`, which each took, reaches the threshold.
+  // `are_all` says that no running command is left.
   void LogIfSlow(size_t count, Duration time, bool are_all);
   void Emit(std::string_view reply);
   void LeaveChannels();
@@ -140,18 +147,19 @@ class RespSession final : public PortSession {
   PortContext& port_;
   PortTally& tally_;
   ClientState state_;
-  RequestParser parser_{&port_.room};
+  RequestParser parser_{&port_.command_budget};
   std::optional<PortCall> next_;
   ReplyMode reply_mode_ = ReplyMode::kOn;
-  const std::shared_ptr<ClientWait> presence_;  // for all requests but blocking commands
+  // Tells requests that the client has left. Blocking commands use wait_ instead.
+  const std::shared_ptr<ClientWait> presence_;
   std::shared_ptr<ClientWait> delivery_;
-  bool pipeline_has_run_ = false;  // some key command may have, since the input was last empty
+  bool pipeline_has_run_ = false;  // True if a key command may have run since the input was last empty.
   size_t last_batch_size_ = 1;
 
-  // Of what runs:
+  // The members below describe the running command or batch.
   const KnownCommand* command_ = nullptr;
   MonotonicTime began_at_;
-  std::shared_ptr<ClientWait> wait_;  // of a blocking command
+  std::shared_ptr<ClientWait> wait_;  // null unless a blocking command runs
   bool blocked_ = false;
   bool muted_ = false;
   size_t calls_ = 0;
@@ -159,60 +167,65 @@ class RespSession final : public PortSession {
   RunningWords running_words_;  // empty while the slow log is off
   std::string reply_;
   ReplyStep on_reply_;                      // null for a batch
-  std::vector<const KnownCommand*> batch_;  // those without a reply yet
-  std::vector<CommandWords> rest_;          // of the batch, to be submitted again
-  std::list<PortCall> elements_;            // of EXEC's reply
+  std::vector<const KnownCommand*> batch_;  // The commands of the batch that have no reply yet.
+  std::vector<CommandWords> rest_;          // The batch's commands that didn't run, and must be submitted again.
+  std::list<PortCall> elements_;            // The calls whose replies EXEC's array still lacks.
   size_t elements_bytes_ = 0;
   bool in_exec_ = false;
 };
 
 using SessionStep = absl::AnyInvocable<void(RespSession&)>;
 
-// For AwaitReply(), if the request has one command.
+// A ReplyStep for a request with one command. It forwards that command's reply to the client.
 inline void PassReplyOn(RespSession& session, const CommandReply& reply) { session.reply().Raw(reply.replies.front()); }
 
-// Whether the port calls itself a Redis Cluster: the cluster port always, and the other if database 0 is spread,
-// unless resp_standalone is set.
+// Returns true if the port presents itself as a Redis Cluster. The cluster port always does. The plain port does if
+// database 0 is spread, unless resp_standalone is set.
 bool IsClusterMode(RespSession& session);
-// Whether the words of INFO ask for the section `name`, which is in lower case.
+// Returns true if the arguments of INFO ask for the section `name`, which must be in lower case.
 bool AsksForInfoSection(const CommandWords& words, std::string_view name, bool by_default = true);
-// The number of the port by which the client has come.
+// Returns the advertised number of the port to which the client connected.
 std::string AnnouncedPort(RespSession& session);
-// Suspends the running command until the members have answered. `serves`: this node can serve some key.
+// AwaitSlotMap() suspends the running command until a fresh slot map is known, and then runs `then`. Its argument
+// `serves` is true if this node can serve some key.
 using SlotMapStep = absl::AnyInvocable<void(RespSession&, const SlotMapPtr&, bool serves)>;
 void AwaitSlotMap(RespSession& session, SlotMapStep then, std::optional<MapReader> reader = std::nullopt);
-// The handler of a command about all keys at the cluster port.
+// Handles a command about all keys, such as SCAN, at the cluster port. It covers only this node's slots.
 void AnswerForOwnSlots(RespSession& session, CommandWords& words);
 
-// Clients that a sentinel has sent to a replica refuse a node that calls itself a master, and others refuse to write to
-// a replica. So only the former get a master's address here, which ROLE and INFO then show.
+// Returns the master's address if ROLE and INFO should present this node as a replica. That applies only to a client
+// that a sentinel has sent to a replica, because it refuses a master. Other clients would refuse to write to a replica.
 std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words);
-// A guest has no token, but resp_sentinel_public lets it find the nodes.
+// Returns true for a guest: a client without a token, which resp_sentinel_public allows to find the nodes.
 bool IsSentinelGuest(RespSession& session);
-// Whether the call needs no role. A sentinel's commands need none from a guest. At the sentinel port they need none
-// from a client with any token, either.
+// Returns true if `call` may run without a role. That holds for a sentinel's commands if the client is a guest, or has
+// authenticated at the sentinel port.
 bool IsOpenToGuest(RespSession& session, const PortCall& call);
 // Returns the handler that the command has at the sentinel port, or null if that port doesn't know it.
 PortHandler HandlerAtSentinelPort(const KnownCommand& command);
 
-// Runs `then` once this node keeps those of the scripts that any member has. It may suspend the running command.
+// Fetches the scripts with these digests from other members if this node lacks them, and then runs `then`. It may
+// suspend the running command.
 void FetchScripts(RespSession& session, const std::vector<std::string>& digests, SessionStep then);
 
-// For MONITOR: for each command while some connection monitors; and for a connection that does.
+// Copies `call` to the mailboxes of all MONITOR clients.
 void ShowToMonitors(RespSession& session, const PortCall& call);
+// Moves the commands in a MONITOR client's mailbox to its output. The session must be in MONITOR mode.
 void WriteMonitoredCommands(RespSession& session);
 
-// The database that `call` chooses, if it is a valid SELECT.
+// Returns the database that `call` selects, or nullopt unless it is a valid SELECT.
 std::optional<int> SelectedBy(const PortCall& call);
-// Whether the call is a PUBLISH or SPUBLISH within the limits of their sizes.
+// Returns true if `call` is a PUBLISH or SPUBLISH whose channel and message are within their size limits.
 bool IsMessageThatFits(const PortCall& call);
 // Moves the messages of a subscriber from its mailbox to its output.
 void WriteMessages(RespSession& session);
-// For CLIENT TRACKING: before a request of a session that tracks; while no command runs; and at its end.
+// Registers the keys of `request` for CLIENT TRACKING. Call it before each request of a session with tracking on.
 void TrackKeys(RespSession& session, const CommandRequest& request);
+// Sends the pending invalidations. Call it only while no command runs, or while one is blocked.
 void WriteInvalidations(RespSession& session);
+// Turns CLIENT TRACKING off, if it is on.
 void EndTracking(RespSession& session);
-// False, with an error reply, if the name is not allowed.
+// Sets the connection's name. Writes an error reply and returns false if the name is not allowed.
 bool NameClient(RespSession& session, const std::string& name);
 
 }  // namespace henge

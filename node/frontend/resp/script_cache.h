@@ -1,7 +1,7 @@
-// The scripts that clients have sent to this node or loaded at another, by SHA-1. Beyond its bound the least recently
-// used one goes. If no other member has it either, clients send it again after NOSCRIPT.
+// An LRU cache of Lua scripts by SHA-1. It holds the scripts that clients have sent to this node or loaded at another.
+// If no member has a script any more, its client gets NOSCRIPT and sends it again.
 //
-// Owned by the Redis port; thread-safe.
+// Thread-safe. The Redis port owns it.
 #pragma once
 
 #include <cstddef>
@@ -21,9 +21,9 @@ inline constexpr size_t kScriptCacheBytesMax = size_t{16} << 20;
 
 class ScriptCache final : public ScriptStore {
  public:
-  // Returns its SHA-1. The message of an error is the reply's text.
+  // Checks and caches a script, and returns its SHA-1. An error's message is the text of the error reply.
   absl::StatusOr<std::string> Load(const std::string& body);
-  // For a script that another member has checked.
+  // Caches a script that another member has already checked.
   void Keep(const std::string& body) override { Insert(ScriptSha1(body), body); }
   bool Find(const std::string& sha, std::string* body) override;
   void Clear() override;
@@ -41,7 +41,7 @@ class ScriptCache final : public ScriptStore {
 
   mutable std::mutex mutex_;
   // Protected by mutex_:
-  std::list<Script> scripts_;  // the last one used is first
+  std::list<Script> scripts_;  // most recently used first
   absl::flat_hash_map<std::string, std::list<Script>::iterator> by_sha_;
   size_t bytes_ = 0;
 };

@@ -1,5 +1,5 @@
-// The scripts for EVALSHA, and FUNCTION. SCRIPT LOAD gives one to all members in reach. A node that lacks one asks the
-// others.
+// The commands SCRIPT, EVALSHA and FUNCTION. SCRIPT LOAD sends a script to all reachable members. A node that lacks a
+// script asks the others for it.
 #include <set>
 
 #include "core/base/text.h"
@@ -10,7 +10,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kDigestBytes = 40;
-// Of one question to the members.
+// Bounds the scripts that one question to the members asks for.
 constexpr size_t kDigestsAskedMax = 256;
 
 void AskAboutScripts(RespSession& session, ChannelCall::Op op, std::vector<std::string> names, SessionStep then) {
@@ -24,7 +24,8 @@ void RefuseUnknownScript(RespSession& session) {
   session.reply().Error("NOSCRIPT No matching script. Please use EVAL.");
 }
 
-// With a script that this node keeps, the command has become EVAL, and doesn't get here. EXEC has asked already.
+// Handles an EVALSHA whose script is not in this node's cache, by asking the members. Inside EXEC they have been asked
+// already. An EVALSHA of a cached script is rewritten to EVAL and never gets here.
 void AnswerUnknownScript(RespSession& session, CommandWords& words) {
   if (session.in_exec()) return RefuseUnknownScript(session);
   const std::vector<std::string> digests = {words[1]};
@@ -61,13 +62,13 @@ void AnswerScriptFlush(RespSession& session, CommandWords& words) {
 
 void AnswerFunction(RespSession& session, CommandWords& words) {
   CommandRequest request{.database = session.state().database};
-  // Functions lie in no slot. The share only tells that the client takes this node for one of several.
+  // Functions belong to no slot. The empty share only signals that the client treats this node as one of several.
   if (session.at_cluster_port()) request.slots = std::make_shared<SlotShare>();
   request.commands.push_back(std::move(words));
   session.AwaitReply(std::move(request), PassReplyOn);
 }
 
-// A run that takes too long ends by itself.
+// There is never a script to kill, because a script that runs too long is stopped by its own limits.
 void AnswerKill(RespSession& session, CommandWords& /*words*/) {
   session.reply().Error("NOTBUSY No scripts in execution right now.");
 }

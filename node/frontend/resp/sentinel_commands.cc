@@ -1,5 +1,6 @@
-// SENTINEL: each node is a sentinel too. For any service it names one living node as the master, and the others as its
-// replicas (coordinator/channels/sentinel_board.h). The sentinel port has nothing else, and says so in ROLE and INFO.
+// The SENTINEL commands. Every node also acts as a sentinel. For any service name, it reports one live node as the
+// master and the others as replicas (coordinator/channels/sentinel_board.h). The sentinel port serves no keys, and
+// reports itself as a sentinel in ROLE and INFO.
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -13,16 +14,17 @@
 namespace henge {
 namespace {
 
-// Of a connection without a token.
+// These limits bound the subscriptions of a connection without a token.
 constexpr size_t kGuestSubscriptionsMax = 32;
 constexpr size_t kGuestNameBytesMax = 64;
 
-// How a library asks a sentinel for replicas, and then checks the role of one, in its own spelling. None of these minds
-// the role of a server that it was given directly. Others, such as Lettuce's MasterReplica, would stop writing.
+// Identifies a client library that asks a sentinel for replicas, and then verifies a replica's role. `question` and
+// `command` are those two commands, spelled as the library sends them. The listed libraries ignore the role of a server
+// whose address they were given directly. Others, such as Lettuce's MasterReplica, would stop writing to it.
 struct RoleCheck {
   std::string_view library;
   std::string_view command;
-  std::string_view question = {};  // empty: any
+  std::string_view question = {};  // An empty question matches any spelling.
 };
 constexpr RoleCheck kRoleChecks[] = {
     {"ioredis", "info"},
@@ -39,13 +41,14 @@ constexpr RoleCheck kRoleChecks[] = {
     {"", "ROLE", "SENTINEL slaves"},    // Predis 1 and 2
 };
 
-// A client comes to a replica by a new connection, so only its host and its library tell who it is.
+// Returns a key that identifies the client across connections. It reaches the replica on a new connection, so only its
+// host and library can identify it.
 std::string ReaderOf(RespSession& session, const RoleCheck& check) {
   return absl::StrCat(SplitHostPort(session.facts().remote).host, " ", AbslText(check.library), " ",
                       AbslText(check.question));
 }
 
-// Empty if the client that asks for replicas with `words` is not known to check their role.
+// Returns the client's ReaderOf() key, or an empty string unless its library is known to verify the role of replicas.
 std::string CheckingReaderOf(RespSession& session, const CommandWords& words) {
   const std::string library = session.state().base_library();
   const std::string question = absl::StrCat(words[0], " ", words[1]);
@@ -59,7 +62,8 @@ std::string CheckingReaderOf(RespSession& session, const CommandWords& words) {
 bool MayGuestSubscribe(RespSession& session, ChannelKind kind, const CommandWords& words) {
   const auto names = std::span(words).subspan(1);
   const auto [channels, patterns, sharded] = session.state().subscriptions.counts;
-  // Clients also name events of Sentinel that never happen here.
+  // Any name in the style of a Sentinel event is allowed, because clients also subscribe to events that Henge never
+  // sends.
   const auto is_fit = [kind](const std::string& name) {
     return name.size() <= kGuestNameBytesMax &&
            (kind == ChannelKind::kPattern || name.starts_with('+') || name.starts_with('-'));
@@ -72,10 +76,11 @@ bool MayGuestSubscribe(RespSession& session, ChannelKind kind, const CommandWord
 struct SentinelView {
   RespSession& session;
   const SentinelRoles& roles;
-  std::string name;  // of the service
+  std::string name;  // the name of the service
   RingPtr ring = session.port().node.ring();
   ReplyWriter out = session.reply();
-  // A client adds these addresses to its list, so they are of the kind of port that it has asked. This node is one.
+  // The sentinels' addresses, including this node's. A client adds them to its list, so they are ports of the same kind
+  // as the one it asked.
   const std::map<MemberId, std::string>& sentinels =
       session.at_sentinel_port() ? roles.sentinel_ports : roles.sentinels;
 };
@@ -97,7 +102,8 @@ void WriteSentinelFields(SentinelView& view, const std::string& name, MemberId m
   }
 }
 
-// A node that can serve no key may be cut off. Its answer makes clients ask the next sentinel.
+// A node that can serve no key may be behind a network partition. It reports the master as down, so that clients ask
+// the next sentinel.
 void WriteSentinelMaster(SentinelView& view) {
   WriteSentinelFields(view, view.name, view.roles.master.member, view.roles.master.address,
                       {{"flags", view.roles.serves ? "master" : "s_down,o_down,master"},
@@ -159,7 +165,7 @@ void WriteSentinelQuorum(SentinelView& view) {
   view.out.Simple(absl::StrCat("OK ", usable, " Quorum and failover authorization can be reached"));
 }
 
-// Guests may read this, too.
+// Returns the Server section of INFO at the sentinel port. It must stay fit for guests, who have no token.
 std::string ServerInfoOfSentinel(RespSession& session) {
   return absl::StrCat("# Server\r\nredis_version:", kRedisVersion, "\r\nredis_mode:sentinel\r\ntcp_port:",
                       SplitHostPort(session.port().options.sentinel_address).port, "\r\n");
@@ -176,11 +182,11 @@ std::string MastersInfoOfSentinel(const SentinelView& view) {
   return text;
 }
 
-// Suspends the running command until the members have told their roles.
+// Suspends the running command until the members have reported their roles, and then runs `write`.
 void AwaitRoles(RespSession& session, std::string name, std::string reader, std::function<void(SentinelView&)> write) {
   auto done =
       session.Await<SentinelRoles>([name, write = std::move(write)](RespSession& caller, const SentinelRoles& roles) {
-        // The node has begun to stop meanwhile. A later question would end the connection too, and all clients move on.
+        // The node has begun to shut down meanwhile. Closing the connection makes every client try another sentinel.
         if (!roles.serves && !caller.port().node.door().Check().ok()) return caller.End();
         SentinelView view{caller, roles, name};
         write(view);
@@ -243,7 +249,7 @@ constexpr PortCommand kSentinelRows[] = {
 }  // namespace
 
 std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words) {
-  // The check is part of a library's handshake. A later question is the application's own.
+  // Only the first query is a library's role check. Later queries come from the application, which must see a master.
   if (session.at_cluster_port() || words.size() > 1 || session.state().has_seen_role) return std::nullopt;
   const std::string library = session.state().base_library();
   for (const RoleCheck& check : kRoleChecks) {
@@ -267,7 +273,7 @@ bool IsOpenToGuest(RespSession& session, const PortCall& call) {
   const CommandWords& words = call.words;
   if (name == "subscribe") return MayGuestSubscribe(session, ChannelKind::kPlain, words);
   if (name == "psubscribe") return MayGuestSubscribe(session, ChannelKind::kPattern, words);
-  // rueidis sends this on each connection.
+  // The rueidis library sends CLIENT TRACKING ON OPTIN on every connection, even to a sentinel.
   if (name == "client|tracking") return words.size() == 4 && IsWord(words[2], "on") && IsWord(words[3], "optin");
   constexpr std::array kAboutConnection = {"ping", "client|setname", "client|setinfo", "unsubscribe", "punsubscribe"};
   return name.starts_with("sentinel|") || std::ranges::count(kAboutConnection, name) > 0;

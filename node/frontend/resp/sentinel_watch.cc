@@ -18,19 +18,19 @@ constexpr char kReplicaUpChannel[] = "+slave";
 constexpr char kReplicaDownChannel[] = "+sdown";
 
 constexpr Duration kSentinelPollInterval = std::chrono::milliseconds(500);
-// The port opens before the node has reached the others. For so long, a question waits for that rather than getting no
-// master, which some clients take for a wrong name of the service.
+// The port opens before the node has reached the other members. During this time after the start, a question waits for
+// them. Some clients would take a reply without a master for a wrong service name.
 constexpr Duration kSentinelStartupTime = std::chrono::seconds(3);
 constexpr Duration kSentinelStartupPause = std::chrono::milliseconds(20);
-// Clients choose the names.
+// Bounds the service names that are remembered, because clients choose them.
 constexpr size_t kSentinelNamesMax = 64;
 constexpr size_t kSentinelNameBytesMax = 256;
-// The time that a client has to connect to a replica and to check its role. One that is later asks a sentinel again.
+// The time that a client has to connect to a replica and verify its role. A slower client asks a sentinel again.
 constexpr Duration kSentinelReaderLife = std::chrono::seconds(5);
 constexpr size_t kSentinelReadersMax = 4096;
 
-// Clients split an event into words, some of them at any space of Unicode. A name of several words could put a false
-// address in the place of the master's.
+// Returns true if `name` is safe to put into an event. Clients split events into words, some at any Unicode space. A
+// name of several words could thus inject a false address for the master.
 bool IsFitForEvents(const std::string& name) {
   return !name.empty() && name.size() <= kSentinelNameBytesMax &&
          std::ranges::all_of(name, [](unsigned char c) { return absl::ascii_isgraph(c); });
@@ -79,8 +79,8 @@ void SentinelWatch::AskBoard(const SentinelQuestion& question, ChannelHub::Done<
       node_.executor(0).RunAt(clock_.Now() + kSentinelStartupPause, std::move(again));
       return;
     }
-    // Poll() tells the subscribers, and needs only a first state to compare with.
-    if (!looking_ || !announced_.has_value()) Announce(roles);
+    // While Poll() runs, it announces the changes. It needs only an initial state from here to compare with.
+    if (!polling_ || !announced_.has_value()) Announce(roles);
     done(std::move(roles));
   });
 }
@@ -103,7 +103,7 @@ std::optional<std::string> SentinelWatch::MasterShownTo(const std::string& reade
 void SentinelWatch::AddListener(uint64_t id, ChannelKind kind) {
   listeners_.insert(id);
   if (kind == ChannelKind::kPlain) has_clients_ = true;
-  if (!std::exchange(looking_, true)) Poll();
+  if (!std::exchange(polling_, true)) Poll();
 }
 
 void SentinelWatch::RemoveListener(uint64_t id) {
@@ -112,13 +112,13 @@ void SentinelWatch::RemoveListener(uint64_t id) {
 }
 
 void SentinelWatch::Poll() {
-  looking_ = !listeners_.empty();
-  if (!looking_) return;
+  polling_ = !listeners_.empty();
+  if (!polling_) return;
   board_.Find({.makes_first_appointment = has_clients_}, [this](const SentinelRoles& roles) {
-    // The news waits until the clients of a failed master have found the next one. ioredis 5 gives up for good if it
-    // hears of a switch while it asks a sentinel.
+    // The announcement is delayed until the clients of a failed master have found the next one. ioredis 5 gives up
+    // permanently if it hears of a switch while it is asking a sentinel.
     node_.executor(0).RunAt(clock_.Now() + kSentinelPollInterval, [this, roles] {
-      // Where nobody uses Sentinel, an application that subscribes to "*" expects only its own messages.
+      // Events are published only if Sentinel is in use, because a subscriber to "*" would not expect them otherwise.
       if (has_clients_ || roles.master.epoch > 0) Announce(roles);
       Poll();
     });

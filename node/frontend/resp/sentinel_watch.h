@@ -1,7 +1,8 @@
-// This node as a sentinel: finds the master and the replicas, tells subscribers of their changes, and knows which
-// clients take this node for a replica. By itself it asks the members only while there is such a subscriber.
+// SentinelWatch is this node's part as a Redis sentinel. It finds the master and the replicas, and publishes their
+// changes. It also remembers which clients take this node for a replica. It polls the members only while a client
+// subscribes to its events.
 //
-// Owned by the PortContext; control loop only, except for MasterShownTo().
+// The PortContext owns it. All methods but MasterShownTo() run on the control loop.
 #pragma once
 
 #include <cstdint>
@@ -17,28 +18,28 @@
 
 namespace henge {
 
-// Whether this channel or pattern gets any of the events that a SentinelWatch publishes.
+// Returns true if the channel or pattern `name` matches any event that a SentinelWatch publishes.
 bool HearsSentinelEvents(ChannelKind kind, const std::string& name);
 
 class SentinelWatch {
  public:
-  // The references outlive the loop. `address` is that of the plain port. `sentinel_address` may be empty.
+  // The references must outlive the loop. `address` is the plain port's address. `sentinel_address` may be empty.
   SentinelWatch(Node& node, Clock& clock, KeyService& service, std::string address, std::string sentinel_address,
                 const std::vector<std::string>& names);
 
-  // For a client that asks about the service `name`, or about all if that is empty. `reader` names the client if it
-  // looks for replicas.
+  // Finds the roles for a client that asks about the service `name`, or about all services if `name` is empty. `reader`
+  // identifies the client if it asks for replicas, and is empty otherwise.
   void Find(const std::string& name, std::string reader, ChannelHub::Done<SentinelRoles> done);
 
-  // The connection `id` has subscribed to some of the events, or has left its channels.
+  // These methods record that the connection `id` has subscribed to Sentinel events, or has left all its channels.
   void AddListener(uint64_t id, ChannelKind kind);
   void RemoveListener(uint64_t id);
-  // The subscribers without a token, and those at the sentinel port. They are kept apart from the hub's, so that no
-  // other message can reach them.
+  // Returns the subscribers that have no token or use the sentinel port. They are kept out of the ChannelHub, so that
+  // no other message can reach them.
   SubscriberTable& guests() { return guests_; }
 
-  // The master's address, if that is another node, and some sentinel has just sent `reader` to the replicas. Any
-  // thread.
+  // Returns the master's address if this node is a replica and a sentinel has recently sent `reader` to the replicas.
+  // Any thread may call it.
   std::optional<std::string> MasterShownTo(const std::string& reader) const;
 
  private:
@@ -53,16 +54,17 @@ class SentinelWatch {
   const MonotonicTime startup_ends_at_;
   SentinelBoard board_;
   std::set<std::string> names_;
-  std::optional<SentinelRoles> announced_;  // what clients have heard of last
+  std::optional<SentinelRoles> announced_;  // The roles that clients were last told.
   std::set<uint64_t> listeners_;
   SubscriberTable guests_;
-  bool looking_ = false;
-  bool has_clients_ = false;  // some connection has shown that it is one of Sentinel's; a pattern doesn't show that
+  bool polling_ = false;
+  // True once a client has asked a sentinel's question or subscribed to an event by name. A pattern doesn't count.
+  bool has_clients_ = false;
 
   mutable std::mutex mutex_;
   // Protected by mutex_:
   std::optional<std::string> followed_;           // the master's address, while this node is a replica
-  std::map<std::string, MonotonicTime> readers_;  // until when each counts
+  std::map<std::string, MonotonicTime> readers_;  // The time at which each reader expires.
 };
 
 }  // namespace henge

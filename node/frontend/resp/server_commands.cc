@@ -1,4 +1,4 @@
-// Small questions about the server, which clients and exporters ask.
+// Small commands about the server, such as TIME, ROLE and WAIT, which clients and exporters send.
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -40,7 +40,7 @@ void AnswerRole(RespSession& session, CommandWords& words) {
   out.Array(0);
 }
 
-// False after an error reply.
+// Validates the last two arguments, a count and a timeout. Writes an error reply and returns false if they are invalid.
 bool CheckWaitArguments(ReplyWriter& out, const CommandWords& words) {
   const std::optional<int64_t> timeout = ParseRedisInteger(words.back());
   if (!ParseRedisInteger(words[words.size() - 2]).has_value()) {
@@ -55,8 +55,8 @@ bool CheckWaitArguments(ReplyWriter& out, const CommandWords& words) {
   return false;
 }
 
-// A write is answered after a majority has it (T4), or W nodes if its owner serves alone (T7). While N changes, the
-// lowest one counts.
+// Returns how many copies an acknowledged write has at least. That is a majority of the owners (T4), or W nodes if an
+// owner serves alone (T7). While N changes, the lowest N counts.
 int64_t CopiesOfWrite(const Ring& ring, const Bucket* bucket) {
   const int64_t owners =
       std::min<int64_t>(std::ssize(ring.Owners(PartitionId(0))), CountByReplicas(ring.state()).begin()->first);
@@ -71,7 +71,7 @@ void AnswerWait(RespSession& session, CommandWords& words) {
   out.Integer(CopiesOfWrite(*ring, FindDatabase(ring->state(), session.state().database)) - 1);
 }
 
-// The first of the disks counts as the local one, whichever node has it.
+// One of the synced copies is reported as the local one, whichever node has it.
 void AnswerWaitAof(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
   const std::optional<int64_t> local = ParseRedisInteger(words[1]);
@@ -89,9 +89,9 @@ void AnswerWaitAof(RespSession& session, CommandWords& words) {
   out.Integer(is_cache ? 0 : CopiesOfWrite(*ring, bucket) - 1);
 }
 
-// A longer wait is made of several, so that it ends soon after its client has left, or its node has begun to drain.
+// WAITSITES waits in slices of this length, so that it ends soon after its client leaves or its node begins to drain.
 constexpr Duration kSiteWaitSlice = std::chrono::seconds(1);
-// Far enough, and safe to add to a time.
+// Stands for a wait without timeout. Adding it to a time point can't overflow.
 constexpr std::chrono::milliseconds kSiteWaitForever = std::chrono::years(100);
 
 void AwaitSites(RespSession& session, SiteWait whole) {
@@ -102,9 +102,9 @@ void AwaitSites(RespSession& session, SiteWait whole) {
     const MonotonicTime now = port.clock.Now();
     caller.ForgetTimeWaited();
     if (sites >= whole.sites || now >= whole.until) return caller.reply().Integer(sites);
-    // As after a blocking command: what follows the wait never runs, and the client may repeat it at another node.
+    // As with a blocking command, the commands behind the wait never run, and the client may retry at another node.
     if (port.winds_down || HasHungUp(caller.facts().descriptor)) return caller.End();
-    // The node has found that waiting is of no use.
+    // A slice that ends early means that further waiting can't help.
     if (now < slice.until) return caller.reply().Integer(sites);
     AwaitSites(caller, whole);
   };
@@ -127,7 +127,7 @@ void AnswerWaitSites(RespSession& session, CommandWords& words) {
 
 void AnswerWhoAmI(RespSession& session, CommandWords&) { session.reply().Bulk(session.user()); }
 
-// As a Redis without modules, and whose latency monitor is turned off, which CONFIG GET says.
+// These empty replies are those of a Redis without modules and with its latency monitor off, as CONFIG GET reports.
 void AnswerNoEntries(RespSession& session, CommandWords&) { session.reply().Array(0); }
 void AnswerNoHistograms(RespSession& session, CommandWords&) { session.reply().Map(0); }
 

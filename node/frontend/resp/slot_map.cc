@@ -3,21 +3,24 @@
 #include <algorithm>
 #include <chrono>
 
+#include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/model/ring/databases.h"
 
 namespace henge {
 namespace {
 
-// For so long after a lister has died, no node may send the key events of its slots.
+// How long a cached map stays fresh. After a lister dies, the key events of its slots may be lost for this long.
 constexpr Duration kSlotMapLife = std::chrono::milliseconds(250);
-// For one search. Nodes that reach different members could undo each other's changes for ever.
+// Bounds the roster writes of one refresh. Nodes that reach different members could undo each other's changes forever.
 constexpr int kRosterWritesMax = 3;
 constexpr char kSlotRosterNote[] = "slot-roster";
 
-// `members` is a map that is not empty.
+// Returns the first owner of `partition` that is a key of the map `members`, or else its first key. It must not be
+// empty.
 template <class Members>
 MemberId FirstOwnerAmong(const Members& members, const Ring& ring, PartitionId partition) {
+  HENGE_CHECK(!members.empty());
   for (const MemberId owner : ring.Owners(partition)) {
     if (members.contains(owner)) return owner;
   }
@@ -30,7 +33,7 @@ std::set<MemberId> MastersOf(const SlotMap& map) {
   return members;
 }
 
-// Without the masters that have none, as in CLUSTER SLOTS.
+// Returns the slots of each master. Masters without slots are left out, as in CLUSTER SLOTS.
 SlotsOfMembers SlotsOfMasters(const SlotMap& map) {
   SlotsOfMembers slots;
   for (const auto& [member, ranges] : map.masters) {
@@ -44,7 +47,8 @@ SlotsOfMembers SlotsOfMasters(const SlotMap& map) {
 
 bool IsMapOfMinority(const SlotMap& map) { return 2 * map.addresses.size() < map.ring->state().members.size(); }
 
-// The listers may well be serving the clients of the other side, whose maps must not lose them.
+// Returns true if this node is in a minority that reaches no lister. The listers may still serve clients on the other
+// side of the network partition, so the roster must keep them.
 bool IsCutOffFromListers(const SlotMap& map, const SlotRoster& roster) {
   const auto is_lister_in_reach = [&map](const SlotRoster::Entry& entry) {
     return entry.listed.any() && map.masters.contains(entry.member);
@@ -52,8 +56,8 @@ bool IsCutOffFromListers(const SlotMap& map, const SlotRoster& roster) {
   return IsMapOfMinority(map) && !roster.entries.empty() && std::ranges::none_of(roster.entries, is_lister_in_reach);
 }
 
-// Clients know only nodes with slots. With few tablets all listers may lack one, so the first then gets one of the
-// last.
+// Ensures that at least one lister has a slot in `map`, because clients know only nodes with slots. With few tablets no
+// lister may have one. The first lister then gets one of the highest slots.
 void KeepListersInMap(const SlotRoster& roster, const PortRuns& runs, SlotMap* map) {
   int slot = kPartitionCount;
   const auto keep = [map, &slot](const SlotsOfMembers& listers) {
@@ -115,7 +119,7 @@ SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses) {
   return map;
 }
 
-// Tools shorten it, so the member comes first.
+// The member id comes first, because tools show only a prefix of the node id.
 std::string ClusterNodeId(const ClusterState& state, MemberId member) {
   return absl::StrCat(absl::Hex(member.value(), absl::kZeroPad8), std::string(16, '0'),
                       absl::Hex(state.origin().value(), absl::kZeroPad16));
@@ -132,7 +136,7 @@ SlotDirectory::SlotDirectory(Node& node, Clock& clock, RespEndpoint own, std::st
                .on_change = [this] { NoteNewRoster(); }},
               node.channels(), node.executor(0)) {
   if (notes_ == nullptr) return;
-  // If it can't be read, the other members have copies.
+  // A read error is ignored, because the other members have copies of the roster.
   const std::optional<std::string> saved = notes_->ReadMeta(kSlotRosterNote).value_or(std::nullopt);
   if (saved.has_value()) keeper_.Restore(*saved);
 }
@@ -150,7 +154,7 @@ void SlotDirectory::Find(absl::AnyInvocable<void(SlotMapPtr)> done, std::optiona
   });
 }
 
-// It asks only those that have just answered, so that a frozen member delays the client once.
+// Reads the roster only from members that have just answered, so that a frozen member delays the client only once.
 void SlotDirectory::ReadRoster() {
   const SlotMapPtr& map = MapOfRing();
   if (!map->has_cluster_ports || map->ring->state().level < kLevelOfTablets) return Finish(map);
@@ -163,7 +167,7 @@ void SlotDirectory::ApplyRoster(const RosterKeeper::Census& census) {
   if (census.runs.empty()) return Finish(MapOfRing());
   SlotMap map = *MapOfRing();
   SlotRoster roster = keeper_.roster();
-  // The first node of a cluster that restarts is alone, but not cut off.
+  // The first node of a restarting cluster is alone, but that must not count as a network partition.
   if (!IsMapOfMinority(map)) has_met_majority_ = true;
   const bool announces = !search_.readers.empty() && !(has_met_majority_ && IsCutOffFromListers(map, roster));
   if (announces && roster.HasLostAllListers(census.runs)) roster.lasting = true;
@@ -220,7 +224,7 @@ void SlotDirectory::Finish(const SlotMapPtr& map) {
 }
 
 void SlotDirectory::NoteNewRoster() {
-  // No client waits for the disk: the note matters only if all members restart together.
+  // The commit is not awaited, because the saved roster matters only if all members restart together.
   if (notes_ != nullptr)
     notes_->CommitMeta(kSlotRosterNote, keeper_.Save(), node_.executor(0), [](const absl::Status&) {});
   const std::lock_guard lock(mutex_);

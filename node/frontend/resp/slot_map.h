@@ -1,7 +1,7 @@
-// The ring as clients of Redis Cluster see it: the members whose Redis port answers, and their slots.
+// The slot map presents the ring to Redis Cluster clients: the members whose Redis port answers, and their slots.
 //
-// It follows the tablets of database 0. The map only saves a hop: any node serves any key, so none ever says MOVED.
-// Clients thus keep old maps, and the slot roster sees to it that their listings are whole all the same.
+// It follows the tablets of database 0. The map only saves a hop, because any node serves any key and never replies
+// MOVED. Clients therefore keep old maps. The slot roster ensures that their listings of keys are still complete.
 #pragma once
 
 #include <atomic>
@@ -23,58 +23,62 @@
 
 namespace henge {
 
-// An immutable value.
+// Assigns each hash slot to one reachable member. Immutable once it is shared.
 struct SlotMap {
   using Ranges = std::vector<std::pair<int, int>>;  // the first and the last slot of each
 
   RingPtr ring;
-  RespAddresses addresses;  // of all members in reach, with this one
-  // If some of them have a cluster port, only those: another port would answer for all keys. Never empty.
+  RespAddresses addresses;  // The addresses of all reachable members, including this one.
+  // The members shown to clients, and their slots. Never empty. If any member has a cluster port, members without one
+  // are left out, because their plain port would answer for all keys.
   std::map<MemberId, Ranges> masters = {};
   bool has_cluster_ports = false;
-  // What this node lists. Over the nodes of a client's map, of any age, each slot comes once.
+  // The slots whose keys this node lists. The nodes in a client's map, however old, together list each slot once.
   SlotShare own = {};
-  std::map<std::string, SlotShare> own_by_library = {};  // in its place, for the libraries that have got a map
-  // With the slots that some client may take for this node's.
+  // Overrides `own` for each client library that has fetched a map.
+  std::map<std::string, SlotShare> own_by_library = {};
+  // The slots in `own`, plus all slots that some client's map may still assign to this node.
   SlotSet ever = {};
 
   const SlotShare& ShareFor(const std::string& library) const;
 };
 using SlotMapPtr = std::shared_ptr<const SlotMap>;
 
-// A slot goes to its first owner among the masters, which is usually its sequencer. Pure.
+// Builds a map in which each slot goes to its first owner among the masters, usually its sequencer. A pure function.
 SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses);
 
-// 40 hex digits.
+// Returns a member's node id in the format of Redis Cluster: 40 hex digits.
 std::string ClusterNodeId(const ClusterState& state, MemberId member);
 
-// A client that is to get a map.
+// Describes a client that is about to get a slot map.
 struct MapReader {
   std::string library;
-  bool is_library = false;  // it may be one without a name
-  bool forgets = false;     // as in SlotRoster::Audience
-  bool is_alone = false;    // no connection to this node's cluster port may rely on an older map
+  bool is_library = false;  // True if the client seems to be a library, even if `library` is empty.
+  bool forgets = false;     // True if the client forgets a node whose connection breaks.
+  bool is_alone = false;    // True if no connection to this node's cluster port can be using an older map.
 };
 
-// Asks the members for their addresses and the roster, and keeps the last map. Owned by the PortContext; thread-safe.
+// Builds slot maps from the members' addresses and the roster, and caches the last map. Thread-safe. The PortContext
+// owns it.
 class SlotDirectory {
  public:
-  // It reads the roster from `notes`, which blocks. They may be null, and outlive the loop.
+  // Reads the saved roster from `notes`, which blocks. `notes` may be null, and otherwise must outlive the loop.
   SlotDirectory(Node& node, Clock& clock, RespEndpoint own, std::string_view run_id, MetaStore* notes);
 
-  // `done` runs on the control loop. With a `reader`, the members have the map in their rosters by then.
+  // Builds a fresh map and passes it to `done` on the control loop. With a `reader`, the members first record the map
+  // in their rosters.
   void Find(absl::AnyInvocable<void(SlotMapPtr)> done, std::optional<MapReader> reader = std::nullopt);
-  // Null unless the members were asked a moment ago.
+  // Returns the cached map, or null if it has expired.
   SlotMapPtr Recent() const;
-  // Of any age; null before the first. If it is not recent, a new one is being found.
+  // Returns the cached map however old it is, or null if there is none. Starts a refresh if the map has expired.
   SlotMapPtr Last();
 
-  // Of the cluster port.
+  // These methods count the open connections of the cluster port.
   void AddConnections(int count) { connections_ += count; }
   int connections() const { return connections_; }
 
  private:
-  // All who ask while the members are being asked share the result.
+  // One refresh in flight. All callers of Find() during the refresh share its result.
   struct Search {
     std::vector<absl::AnyInvocable<void(SlotMapPtr)>> waiting = {};
     std::vector<MapReader> readers = {};
@@ -94,14 +98,14 @@ class SlotDirectory {
   MetaStore* const notes_;
   std::atomic<int> connections_ = 0;
 
-  // Control loop only.
+  // Only the control loop uses the next four members.
   RosterKeeper keeper_;
   Search search_;
-  bool has_met_majority_ = false;  // since the start
-  SlotMapPtr of_ring_;             // without regard to the roster
+  bool has_met_majority_ = false;  // True once this process has reached a majority.
+  SlotMapPtr of_ring_;             // The cached result of MakeSlotMap(), before the roster is applied.
 
   mutable std::mutex mutex_;
-  // Protected by mutex_. Only the control loop changes them.
+  // Protected by mutex_, and written only by the control loop:
   SlotMapPtr last_;
   MonotonicTime found_at_;
 };

@@ -3,14 +3,15 @@
 #include <algorithm>
 
 #include "core/base/byte_codec.h"
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
-// An idle connection keeps no larger buffer.
+// Clear() frees a larger buffer, so that idle connections stay small.
 constexpr size_t kRunningBytesKept = 4096;
 
-// Of too many words, the last one that is shown counts the others.
+// Returns how many of a command's words are kept. If there are too many, one place is left for the count of the rest.
 size_t WordsKeptOf(size_t words) { return words > kSlowWordsMax ? kSlowWordsMax - 1 : words; }
 
 }  // namespace
@@ -26,6 +27,7 @@ void RunningWords::Add(const PortCall& call) {
 }
 
 CommandWords RunningWords::Take() {
+  HENGE_CHECK(!empty());
   ByteReader in(std::string_view(bytes_).substr(at_));
   const size_t count = in.Varint();
   CommandWords words(WordsKeptOf(count));

@@ -1,4 +1,5 @@
-// The latest commands of a node that took long, for SLOWLOG. It lies in memory alone, since it holds keys and values.
+// A node's most recent slow commands, for SLOWLOG. They are never written to disk, because they contain keys and
+// values.
 #pragma once
 
 #include <atomic>
@@ -15,20 +16,20 @@
 
 namespace henge {
 
-// As in Redis, an entry shows so many words, and so much of each.
+// As in Redis, an entry shows at most this many words, and this many bytes of each word.
 inline constexpr size_t kSlowWordsMax = 32;
 inline constexpr size_t kSlowWordBytesMax = 128;
 inline constexpr int64_t kSlowEntriesMax = 10'000;
 
-// The first words of the commands that a session has under way. The commands themselves go to a sequencer, and may not
-// come back. One buffer holds all, so that a command which is fast costs no allocation.
+// Keeps truncated copies of a session's commands in flight, in case they turn out slow. The commands themselves move to
+// a sequencer and may not come back. All copies share one buffer, so a fast command costs no allocation.
 //
-// Owned by the session.
+// The session owns it.
 class RunningWords {
  public:
   void Add(const PortCall& call);
   bool empty() const { return at_ == bytes_.size(); }
-  // The first command that is left, as the slow log shows it.
+  // Removes the oldest command and returns it as the slow log shows it. Must not be called when empty().
   CommandWords Take();
   void Clear();
 
@@ -49,18 +50,18 @@ struct SlowEntry {
   static auto Fields(auto& m) { return std::tie(m.id, m.unix_ms, m.microseconds, m.words, m.address, m.client_name); }
 };
 
-// Owned by the PortContext; thread-safe.
+// The slow log of one node. Thread-safe. The PortContext owns it.
 class SlowLog {
  public:
-  // In microseconds. A negative one turns the log off.
+  // Returns the microseconds from which a command counts as slow. A negative threshold turns the log off.
   int64_t threshold() const { return threshold_.load(std::memory_order_relaxed); }
   void SetThreshold(int64_t microseconds) { threshold_ = microseconds; }
   int64_t capacity() const;
   void SetCapacity(int64_t entries);
 
-  // Gives the entry its id.
+  // Assigns the next id to `entry` and stores it, dropping the oldest entry if the log is full.
   void Add(SlowEntry entry);
-  // The newest first. With a `user`, only the entries of that one.
+  // Returns up to `most` entries, newest first. If `user` is set, returns only that user's entries.
   std::vector<SlowEntry> Newest(size_t most, const std::optional<std::string>& user) const;
   size_t Count(const std::optional<std::string>& user) const;
   void Clear();

@@ -1,4 +1,4 @@
-// COMMAND and HELP: the table of commands, as clients read it.
+// COMMAND and the HELP subcommands, which describe the command table to clients.
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
@@ -10,12 +10,13 @@
 namespace henge {
 namespace {
 
-// A short name has a long answer.
+// Bounds the names in one request, because each short name yields a long reply.
 constexpr size_t kCommandsAskedMax = 1024;
 
 using KnownCommands = std::vector<const KnownCommand*>;
 
-// Those that the words from the third on name, with null for an unknown one. Without names: all but subcommands.
+// Returns the commands named from words[2] on, with null for an unknown name. Without names, returns all top-level
+// commands.
 KnownCommands CommandsNamed(const PortCommandTable& table, const CommandWords& words) {
   KnownCommands commands;
   for (size_t i = 2; i < words.size(); ++i) commands.push_back(table.Named(words[i]));
@@ -72,13 +73,14 @@ void WriteKeySpecs(ReplyWriter& out, const KnownCommand& command) {
     WriteKeySearch(out, "find_keys", "keynum", {{"keynumidx", 0}, {"firstkey", 1}, {"keystep", 1}});
   }
   if (keys.find != nullptr) {
-    // Clients then ask COMMAND GETKEYS.
+    // A key spec of type "unknown" makes clients ask COMMAND GETKEYS.
     flags();
     for (const char* step : {"begin_search", "find_keys"}) WriteKeySearch(out, step, "unknown", {});
   }
 }
 
-// How a cluster client has to join the answers of the nodes. At the plain port, any node answers for all keys.
+// Writes the tips that tell a cluster client how to combine the nodes' replies. The plain port needs none, because any
+// node answers for all keys there.
 void WriteClusterTips(ReplyWriter& out, const CommandSpec& spec, bool at_cluster_port) {
   if (!at_cluster_port || !spec.Has(CommandSpec::kAllKeys)) return out.Set(0);
   std::vector<std::string_view> tips = {spec.name == "scan" ? "request_policy:special" : "request_policy:all_shards"};
@@ -174,7 +176,7 @@ void AnswerCommandList(RespSession& session, CommandWords& words) {
   for (const std::string_view name : names) out.Bulk(name);
 }
 
-// By the command's role, so a key that it only reads may count as written.
+// The flags follow from the command's role, so a key that a writing command only reads is reported as written too.
 void WriteKeyFlags(ReplyWriter& out, const CommandSpec& spec) {
   const bool writes = spec.role >= Role::kWrite;
   out.Set(writes ? 3 : 2);

@@ -1,4 +1,5 @@
-// CLIENT TRACKING: clients keep keys, and hear when these change. The node's KeyTracker finds that out.
+// CLIENT TRACKING, by which clients cache keys and are told when those change. The node's KeyTracker detects the
+// changes.
 //
 // An invalidation is written only while no command runs. Otherwise it could overtake a reply with the old value.
 #include <algorithm>
@@ -6,6 +7,7 @@
 #include <memory>
 
 #include "coordinator/watch/key_tracker.h"
+#include "core/base/check.h"
 #include "node/frontend/resp/member_port.h"
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
@@ -14,7 +16,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kTrackingPrefixesMax = 256;
-// Of the keys that wait for a command to end. Beyond it, the client drops all.
+// Bounds the invalidated keys that wait for a command to end. Beyond it, the client is told to drop its whole cache.
 constexpr size_t kInvalidKeyBytesMax = size_t{1} << 20;
 constexpr Duration kRedirectRetryPause = std::chrono::milliseconds(100);
 
@@ -58,7 +60,7 @@ std::string AddPrefix(const std::string& prefix, std::vector<std::string>* prefi
   return "";
 }
 
-// The text of the error reply, or nothing.
+// Parses the options of CLIENT TRACKING ON into `wanted`. Returns the text of an error reply, or an empty string.
 std::string ReadTracking(const CommandWords& words, const std::optional<ClientTracking>& before,
                          ClientTracking* wanted) {
   bool broadcasts = false;
@@ -89,7 +91,7 @@ std::string ReadTracking(const CommandWords& words, const std::optional<ClientTr
   return "";
 }
 
-// TIME creates the database, whose creation would later invalidate all keys.
+// Turns tracking on. It first sends TIME to create the database, because a later creation would invalidate all keys.
 void BeginTracking(RespSession& session, ClientTracking wanted) {
   const auto begin = [wanted = std::move(wanted)](RespSession& caller, const CommandReply&) {
     std::optional<ClientTracking>& tracking = caller.state().tracking;
@@ -190,13 +192,14 @@ void EndRedirection(RespSession& session, int64_t to, const PortAnswers& answers
     tracking->broken = false;
     return;
   }
-  // The listener may still be there, behind a broken link. It has to drop all keys once it is in reach again.
+  // Without an answer, the listener may just be unreachable. It must drop all keys once it is reachable again.
   if (answers.empty()) AddInvalid({}, &tracking->invalid);
   tracking->tells_broken = !answers.empty() || !tracking->broken;
   tracking->broken = true;
 }
 
 void Redirect(RespSession& session, int64_t to, const InvalidKeys& invalid) {
+  HENGE_CHECK(session.state().tracking.has_value());
   session.state().tracking->redirecting = true;
   ChannelCall question = QuestionForListener(session, ChannelCall::Op::kInvalidate, to);
   question.names.insert(question.names.end(), invalid.keys.begin(), invalid.keys.end());
@@ -228,7 +231,7 @@ constexpr PortCommand kTrackingRows[] = {
 
 }  // namespace
 
-// Another user's client must get neither the names of keys nor their load.
+// A client accepts invalidations only from its own user. Other users must not expose key names to it or load it.
 bool RedirectHere(RespSession& client, const ChannelCall& question) {
   if (question.names.empty() || question.names.front() != client.user()) return false;
   if (question.op == ChannelCall::Op::kInvalidate) {
@@ -244,6 +247,7 @@ void EndTracking(RespSession& session) {
 
 // A script counts as a read of the keys that it names.
 void TrackKeys(RespSession& session, const CommandRequest& request) {
+  HENGE_CHECK(session.state().tracking.has_value());
   ClientTracking& tracking = *session.state().tracking;
   std::map<int, std::pair<std::vector<std::string>, std::vector<std::string>>> used;  // read and written
   int database = request.database;

@@ -1,7 +1,7 @@
 // MULTI, EXEC and WATCH.
 //
-// A sequencer runs the key commands of a transaction as one. The port's own commands run after that has succeeded, and
-// their replies take their places among the others.
+// A sequencer runs the key commands of a transaction atomically. The port runs its own commands after that has
+// succeeded, and merges their replies with the others in the original order.
 #include <algorithm>
 
 #include "core/model/messages/resp_value.h"
@@ -31,7 +31,7 @@ void AnswerDiscard(RespSession& session, CommandWords& words) {
   AnswerUnwatch(session, words);
 }
 
-// `questions` are "WATCH key".
+// Reads and records the versions of watched keys. Each of `questions` is a command "WATCH key".
 void AskForVersions(RespSession& session, std::vector<CommandWords> questions) {
   CommandRequest request{.database = session.state().database, .commands = questions};
   session.AwaitReply(std::move(request), [asked = std::move(questions)](RespSession& caller, CommandReply reply) {
@@ -69,13 +69,14 @@ void AnswerWatch(RespSession& session, CommandWords& words) {
 
 struct ExecPlan {
   std::vector<PortCall> calls;
-  // For each command of the request, its place among the calls. None for one that the port has added.
+  // The index in `calls` of each command of the request, or nullopt for a command that the port has added.
   std::vector<std::optional<size_t>> places = {};
 };
 
-// The messages of a transaction that writes leave by its sequencer, so subscribers get them in the order of the writes.
-// After a SELECT, the sequencer would check the role to publish in the wrong database. At an earlier release level, it
-// would count only the subscribers of its own node.
+// Returns true if the sequencer should publish the transaction's messages. It does so for a transaction that writes, so
+// that subscribers get messages in the order of the writes. There are two exceptions. After a SELECT, the sequencer
+// would check the role to publish in the wrong database. At an earlier release level, it would count only its own
+// node's subscribers.
 bool SequencerPublishes(RespSession& session, const std::vector<PortCall>& calls) {
   const auto selects = [](const PortCall& call) { return SelectedBy(call).has_value(); };
   const auto writes_keys = [](const PortCall& call) {
@@ -86,7 +87,7 @@ bool SequencerPublishes(RespSession& session, const std::vector<PortCall>& calls
          std::ranges::any_of(calls, writes_keys) && std::ranges::none_of(calls, selects);
 }
 
-// Moves the key commands into `request`. False if their scripts make them too large.
+// Moves the key commands from `plan` into `request`. Returns false if expanding their scripts makes them too large.
 bool TakeKeyCommands(RespSession& session, ExecPlan& plan, CommandRequest& request) {
   int selected = session.state().database;
   int told = selected;
@@ -95,7 +96,7 @@ bool TakeKeyCommands(RespSession& session, ExecPlan& plan, CommandRequest& reque
   for (size_t i = 0; i < plan.calls.size() && bytes <= kQueuedBytesMax; ++i) {
     PortCall& call = plan.calls[i];
     selected = SelectedBy(call).value_or(selected);
-    // A later EVALSHA may need it.
+    // SCRIPT LOAD takes effect early, because a later EVALSHA of the transaction may need the script.
     // discarded: the reply comes when the command runs in its place
     if (call.command->spec.name == "script|load") session.port().scripts.Load(call.words[2]).IgnoreError();
     if (!(publishes && IsMessageThatFits(call)) && !session.PrepareForSequencer(call, selected)) continue;
@@ -110,7 +111,7 @@ bool TakeKeyCommands(RespSession& session, ExecPlan& plan, CommandRequest& reque
   return bytes <= kQueuedBytesMax;
 }
 
-// `reply` is that of the sequencer's EXEC.
+// Assigns the elements of `reply`, the sequencer's reply to EXEC, to their calls. Then continues with the port's calls.
 void AnswerFromSequencer(RespSession& session, ExecPlan plan, std::string_view reply) {
   const std::string header = absl::StrCat("*", plan.places.size(), "\r\n");
   if (!reply.starts_with(header)) return session.reply().Raw(reply);

@@ -11,19 +11,19 @@
 namespace henge {
 namespace {
 
-// An end that follows the last bytes so soon is no timeout.
+// A close within this time of the client's last bytes is taken for a half-close, and not for a client's timeout.
 constexpr Duration kHalfCloseGapMax = std::chrono::milliseconds(50);
 
-// A client that keeps sending, or says QUIT, also ends right behind its last bytes. After this time it may have given
-// up.
+// The shortest timeout assumed of a client. After a stall this long, even a close right behind the last bytes may mean
+// that the client gave up. Clients that keep sending, or send QUIT, close in that way too.
 constexpr Duration kClientTimeoutMin = std::chrono::milliseconds(300);
-// The client's own commands don't hold up the loop for so long.
+// The client's own commands never block the loop for this long, so a longer delay counts as a stall.
 constexpr Duration kOwnStepTimeMax = std::chrono::seconds(1);
 constexpr Duration kReadAheadTime = std::chrono::milliseconds(150);
-// Less than fills the smallest usual window of TCP.
+// From this much input on, the client's close may be stuck behind it. It is below the smallest usual TCP window.
 constexpr int kBulkInputBytes = 32 << 10;
 
-// How long ago the system has got the client's last bytes, and its last packet of any kind.
+// How long ago the kernel received the client's last data, and its last packet of any kind.
 struct InputAges {
   Duration of_bytes{0};
   Duration of_packet{0};
@@ -46,7 +46,7 @@ bool HasClosedForGood(int socket) {
 
 void HeldInput::NoteReadable(MonotonicTime now, Duration stalled_for) {
   const std::optional<MonotonicTime> before = std::exchange(active_at_, now);
-  // Bytes that the connection has left unread by itself count by its turns.
+  // Only idle time counts here. BeginTurn() accounts for input that waited while the connection was working.
   const Duration idle = before.has_value() ? now - *before : Duration::max();
   if (idle < kClosedClientGrace) return;
   const Duration unread_for = std::min(idle, std::max(AgesOfInput(socket_).of_bytes, stalled_for));
@@ -72,7 +72,7 @@ void HeldInput::NoteHeld(Duration time) {
 }
 
 void HeldInput::BeginTurn(MonotonicTime now, size_t input_bytes) {
-  // A large command may keep the loop from the event of its client's end.
+  // The socket is polled directly, because a large command may keep the loop from seeing the client's close.
   if (input_bytes >= kBulkInputBytes && !has_hung_up_ && HasHungUp(socket_)) NoteHangUp(now);
   if (std::exchange(has_work_, false)) {
     NoteHeld(now - turn_at_);
@@ -81,7 +81,7 @@ void HeldInput::BeginTurn(MonotonicTime now, size_t input_bytes) {
   turn_at_ = now;
 }
 
-// The end of a client may lie behind the rest of a large command, which its own system has kept.
+// A partial command keeps its delay, because the client's close may be queued behind the rest of that command.
 void HeldInput::EndTurn(Work work) {
   has_work_ = work == Work::kGoesOn;
   if (work == Work::kPartOfCommand) return;

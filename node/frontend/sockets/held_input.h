@@ -1,7 +1,7 @@
-// Keeps the commands of a connection from beginning if they were held up, and their client has left meanwhile (T51).
-// They may have lain in the socket while the process stood still, or behind a slow request.
+// HeldInput prevents delayed commands from starting if their client has left meanwhile (T51). Commands are delayed in
+// the socket while the process stalls, or behind a slow request.
 //
-// Owned by a PortConnection; only on its loop. A connection that is served promptly costs no system call here.
+// A PortConnection owns it, on its loop. It makes no system call for a connection that is served promptly.
 #pragma once
 
 #include <cstdint>
@@ -13,24 +13,26 @@
 
 namespace henge {
 
-// For a connection whose loop has not seen its client's end yet. A fresh half-close is left to that loop. Any thread.
+// Returns true if the client has closed the socket and left, even if the connection's loop hasn't noticed yet. A recent
+// half-close returns false, and is left to that loop. Any thread may call it.
 bool HasClosedForGood(int socket);
 
 class HeldInput {
  public:
-  // All outlive it.
+  // The socket, `client` and `receipts` must outlive this object.
   HeldInput(int socket, ClientPresence& client, const ReplyReceipts& receipts)
       : socket_(socket), client_(client), receipts_(receipts) {}
 
-  // Before each read. `stalled_for`: how long the loop is known to have stood still.
+  // Measures how long the input has waited. Call it before each read. `stalled_for` is the loop's known stall.
   void NoteReadable(MonotonicTime now, Duration stalled_for);
-  // The client has closed its side. Before the bytes are read that came with that.
+  // Records that the client has closed its side. Call it before reading the bytes that arrived with the close.
   void NoteHangUp(MonotonicTime now);
-  // The end of a client may lie behind more input than the socket holds. After a stall that is read first.
+  // Returns true while the connection should read all input before it runs any. After a stall, the client's close may
+  // be queued behind more input than the socket holds.
   bool reads_ahead() const { return !has_hung_up_ && turn_at_ < reads_ahead_until_; }
   bool has_hung_up() const { return has_hung_up_; }
 
-  // A turn in which the session may begin commands has begun; and how it has ended.
+  // BeginTurn() and EndTurn() enclose each turn in which the session may start commands.
   void BeginTurn(MonotonicTime now, size_t input_bytes);
   enum class Work : uint8_t { kNone, kPartOfCommand, kGoesOn };
   void EndTurn(Work work);
@@ -38,9 +40,10 @@ class HeldInput {
   enum class Verdict : uint8_t {
     kRun,
     kDrop,
-    kWait,  // it reads ahead; or a reply is on its way, which the client's system takes only if the client still reads
+    // Still reading ahead, or waiting to see whether the client's TCP accepts a reply, which shows that it still reads.
+    kWait,
   };
-  // `has_output`: replies are yet to be sent.
+  // Decides whether the buffered commands may start. `has_output` is true if replies are waiting to be sent.
   Verdict Judge(bool has_output);
 
  private:
@@ -49,14 +52,14 @@ class HeldInput {
   const int socket_;
   ClientPresence& client_;
   const ReplyReceipts& receipts_;
-  std::optional<MonotonicTime> active_at_;  // its last read, or the end of its last work
+  std::optional<MonotonicTime> active_at_;  // The time of the last read, or of the end of the last work.
   MonotonicTime turn_at_;
-  bool has_work_ = false;  // since `turn_at_`
+  bool has_work_ = false;  // True if work has been in progress since turn_at_.
   bool has_hung_up_ = false;
   Duration held_for_{0};
-  bool was_stalled_ = false;  // that time has passed in the socket, and not in work for this client
+  bool was_stalled_ = false;  // True if held_for_ passed in a stall, and not in work for this client.
   MonotonicTime reads_ahead_until_ = MonotonicTime::min();
-  uint64_t sent_before_ = 0;  // the bytes of replies up to the end of that time
+  uint64_t sent_before_ = 0;  // The bytes of replies that had been sent when the last delay ended.
 };
 
 }  // namespace henge

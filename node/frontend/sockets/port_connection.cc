@@ -13,12 +13,12 @@
 namespace henge {
 namespace {
 
-// Smaller amounts are not reported to the node's bounds, which all threads share.
+// Memory is reported to the node's limits in multiples of this size, because all threads contend for those.
 constexpr size_t kHeldBytesGrain = 4096;
-// A larger buffer is given back as soon as it is empty.
+// A larger buffer is freed as soon as it is empty.
 constexpr size_t kKeptBufferBytes = size_t{16} << 10;
 constexpr size_t kUnsentPieceBytes = size_t{64} << 10;
-// More than the buffers of both systems usually hold.
+// Bounds the read-ahead after a stall. It exceeds the usual socket buffers of client and server together.
 constexpr size_t kReadAheadBytesMax = size_t{12} << 20;
 constexpr Duration kPortLingerTime = std::chrono::seconds(1);
 constexpr int kKeepAliveIdleS = 60;
@@ -29,8 +29,8 @@ ConnectionFacts FactsOfSocket(uint64_t id, int socket, MonotonicTime now, size_t
   return {id, socket, ends ? TextOfEnd(ends->remote) : "", ends ? TextOfEnd(ends->local) : "", now, listener};
 }
 
-// The listener's timeout would end a client that pauses for seconds with a full window. The protocol has no pings of
-// the server, so TCP has to find the clients that are gone.
+// Replaces the listener's TCP user timeout by keepalives. That timeout would close a client that pauses for seconds
+// with a full window. The protocol has no server pings, so TCP must detect dead clients.
 void UseKeepAlive(int socket) {
   const auto set = [socket](int level, int name, int value) { setsockopt(socket, level, name, &value, sizeof(value)); };
   set(IPPROTO_TCP, TCP_USER_TIMEOUT, 0);
@@ -72,12 +72,12 @@ PortConnection::PortConnection(SocketPort& port, SessionHost& host, size_t threa
 bool PortConnection::wants_input() const {
   if (is_over() || (input_over_ && !lingers_until_.has_value())) return false;
   if (held_.reads_ahead() && session_->unparsed_bytes() < kReadAheadBytesMax) return true;
-  // The end of a blocked client shows only behind all that it has sent.
+  // A blocked client is read without limit, because its close shows only behind everything that it has sent.
   return session_->phase() != PortSession::Phase::kOpen || session_->blocked() ||
          session_->unparsed_bytes() <= std::max(kPortBacklogBytes, unsent_bytes_);
 }
 
-size_t PortConnection::Room() const {
+size_t PortConnection::OutputCapacity() const {
   const size_t allowed = std::max(kPortBacklogBytes, session_->unparsed_bytes());
   return std::min(allowed - std::min(allowed, unsent_bytes_), kPortBacklogBytes);
 }
@@ -112,7 +112,7 @@ void PortConnection::Decrypt(std::string_view bytes) {
 bool PortConnection::Advance() {
   using Work = HeldInput::Work;
   awaits_client_ = false;
-  if (session_->waiting() || session_->phase() != PortSession::Phase::kOpen) return session_->Advance(Room());
+  if (session_->waiting() || session_->phase() != PortSession::Phase::kOpen) return session_->Advance(OutputCapacity());
   held_.BeginTurn(port_.clock.Now(), session_->held_bytes());
   const HeldInput::Verdict verdict = held_.Judge(unsent_bytes_ > 0 || !session_->output().empty());
   if (verdict != HeldInput::Verdict::kRun && session_->held_bytes() > 0) {
@@ -120,10 +120,10 @@ bool PortConnection::Advance() {
     if (!awaits_client_) session_->End();
     return false;
   }
-  const bool more = session_->Advance(Room());
+  const bool more = session_->Advance(OutputCapacity());
   Work work = Work::kGoesOn;
   if (!more && !session_->waiting()) work = session_->held_bytes() > 0 ? Work::kPartOfCommand : Work::kNone;
-  // Further commands of a client that has left may still lie in the socket.
+  // The delay is reset only if commands may run, because a departed client may have more commands in the socket.
   if (verdict == HeldInput::Verdict::kRun) held_.EndTurn(work);
   return more;
 }
@@ -142,7 +142,7 @@ bool PortConnection::Turn() {
   const bool answered_all =
       session_->phase() == PortSession::Phase::kEnding || (input_over_ && !more && !awaits_client_);
   if (answered_all && !session_->waiting() && unsent_.empty() && !is_over()) Close();
-  return more && Room() > 0;
+  return more && OutputCapacity() > 0;
 }
 
 void PortConnection::Write() {
@@ -158,7 +158,7 @@ void PortConnection::Write() {
   if (!tls_.has_value()) {
     Send(output);
   } else {
-    // In pieces, because OpenSSL keeps the largest buffer that it has needed.
+    // The output is encrypted in pieces, because OpenSSL never shrinks its buffer.
     size_t at = 0;
     do {
       const std::string_view piece = std::string_view(output).substr(at, kKeptBufferBytes);
@@ -205,7 +205,8 @@ void PortConnection::KeepBounds() {
   ReportHeld(input_held_, session_->held_bytes());
 }
 
-// A socket that is closed with unread bytes resets the connection, and the client may lose the last replies.
+// Closes gracefully. Closing a socket with unread input resets the connection, and the client may lose its last
+// replies.
 void PortConnection::Close() {
   receipts_.DropAcknowledged();
   // Only an acknowledgement or a reset tells whether a client that has closed its side still reads.

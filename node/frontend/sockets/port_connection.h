@@ -1,10 +1,11 @@
-// One socket of a port: its TLS, its buffers and their bounds, and its end.
+// A PortConnection is one client socket of the Redis or Memcached port. It handles TLS, buffers, their limits and
+// closing.
 //
-// Many clients write a whole pipeline before they read, so a connection that stopped reading for its unsent replies
-// would hang. Instead the smaller one of its two backlogs, commands and replies, may always grow. The node's bounds end
-// a client that never reads.
+// Many clients write a whole pipeline before they read. A connection that stopped reading because of unsent replies
+// would deadlock with them. Instead, the smaller of its two backlogs, commands and replies, may always grow. The node's
+// memory limits disconnect a client that never reads.
 //
-// Owned by a PortWorker; only on its loop.
+// A PortWorker owns it, and it runs on that worker's loop.
 #pragma once
 
 #include <chrono>
@@ -21,30 +22,30 @@
 
 namespace henge {
 
-// Either backlog may grow so far, whatever the other one is. A client that has yet to authenticate gets no more.
+// Either backlog may grow to this size, whatever the size of the other. It is a hard limit before authentication.
 inline constexpr size_t kPortBacklogBytes = size_t{128} << 10;
-// From the accepted connection to AUTH. A person may be typing.
+// The time that a new connection has to authenticate. It is long because a person may be typing.
 inline constexpr Duration kStrangerTimeMax = std::chrono::seconds(60);
 
 class PortConnection {
  public:
-  // The TLS handshake of `socket` is over.
+  // `socket` must have completed its TLS handshake, if the port uses TLS.
   PortConnection(SocketPort& port, SessionHost& host, size_t thread, uint64_t id, size_t listener, OpenSocket socket);
 
   PortSession& session() { return *session_; }
   int descriptor() const { return socket_.get(); }
 
-  // Reads once, by way of `buffer`. True if the socket may have more.
+  // Reads once, using `buffer` as scratch space. Returns true if the socket may have more input.
   bool Read(std::span<char> buffer);
   void NoteWritable() { blocked_ = false; }
   HeldInput& held_input() { return held_; }
-  // It needs another turn soon, to see whether its client still reads.
+  // Returns true if the connection needs another turn soon, to check whether its client is still there.
   bool awaits_client() const { return awaits_client_; }
-  // Runs commands and sends replies. True if it needs another turn without an event.
+  // Runs commands and sends replies. Returns true if the connection needs another turn even without a socket event.
   bool Turn();
-  // About once a second.
+  // Enforces timeouts and frees spare memory. The worker calls it about once a second.
   void Sweep(MonotonicTime now);
-  // Answers the commands that it has read, then ends.
+  // Stops reading. The connection answers the commands that it has read, and then closes.
   void Finish() { input_over_ = true; }
 
   bool wants_input() const;
@@ -53,11 +54,11 @@ class PortConnection {
 
  private:
   void Decrypt(std::string_view bytes);
-  size_t Room() const;
-  // As PortSession::Advance, unless the client has left its commands behind.
+  size_t OutputCapacity() const;
+  // Calls PortSession::Advance(), unless the commands were delayed and their client may have left.
   bool Advance();
   void Write();
-  // Keeps what the socket does not take.
+  // Writes to the socket, and queues the bytes that the kernel does not accept.
   void Send(std::string_view bytes);
   size_t SendSome(std::string_view bytes);
   void KeepBounds();
@@ -74,7 +75,7 @@ class PortConnection {
   std::list<std::string> unsent_;
   size_t sent_of_first_ = 0;
   size_t unsent_bytes_ = 0;
-  bool blocked_ = false;  // the socket is full
+  bool blocked_ = false;  // True while the socket's send buffer is full.
   bool input_over_ = false;
   std::optional<MonotonicTime> lingers_until_;
   std::optional<MonotonicTime> awaits_receipts_until_;

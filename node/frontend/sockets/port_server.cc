@@ -34,7 +34,7 @@ class SocketProtocol final : public PortProtocol {
                      });
   }
 
-  // Clients compare the whole text, so the reason is only in the log.
+  // The refusal omits the reason, because clients compare its whole text. The reason is in the log.
   std::optional<std::string> Refusal(std::string_view received, std::string_view, bool last) const override {
     if (received.empty() && !last) return std::nullopt;
     return port_.refusal;

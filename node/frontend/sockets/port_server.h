@@ -1,8 +1,8 @@
-// A port of a node with a protocol over plain sockets: it deals the connections of its Listeners among the loops of the
-// shards.
+// A PortServer runs the Redis or Memcached port of a node. It distributes its Listeners' connections among the shards'
+// loops.
 //
-// Owned by the process's set-up code, whose thread calls all methods. It is made before the node's loops start, closed
-// while they run, and destroyed after they and the Handshaker have stopped.
+// The process's startup code owns it and calls its methods on one thread. It is created before the node's loops start,
+// closed while they run, and destroyed after they and the Handshaker have stopped.
 #pragma once
 
 #include <atomic>
@@ -24,14 +24,14 @@ class PortServer {
   PortServer(const PortServer&) = delete;
   PortServer& operator=(const PortServer&) = delete;
 
-  // A further address of the same port. Before Start().
+  // Adds a listener on another address. Must be called before Start().
   void Add(std::unique_ptr<Listener> listener) { listeners_.push_back(std::move(listener)); }
   absl::Status Start();
-  // For after Node::Drain(): sends the replies that wait, for a moment, and closes all connections. Idempotent.
+  // Closes all connections, after a short wait for queued replies to be sent. Call it after Node::Drain(). Idempotent.
   void Close();
-  // Any thread.
+  // Adds the listeners' metrics to `sum`. Any thread may call it.
   void AddFigures(FigureList* sum) const;
-  // For visits to the sessions of all loops.
+  // Returns a host whose Visit() and VisitAll() reach the sessions of all loops.
   SessionHost& host();
 
  private:
@@ -39,7 +39,8 @@ class PortServer {
   Handshaker& handshaker_;
   bool open_ = false;
   std::vector<std::unique_ptr<PortWorker>> workers_;
-  std::atomic<uint64_t> last_id_ = port_.id_base;  // of the connections; each listener has a thread
+  // The last connection id assigned. It is atomic because each listener has its own thread.
+  std::atomic<uint64_t> last_id_ = port_.id_base;
   std::vector<std::unique_ptr<Listener>> listeners_;
 };
 

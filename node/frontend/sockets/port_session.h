@@ -1,7 +1,7 @@
-// The seam between the sockets of a port and its protocol, which answers commands in order: Redis's or Memcached's.
+// The interface between a port's sockets and its protocol, Redis or Memcached. Both protocols answer commands in order.
 //
-// A session is owned by its connection, and runs only on the loop of that connection's shard. Other threads name it by
-// its id, through the SessionHost.
+// A session's connection owns it, and it runs only on that connection's loop. Other threads reach it by id, through the
+// SessionHost.
 #pragma once
 
 #include <cstddef>
@@ -25,20 +25,22 @@ namespace henge {
 
 class PortSession;
 
-// The loop of a session. The object outlives the loops of the node.
+// Gives sessions access to their loop and to the shards. A host outlives the node's loops.
 class SessionHost {
  public:
   using Step = absl::AnyInvocable<void(PortSession&)>;
 
   virtual ~SessionHost() = default;
 
-  // The reply comes by PortSession::OnReply(), never inside this call.
+  // Sends a request to its shard. The reply arrives through PortSession::OnReply(), never inside this call.
   virtual void Submit(uint64_t session, Pass<CommandRequest> pass) = 0;
-  // Runs `step` on this thread if the session still exists, and lets the session go on. Any thread.
+  // Runs `step` on this host's loop if the session still exists, and then advances the session. Any thread may call it.
   virtual void Resume(uint64_t session, Step step) = 0;
-  // The same for a session of any thread of the port. If there is none, `step` is destroyed without a run.
+  // Acts as Resume() for a session on any loop of the port. If the session is gone, `step` is destroyed without
+  // running.
   virtual void Visit(uint64_t session, Step step) = 0;
-  // Closes its connection before this thread serves another one, which could take more memory. Any thread.
+  // Closes the session's connection to free its memory, before this loop serves another connection that could take
+  // more. Any thread may call it.
   virtual void Evict(uint64_t session) = 0;
   // Runs `visit` for each session of the port on that session's thread, one after the other, and then `done`.
   virtual void VisitAll(std::function<void(PortSession&)> visit, Closure done) = 0;
@@ -50,10 +52,10 @@ struct ConnectionFacts {
   std::string remote;  // HOST:PORT
   std::string local;
   MonotonicTime opened_at;
-  size_t listener = 0;  // of the port, by the order in which they were added
+  size_t listener = 0;  // The index of the port's listener that accepted the connection.
 };
 
-// The metrics of one thread. Each protocol has them under names of its own.
+// Refers to the socket metrics of one loop. Each protocol exports them under its own names.
 struct SocketMetrics {
   Gauge& connections;
   Counter& accepted;
@@ -68,18 +70,20 @@ struct SocketMetrics {
   }
 };
 
-// A port, as its workers see it. There is one for each shard. Each member is constant or thread-safe.
+// The settings and services that the workers of a port share. Each shard has one worker. Every member is constant or
+// thread-safe.
 struct SocketPort {
   const TlsServer* tls;  // null: no encryption
   std::string refusal;   // the reply to a connection beyond the limit
   Node& node;
   Clock& clock;
   UnreadReplies& unread;
-  // Input is bounded by the rule for replies: the connection that holds the most for the longest time goes first.
+  // Bounds buffered input as `unread` bounds replies. It first closes the connection that has held the most for the
+  // longest.
   UnreadReplies& input;
   std::function<SocketMetrics(size_t thread)> metrics;
   std::function<std::unique_ptr<PortSession>(size_t thread, SessionHost&, ConnectionFacts)> open;
-  uint64_t id_base = 0;  // the ids of its connections follow this one
+  uint64_t id_base = 0;  // Connection ids begin at id_base + 1.
 };
 
 class PortSession {
@@ -97,28 +101,29 @@ class PortSession {
 
   virtual void Receive(std::string_view bytes) = 0;
   virtual size_t unparsed_bytes() const = 0;
-  // Gives the memory of parsed bytes back, if the buffer is larger than `kept_bytes`.
+  // Frees the memory of parsed bytes, if the buffer is larger than `kept_bytes`.
   virtual void ShrinkInput(size_t kept_bytes) = 0;
   // Runs about once a second.
   virtual void Sweep() {}
-  // The memory of its commands, without those that a shard has.
+  // Returns the memory of the session's commands, excluding those that it has submitted to a shard.
   virtual size_t held_bytes() const = 0;
-  // Runs commands until one has to wait, or the output has `room` bytes, or others should have a turn. True in the last
-  // two cases, in which there may be more to do.
-  virtual bool Advance(size_t room) = 0;
+  // Runs commands until one has to wait, the output reaches `capacity` bytes, or other sessions are due a turn. Returns
+  // true in the last two cases, where more work may be left.
+  virtual bool Advance(size_t capacity) = 0;
   virtual void OnReply(CommandReply reply) = 0;
-  // Its blocking command has a place in line.
+  // Returns true while the session's blocking command waits in a key's queue.
   virtual bool blocked() const { return false; }
-  // False if no blocking command runs, or it was stopped before.
+  // Stops the blocking command. Returns false if none runs, or if it was already stopped.
   virtual bool StopWait(ClientWait::Reason /*why*/) { return false; }
-  // The blocking command whose reply ends the output, if that may carry popped elements. The caller follows it up.
+  // Returns the blocking command whose reply ends the output, if that reply may carry popped elements, or else null.
+  // The caller must track whether the reply reaches the client.
   virtual std::shared_ptr<ClientWait> TakeDelivery() { return nullptr; }
-  // For a session that writes without being asked.
+  // Returns the unsent bytes above which the session is evicted. Sessions that push messages need such a limit.
   virtual size_t unsent_bytes_max() const { return SIZE_MAX; }
-  // If the clients together hold too much memory, it is the last to be closed.
+  // Returns true if the session is among the last to be evicted when the clients together hold too much memory.
   virtual bool is_spared() const { return false; }
 
-  // The connection takes these bytes away.
+  // Returns the buffered replies. The connection sends and removes them.
   std::string& output() { return output_; }
   Phase phase() const { return phase_; }
   bool waiting() const { return waiting_; }
@@ -127,18 +132,20 @@ class PortSession {
   const std::shared_ptr<ClientPresence>& client() const { return client_; }
   void End() { phase_ = Phase::kEnding; }
   void Abort() { phase_ = Phase::kAborted; }
-  // Aborts it for the memory that it holds.
+  // Aborts the session because it holds too much memory, and counts the eviction.
   void Evict();
 
-  // Before the first command. Both are empty if the client has shown none.
+  // Identifies the client by its TLS certificate, before the first command. Both arguments are empty if it has none.
   void ShowCertificate(std::string name, std::string chain);
-  // It has never authenticated, and has to.
+  // Returns true if the client must authenticate and has never done so.
   bool is_stranger() const { return stranger_; }
-  // It is a stranger, and has used nothing that is open to strangers.
+  // Returns true for an unauthenticated client that has used no command open to such clients. It is closed after a
+  // timeout.
   bool owes_token() const { return stranger_ && !may_stay_; }
   const Caller& caller() { return identity_->By(door_); }
   bool IsAuthenticated();
-  // False, and nothing changes, unless the token is that of `user`. The user "default" stands for any.
+  // Logs in with `token`. Returns false and changes nothing unless it belongs to `user`. The user "default" matches
+  // anyone.
   bool Authenticate(std::string_view user, std::string_view token);
 
  protected:
@@ -163,7 +170,8 @@ class PortSession {
   std::optional<ClientIdentity> identity_;
 };
 
-// Makes a step of a function that takes the session as its own class. All sessions of a port have one class.
+// Adapts `use`, which takes a subclass of PortSession, to a step. The cast is safe because all sessions of a port have
+// one class.
 template <class Session, class Use>
 auto StepOf(Use use) {
   return [use = std::move(use)](PortSession& session) mutable { use(static_cast<Session&>(session)); };

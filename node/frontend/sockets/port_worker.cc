@@ -1,14 +1,16 @@
 #include "node/frontend/sockets/port_worker.h"
 
 #include <chrono>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
 constexpr size_t kReadBytes = size_t{128} << 10;
-// Enough for the largest value, so that many large commands don't all lie half read in memory.
+// Bounds the reads of one socket in a turn. It allows a whole large value, so that few commands sit half read in
+// memory.
 constexpr int kReadsOfTurnMax = 10;
-// A late tick shows that the loop has stood still.
+// The interval of the worker's timer. A late tick reveals that the loop has stalled.
 constexpr Duration kPortTickInterval = std::chrono::milliseconds(200);
 constexpr uint64_t kTicksOfPortSweep = 5;
 
@@ -28,10 +30,10 @@ std::future<void> PortWorker::Finish(MonotonicTime deadline) {
   std::future<void> finished = finished_.get_future();
   loop_.Post([this, deadline] {
     state_ = State::kFinishing;
-    if (slots_.empty()) return EndAll();
-    for (auto& [id, slot] : slots_) {
-      slot.connection->Finish();
-      ServeSoon(id, slot);
+    if (connections_.empty()) return EndAll();
+    for (auto& [id, entry] : connections_) {
+      entry.connection->Finish();
+      ServeSoon(id, entry);
     }
     loop_.RunAt(deadline, [this] { EndAll(); });
   });
@@ -40,7 +42,7 @@ std::future<void> PortWorker::Finish(MonotonicTime deadline) {
 
 void PortWorker::EndAll() {
   if (std::exchange(state_, State::kFinished) == State::kFinished) return;
-  slots_.clear();
+  connections_.clear();
   finished_.set_value();
 }
 
@@ -54,46 +56,46 @@ void PortWorker::Adopt(uint64_t id, size_t listener, absl::StatusOr<OpenSocket> 
 }
 
 void PortWorker::Add(uint64_t id, size_t listener, OpenSocket socket) {
-  Slot& slot = slots_[id];
-  slot.connection = std::make_unique<PortConnection>(port_, *this, index_, id, listener, std::move(socket));
+  Entry& entry = connections_[id];
+  entry.connection = std::make_unique<PortConnection>(port_, *this, index_, id, listener, std::move(socket));
   SocketWatcher& watcher = *this;
-  slot.watch = std::make_unique<SocketWatch>(loop_.poller(), slot.connection->descriptor(), watcher, id);
-  figures_.connections = slots_.size();
+  entry.watch = std::make_unique<SocketWatch>(loop_.poller(), entry.connection->descriptor(), watcher, id);
+  figures_.connections = connections_.size();
   SweepLater();
-  Serve(id, slot);
+  Serve(id, entry);
 }
 
 void PortWorker::Remove(uint64_t id) {
-  slots_.erase(id);
-  figures_.connections = slots_.size();
-  if (state_ == State::kFinishing && slots_.empty()) EndAll();
+  connections_.erase(id);
+  figures_.connections = connections_.size();
+  if (state_ == State::kFinishing && connections_.empty()) EndAll();
 }
 
 void PortWorker::SweepLater() {
-  if (slots_.empty() || std::exchange(sweep_armed_, true)) return;
+  if (connections_.empty() || std::exchange(sweep_armed_, true)) return;
   sweep_at_ = port_.clock.Now() + kPortTickInterval;
   loop_.RunAt(sweep_at_, [this] {
     sweep_armed_ = false;
     const MonotonicTime now = port_.clock.Now();
     const bool sweeps = ++ticks_ % kTicksOfPortSweep == 0;
     if (!std::exchange(awaits_clients_, false) && !sweeps) return SweepLater();
-    for (auto& [id, slot] : slots_) {
-      if (sweeps) slot.connection->Sweep(now);
-      if (slot.connection->is_over() || slot.connection->awaits_client()) ServeSoon(id, slot);
+    for (auto& [id, entry] : connections_) {
+      if (sweeps) entry.connection->Sweep(now);
+      if (entry.connection->is_over() || entry.connection->awaits_client()) ServeSoon(id, entry);
     }
     SweepLater();
   });
 }
 
-PortWorker::Slot* PortWorker::Find(uint64_t id) {
-  const auto at = slots_.find(id);
-  return at == slots_.end() ? nullptr : &at->second;
+PortWorker::Entry* PortWorker::Find(uint64_t id) {
+  const auto at = connections_.find(id);
+  return at == connections_.end() ? nullptr : &at->second;
 }
 
 void PortWorker::OnReady(uint64_t id, uint32_t events) {
-  Slot* slot = Find(id);
-  if (slot == nullptr) return;
-  PortConnection& connection = *slot->connection;
+  Entry* entry = Find(id);
+  if (entry == nullptr) return;
+  PortConnection& connection = *entry->connection;
   if ((events & (EPOLLERR | EPOLLHUP)) != 0) connection.session().Abort();
   if ((events & EPOLLOUT) != 0) connection.NoteWritable();
   if ((events & EPOLLRDHUP) != 0) connection.held_input().NoteHangUp(port_.clock.Now());
@@ -104,16 +106,16 @@ void PortWorker::OnReady(uint64_t id, uint32_t events) {
       connection.Turn();
     }
   }
-  Serve(id, *slot);
+  Serve(id, *entry);
 }
 
-void PortWorker::Serve(uint64_t id, Slot& slot) {
-  PortConnection& connection = *slot.connection;
-  if (connection.Turn()) ServeSoon(id, slot);
+void PortWorker::Serve(uint64_t id, Entry& entry) {
+  PortConnection& connection = *entry.connection;
+  if (connection.Turn()) ServeSoon(id, entry);
   if (connection.awaits_client()) awaits_clients_ = true;
   const uint32_t events = (connection.wants_input() ? EPOLLIN : 0U) | (connection.is_blocked() ? EPOLLOUT : 0U) |
                           (connection.held_input().has_hung_up() ? 0U : EPOLLRDHUP);
-  if (connection.is_over() || !slot.watch->Want(events)) Remove(id);
+  if (connection.is_over() || !entry.watch->Want(events)) Remove(id);
   if (has_evicted_.load(std::memory_order_relaxed)) CloseEvicted();
 }
 
@@ -134,39 +136,41 @@ void PortWorker::CloseEvicted() {
     has_evicted_ = false;
   }
   for (const uint64_t id : evicted) {
-    // Counted before the close, since the client may ask another thread for the reason at once.
-    if (slots_.contains(id)) ++figures_.evicted;
+    // The eviction is counted before the close, because the client may at once ask another thread for the metric.
+    if (connections_.contains(id)) ++figures_.evicted;
     Remove(id);
   }
 }
 
-// A timer runs once in a turn, so that a long pipeline leaves the loop to others in between.
-void PortWorker::ServeSoon(uint64_t id, Slot& slot) {
-  if (std::exchange(slot.due, true)) return;
+// Schedules by timer, because a timer runs only once in a turn. Other work then runs between the parts of a long
+// pipeline.
+void PortWorker::ServeSoon(uint64_t id, Entry& entry) {
+  if (std::exchange(entry.due, true)) return;
   if (due_.empty()) loop_.RunAt(port_.clock.Now(), [this] { ServeDue(); });
   due_.push_back(id);
 }
 
 void PortWorker::ServeDue() {
   for (const uint64_t id : std::exchange(due_, {})) {
-    Slot* slot = Find(id);
-    if (slot == nullptr) continue;
-    slot->due = false;
-    Serve(id, *slot);
+    Entry* entry = Find(id);
+    if (entry == nullptr) continue;
+    entry->due = false;
+    Serve(id, *entry);
   }
 }
 
 void PortWorker::Resume(uint64_t session, Step step) {
   loop_.Post([this, session, step = std::move(step)]() mutable {
-    Slot* slot = Find(session);
-    if (slot == nullptr) return;
-    step(slot->connection->session());
-    Serve(session, *slot);
+    Entry* entry = Find(session);
+    if (entry == nullptr) return;
+    step(entry->connection->session());
+    Serve(session, *entry);
   });
 }
 
 void PortWorker::Submit(uint64_t session, Pass<CommandRequest> pass) {
   const int shard = port_.node.ShardFor(pass.request());
+  HENGE_CHECK(shard >= 0 && shard < std::ssize(requests_));
   if (requests_[shard].empty()) loop_.Post([this, shard] { HandOver(shard); });
   requests_[shard].emplace_back(session, std::move(pass));
 }
@@ -196,10 +200,10 @@ void PortWorker::Return(int shard, uint64_t id, CommandReply reply) {
 
 void PortWorker::Deliver(OfSessions<CommandReply> replies) {
   for (auto& [session, answer] : replies) {
-    Slot* slot = Find(session);
-    if (slot == nullptr) continue;
-    slot->connection->session().OnReply(std::move(answer));
-    Serve(session, *slot);
+    Entry* entry = Find(session);
+    if (entry == nullptr) continue;
+    entry->connection->session().OnReply(std::move(answer));
+    Serve(session, *entry);
   }
 }
 
@@ -209,9 +213,9 @@ void PortWorker::VisitAll(std::function<void(PortSession&)> visit, Closure done)
 
 void PortWorker::VisitFromHere(std::function<void(PortSession&)> visit, Closure done) {
   loop_.Post([this, visit = std::move(visit), done = std::move(done)]() mutable {
-    for (auto& [id, slot] : slots_) {
-      if (!slot.connection->is_over()) visit(slot.connection->session());
-      if (slot.connection->is_over()) ServeSoon(id, slot);
+    for (auto& [id, entry] : connections_) {
+      if (!entry.connection->is_over()) visit(entry.connection->session());
+      if (entry.connection->is_over()) ServeSoon(id, entry);
     }
     if (index_ + 1 == team_.size()) return done();
     team_[index_ + 1]->VisitFromHere(std::move(visit), std::move(done));

@@ -1,10 +1,10 @@
-// The connections of a port that one shard's loop owns.
+// A PortWorker serves those connections of a port that belong to one shard's loop.
 //
-// A turn reads the sockets that are ready, and then gives each shard the requests of all connections at once. The
-// replies leave at the end of the turn in which they come. So a batch of commands costs one recv and one send, and it
-// meets another thread only if its keys belong to another shard.
+// Each turn reads the ready sockets, and then passes each shard the requests of all connections at once. Replies are
+// sent at the end of the turn in which they arrive. A batch of commands thus costs one recv and one send, and involves
+// another thread only if its keys belong to another shard.
 //
-// Owned by the PortServer. It outlives the node's loops, whose closures refer to it.
+// The PortServer owns it. It outlives the node's loops, whose closures refer to it.
 #pragma once
 
 #include <atomic>
@@ -25,12 +25,14 @@ class PortWorker final : public SessionHost, private SocketWatcher {
  public:
   using Team = std::vector<std::unique_ptr<PortWorker>>;
 
-  // It is `team[index]`, and `loop` is that of the shard `index`.
+  // The worker must become `team[index]`, and `loop` must be the loop of shard `index`.
   PortWorker(SocketPort& port, const Team& team, size_t index, LoopExecutor& loop);
 
-  // An error is that of a handshake, and is only counted. Any thread.
+  // Takes over a new connection. If `socket` is the error of a failed handshake, only counts it. Any thread may call
+  // it.
   void Adopt(uint64_t id, size_t listener, absl::StatusOr<OpenSocket> socket);
-  // Ends each connection after its replies, or else at `deadline`. The result is then ready. Once; any thread.
+  // Closes each connection after its replies, or at `deadline` at the latest. The future is ready once all are closed.
+  // May be called once, from any thread.
   std::future<void> Finish(MonotonicTime deadline);
 
   void Submit(uint64_t session, Pass<CommandRequest> pass) override;
@@ -41,10 +43,10 @@ class PortWorker final : public SessionHost, private SocketWatcher {
 
  private:
   enum class State : uint8_t { kOpen, kFinishing, kFinished };
-  struct Slot {
+  struct Entry {
     std::unique_ptr<PortConnection> connection;
     std::unique_ptr<SocketWatch> watch;
-    bool due = false;  // it is in due_
+    bool due = false;  // True while the connection is in due_.
   };
   template <class Item>
   using OfSessions = std::vector<std::pair<uint64_t, Item>>;
@@ -54,15 +56,15 @@ class PortWorker final : public SessionHost, private SocketWatcher {
   void Remove(uint64_t id);
   void SweepLater();
   void EndAll();
-  // Null if the connection has ended.
-  Slot* Find(uint64_t id);
-  // Gives a connection its turn, and may destroy it or others.
-  void Serve(uint64_t id, Slot& slot);
-  void ServeSoon(uint64_t id, Slot& slot);
+  // Returns null if the connection has ended.
+  Entry* Find(uint64_t id);
+  // Gives a connection its turn. This may destroy that connection or others.
+  void Serve(uint64_t id, Entry& entry);
+  void ServeSoon(uint64_t id, Entry& entry);
   void ServeDue();
   void CloseEvicted();
   void HandOver(int shard);
-  // On the loop of `shard`.
+  // Queues a reply for this worker until the end of the turn. Runs on the loop of `shard`.
   void Return(int shard, uint64_t id, CommandReply reply);
   void Deliver(OfSessions<CommandReply> replies);
   void VisitFromHere(std::function<void(PortSession&)> visit, Closure done);
@@ -73,24 +75,24 @@ class PortWorker final : public SessionHost, private SocketWatcher {
   const SocketMetrics figures_;
   LoopExecutor& loop_;
 
-  // The loop's:
-  absl::flat_hash_map<uint64_t, Slot> slots_;
+  // Only loop_ uses the members from here to finished_.
+  absl::flat_hash_map<uint64_t, Entry> connections_;
   std::vector<uint64_t> due_;
   std::vector<OfSessions<Pass<CommandRequest>>> requests_;  // by shard
   std::vector<char> buffer_;
   bool sweep_armed_ = false;
   MonotonicTime sweep_at_;
   uint64_t ticks_ = 0;
-  bool awaits_clients_ = false;  // some connection needs a turn at the next tick
+  bool awaits_clients_ = false;  // True if some connection needs a turn at the next tick.
   State state_ = State::kOpen;
   std::promise<void> finished_;
 
-  std::vector<OfSessions<CommandReply>> replies_;  // by shard; each belongs to that shard's loop
+  std::vector<OfSessions<CommandReply>> replies_;  // Indexed by shard. Each element is used only on that shard's loop.
 
   std::mutex mutex_;
   // Protected by mutex_:
   std::vector<uint64_t> evicted_;
-  std::atomic<bool> has_evicted_ = false;  // also read without it
+  std::atomic<bool> has_evicted_ = false;  // may be read without mutex_
 };
 
 }  // namespace henge

@@ -12,16 +12,17 @@
 namespace henge {
 
 bool HasHungUp(int socket) {
-  pollfd look{.fd = socket, .events = POLLRDHUP, .revents = 0};
-  return poll(&look, 1, 0) > 0;
+  pollfd polled{.fd = socket, .events = POLLRDHUP, .revents = 0};
+  return poll(&polled, 1, 0) > 0;
 }
 
 ReplyReceipts::~ReplyReceipts() {
   if (open_.empty()) return;
   socklen_t size = sizeof(error_);
   if (error_ == 0) getsockopt(socket_, SOL_SOCKET, SO_ERROR, &error_, &size);
-  // A socket without an error sends its bytes after the close. EPIPE means a reset behind the client's own close, which
-  // has acknowledged all that it had got. After another error the client may have read more than it has acknowledged.
+  // Find the last byte that the client may have read. Without an error, the kernel still sends everything after the
+  // close. EPIPE means a reset after the client's own close, which acknowledged all it had received. After any other
+  // error, the client may have read bytes that it didn't acknowledge.
   uint64_t maybe_read = sent_;
   if (error_ != 0) maybe_read = SentBeyond(error_ == EPIPE ? SIOCOUTQ : SIOCOUTQNSD);
   for (; !open_.empty() && open_.back().end > maybe_read; open_.pop_back()) open_.back().wait->NoteReplyLost();

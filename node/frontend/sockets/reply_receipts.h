@@ -1,8 +1,8 @@
-// Follows the replies that carry popped elements until the client's TCP has acknowledged them, and gives back those
-// that surely were not read (docs/internals/design/0071-blocking-commands.md).
+// ReplyReceipts tracks replies that carry popped elements until the client's TCP has acknowledged them. If such a reply
+// certainly was not read, its elements are given back (docs/internals/design/0071-blocking-commands.md).
 //
-// Owned by a PortConnection, on its thread; the socket outlives it. It keeps no more replies than the connection and
-// its socket have unsent, and one.
+// A PortConnection owns it, on its loop, and the socket outlives it. It tracks at most one reply more than are unsent
+// in the connection and its socket.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,8 @@
 
 namespace henge {
 
-// Whether the other side will send no more, even if some of its bytes are still unread. Any thread.
+// Returns true if the other side has closed or reset the connection, even if input is still unread. Any thread may call
+// it.
 bool HasHungUp(int socket);
 
 class ReplyReceipts {
@@ -26,11 +27,11 @@ class ReplyReceipts {
 
   void NoteSent(size_t bytes) { sent_ += bytes; }
   uint64_t sent() const { return sent_; }
-  // Of those, the bytes that the client's system has taken.
+  // Returns how many of the sent bytes the client's TCP has acknowledged.
   uint64_t Acknowledged() const;
-  // The socket tells its error only once.
+  // Records the first real error of the socket, because the kernel reports it only once.
   void NoteError(int error);
-  // The reply of `wait` ends after `unsent_bytes` more.
+  // Tracks the reply of `wait`, which will be completely sent after `unsent_bytes` more bytes.
   void Expect(std::shared_ptr<ClientWait> wait, size_t unsent_bytes);
   void DropAcknowledged();
   bool empty() const { return open_.empty(); }
@@ -38,10 +39,11 @@ class ReplyReceipts {
  private:
   struct Receipt {
     std::shared_ptr<ClientWait> wait;
-    uint64_t end = 0;  // in the bytes of the connection
+    uint64_t end = 0;  // The offset of the reply's end in the connection's output.
   };
 
-  // The bytes that have left the socket's queue `which`.
+  // Returns the sent bytes that have left the kernel's queue `which`: SIOCOUTQ (unacknowledged) or SIOCOUTQNSD
+  // (unsent).
   uint64_t SentBeyond(unsigned which) const;
 
   const int socket_;

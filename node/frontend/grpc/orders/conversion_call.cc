@@ -8,7 +8,7 @@
 namespace henge {
 namespace {
 
-// By ConversionReport::Phase.
+// The names of the phases, indexed by ConversionReport::Phase.
 constexpr const char* kConversionPhases[] = {"together", "copying", "paused", "spread"};
 
 void ConversionToProto(const absl::StatusOr<ConversionReport>& report, v1::ConvertBucketReply* reply) {

@@ -8,7 +8,7 @@ namespace henge {
 
 class Node;
 
-// Any thread. `done` runs within a few seconds, once `reply` is filled in.
+// Serves `request`, from any thread. Fills in `reply` and then runs `done`, within a few seconds.
 void ConvertBucketOf(Node& node, const v1::ConvertBucketRequest& request, v1::ConvertBucketReply* reply, Closure done);
 
 }  // namespace henge

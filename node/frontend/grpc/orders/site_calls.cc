@@ -12,7 +12,7 @@
 namespace henge {
 namespace {
 
-// Another site may have chosen the bytes, and Protobuf takes only UTF-8.
+// Makes `text` valid UTF-8, as Protobuf requires. Text from another site may contain any bytes.
 std::string WireText(const std::string& text) { return MessageToWire(absl::UnavailableError(text)); }
 
 absl::StatusOr<std::optional<ShareWriters>> WritersOf(const std::string& word) {

@@ -1,4 +1,4 @@
-// The calls of henge.v1.Admin that concern sites. Any thread; each answers within its `budget`.
+// The calls of henge.v1.Admin that concern sites. Any thread may make them, and each replies within its `budget`.
 #pragma once
 
 #include "absl/functional/any_invocable.h"
@@ -11,13 +11,14 @@ namespace henge {
 
 class Node;
 
-// `done` runs once `reply` is filled in.
+// Serves `request`. Fills in `reply` and then runs `done`.
 void OrderSitesOf(Node& node, const v1::SitesRequest& request, Duration budget, v1::SitesReply* reply, Closure done);
 
-// Makes the bucket of `request` by `create`, and shares it in the same change. `done` gets a version that holds both.
+// Creates the bucket of `request` with `create`, and shares it in the same change of the cluster state. `done` gets a
+// state version that includes this change.
 void CreateSharedBucketOf(Node& node, const v1::ChangeBucketRequest& request, StateChange create, Duration budget,
                           absl::AnyInvocable<void(absl::StatusOr<StateVersion>)> done);
-// Gives a shared bucket a Redis number by `change`, unless that would displace data at another site.
+// Gives a shared bucket a Redis database number with `change`. Fails if that would displace data at another site.
 void RenumberSharedBucketOf(Node& node, const v1::ChangeBucketRequest& request, StateChange change, Duration budget,
                             absl::AnyInvocable<void(absl::StatusOr<StateVersion>)> done);
 

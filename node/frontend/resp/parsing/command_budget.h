@@ -1,6 +1,7 @@
-// The memory for the large commands of all connections, from their first bytes to their replies.
+// CommandBudget bounds the memory that the large commands of all connections take, from their first bytes to their
+// replies.
 //
-// Owned by the port; thread-safe. A share belongs to one connection.
+// The port owns the budget, which is thread-safe. Each Share belongs to one connection.
 #pragma once
 
 #include <algorithm>
@@ -12,12 +13,13 @@
 
 namespace henge {
 
-// A smaller command takes no share. It has room for the largest value, which other bounds let wait for its turn.
+// Commands up to this size don't count against the budget. It leaves space for the largest value, because other limits
+// make such commands wait instead of failing them.
 inline constexpr size_t kLargeCommandBytes = kTypedValueBytesMax + (size_t{64} << 10);
 
 class CommandBudget {
  public:
-  // The largest command always fits alone.
+  // `bytes_max` is raised if necessary, so that one command of the maximum size always fits.
   CommandBudget(size_t command_bytes_max, size_t bytes_max)
       : command_bytes_max_(command_bytes_max), bytes_max_(std::max(bytes_max, command_bytes_max)) {}
 
@@ -26,28 +28,28 @@ class CommandBudget {
 
   class Share {
    public:
-    // Without a room, all fits.
-    explicit Share(CommandBudget* room = nullptr) : room_(room) {}
+    // If `budget` is null, the share has no limit.
+    explicit Share(CommandBudget* budget = nullptr) : budget_(budget) {}
     ~Share() { Release(); }
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
 
-    // False, and it holds nothing, if the room lacks that much.
+    // Grows the share to `bytes`. If the budget is exhausted, releases the whole share and returns false.
     bool GrowTo(size_t bytes) {
-      if (room_ == nullptr || bytes <= kLargeCommandBytes || bytes <= bytes_) return true;
+      if (budget_ == nullptr || bytes <= kLargeCommandBytes || bytes <= bytes_) return true;
       const size_t more = bytes - std::exchange(bytes_, bytes);
-      if (room_->taken_.fetch_add(more) + more <= room_->bytes_max()) return true;
+      if (budget_->taken_.fetch_add(more) + more <= budget_->bytes_max()) return true;
       Release();
       return false;
     }
-    // `other` is of the same room.
+    // Moves the bytes of `other` into this share. Both shares must belong to the same budget.
     void TakeOver(Share& other) { bytes_ += std::exchange(other.bytes_, 0); }
     void Release() {
-      if (bytes_ > 0) room_->taken_ -= std::exchange(bytes_, 0);
+      if (bytes_ > 0) budget_->taken_ -= std::exchange(bytes_, 0);
     }
 
    private:
-    CommandBudget* const room_;
+    CommandBudget* const budget_;
     size_t bytes_ = 0;
   };
 

@@ -5,20 +5,22 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "core/base/check.h"
 #include "redis/arguments.h"
 
 namespace henge {
 namespace {
 
 constexpr int64_t kWordsReservedMax = 16;
-// At most 5 KiB for a connection that has sent a pipeline.
+// These two limits keep a connection's spare vectors below 5 KiB.
 constexpr size_t kSpareCommandsMax = 32;
 constexpr size_t kSpareWordsMax = 4;
 
 bool IsBlank(char c) { return absl::ascii_isspace(static_cast<unsigned char>(c)); }
 
-// Takes what follows a backslash between double quotes. `rest` is not empty.
+// Consumes and decodes the escape sequence that follows a backslash in quotes. `rest` must not be empty.
 char TakeEscaped(std::string_view& rest) {
+  HENGE_CHECK(!rest.empty());
   const char first = rest.front();
   rest.remove_prefix(1);
   uint8_t byte = 0;
@@ -31,7 +33,7 @@ char TakeEscaped(std::string_view& rest) {
   return known == std::string_view::npos ? first : "\n\r\t\b\a"[known];
 }
 
-// False if a quote stays open, or the word goes on after it.
+// Consumes one word of an inline command. Returns false if a quote is not closed, or if text follows the closing quote.
 bool TakeInlineWord(std::string_view& rest, std::string* word) {
   std::optional<char> quote;
   while (!rest.empty() && (quote.has_value() || !IsBlank(rest.front()))) {
@@ -49,14 +51,15 @@ bool TakeInlineWord(std::string_view& rest, std::string* word) {
   return !quote.has_value();
 }
 
-// A string that only doubled would end up to twice as large as its word. `left` includes `bytes`.
+// Appends `bytes` to `word`. Near the end it reserves the exact size, because doubling could waste half the memory.
+// `left` counts the bytes that the word still lacks, including `bytes`.
 void AppendToBulk(std::string_view bytes, size_t left, std::string* word) {
   const bool grows = word->size() + bytes.size() > word->capacity();
   if (grows && left <= 4 * word->size()) word->reserve(word->size() + left);
   word->append(bytes);
 }
 
-// Of a line such as "$5\r".
+// Parses the number in a line such as "$5\r".
 std::optional<int64_t> LengthIn(std::string_view line) {
   if (line.size() < 2 || line.back() != '\r') return std::nullopt;
   return ParseRedisInteger(line.substr(1, line.size() - 2));
@@ -136,7 +139,7 @@ bool RequestParser::ReadInline() {
       return Fail("unbalanced quotes in request");
     }
   }
-  // A web page can make a browser send a request whose body holds commands.
+  // HTTP is refused, because a web page can make a browser send a request whose body holds commands.
   const bool http = !words_.empty() && (IsWord(words_[0], "post") || IsWord(words_[0].substr(0, 5), "host:"));
   return !http || Fail("this port speaks the Redis protocol, not HTTP");
 }
@@ -179,8 +182,9 @@ void RequestParser::Skip(Result why) {
 }
 
 bool RequestParser::ReadBulk() {
+  HENGE_CHECK(bulk_left_.has_value() && words_left_ > 0);
   const size_t bytes = std::min(*bulk_left_, unparsed_bytes());
-  if (!skips_.has_value() && !begun_.GrowTo(words_bytes_ + bytes)) Skip(Result::kNoRoom);
+  if (!skips_.has_value() && !begun_.GrowTo(words_bytes_ + bytes)) Skip(Result::kOverBudget);
   if (!skips_.has_value()) {
     AppendToBulk(std::string_view(buffer_).substr(at_, bytes), *bulk_left_, &words_.back());
     words_bytes_ += bytes;
@@ -188,7 +192,7 @@ bool RequestParser::ReadBulk() {
   at_ += bytes;
   *bulk_left_ -= bytes;
   if (unparsed_bytes() < 2) return false;
-  // With a wrong length, a part of the value would be stored, and its rest would run as commands.
+  // The CRLF is verified, because a wrong length would store part of the value and run the rest as commands.
   if (buffer_[at_] != '\r' || buffer_[at_ + 1] != '\n') return Fail("invalid CRLF in request");
   at_ += 2;
   bulk_left_.reset();

@@ -1,7 +1,7 @@
-// Divides the bytes of a client into commands: arrays of bulk strings, or inline commands.
+// Parses the input of a Redis client into commands, which are arrays of bulk strings or inline commands.
 //
-// Pure; owned by a session. It takes any bytes in any pieces, and allocates for the bytes that have come, never for a
-// length that is claimed.
+// A session owns the parser, which does no I/O. Input may be split anywhere. Memory grows with the bytes received,
+// never with a length that the client claims.
 #pragma once
 
 #include <cstddef>
@@ -16,15 +16,15 @@
 
 namespace henge {
 
-// An inline command, or the line of a length.
+// Bounds an inline command, and a line that gives a length.
 inline constexpr size_t kRespLineBytesMax = size_t{64} << 10;
-// A greater length is a protocol error, as in Redis.
+// A longer bulk string is a protocol error, as in Redis.
 inline constexpr int64_t kRespBulkBytesMax = int64_t{512} << 20;
-// The same for a client that has yet to authenticate.
+// These stricter limits apply to a client that has not authenticated.
 inline constexpr int64_t kStrangerWordsMax = 10;
 inline constexpr int64_t kStrangerBulkBytesMax = 16 << 10;
 
-// The memory that a command takes.
+// Returns the bytes of memory that a command takes.
 size_t MemoryOfWords(const CommandWords& words);
 
 class RequestParser {
@@ -32,46 +32,46 @@ class RequestParser {
   enum class Result : uint8_t {
     kIncomplete,
     kCommand,
-    kTooLarge,  // a command above the largest size was skipped
-    kNoRoom,    // a command was skipped, because other large ones fill the room
-    kBroken,    // for good: error() says why
+    kTooLarge,    // a command above the maximum size was skipped
+    kOverBudget,  // a command was skipped, because other large commands fill the budget
+    kBroken,      // a permanent protocol error; error() describes it
   };
 
-  // `room` outlives it. Without one, a command may have kLongJobBytesMax.
-  explicit RequestParser(CommandBudget* room = nullptr)
-      : command_bytes_max_(room == nullptr ? kLongJobBytesMax : room->command_bytes_max()),
-        begun_(room),
-        parsed_(room) {}
+  // `budget` must outlive the parser. If it is null, a command may have up to kLongJobBytesMax.
+  explicit RequestParser(CommandBudget* budget = nullptr)
+      : command_bytes_max_(budget == nullptr ? kLongJobBytesMax : budget->command_bytes_max()),
+        begun_(budget),
+        parsed_(budget) {}
 
-  // All commands that Next() has given have ended.
+  // Releases the budget of the commands that Next() has returned. Call it once they have all completed.
   void ReleaseBudget() { parsed_.Release(); }
-  // A command that has not grown since the last call leaves its room to others, until more of it comes. The port's
-  // bound on input still covers its bytes.
+  // Releases the budget of a partial command that has not grown since the last call. The command claims it again when
+  // more bytes arrive. The port's input limit still counts its bytes.
   void ReleaseBudgetIfStalled() {
     if (std::exchange(words_bytes_seen_, words_bytes_) == words_bytes_) begun_.Release();
   }
   void Append(std::string_view bytes);
-  // `stranger`: the client has yet to authenticate.
+  // Parses the next command into `words`. `stranger` is true while the client has not authenticated.
   Result Next(bool stranger, CommandWords* words);
-  // Later commands get the memory of these, up to a small bound.
+  // Keeps a few vectors of completed commands, so that later commands can reuse their memory.
   void Reuse(std::vector<CommandWords> spent);
-  // The text of the error reply.
+  // Returns the text of the error reply after kBroken, and an empty string before.
   const std::string& error() const { return error_; }
 
   size_t unparsed_bytes() const { return buffer_.size() - at_; }
   size_t held_bytes() const { return unparsed_bytes() + words_bytes_; }
-  // Gives the memory of parsed bytes back, if the buffer is larger than `kept_bytes`.
+  // Frees the memory of parsed bytes, if the buffer is larger than `kept_bytes`.
   void Shrink(size_t kept_bytes);
 
  private:
-  // Each is false if it needs more bytes, or has failed.
+  // Each Read method returns false if it needs more input or has failed.
   bool ReadInline();
   bool ReadCount(bool stranger);
   bool ReadLength(bool stranger);
   bool ReadBulk();
   bool Fail(std::string_view what);
   void Skip(Result why);
-  // With its '\r', if it has one.
+  // Consumes the next line and returns it without its '\n', but with any '\r'. Returns nullopt if it is incomplete.
   std::optional<std::string_view> TakeLine(std::string_view if_too_long);
 
   const size_t command_bytes_max_;
@@ -79,16 +79,16 @@ class RequestParser {
   CommandBudget::Share parsed_;
   std::string buffer_;
   size_t at_ = 0;
-  size_t searched_ = 0;  // bytes from at_ on that hold no line end
-  // Of the command that has begun:
+  size_t searched_ = 0;  // The number of bytes from at_ on that are known to contain no line end.
+  // The fields from words_ to skips_ describe the command being parsed.
   CommandWords words_;
   size_t words_bytes_ = 0;
-  size_t words_bytes_seen_ = 0;  // by ReleaseBudgetIfStalled
+  size_t words_bytes_seen_ = 0;  // words_bytes_ at the last ReleaseBudgetIfStalled()
   int64_t words_left_ = 0;
   std::optional<size_t> bulk_left_;
-  std::optional<Result> skips_;  // why
+  std::optional<Result> skips_;  // Set to the reason while the command is being skipped.
   std::string error_;
-  std::vector<CommandWords> spare_;  // each is empty
+  std::vector<CommandWords> spare_;  // Empty vectors that Reuse() has kept.
 };
 
 }  // namespace henge
