@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/runtime/term_fence.h"
 #include "core/runtime/timer_await.h"
 #include "node/backup/backup_jobs.h"
@@ -28,7 +29,8 @@ Task<absl::Status> BackupService::Deliver(const Restoring* restoring, std::vecto
       if (!sent.ok() || !record.if_absent.has_value()) continue;
       Sending::Undeletion instead = *std::move(record.if_absent);
       if (instead.head == record.key) heads.push_back(record.key);
-      // A key that has a record keeps it, as the operator has asked. So it lacks nothing.
+      // A key that has a record keeps it, as the operator asked. Its record from the backup then never counts as
+      // refused.
       record.live = absent->at(instead.head);
       if (!record.live) continue;
       record.object = std::move(instead.object);
@@ -45,7 +47,7 @@ Task<absl::Status> BackupService::Deliver(const Restoring* restoring, std::vecto
   }
 }
 
-// A key counts as absent if no owner that answers has a record, and these are a majority. ABORTED if too few answer.
+// A key is absent if a majority of its owners reply and none of them has a record. Returns ABORTED if too few reply.
 Task<absl::Status> BackupService::FindAbsent(const std::vector<Sending>* records, std::map<RecordKey, bool>* absent) {
   const RingPtr ring = parts_.node.ring();
   std::map<RecordKey, std::vector<Completion<absl::StatusOr<PeerReply>>>> reads;
@@ -107,6 +109,7 @@ bool BackupService::IsSafe(const Sending& record) const {
 
 void BackupService::SendTo(const std::shared_ptr<std::vector<Sending>>& all, size_t index, MemberId holder,
                            const std::shared_ptr<size_t>& open, Completion<bool> ended) {
+  HENGE_CHECK(index < all->size());
   const Sending& record = (*all)[index];
   if (std::find(record.have.begin(), record.have.end(), holder) != record.have.end()) return;
   ++*open;
@@ -135,7 +138,8 @@ void BackupService::SendTo(const std::shared_ptr<std::vector<Sending>>& all, siz
                               });
 }
 
-// Sends the records that are not stale. Of stale ones, which the holders refuse, it asks who has them all the same.
+// Makes one round of calls for the records whose `stale` flag equals `stale`. Fresh records are merged into their
+// holders. Holders would refuse stale records, so for those it only asks who already has them.
 Task<void> BackupService::SendOnce(std::shared_ptr<std::vector<Sending>> all, bool stale) {
   const auto open = std::make_shared<size_t>(1);
   Completion<bool> ended;
@@ -152,7 +156,7 @@ Task<void> BackupService::SendOnce(std::shared_ptr<std::vector<Sending>> all, bo
   co_await ended;
 }
 
-// Anti-entropy brings the records to the holders that are down.
+// Sends the records until a majority of holders has each. Anti-entropy later brings them to holders that are down.
 Task<absl::Status> BackupService::Send(std::vector<Sending> records, TermFence* fence) {
   const auto all = std::make_shared<std::vector<Sending>>(std::move(records));
   const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendTimeout;
@@ -174,7 +178,7 @@ Task<absl::Status> BackupService::Send(std::vector<Sending> records, TermFence* 
                                                     ". Fix that, and restore again"));
     }
     co_await SleepUntil(parts_.home.executor, now + kRetryPause);
-    // The patience is longer than one pause of reaping.
+    // The retries may last longer than one pause of reaping, so each retry renews the pause.
     parts_.node.HoldReaping(parts_.home.clock.Now() + kReapingPause, [] {});
   }
   co_await SendOnce(all, true);

@@ -1,4 +1,4 @@
-// A restored record on its way to its holders. Internal to the BackupService, on the control loop.
+// The state of one record that a restore is sending to its holders. Internal to the BackupService, on the control loop.
 #pragma once
 
 #include <algorithm>
@@ -14,19 +14,19 @@ struct BackupService::Sending {
   RecordKey key;
   std::string object;
   Era era;
-  bool live = false;           // has a value: who lacks a record without one lacks nothing
-  std::vector<MemberId> have;  // they hold it durably
-  bool stale = false;          // an owner has erased deleted records since the backup
-  // With RestoreInto::kSameUndeleting: what to send instead if the key has no record.
+  bool live = false;           // True if the record has a value. Failing to restore a record without one loses nothing.
+  std::vector<MemberId> have;  // The holders that have the record durably.
+  bool stale = false;          // True if an owner has reaped tombstones since the backup, so holders refuse the record.
+  // With RestoreInto::kSameUndeleting, this object is sent instead if the key has no record in the cluster.
   struct Undeletion {
     RecordKey head;
     std::string object;
     Era era;
   };
   std::optional<Undeletion> if_absent = {};
-  absl::Status last;  // the last error of a holder
+  absl::Status last;  // The last error that a holder returned.
 
-  // Whether a holder's record has taken in each version of this one: it has them still, or what came after them.
+  // Returns true if a holder's record covers every version of this record: it has the version, or a later one.
   bool IsKnownTo(const ReadReply& held) const {
     if (held.same) return true;
     const absl::StatusOr<Object> theirs = Object::Decode(held.object);

@@ -1,7 +1,7 @@
-// The settings that are paths, and what becomes of a shell's notation in them. These look at the disk.
+// Checks the settings that are paths for shell notation, such as ~ and $HOME. These functions read the file system.
 //
-// Nothing replaces ~ or $HOME: they differ between a service, sudo and a login, and a node that looks elsewhere finds
-// no data. So such a path is refused, unless it is there under that very name.
+// The node never expands such notation. Its meaning differs between a service, sudo and a login, and a node that looks
+// in the wrong place finds no data. So such a path is refused, unless it exists under its literal name.
 #pragma once
 
 #include "absl/status/status.h"
@@ -10,8 +10,9 @@
 
 namespace henge {
 
+// Returns INVALID_ARGUMENT if a path setting contains shell notation and no such file or directory exists.
 absl::Status CheckPathSettings(const NodeConfig& config);
-// Names those that are there.
+// Warns of each path setting that contains a literal `~` or `$NAME`.
 void WarnOfLiteralPaths(const NodeConfig& config, Tracer& log);
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// The second half of ConfigSchema(): the sizes, rates and times by which a node works. Immutable; any thread.
+// The second half of ConfigSchema(): the settings for a node's sizes, rates and timeouts. Immutable and thread-safe.
 #pragma once
 
 #include <span>

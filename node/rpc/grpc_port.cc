@@ -37,7 +37,7 @@ std::string FrameOf(FrameType type, char flags, uint32_t stream, std::string_vie
   return frame.append(payload);
 }
 
-// RFC 7541, "literal header field without indexing", for texts below 127 bytes.
+// Appends an HPACK "literal header field without indexing" (RFC 7541). Name and value must be shorter than 127 bytes.
 void AppendHeader(std::string_view name, std::string_view value, std::string* out) {
   *out += '\0';
   for (std::string_view text : {name, value}) {
@@ -46,7 +46,7 @@ void AppendHeader(std::string_view name, std::string_view value, std::string* ou
   }
 }
 
-// An answer without a message, as gRPC sends it for a call that failed at once.
+// Returns a trailers-only response with UNAVAILABLE, as gRPC sends for a call that fails at once.
 std::string RefusalOf(uint32_t stream, std::string_view why) {
   std::string headers = "\x88";  // ":status: 200"
   AppendHeader("content-type", "application/grpc", &headers);
@@ -63,7 +63,7 @@ std::string EndOfConnection(uint32_t last_stream, std::string_view why) {
   return FrameOf(kGoAway, 0, 0, payload);
 }
 
-// The stream of the first call in `received`, or 0.
+// Returns the stream id of the first call in `received`, or 0 if there is none.
 uint32_t FirstCall(std::string_view received) {
   const auto number = [&](size_t at, int bytes) {
     uint32_t value = 0;
@@ -97,7 +97,7 @@ class GrpcPort final : public PortProtocol {
 
   std::string GreetingOfRefused() const override { return FrameOf(kSettings, 0, 0, ""); }
 
-  // As a server answers the connection's first call.
+  // Fails the connection's first call as a gRPC server would, and then sends GOAWAY.
   std::optional<std::string> Refusal(std::string_view received, std::string_view why, bool last) const override {
     const uint32_t call = FirstCall(received);
     if (call == 0 && !last) return std::nullopt;
@@ -106,7 +106,7 @@ class GrpcPort final : public PortProtocol {
 
   std::vector<Misuse> FindMisuse() override {
     if (calls_ == nullptr) return {};
-    // Good clients can cancel many calls for a moment: their deadlines pass together when the node stalls.
+    // Only repeated mass cancellation is punished. Good clients cause it too, when a stall expires all their deadlines.
     return {{resets_->Look(), kCancelsTooMuch, Probation::Begins::kIfRepeated},
             {oversize_->Look(), kSendsTooMuch, Probation::Begins::kAtOnce}};
   }
@@ -117,8 +117,8 @@ class GrpcPort final : public PortProtocol {
 
  private:
   const std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
-  const std::unique_ptr<CallCounts> calls_;  // null: this gRPC gives none, and nothing is watched
-  std::set<int> descriptors_;                // all that gRPC was ever given
+  const std::unique_ptr<CallCounts> calls_;  // Null if this gRPC provides no counts. Misuse is then not detected.
+  std::set<int> descriptors_;                // Every descriptor that was ever passed to gRPC.
   std::optional<ResetWatch> resets_;
   std::optional<OversizeWatch> oversize_;
 };

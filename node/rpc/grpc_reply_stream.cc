@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "node/rpc/status_convert.h"
 
 namespace henge {
@@ -10,6 +11,7 @@ GrpcReplyStream::GrpcReplyStream(int shards, ReplyStreamLimits limits, std::uniq
     : ReplyStream(shards, limits, std::move(unread)), sender_(*this, limits.waiting_bytes_max, unread_.get()) {}
 
 void GrpcReplyStream::Start(std::shared_ptr<ReplyStream> self) {
+  HENGE_CHECK(self_ == nullptr);
   self_ = std::move(self);
   MaybeRead();
 }
@@ -63,7 +65,7 @@ void GrpcReplyStream::OnReadDone(bool ok) {
   absl::Status status;
   if (ok && !ended()) status = OnFrame(parser_, incoming_);
   parser_.Clear();
-  incoming_.Clear();  // an idle stream would keep its last frame
+  incoming_.Clear();  // Otherwise an idle stream would keep the memory of its last frame.
   if (!status.ok()) Finish(status);
   {
     std::lock_guard lock(mutex_);
@@ -97,7 +99,7 @@ void GrpcReplyStream::End() {
 }
 
 void GrpcReplyStream::OnDone() {
-  unread_->Over();  // what it could end is gone after this
+  unread_->Over();  // The memory limit must not try to end this stream after it is destroyed.
   std::shared_ptr<ReplyStream> self = std::move(self_);
 }
 

@@ -1,6 +1,6 @@
-// A ReplyStream on a call of gRPC, whose threads read and decode the frames.
+// A ReplyStream on a gRPC call. The threads of gRPC read and decode its frames.
 //
-// Thread-safe. It keeps itself until gRPC is done with it.
+// Thread-safe. It keeps itself alive until gRPC is done with it.
 #pragma once
 
 #include <atomic>
@@ -23,17 +23,17 @@ class GrpcReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::B
 
   GrpcReplyStream(int shards, ReplyStreamLimits limits, std::unique_ptr<UnreadReplies::Call> unread);
 
-  // Starts reading; `self` is kept until gRPC is done.
+  // Starts reading. `self` must own this stream, and is held until gRPC is done.
   void Start(std::shared_ptr<ReplyStream> self);
 
   void Abort(const absl::Status& status) final;
   void Finish(const absl::Status& status) final;
 
  protected:
-  // Handles one frame; what `parser` made of it lives until the return. An error ends the stream. One frame at a time,
-  // on gRPC's threads.
+  // Handles one frame. Messages parsed with `parser` are valid until it returns. An error ends the stream. It runs on
+  // gRPC's threads, for one frame at a time.
   virtual absl::Status OnFrame(FrameParser& parser, const grpc::ByteBuffer& frame) = 0;
-  // The stream has ended, and no frame will follow. Called once, on any thread.
+  // Reports that the stream has ended and no frame will follow. It is called once, on any thread.
   virtual void OnEnded() {}
 
  private:
@@ -48,21 +48,22 @@ class GrpcReplyStream : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::B
   void BeginWrite(const grpc::ByteBuffer* frame) final { StartWrite(frame); }
   void End() final;
 
-  // Reads the next frame if there is room for it; ends the stream if none will follow and all is answered.
+  // Starts the next read if the stream's limits allow it. Ends the stream once its input is over and all calls are
+  // answered.
   void MaybeRead();
   void SetStatus(const absl::Status& status);
 
   FrameSender sender_;
   grpc::ByteBuffer incoming_;
   FrameParser parser_;
-  std::atomic<bool> idle_ = true;  // no read is in flight
+  std::atomic<bool> idle_ = true;  // True while no read is in flight.
 
   std::mutex mutex_;
   // Protected by mutex_:
   bool reading_ = false;
-  bool starting_read_ = false;  // StartRead has been called and not returned: Finish must wait
-  bool finish_waits_ = false;   // Finish waits for that
-  bool read_ended_ = false;     // no frame will follow
+  bool starting_read_ = false;  // True while a call of StartRead() is running. The reactor must not finish meanwhile.
+  bool finish_waits_ = false;   // True if the reactor must finish as soon as that StartRead() returns.
+  bool read_ended_ = false;     // True once no further frame will arrive.
   bool has_status_ = false;
   grpc::Status status_;
   std::shared_ptr<ReplyStream> self_;

@@ -1,4 +1,4 @@
-// The certificate of a gRPC connection, as CertificateWatch takes it. Any thread.
+// Reads the other side's certificate from a gRPC connection, in the form that CertificateWatch takes. Thread-safe.
 #pragma once
 
 #include <string>
@@ -9,8 +9,8 @@
 
 namespace henge {
 
-// The PEM certificate that the other side has shown, then its intermediates. Empty if it has shown none; `about` may be
-// null.
+// Returns the other side's certificate in PEM, followed by its intermediates. Returns an empty string if it presented
+// none, or if `about` is null.
 inline std::string ChainOf(const grpc::AuthContext* about) {
   std::string chain;
   if (about == nullptr) return chain;
@@ -20,7 +20,7 @@ inline std::string ChainOf(const grpc::AuthContext* about) {
   return chain;
 }
 
-// The common name in that certificate; empty if there is none.
+// Returns the common name in the other side's certificate, or an empty string if there is none.
 inline std::string CommonNameOf(const grpc::AuthContext* about) {
   if (about == nullptr || !about->IsPeerAuthenticated()) return "";
   const std::vector<grpc::string_ref> names = about->FindPropertyValues(GRPC_X509_CN_PROPERTY_NAME);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/ring/slot.h"
 #include "node/shards/node.h"
 
@@ -34,6 +35,7 @@ void CommandLink::SendJob(SequencedCallPtr call, MonotonicTime entered_at, JobDo
 }
 
 void CommandLink::ServeCrossed(int shard, std::vector<CrossingJob> jobs) {
+  HENGE_CHECK(shard != shard_);
   for (CrossingJob& job : jobs) {
     SequencedCallPtr call = job.call;
     const MonotonicTime entered_at = job.entered_at;
@@ -72,7 +74,7 @@ void CommandLink::AskCaches(CacheQuestion question, CacheCensus::Done done) {
   });
 }
 
-// The control loop posts a new ring to all shards before it posts this answer.
+// When `done` runs, the shard knows the new database, because the control loop posts the new ring before the reply.
 void CommandLink::CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) {
   node_.control().Post(
       [this, number, back = Back(std::move(done))]() mutable { node_.ProposeDatabase(number, std::move(back)); });

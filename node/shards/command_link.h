@@ -1,6 +1,6 @@
-// Carries the calls of one shard's command dispatcher to the loops that serve them, and their answers back.
+// A CommandLink carries the calls of one shard's command dispatcher to the loops that serve them, and the replies back.
 //
-// Owned by the node; used on that shard's loop.
+// The node owns one for each shard, and it is used on that shard's loop.
 #pragma once
 
 #include <vector>
@@ -32,16 +32,16 @@ class CommandLink : public CommandCluster {
     MonotonicTime entered_at;
     JobDone done;
   };
-  // The jobs of one turn cross to another shard together, and those that end in one turn there come back together.
+  // The jobs in transit to and from one other shard. Each direction is posted as one batch at the end of a turn.
   struct Crossing {
-    std::vector<CrossingJob> outgoing;  // of this shard's loop
-    std::vector<CrossingJob> ended;     // of the other one's
+    std::vector<CrossingJob> outgoing;  // Jobs to send. Only this shard's loop uses them.
+    std::vector<CrossingJob> ended;     // Completed jobs to return. Only the other shard's loop uses them.
   };
 
-  // Both run on the loop of `shard`.
+  // These two methods run on the loop of `shard`.
   void ServeCrossed(int shard, std::vector<CrossingJob> jobs);
   void ReturnSoon(int shard, CrossingJob job);
-  // A callback for another loop, which runs `done` on this one.
+  // Wraps `done` in a callback that another loop may call. The callback runs `done` on this shard's loop.
   template <class Result>
   absl::AnyInvocable<void(Result)> Back(absl::AnyInvocable<void(Result)> done);
 

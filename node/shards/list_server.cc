@@ -59,8 +59,9 @@ void ListServer::ServeJob(const ListItem& item, std::optional<MonotonicTime> val
   });
 }
 
-// The other shard answers each item, or fails the whole list before any.
+// Forwards `part` to another shard, which either answers every item or fails the whole part before answering any.
 void ListServer::PassOn(MemberId from, ListRequest part, MonotonicTime deadline, OpenList* list) const {
+  HENGE_CHECK(others_ != nullptr);
   std::vector<ItemPlace> places;
   part.items.ForEach([&](const ListItem& item) { places.push_back({list, item.number, item.partition}); });
   others_(from, std::move(part), deadline, [list, places = std::move(places)](const absl::StatusOr<PeerReply>& reply) {

@@ -1,7 +1,7 @@
-// Serves the lists of peers on one shard: it hands each item to the part that serves it, and sends the answers of each
-// turn back together. So an item that is slow holds up no other one (T45).
+// A ListServer serves the lists of votes and jobs that peers send to one shard. It dispatches each item separately, and
+// sends the answers of each turn together. A slow item therefore delays no other (T45).
 //
-// Owned by the shard, on its loop.
+// The shard owns it, and it runs on the shard's loop.
 #pragma once
 
 #include <cstddef>
@@ -28,19 +28,20 @@ class ListServer {
     std::function<void(MemberId from, VoteRequest&&, MonotonicTime deadline, VoteDone)> vote;
     std::function<void(SequencedCallPtr, Via, JobDone)> job;
   };
-  // Serves a list at the shard of its partitions. A peer with another number of shards mixes them.
+  // Serves a list at the shard that owns its partitions. A peer with a different shard count sends lists that mix
+  // shards.
   using OtherShards = std::function<void(MemberId from, ListRequest, MonotonicTime deadline, PeerHandler::ReplyFn)>;
 
   ListServer(const Clock& clock, Executor& loop, Parts parts) : clock_(clock), loop_(loop), parts_(std::move(parts)) {}
 
-  // Before the first list, if there are other shards.
+  // Must be called before the first list if the node has other shards.
   void UseOtherShards(OtherShards others) { others_ = std::move(others); }
 
-  // `reply` runs for each part of the answer.
+  // Serves `list`, which must not be empty. `reply` runs once for each part of the answer.
   void Serve(MemberId from, const ListRequest& list, MonotonicTime deadline, PeerHandler::ReplyFn reply);
 
  private:
-  // A list that has items without an answer, or answers that have yet to leave.
+  // A list that still has unanswered items or unsent answers.
   struct OpenList {
     ListServer& server;
     PeerHandler::ReplyFn reply;
@@ -49,13 +50,14 @@ class ListServer {
     bool sends_soon = false;
     std::list<OpenList>::iterator place = {};
   };
-  // Small enough for a callback to hold it without an allocation.
+  // Identifies one item of an open list. It is small enough for a callback to capture without an allocation.
   struct ItemPlace {
     OpenList* list = nullptr;
     uint32_t number = 0;
     PartitionId partition;
 
-    // An answer of many `bytes` gets a part of its own, so that it holds up no other (T50).
+    // Adds the item's answer, of about `bytes`. Earlier answers are sent ahead of a large one, so that it doesn't delay
+    // them (T50).
     void Answer(size_t bytes, ItemList::BodyWriter write) const;
     void Fail(const absl::Status& why) const;
   };

@@ -1,4 +1,4 @@
-// Connects the caches of a node's shards with each other, and with the questions of the members.
+// Connects the caches of a node's shards to their shared memory limit, and to the members' queries about caches.
 #include <memory>
 #include <utility>
 

@@ -3,13 +3,14 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/check.h"
 #include "node/shards/node.h"
 #include "sequencer/cache/cache_holder.h"
 
 namespace henge {
 namespace {
 
-// Counts this node's copies of the keys of all Redis databases. The shards fill it in on the control loop.
+// Sums this node's copies of the keys of all Redis databases. The shards' counts are added on the control loop.
 struct DatabaseCount {
   RingPtr ring;
   int missing_shards = 0;
@@ -45,10 +46,12 @@ std::vector<BucketKeys> CountCachedKeys(Shard& shard, const ClusterState& state)
   return all;
 }
 
-// An acknowledged write reaches the store's counts only once its batch is applied, so it waits briefly for that.
+// Waits briefly for pending batches before it counts, because the store counts an acknowledged write only once its
+// batch is applied.
 void CountDatabases(Node* node, const NodeEnvironment* environment, absl::AnyInvocable<void(MemberSummary)> done) {
   const auto count = std::make_shared<DatabaseCount>(DatabaseCount{node->ring(), node->shard_count(), std::move(done)});
   const auto add = [count, environment](const std::vector<BucketKeys>& cached) {
+    HENGE_CHECK(count->missing_shards > 0);
     count->Add(cached);
     if (--count->missing_shards > 0) return;
     const int64_t now_ms = environment->shards[0].clock.WallNow().time_since_epoch().count();

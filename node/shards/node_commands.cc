@@ -8,6 +8,7 @@
 #include "coordinator/own_commands/expiry_sweep.h"
 #include "coordinator/own_commands/own_commands.h"
 #include "coordinator/watch/key_tracker.h"
+#include "core/base/check.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "node/shards/command_link.h"
@@ -17,12 +18,13 @@
 namespace henge {
 namespace {
 
-// A change that somebody else has made already is as good.
+// Maps ALREADY_EXISTS to OK, because it doesn't matter who has made the change.
 absl::Status UnlessMadeAlready(const absl::Status& status) {
   return absl::IsAlreadyExists(status) ? absl::OkStatus() : status;
 }
 
-// A count is an estimate anyway while owners are away, so it is given even if batches stay pending.
+// Counts this node's keys of a bucket. It returns a count even if batches stay pending, because counts are only
+// estimates while owners are unreachable.
 Task<HeldKeys> CountKeysHere(Node* node, const NodeEnvironment* environment, BucketId id, MonotonicTime deadline) {
   const RingPtr ring = node->ring();
   const Bucket* const bucket = ring->state().FindBucket(id);
@@ -34,7 +36,8 @@ Task<HeldKeys> CountKeysHere(Node* node, const NodeEnvironment* environment, Buc
   const auto found = std::ranges::find(all, id, &BucketKeys::bucket);
   const BucketKeys whole = found == all.end() ? BucketKeys() : *found;
   HeldKeys held{.totals = {whole.live, whole.records}};
-  // A shared bucket hides keys that its store counts, such as those of another site's half-applied transaction.
+  // A shared bucket gets no exact count. Its store also counts hidden keys, such as those of another site's
+  // half-applied transaction.
   if (bucket == nullptr || !bucket->typed || bucket->shared() || node->ring() != ring) co_return held;
   for (const Tablet& tablet : bucket->tablets.listed()) {
     const PartitionId partition = tablet.partition;
@@ -46,7 +49,8 @@ Task<HeldKeys> CountKeysHere(Node* node, const NodeEnvironment* environment, Buc
   co_return held;
 }
 
-// Each part of the answer goes back to the loop of `home`.
+// Serves `list` on the shard of its partitions, and runs `reply` on the loop of shard `home` for each part of the
+// answer.
 void ServeListElsewhere(Node* node, int home, MemberId from, ListRequest list, MonotonicTime deadline,
                         PeerHandler::ReplyFn reply) {
   auto back = [&loop = node->executor(home),
@@ -126,7 +130,7 @@ void Node::Serve(Pass<CommandRequest> pass, absl::AnyInvocable<void(CommandReply
   });
 }
 
-// All clients that meet a new database at this node share one proposal.
+// Concurrent requests for the same new database share one proposal.
 void Node::ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) {
   auto& waiting = awaiting_database_[number];
   waiting.push_back(std::move(done));
@@ -139,7 +143,7 @@ void Node::ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> do
                    });
 }
 
-// Some frameworks set the mask at each start of each process. That makes no new state.
+// An unchanged mask creates no new cluster state, because some frameworks set it whenever a process starts.
 void Node::SetKeyEvents(uint32_t mask, absl::AnyInvocable<void(absl::Status)> done) {
   const auto change = [mask](const ClusterState& state) -> absl::StatusOr<ClusterState> {
     if (state.key_events == mask) return absl::AlreadyExistsError("the key events are set already");
@@ -152,11 +156,12 @@ void Node::SetKeyEvents(uint32_t mask, absl::AnyInvocable<void(absl::Status)> do
 }
 
 void Node::DrainCommands(Closure idle) {
-  // Counted down on the control loop only.
+  // Only the control loop decrements this counter, so it needs no lock.
   const auto missing = std::make_shared<int>(shard_count());
   const auto then = std::make_shared<Closure>(std::move(idle));
   const auto one_done = [this, missing, then] {
     control().Post([missing, then] {
+      HENGE_CHECK(*missing > 0);
       if (--*missing == 0) (*then)();
     });
   };

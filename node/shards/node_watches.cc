@@ -1,4 +1,4 @@
-// Connects the watchers and the ranges of a node, and its signals to other nodes, with its shards.
+// Connects a node's watches, its range reads and its change signals for other nodes with its shards.
 #include <utility>
 
 #include "core/model/messages/range_message.h"

@@ -9,7 +9,7 @@
 namespace henge {
 namespace {
 
-// Runs `ask` on a shard's loop, with its sequencer and a function that takes the answer to the control loop.
+// Runs `ask(sequencer, answer)` on a shard's loop. Calling `answer` completes the result on the control loop.
 template <class Answer, class Ask>
 Completion<Answer> AskSequencer(Node& node, int shard, Ask ask) {
   Completion<Answer> answered;
@@ -84,7 +84,7 @@ void PendingBatches::Serve(MemberId from, std::string body, MonotonicTime deadli
   tasks_.Spawn(Seek(from, std::move(body), ask->from, deadline, std::move(reply)));
 }
 
-// The shards are asked first. A batch that they have applied by then is in the store when the search begins.
+// Asks the shards before it searches the store, so that a batch applied in between is not missed.
 Task<void> PendingBatches::Seek(MemberId from, std::string body, PartitionId first, MonotonicTime deadline,
                                 ReplyFn reply) {
   int pending = kPartitionCount;

@@ -1,6 +1,7 @@
-// Makes the services that read a node's whole store heed the batches that its shards hold as pending entries (T43).
+// Lets services that read a node's whole store account for the batches that its shards still hold as pending entries
+// (T43).
 //
-// Owned by the node; control loop only.
+// The node owns it, and it runs on the control loop.
 #pragma once
 
 #include <optional>
@@ -21,18 +22,20 @@ class Node;
 
 class PendingBatches : public ControlService {
  public:
-  // Both outlive it. `seeks` serves ControlKind::kSeek by the store alone.
+  // Both arguments must outlive this object. `seeks` serves ControlKind::kSeek from the store, ignoring pending
+  // batches.
   PendingBatches(Node& node, ControlService& seeks) : node_(node), seeks_(seeks) {}
 
-  // Waits until the store shows the batches that it holds by now, in the partitions `of` a bucket or, if that is null,
-  // in all. Returns the partitions in which it doesn't by `deadline`.
+  // Waits until the batches that are pending now are applied to the store. It covers the partitions of the tablet map
+  // `of`, or all partitions if that is null. Returns the partitions that are still pending at `deadline`.
   Task<std::vector<PartitionId>> AwaitApplied(const TabletMap* of, MonotonicTime deadline);
 
-  // As those of sequencer/entries/holder/entry_holder.h, for all shards.
+  // These run the EntryHolder methods of the same names on all shards (sequencer/entries/holder/entry_holder.h).
   Task<void> FollowBatches(MonotonicTime until);
   Task<std::vector<BatchSpan>> Spans();
 
-  // Serves a seek, which stops at the first partition with a pending batch. The scan then waits there.
+  // Serves a seek. The seek stops at the first partition with a pending batch, so that the scan waits for that batch
+  // there.
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
 
  private:

@@ -1,4 +1,5 @@
-// A shard's part in conversions and splits. The SwapMember has checked that it knows the state which a call needs.
+// A shard's part in bucket conversions and tablet splits. Before a call gets here, the SwapMember has checked that this
+// node has the cluster state which the call needs.
 #include <set>
 #include <span>
 #include <string_view>
@@ -26,7 +27,8 @@ absl::AnyInvocable<void(absl::Status)> AnswerEmpty(Shard::SwapDone done) {
   };
 }
 
-// Items don't merge, so each attempt begins without those of earlier ones (T62).
+// Empties the target partitions of a cache. Cache items don't merge, so an attempt must not see those of earlier
+// attempts (T62).
 void EmptyTargets(const SwapCall& call, const Bucket& source, const ClusterState& state, CacheHolder* caches) {
   const BucketSwap* const swap = state.FindSwap(source.id);
   if (swap != nullptr && swap->copy.has_value()) {
@@ -37,7 +39,7 @@ void EmptyTargets(const SwapCall& call, const Bucket& source, const ClusterState
   }
 }
 
-// No call may write where clients read.
+// Validates the keys of the call's copies. A copy must never be written to a partition from which clients read.
 absl::Status CheckCopies(const SwapCall& call, const ClusterState& state) {
   std::set<std::pair<BucketId, std::string_view>> seen;
   for (const CopiedKey& copy : call.copies) {
@@ -54,7 +56,8 @@ absl::Status CheckCopies(const SwapCall& call, const ClusterState& state) {
   return absl::OkStatus();
 }
 
-// A conversion may give a node a larger share of the cache. That must not cost an item that the policy would keep.
+// Stores copied cache items. A conversion may give a node a larger share of the cache. The call fails if that loses an
+// item which the eviction policy must keep.
 absl::Status StoreCopiedItems(BucketId bucket, PartitionId target, std::span<CopiedKey> items, CacheHolder* caches) {
   HeldCache* const cache = caches->Of(bucket);
   if (cache == nullptr) return absl::OkStatus();
@@ -78,7 +81,7 @@ absl::Status StoreCopiedItems(BucketId bucket, PartitionId target, std::span<Cop
 }  // namespace
 
 void Shard::ServeSwap(const SwapCall& call, SwapDone done) {
-  // A change of the cluster state would make a backup begin again.
+  // These steps are refused during a backup, because the change of the cluster state that follows would restart it.
   const bool precedes_change =
       call.step == SwapStep::kRoom || (call.step == SwapStep::kHints && call.split.has_value());
   if (precedes_change && now() < reap_member_->held_until())
@@ -121,7 +124,7 @@ void Shard::StoreCopies(SwapCall call, DiskClass disk, SwapDone done) {
     if (!stored.ok()) return done(std::move(stored));
     return done(SwapAnswer());
   }
-  if (absl::Status room = CheckDisk(disk, WriteClass::kCopy); !room.ok()) return done(std::move(room));
+  if (absl::Status space = CheckDisk(disk, WriteClass::kCopy); !space.ok()) return done(std::move(space));
   BatchReplica::Merges merges{.records = {}, .stores = true, .admit = [] { return absl::OkStatus(); }};
   merges.records.reserve(call.copies.size());
   for (CopiedKey& copy : call.copies) merges.records.push_back({std::move(copy.key), std::move(copy.bytes)});

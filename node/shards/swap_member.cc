@@ -21,7 +21,7 @@ bool KnowsStateOf(const SwapCall& call, const ClusterState& state) {
   if (call.split.has_value()) {
     const TabletSplit* const split = FindSplit(state, *call.split);
     if (split == nullptr || !call.partition.has_value() || !split->Involves(*call.partition)) return false;
-    // An attempt that began in the pause could undo the copy that is about to count (T62).
+    // No attempt may begin during the pause, because it could undo the copy that is about to take effect (T62).
     if (call.step == SwapStep::kTrack) return split->pause == 0;
     return (call.step != SwapStep::kQuiet && call.step != SwapStep::kSettle) || split->pause == call.number;
   }
@@ -111,20 +111,20 @@ Task<SwapMember::Answer> SwapMember::Find(SwapCall call, MonotonicTime deadline)
   co_return answer;
 }
 
-absl::Status SwapMember::CheckRoom(uint64_t bytes) const {
+absl::Status SwapMember::CheckDiskSpace(uint64_t bytes) const {
   HENGE_RETURN_IF_ERROR(CheckDisk(engine_.disk_class(), WriteClass::kCopy));
   const uint64_t free_bytes = engine_.figures().free_bytes;
-  const uint64_t room = free_bytes - std::min(free_bytes, free_bytes_kept_);
-  if (bytes <= room) return absl::OkStatus();
+  const uint64_t available = free_bytes - std::min(free_bytes, free_bytes_kept_);
+  if (bytes <= available) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("the split needs up to ", (bytes >> 20) + 1,
-                                                   " MiB, and its disk has room for ", room >> 20,
+                                                   " MiB, and its disk has room for ", available >> 20,
                                                    " MiB: free space there, or add a member"));
 }
 
 Task<SwapMember::Answer> SwapMember::AskPartition(SwapCall call, PartitionId partition, MonotonicTime deadline) {
   const SwapStep step = call.step;
   absl::Status status;
-  if (step == SwapStep::kRoom && call.taken > 0) status = CheckRoom(call.taken);
+  if (step == SwapStep::kRoom && call.taken > 0) status = CheckDiskSpace(call.taken);
   if (step == SwapStep::kLastChanges) {
     const TabletMap only = TabletMap::Together(partition);
     const std::vector<PartitionId> pending = co_await node_.pending_batches().AwaitApplied(&only, deadline);

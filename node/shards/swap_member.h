@@ -1,6 +1,6 @@
-// Answers the questions of the leader of a swap or a split (ControlKind::kSwaps), by asking this node's shards.
+// Answers the calls of the member that leads a swap or a split (ControlKind::kSwaps), by asking this node's shards.
 //
-// Owned by the node; control loop only.
+// The node owns it, and it runs on the control loop.
 #pragma once
 
 #include <string>
@@ -19,7 +19,7 @@ class SwapDriver;
 
 class SwapMember : public ControlService {
  public:
-  // All outlive it.
+  // All references must outlive this object.
   SwapMember(Node& node, ShardEnvironment home, const SwapDriver& driver, const StoreEngine& engine,
              uint64_t free_bytes_kept)
       : node_(node), home_(home), driver_(driver), engine_(engine), free_bytes_kept_(free_bytes_kept) {}
@@ -32,20 +32,20 @@ class SwapMember : public ControlService {
 
   Task<void> Reply(SwapCall call, MonotonicTime deadline, ReplyFn reply);
   Task<Answer> Find(SwapCall call, MonotonicTime deadline);
-  // For a call that names its partition.
+  // Serves a call that names a partition, on that partition's shard.
   Task<Answer> AskPartition(SwapCall call, PartitionId partition, MonotonicTime deadline);
-  // For copies of so many bytes.
-  absl::Status CheckRoom(uint64_t bytes) const;
-  // Runs `ask` on that shard's loop, once the shard has this node's present state.
+  // Returns an error unless the disk can take `bytes` of copies.
+  absl::Status CheckDiskSpace(uint64_t bytes) const;
+  // Runs `ask` on the loop of `shard`, after the shard has received this node's current cluster state.
   Completion<Answer> AskShard(int shard, absl::AnyInvocable<void(Shard&, AnswerFn)> ask);
-  // The state may come a moment after the question.
+  // Waits until this node has the cluster state that `call` needs, which may arrive shortly after the call.
   Task<absl::Status> AwaitState(const SwapCall* call, MonotonicTime deadline);
 
   Node& node_;
   const ShardEnvironment home_;
   const SwapDriver& driver_;
   const StoreEngine& engine_;
-  const uint64_t free_bytes_kept_;  // for the writes of clients (P37)
+  const uint64_t free_bytes_kept_;  // The disk space reserved for client writes, which copies must not use (P37).
   TaskScope tasks_;
 };
 

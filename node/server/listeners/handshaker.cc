@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "node/server/listeners/connection_limits.h"
 
@@ -18,7 +19,8 @@ namespace henge {
 namespace {
 
 constexpr size_t kHandshakeReadBytes = size_t{16} << 10;
-// A socket that is closed with unread bytes resets the connection, and the other side may lose the alert.
+// After a TLS alert, the socket stays open this long. Closing it with unread input would reset the connection, and the
+// other side might lose the alert.
 constexpr Duration kAlertLingerTime = std::chrono::seconds(1);
 
 absl::Status StatusOfSocketCall(int error) {
@@ -26,7 +28,7 @@ absl::Status StatusOfSocketCall(int error) {
   return absl::UnavailableError(std::generic_category().message(error));
 }
 
-// One connection that is being opened. Its timer owns it, so it ends with the loop.
+// One connection that is being opened. Its timer owns it, so it is destroyed with the loop at the latest.
 class Handshake final : public SocketWatcher, public std::enable_shared_from_this<Handshake> {
  public:
   Handshake(LoopExecutor& loop, const Clock& clock, OpenSocket socket, Handshaker::Greeting greeting,
@@ -72,7 +74,8 @@ class Handshake final : public SocketWatcher, public std::enable_shared_from_thi
       return absl::OkStatus();
     }
     absl::Status status = open_.tls->Receive(bytes, &open_.received);
-    // A client may send its requests and its end at once. The next owner learns of that end, too.
+    // A client may send its requests and close right behind the handshake. The socket's next owner sees that close
+    // again.
     if (absl::IsCancelled(status) && IsSecured()) status = absl::OkStatus();
     if (status.ok() && IsSecured()) status = open_.tls->Send(std::exchange(greeting_.to_send, {}));
     unsent_ += open_.tls->TakeOutput();
@@ -104,6 +107,7 @@ class Handshake final : public SocketWatcher, public std::enable_shared_from_thi
   }
 
   void End(const absl::Status& status) {
+    HENGE_CHECK(timer_.has_value());
     watch_.reset();
     loop_.Cancel(*timer_);
     if (refused_) return;
@@ -119,7 +123,7 @@ class Handshake final : public SocketWatcher, public std::enable_shared_from_thi
   Handshaker::Done done_;
   std::string unsent_;
   std::optional<TimerId> timer_;
-  bool refused_ = false;  // `done_` has run, and the socket only lingers
+  bool refused_ = false;  // True once TLS has failed. done_ has then run, and the socket only lingers.
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
-// Opens connections on a thread of its own, so that neither a TLS handshake nor a slow stranger holds up a shard.
+// The Handshaker completes TLS handshakes and greetings on its own thread, so that neither cryptography nor a slow
+// client stalls a shard.
 //
-// Owned by the process's set-up code. It outlives its users, and is stopped before they are destroyed.
+// The process's startup code owns it. It outlives its users, and is stopped before they are destroyed.
 #pragma once
 
 #include <cstddef>
@@ -17,31 +18,33 @@
 
 namespace henge {
 
-// A connection on its way from one loop to another.
+// A connection that is being handed from one loop to another.
 struct OpenSocket {
   FileDescriptor socket;
   std::optional<TlsSession> tls = {};
-  std::string received = {};  // decrypted, and not used yet
+  std::string received = {};  // Input that was read and decrypted, but not consumed yet.
 };
 
-// Sets the options of a socket of a node: no delays, and an end if the other side acknowledges nothing.
+// Sets TCP_NODELAY, and a timeout that closes the connection if the other side stops acknowledging.
 void ConfigureConnection(int socket);
 
 class Handshaker {
  public:
-  // The first bytes of both sides. They follow the TLS handshake, if there is one.
+  // The first bytes that the two sides exchange, after the TLS handshake if there is one.
   struct Greeting {
     std::string to_send = {};
     size_t bytes_wanted = 0;
   };
-  // UNAUTHENTICATED: TLS has failed. UNAVAILABLE: the connection has ended, or never began. DEADLINE_EXCEEDED.
+  // Receives the open socket or an error: UNAUTHENTICATED if TLS failed, UNAVAILABLE if the connection failed or
+  // closed, and DEADLINE_EXCEEDED after the timeout.
   using Done = absl::AnyInvocable<void(absl::StatusOr<OpenSocket>)>;
 
   explicit Handshaker(const Clock& clock);
 
-  // The socket may still be connecting. `done` runs on loop(), unless Stop() comes first. Any thread.
+  // Runs the handshake and the greeting on `socket`, which may still be connecting. `done` runs on loop(), unless
+  // Stop() comes first. Any thread may call it.
   void Open(OpenSocket socket, Greeting greeting, Duration timeout, Done done);
-  // For other steps before a connection is open.
+  // Returns the Handshaker's loop, on which callers may run other steps of opening a connection.
   LoopExecutor& loop() { return loop_; }
 
   // Closes the connections that are not open yet, and ends the thread. A second call does nothing.

@@ -1,7 +1,7 @@
-// What a Listener needs from the protocol of its port. The listener accepts, counts and paces connections; the protocol
-// serves them.
+// The interface between a Listener and the protocol of its port. The listener accepts, counts and paces connections,
+// and the protocol serves them.
 //
-// Owned by the Listener. Its accepting thread calls all methods, and none may block.
+// The Listener owns its protocol. The accepting thread calls all methods, and none may block.
 #pragma once
 
 #include <optional>
@@ -20,7 +20,7 @@ namespace henge {
 // Connections that the listener has to close. Their hosts may be put on probation.
 struct Misuse {
   std::set<TcpEnds> connections;
-  const char* what;  // completes "a client at HOST ..."
+  const char* what;  // The offence, worded to complete "a client at HOST ...".
   Probation::Begins begins;
 };
 
@@ -28,18 +28,20 @@ class PortProtocol {
  public:
   virtual ~PortProtocol() = default;
 
-  // Takes a connection that doesn't block. It counts for the limits until its descriptor is closed.
+  // Takes over a non-blocking connection. It counts against the listener's limits until its descriptor is closed.
   virtual void Take(AcceptedConnection accepted) = 0;
-  // Whether a client that has closed its side before Take() may have sent whole requests, and await their replies.
+  // Returns true if a client that closed its side before Take() may still be waiting for replies to complete requests.
   virtual bool ServesHalfClosed() const { return false; }
 
-  // What a connection for which there is no room gets at once. Only on a port without TLS, like Refusal().
+  // Returns the bytes to send at once on a connection that exceeds the limits. This method and Refusal() are used only
+  // on ports without TLS.
   virtual std::string GreetingOfRefused() const { return ""; }
-  // The last bytes for such a connection, which has sent `received`. They tell the client `why`: less than 127
-  // characters of printable ASCII. None, unless `last`: wait a moment for more.
+  // Returns the final bytes for a refused connection that has sent `received`. They tell the client `why`, which has
+  // fewer than 127 printable ASCII characters. Unless `last`, it may return nullopt to wait briefly for more input.
   virtual std::optional<std::string> Refusal(std::string_view received, std::string_view why, bool last) const = 0;
 
-  // For protocols that can't close a connection themselves. Called at next_look() at the latest.
+  // Returns abusive connections for the listener to close, if the protocol can't close them itself. The listener calls
+  // it by next_look() at the latest.
   virtual std::vector<Misuse> FindMisuse() { return {}; }
   virtual std::optional<MonotonicTime> next_look() const { return std::nullopt; }
 };

@@ -1,4 +1,4 @@
-// The place of a node's backups, as its settings name it: a folder, or a bucket in S3.
+// Creates the archive for a node's backups that its settings name: a directory, or a bucket in S3.
 #pragma once
 
 #include <memory>

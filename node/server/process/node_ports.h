@@ -1,6 +1,6 @@
-// The ports of a node for peers and clients, and the share of its open files that each may take.
+// Binds a node's ports for peers and clients, and divides its limit of open files among them.
 //
-// Owned by the process's set-up code. They are bound before the store is opened, and serve nobody until they are
+// The process's startup code owns the ports. They are bound before the store is opened, and serve nobody until they are
 // started.
 #pragma once
 
@@ -18,23 +18,23 @@ namespace henge {
 struct NodePorts {
   std::unique_ptr<Listener> peer;
   std::unique_ptr<Listener> client;
-  std::unique_ptr<Listener> resp;           // null if the node has none
-  std::unique_ptr<Listener> resp_cluster;   // likewise
-  std::unique_ptr<Listener> resp_sentinel;  // likewise
-  std::unique_ptr<Listener> memcached;      // likewise
-  std::unique_ptr<Listener> site;           // likewise
+  std::unique_ptr<Listener> resp;  // This port and those below are null if the node doesn't have them.
+  std::unique_ptr<Listener> resp_cluster;
+  std::unique_ptr<Listener> resp_sentinel;
+  std::unique_ptr<Listener> memcached;
+  std::unique_ptr<Listener> site;
 };
 
-// All outlive the ports.
+// The dependencies of BindNodePorts(). The referenced objects must outlive the ports.
 struct NodePortParts {
   uint64_t files_max;
   OwnName& own_name;
-  StopEvent& stop;  // is set if a port can't be served any more
+  StopEvent& stop;  // It is set if a port fails permanently.
   const Clock& clock;
   Tracer& tracer;
 };
 
-// `config` gets the addresses that were bound, and the stores' shares of the open files.
+// Binds all ports. Updates `config` with the bound addresses and with the stores' shares of the open files.
 absl::StatusOr<NodePorts> BindNodePorts(const NodePortParts& parts, NodeConfig* config);
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// From the settings to the address and the options of the Redis port.
+// Derives the address and the options of the Redis port from the node's settings.
 #pragma once
 
 #include <optional>
@@ -11,10 +11,10 @@
 
 namespace henge {
 
-// None if the node has no Redis port. Errors as OwnName::Listen().
+// Binds the Redis port, or returns nullopt if the node has none. Its errors are those of OwnName::Listen().
 absl::StatusOr<std::optional<BoundAddress>> BindRespPort(const NodeConfig& config, OwnName& own_name);
 
-// `config` has the ports that were bound.
+// Returns the Redis port's options. `config` must already contain the addresses that were bound.
 RespOptions RespOptionsOf(const NodeConfig& config, int connections_max, const TlsServer* tls);
 
 }  // namespace henge

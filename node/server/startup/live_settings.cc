@@ -21,7 +21,7 @@ void LiveSettings::Reload() {
   const std::lock_guard lock(mutex_);
   background_ = config->node.background;
   if (apply_) apply_(background_);
-  // The origins show if a flag or a variable hides the value of the file.
+  // Each value's origin is logged, to reveal a flag or an environment variable that overrides the file.
   tracer_.Event(Severity::kInfo, "SettingsReloaded",
                 {{"background_rate", background_.bytes_per_second_max},
                  {"rate_from", settings->at("background.rate").origin},

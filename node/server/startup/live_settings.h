@@ -1,6 +1,7 @@
-// The settings that a running node takes anew after SIGHUP: those that the schema calls reloadable.
+// The settings that a running node reloads on SIGHUP, which the schema marks as reloadable.
 //
-// Thread-safe; owned by the main thread. It outlives the nodes of the process, so one that starts again keeps them.
+// Thread-safe; the main thread owns it. It outlives the nodes of the process, so a node that restarts within the
+// process keeps the reloaded values.
 #pragma once
 
 #include <functional>
@@ -18,9 +19,9 @@ class LiveSettings {
 
   LiveSettings(const NodeConfig& config, SettingsReader read_settings, Tracer& tracer);
 
-  // Settings with a mistake change nothing, and the log says why.
+  // Reads the settings again and applies them. If they are invalid, it logs the error and changes nothing.
   void Reload();
-  // `apply` gets the present values at once, and then each change. With an empty one the calls end.
+  // Calls `apply` with the current values at once, and again after each reload. An empty function ends the calls.
   void Follow(Apply apply);
 
  private:

@@ -1,4 +1,4 @@
-// How many shards a node has, by its settings and its machine.
+// Chooses a node's number of shards from its settings and its machine's cores.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@ inline constexpr int kShardsDefaultMax = 8;
 
 inline int ShardCount(const NodeConfig& config) {
   if (config.shards > 0) return config.shards;
-  // The other half of the cores is for gRPC, the commits and RocksDB; more loops make smaller batches.
+  // Half of the cores are left for gRPC, commits and RocksDB. More loops would also make the batches smaller.
   return std::clamp(static_cast<int>(UsableCores()) / 2, 1, kShardsDefaultMax);
 }
 
