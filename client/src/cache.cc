@@ -16,7 +16,7 @@ namespace henge {
 inline namespace v0 {
 namespace {
 
-// Memcached takes a greater number for a Unix time.
+// The meta commands follow Memcached, which reads a longer lifetime as a Unix time.
 constexpr std::chrono::days kCacheTimeMax{30};
 constexpr Millis kFirstCachePause{5};
 constexpr Millis kCachePauseMax{200};
@@ -43,8 +43,8 @@ struct CachedValue {
   std::optional<std::string> value;
 };
 
-// Renews a claim until it is stopped. Shortly before the other callers would give up, it lets one of them take over,
-// and only keeps the key for whoever has the value first.
+// Renews the claim to compute `key` until `stop` is requested. Shortly before the waiting callers would time out, it
+// lets one of them take over. From then on it only keeps the key alive, and the first value to be stored wins.
 void RenewClaim(const std::stop_token& stop, const Redis& redis, const std::string& key, const std::string& unchanged,
                 const ComputeOptions& options) {
   const auto yields_at = std::chrono::steady_clock::now() + options.wait_timeout - 2 * options.compute_timeout;
@@ -54,7 +54,7 @@ void RenewClaim(const std::stop_token& stop, const Redis& redis, const std::stri
   std::condition_variable_any stopped;
   while (!stopped.wait_for(lock, stop, interval, [&stop] { return stop.stop_requested(); })) {
     const bool yields = std::chrono::steady_clock::now() >= yields_at;
-    // If this fails, the next one may still be in time.
+    // A failure is ignored, because the next renewal may still be in time.
     redis.Execute({"META.GET", key, unchanged, absl::StrCat("N", options.compute_timeout.count()), yields ? "p" : "u"});
   }
 }
@@ -85,7 +85,7 @@ absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
       const bool stored =
           fresh.ok() &&
           redis_.Execute({"META.SET", key, *fresh, unchanged, absl::StrCat("T", options.ttl.count())}).ok();
-      // So that the others need not wait. If this fails, too, the claim ends by its timeout.
+      // Drop the claim, so that other callers need not wait. If this fails too, the claim expires.
       if (!stored && !found.value.has_value()) redis_.Execute({"META.DELETE", key, unchanged});
       if (fresh.ok() || !found.value.has_value()) return fresh;
     }

@@ -1,4 +1,5 @@
-// Fetches one page of a scan or of a range: chooses a node, and asks another one if that fails or takes too long.
+// A PageCall fetches one page of a scan or a range. It chooses a node, and asks another if that one fails or is too
+// slow.
 //
 // Its calls and timers keep it alive. It runs on the client's IO threads, on one at a time.
 #pragma once
@@ -21,16 +22,16 @@
 
 namespace henge::sdk {
 
-// The keys and values are moved out of `entries`. `now_ms` is that of their reply.
+// Moves the keys and values out of `entries` into ScanItems. `now_ms` is the time in the reply that carried them.
 std::vector<ScanItem> TakeItems(google::protobuf::RepeatedPtrField<v1::ScanEntry>* entries, int64_t now_ms);
 
 template <class Request, class Reply>
 class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
  public:
-  // The reply counts only if the status is OK.
+  // Receives the result. The reply is valid only if the status is OK.
   using Done = std::function<void(absl::Status, Reply&, int attempts)>;
 
-  // `engine` expires with the client.
+  // Starts a call. It keeps only a weak reference to `engine`, and fails if the client is destroyed.
   static void Start(const std::shared_ptr<Engine>& engine, Request request, SteadyTime deadline, Done done) {
     auto call = std::make_shared<PageCall>(engine, std::move(request), deadline, std::move(done));
     engine->loop().Post([call = std::move(call)] { call->Ask(); });
@@ -41,7 +42,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
 
  private:
   static constexpr bool kIsRange = std::is_same_v<Request, v1::RangeRequest>;
-  // A page takes longer than a call for one key.
+  // A page gets this multiple of the attempt timeout of a call for one key.
   static constexpr int kPageTimeout = 2;
   static constexpr SteadyDuration kPageTrialTimeout = std::chrono::milliseconds(100);
   static constexpr SteadyDuration kBusyPause = std::chrono::milliseconds(20);
@@ -64,7 +65,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     const auto budget =
         std::chrono::duration_cast<std::chrono::microseconds>(ServerBudget(node_->TimeAtNode(time))).count();
     request_.set_budget_us(static_cast<uint64_t>(std::max<int64_t>(budget, 1)));
-    // On the loop of the connection, which learns from the answer.
+    // The call runs on the connection's loop, because the reply updates the connection's state.
     UnaryCall<Reply>::Run(
         node_->loop(), time,
         [this](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
@@ -80,7 +81,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
         });
   }
 
-  // A range goes where a get of its prefix would go, and a scan to any node.
+  // Sends a range to the node that would serve a get of its prefix, and a scan to any node.
   std::shared_ptr<Connection> Choose(Topology& topology) {
     Connection* chosen = nullptr;
     const RingViewPtr view = topology.view();
@@ -93,11 +94,12 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     return chosen->shared_from_this();
   }
 
-  // How long a node may take before another one is asked. It returns what it has by then, so this loses no work.
+  // Returns how long a node may take before another is asked. A node returns a partial page by then, so no work is
+  // lost.
   SteadyDuration AttemptTimeout(const RetryPolicy& policy) const {
     if (policy.patience <= Millis::zero()) return SteadyDuration::max();
     SteadyDuration first = kPageTimeout * policy.patience;
-    // Such a page is the trial that finds out whether the node is back.
+    // A page sent to a node that has been silent only probes whether it is back, so its timeout is short.
     if (kIsRange && !node_->Serves(asked_at_)) first = std::min(first, kPageTrialTimeout + node_->round_trip());
     return BackoffAfter(moves_, first, kPatienceDoublingsMax);
   }
@@ -117,7 +119,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
       }
     }
     if (status.ok() || engine == nullptr) return done_(std::move(status), reply, attempts_);
-    // gRPC has several words for a call that the end of a node has cut off.
+    // gRPC reports a call that a dying node broke off with any of several codes.
     if (absl::IsCancelled(status) || absl::IsUnknown(status)) status = absl::UnavailableError(status.message());
     AttemptFailure failure = {.code = status.code(), .did_nothing = true};
     if (absl::IsResourceExhausted(status)) failure.retry_after = kBusyPause;
@@ -140,10 +142,10 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
   const SteadyTime deadline_;
   const Done done_;
   Request request_;
-  std::shared_ptr<Connection> node_;  // that is asked now
+  std::shared_ptr<Connection> node_;  // The node of the current attempt.
   SteadyTime asked_at_;
-  Call route_;                 // of a range: the get that stands for it in the choice of a node
-  bool is_shortened_ = false;  // the node has less time than the page
+  Call route_;                 // For a range, a stand-in get by which the node is chosen.
+  bool is_shortened_ = false;  // True if this attempt times out before the page's deadline.
   int attempts_ = 0;
   int moves_ = 0;  // attempts that took too long
 };

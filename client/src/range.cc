@@ -1,4 +1,4 @@
-// ReadRange and OrderedRange: ask an owner of the hash tag for each page. That node checks and decides everything.
+// Implements ReadRange and OrderedRange. An owner of the hash tag serves each page, and validates all options.
 #include "henge/range.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ namespace henge {
 inline namespace v0 {
 namespace {
 
-// The pages of an OrderedRange are no longer than this, whatever its limit is.
+// Bounds the keys in a page of an OrderedRange, whatever the range's limit is.
 constexpr uint64_t kOrderedPageKeysMax = 1000;
 
 v1::RangeRequest RangeRequestOf(std::string_view prefix, const RangeOptions& options) {

@@ -1,7 +1,7 @@
 // Redis commands, each batch as one call of Kv.Execute.
 //
-// The client has no table of commands, so it can't tell reads from writes. While an earlier attempt is unanswered, it
-// marks the next one as a retry, and the node runs that only if it reads.
+// The client has no table of commands, so it can't tell reads from writes. While an earlier attempt is unanswered, the
+// client marks the next one as a retry. A node runs a retry only if its commands just read.
 #include "henge/redis.h"
 
 #include <algorithm>
@@ -40,14 +40,15 @@ RedisResult RedisRefusal(absl::Status why, size_t commands) {
   return {std::move(why), Outcome::kNotApplied, std::vector<RedisValue>(std::max<size_t>(commands, 1))};
 }
 
-// A node lets only the first command of a request wait. It returns before a later one that may.
+// Returns how long the request may block. Only its first command can, because a node returns before a later blocking
+// one.
 SteadyDuration WaitTimeOfRequest(const v1::ExecuteRequest& request) {
   const auto& words = request.commands(0).words();
   if (request.transaction()) return {};
   return WaitTimeOf(std::vector<std::string>(words.begin(), words.end())).value_or(Duration{0});
 }
 
-// Most commands name their key first. A wrong guess costs one hop between the nodes.
+// Guesses the partition from the first argument, which is the key of most commands. A wrong guess costs one extra hop.
 PartitionId LikelyPartition(const ClusterState& state, const v1::ExecuteRequest& request) {
   const Bucket* bucket = request.bucket().empty() ? FindDatabase(state, static_cast<int>(request.redis_db()))
                                                   : state.FindBucket(request.bucket());
@@ -65,17 +66,18 @@ void StartExecute(sdk::IoLoop& loop, sdk::Connection& node, const v1::ExecuteReq
   ExecuteCall::Run(loop, time, start, std::move(done));
 }
 
-// Finds out by an empty request whether a silent node is back. A write would be left in doubt if it isn't.
+// Sends an empty request to find out whether a silent node is back. A real write would be left in doubt if it isn't.
 void ProbeNode(const NodePtr& node) {
   StartExecute(node->loop(), *node, {}, kExecuteProbeTime, [node](const absl::Status& status, v1::ExecuteReply&) {
     if (status.ok()) node->NoteAnswer(SteadyClock::now());
   });
 }
 
-// One batch under way, on the engine's first loop. Its calls keep it alive.
+// One batch in flight, on the engine's first loop. Its calls keep it alive.
 class RedisRun : public std::enable_shared_from_this<RedisRun> {
  public:
-  // `engine` expires with the last copy of the client. `adds_waits`: the wait of a blocking command moves the deadline.
+  // `engine` expires with the last copy of the client. If `adds_waits`, the time that a command blocks extends the
+  // deadline.
   RedisRun(std::weak_ptr<sdk::Engine> engine, v1::ExecuteRequest request, SteadyTime deadline, bool adds_waits,
            std::function<void(RedisResult)> done)
       : engine_(std::move(engine)),
@@ -116,15 +118,15 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
   struct Round {
     int number = 0;
     int attempts = 0;
-    int open = 0;            // attempts under way
+    int open = 0;            // attempts in flight
     int silences = 0;        // attempts that took too long
     absl::Status lost = {};  // why an attempt has ended without an answer
-    bool writes = false;     // a node has refused a retry
+    bool writes = false;     // True once a node has refused a retry, which shows that the batch writes.
     std::vector<const sdk::Connection*> tried = {};
-    SteadyDuration wait = {};    // of a blocking command
-    SteadyDuration waited = {};  // by which it has moved the deadline
+    SteadyDuration wait = {};    // How long the first command may block.
+    SteadyDuration waited = {};  // How far blocking has extended the deadline.
     SteadyTime asked_at = {};
-    SteadyDuration time_for_answer = {};  // of the node that was asked last
+    SteadyDuration time_for_answer = {};  // The time to allow for an answer from the node asked last.
 
     bool may_have_run() const { return open > 0 || !lost.ok(); }
   };
@@ -146,7 +148,8 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     return chosen->shared_from_this();
   }
 
-  // The first attempt stays open: if the batch writes, only its answer counts.
+  // Asks another node if this one stays silent. The first attempt stays open, because only its reply counts if the
+  // batch writes.
   void AskAnotherIfSilent(sdk::Engine& engine, const NodePtr& node, SteadyTime now) {
     const Millis patience = engine.options().retry.patience;
     if (patience <= Millis::zero()) return;
@@ -229,7 +232,7 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
   }
 
   void End() {
-    ++round_.number;  // attempts that are still open count no more
+    ++round_.number;  // Attempts still in flight are ignored from here on.
     result_.values.resize(commands_);
     std::exchange(done_, nullptr)(std::move(result_));
   }

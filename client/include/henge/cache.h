@@ -1,4 +1,4 @@
-// Values in a cache bucket that only one caller computes at a time, however many want them (docs/guide/caches.md).
+// Cached values that only one caller computes at a time, however many request them (docs/guide/caches.md).
 //
 //   henge::Cache pages(*client, {.bucket = "pages"});
 //   absl::StatusOr<std::string> page = pages.GetOrCompute("/home", [] { return Render("/home"); }, {.ttl = 60s});
@@ -17,14 +17,15 @@
 namespace henge {
 inline namespace v0 {
 
-// None is above 30 days.
+// No duration in these options may exceed 30 days.
 struct ComputeOptions {
-  std::chrono::seconds ttl{0};  // of the value; 0 = that of the bucket
-  // From so long before its expiry on, one caller computes the next value while the others get the present one.
+  std::chrono::seconds ttl{0};  // The value's lifetime. 0 selects the bucket's TTL.
+  // This long before the value expires, one caller computes the next value while the others get the current one.
   std::chrono::seconds refresh_before{0};
-  // So long after the death of the caller that computes it, another one takes over. A living one renews its claim.
+  // If the computing caller dies, another takes over after this time. A live caller keeps renewing its claim.
   std::chrono::seconds compute_timeout{5};
-  // For the value of another caller. Then the call ends with DEADLINE_EXCEEDED. A claim is renewed for nearly as long.
+  // How long a call waits for another caller's value before it fails with DEADLINE_EXCEEDED. A computing caller renews
+  // its claim for almost as long.
   std::chrono::milliseconds wait_timeout{30'000};
 };
 
@@ -33,14 +34,16 @@ class Cache {
  public:
   explicit Cache(Client client, RedisOptions options = {}) : redis_(std::move(client), std::move(options)) {}
 
-  // `compute` runs on this thread, at most once. Its error is returned, unless there is an earlier value. If the cache
-  // is out of reach or full, or this client may only read, the value is computed without being stored. Nor is it
-  // stored if the key was written, deleted or invalidated meanwhile.
+  // Returns the value of `key`, and computes it if necessary. `compute` runs on this thread, at most once. Its error is
+  // returned unless the cache has an earlier value.
+  //
+  // The computed value is not stored if the cache is unreachable or full, if this client may only read, or if the key
+  // was written, deleted or invalidated meanwhile.
   absl::StatusOr<std::string> GetOrCompute(const std::string& key,
                                            const std::function<absl::StatusOr<std::string>()>& compute,
                                            const ComputeOptions& options = {}) const;
 
-  // Makes the next caller compute the value again. The others get the old one meanwhile, for at most `stale_for`.
+  // Makes the next caller compute the value again. Other callers get the old value meanwhile, for at most `stale_for`.
   absl::Status Invalidate(const std::string& key, std::chrono::seconds stale_for) const;
 
  private:

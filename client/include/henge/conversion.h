@@ -1,5 +1,5 @@
-// Gives a typed bucket another placement or number of tablets, while clients work. The cluster does that by itself
-// once it has begun.
+// Changes the placement or the number of tablets of a typed bucket while clients keep using it. Once a conversion has
+// begun, the cluster completes it by itself.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ enum class ConversionAction : uint8_t { kLook, kBegin, kCancel };
 
 struct BucketLayout {
   std::string placement = {};  // "together" or "spread"
-  std::string tablets = {};    // of a spread bucket: their number, or "per-slot"
+  std::string tablets = {};    // For a spread bucket, the number of tablets or "per-slot".
 };
 
 struct ConversionView {
@@ -25,25 +25,27 @@ struct ConversionView {
   struct CrossSlotCommand {
     std::string name;  // in lower case; "exec" stands for a transaction
     uint64_t calls = 0;
-    uint64_t seconds_ago = 0;  // of the last one
+    uint64_t seconds_ago = 0;  // The time since the last such call.
   };
 
   std::string phase;      // "together", "copying", "paused" or "spread"
-  double share = 0;       // of the bucket that has been read, from 0 to 1
-  uint64_t records = 0;   // that have been copied, including changed ones
+  double share = 0;       // The fraction of the bucket that has been read, from 0 to 1.
+  uint64_t records = 0;   // The records copied so far, including repeated copies of changed records.
   uint64_t behind = 0;    // changed records that have yet to be copied
-  std::string waits_for;  // empty while it goes on
+  std::string waits_for;  // What blocks the conversion. Empty while it makes progress.
   std::vector<CrossSlotCommand> cross_slot;
-  std::vector<std::string> silent;  // owners that have not told theirs
+  std::vector<std::string> silent;  // The names of the owners that have not answered.
   BucketLayout present = {};
-  BucketLayout goal = {};  // the present one if there is nothing to do
+  BucketLayout goal = {};  // Equals `present` if there is nothing to do.
 };
 
-// To begin what is under way or done is no error. All but kLook need the role of an administrator in the bucket.
-// Blocks, as all of henge/admin.h. UNIMPLEMENTED: the node runs an earlier version.
+// Shows, begins or cancels the conversion of `bucket` to a spread bucket. Beginning one that is running or done is not
+// an error. All actions but kLook need the admin role in the bucket. The call blocks, like those of henge/admin.h. It
+// returns UNIMPLEMENTED if the node runs an earlier release.
 absl::StatusOr<ConversionView> ConvertBucket(std::string_view endpoints, std::string_view bucket,
                                              ConversionAction action, const AdminOptions& options);
-// The same with a goal; ConvertBucket takes any spread bucket. The goal's tablets may also be "auto", or empty for any.
+// Acts as ConvertBucket(), but converts to the layout `goal`. `goal.tablets` may also be "auto", or empty to accept any
+// number, as ConvertBucket() does.
 absl::StatusOr<ConversionView> ConvertBucketTo(std::string_view endpoints, std::string_view bucket,
                                                const BucketLayout& goal, ConversionAction action,
                                                const AdminOptions& options);

@@ -25,42 +25,43 @@ inline namespace v0 {
 
 struct LockOptions {
   std::string bucket = "default";
-  // How long the lock outlives a holder that has died or is cut off. The client renews it after each third.
+  // How long the lock outlives a holder that has died or is unreachable. The client renews it every third of this time.
   Millis ttl{10'000};
-  // How long to wait for the lock. Waiters get it in the order of their coming. 0 = only take a free one. Absent =
-  // without limit, even while the cluster can't be reached.
+  // How long to wait for the lock. Waiters get it in order of arrival. 0 takes only a free lock. Without a value, the
+  // wait has no limit, even while the cluster is unreachable.
   std::optional<Millis> wait;
-  std::string value;  // that reads and watches of the key show, such as the holder's name; at most 4 KiB
-  // Runs once, on an IO thread of the client, if the lock is lost before its release. That is a tenth of the TTL before
-  // another client can get it, unless the key was deleted. It must not block.
+  // The value that reads and watches of the lock's key return, such as the holder's name. At most 4 KiB.
+  std::string value;
+  // Runs once, on an IO thread of the client, if the lock is lost before its release. It runs a tenth of the TTL before
+  // another client can get the lock, unless the key was deleted. It must not block.
   std::function<void(const absl::Status& why)> on_lost;
-  // Asked about ten times a second while the client waits. True ends the wait with CANCELLED.
+  // Polled about ten times a second while the client waits. Returning true ends the wait with CANCELLED.
   std::function<bool()> cancelled;
-  // Runs on the waiting thread each time that the wait goes on, with the reason.
+  // Runs on the waiting thread after each attempt that didn't get the lock and will be repeated. `why` is the reason.
   std::function<void(const absl::Status& why)> on_wait;
 };
 
 // A lock that this client holds, and renews until its release. Safe for use from many threads.
 class Lock {
  public:
-  // ABORTED: another client holds it, and `options.wait` is over. INVALID_ARGUMENT: the bucket is not linearizable, or
-  // the TTL is below 100 ms.
+  // Acquires the lock `name`. Returns ABORTED if another client still holds it after `options.wait`. Returns
+  // INVALID_ARGUMENT if the bucket is not linearizable or the TTL is below 100 ms.
   static absl::StatusOr<Lock> Acquire(Client client, std::string_view name, LockOptions options);
 
   Lock(Lock&&) noexcept;
   Lock& operator=(Lock&&) noexcept;
-  // Releases it.
+  // Releases the lock if it is still held.
   ~Lock();
 
   uint64_t token() const;
-  // OK while it is held; else why it has ended.
+  // Returns OK while the lock is held, and afterwards the reason why it ended.
   absl::Status status() const;
   bool held() const { return status().ok(); }
-  // Waits until it has ended, at most for `timeout`. Returns status().
+  // Waits until the lock is lost or released, for at most `timeout`. Returns status().
   absl::Status AwaitEnd(Millis timeout) const;
 
-  // FAILED_PRECONDITION if it was lost before. After any other error it ends with its TTL. `on_lost` doesn't run
-  // afterwards. On an IO thread it doesn't wait for the answer.
+  // Releases the lock. `on_lost` doesn't run afterwards. Returns FAILED_PRECONDITION if the lock was already lost.
+  // After any other error, the lock expires with its TTL. On an IO thread, the call doesn't wait for the reply.
   absl::Status Release();
 
  private:
@@ -72,25 +73,26 @@ class Lock {
 };
 
 struct Leader {
-  std::string value;  // that it has campaigned with
+  std::string value;  // The value that the leader passed to Campaign().
   uint64_t token = 0;
 
   bool operator==(const Leader&) const = default;
 };
 
-// An election is a lock whose value names its holder. The winner of a campaign leads until it resigns, by the release
-// of its lock, or until that is lost.
+// An election is a lock whose value names its holder. The winner of a campaign leads until it releases or loses the
+// lock.
 class Election {
  public:
   Election(Client client, std::string name, LockOptions options);
 
-  // Waits as Lock::Acquire does.
+  // Tries to become the leader, and announces `value` if it does. It waits and fails as Lock::Acquire() does.
   absl::StatusOr<Lock> Campaign(std::string value) const;
   static absl::Status Resign(Lock& leadership) { return leadership.Release(); }
 
-  // None while nobody leads.
+  // Returns the current leader, or nullopt while there is none.
   absl::StatusOr<std::optional<Leader>> CurrentLeader();
-  // `on_leader` gets the present leader, and then each change, for as long as the watch lives.
+  // Observe() calls `on_leader` with the current leader and then with each change, for as long as the returned watch
+  // lives.
   using LeaderFunction = std::function<void(const std::optional<Leader>&)>;
   Watch Observe(LeaderFunction on_leader, Watch::BreakFunction on_break = nullptr) const;
 

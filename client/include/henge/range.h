@@ -27,38 +27,41 @@ inline namespace v0 {
 
 struct RangeOptions {
   std::string bucket = "default";
-  // The bounds are whole keys that begin with the prefix; empty = none. `start` is the lower one, also in reverse.
-  std::string start = {};  // included
-  std::string end = {};    // not included
-  bool reverse = false;    // the greatest key comes first
-  // The most keys: of a page for ReadRange, and in all for an OrderedRange. With 0 a page has up to 1,000.
+  // The bounds are whole keys that begin with the prefix. An empty one means no bound. `start` is the lower bound even
+  // in reverse order.
+  std::string start = {};  // inclusive
+  std::string end = {};    // exclusive
+  bool reverse = false;    // If true, the greatest key comes first.
+  // The maximum number of keys: per page for ReadRange(), and in total for an OrderedRange. With 0, a page has up to
+  // 1,000 keys and an OrderedRange has no limit.
   uint64_t limit = 0;
-  // From an earlier page with the same bucket, prefix, bounds and order; empty = from the first key.
+  // The cursor of an earlier page with the same bucket, prefix, bounds and order. If empty, the range starts at its
+  // first key.
   std::string cursor = {};
   uint32_t page_bytes = 1 << 20;
   Quorum quorum = {};
-  std::optional<Millis> timeout = {};  // of each page
+  std::optional<Millis> timeout = {};  // applies to each page
 };
 
 struct RangePage {
   std::vector<ScanItem> items;
-  std::string cursor;  // behind the last item; stays valid, also in another process
-  bool done = false;   // no key follows
+  std::string cursor;  // The position after the last item. It never expires, and works in other processes too.
+  bool done = false;   // True if no key follows this page.
   Facts facts;
 };
 
-// One page of the keys that begin with `prefix`, which must contain a whole hash tag. A page with large values or many
-// deleted keys is shorter than the limit, or even empty: only `done` tells the end.
+// Returns one page of the keys that begin with `prefix`, which must contain a whole hash tag. Large values or many
+// deleted keys can make a page short or even empty, so only `done` marks the end.
 absl::StatusOr<RangePage> ReadRange(const Client& client, std::string_view prefix, const RangeOptions& options = {});
 std::future<absl::StatusOr<RangePage>> ReadRangeFuture(const Client& client, std::string_view prefix,
                                                        const RangeOptions& options = {});
-// `done` runs on an IO thread of the client.
+// Acts as ReadRange(), but doesn't block. `done` runs on an IO thread of the client.
 void ReadRangeAsync(const Client& client, std::string_view prefix, const RangeOptions& options,
                     std::function<void(absl::StatusOr<RangePage>)> done);
 
-// The keys of a range up to its limit, fetched page by page while a loop runs over them. It can be run over once.
+// Iterates over the keys of a range, up to its limit, and fetches pages as needed. It supports only one pass.
 //
-// Keys that are written or deleted meanwhile may be missing or not. Not thread-safe.
+// Keys that are written or deleted during the iteration may or may not appear. Not thread-safe.
 class OrderedRange {
  public:
   class Iterator {
@@ -92,11 +95,12 @@ class OrderedRange {
   Iterator begin();
   Iterator end() { return Iterator(nullptr); }
 
-  // After the loop: OK if it has seen all keys up to the limit.
+  // After the loop, returns OK if the loop saw all keys up to the limit.
   const absl::Status& status() const { return status_; }
-  // After the loop: whether no key follows those that it has seen.
+  // After the loop, returns true if the range has no further keys.
   bool done() const { return done_; }
-  // After the loop, a later range from here goes on behind its last key. Within the loop, it repeats the present page.
+  // Returns a cursor for a later range. After the loop, it continues after the last key. During the loop, it repeats
+  // the current page.
   const std::string& cursor() const { return options_.cursor; }
 
  private:
@@ -105,8 +109,8 @@ class OrderedRange {
 
   Client client_;
   std::string prefix_;
-  RangeOptions options_;  // for the present page
-  uint64_t left_;         // keys that further pages may bring
+  RangeOptions options_;  // The options with which the current page was read.
+  uint64_t left_;         // How many more keys the limit allows.
   std::vector<ScanItem> items_;
   size_t next_ = 0;
   std::string next_cursor_;

@@ -6,11 +6,11 @@
 //   henge::RedisResult user = sessions.Execute({"HGET", "session:5", "user"});
 //   if (user.ok()) ...                                          // user.value().text
 //
-// A call goes on to another node if it only reads, or if it surely has not run. A write whose answer is lost ends with
-// Outcome::kUnknown, and is never repeated. Client::Put and Client::Increment do get over that: the nodes know their
-// retries.
+// A call is retried at another node if it only reads, or if it certainly has not run. A write whose reply is lost ends
+// with Outcome::kUnknown, and is never repeated. Client::Put and Client::Increment do retry in that case, because the
+// nodes recognize their retries.
 //
-// A blocking command such as BRPOP waits for as long as it says, unless RedisOptions::timeout ends the call first.
+// A blocking command such as BRPOP waits for its own timeout, unless RedisOptions::timeout ends the call first.
 #pragma once
 
 #include <cstdint>
@@ -48,30 +48,35 @@ struct RedisValue {
 };
 
 struct RedisResult {
-  // FAILED_PRECONDITION with the text of the first value that is an error. ABORTED: a watched key has changed.
+  // If a value is an error, the status is FAILED_PRECONDITION with the first such text. ABORTED means that a watched
+  // key has changed.
   absl::Status status;
-  // kApplied: all commands have run, even if some have answered with an error. kNotApplied: none has written.
+  // kApplied means that all commands have run, even if some returned an error. kNotApplied means that none has written.
   Outcome outcome = Outcome::kUnknown;
-  std::vector<RedisValue> values;  // one for each command, and at least one; null for those without a reply
-  bool exclusive = true;           // false: served without a majority, so a split's other side may have said the same
+  // One value for each command, and never empty. A command without a reply has a null value.
+  std::vector<RedisValue> values;
+  // False if a node replied without a majority. The other side of a network partition may then have given the same
+  // reply.
+  bool exclusive = true;
 
   bool ok() const { return status.ok(); }
   const RedisValue& value() const { return values.front(); }
 };
 
-// Commands that travel together. Those on the same key take effect in their order.
+// Commands that are sent in one request. Commands on the same key take effect in order.
 struct RedisBatch {
   std::vector<std::vector<std::string>> commands;
-  bool transaction = false;  // they run as one, as between MULTI and EXEC
-  // The transaction runs only if these keys still have these versions. The command WATCH with one key gives its
+  bool transaction = false;  // If true, the commands run atomically, as between MULTI and EXEC.
+  // The transaction runs only if these keys still have these versions. The command WATCH with one key returns its
   // version.
   std::vector<std::pair<std::string, int64_t>> watched = {};
 };
 
 struct RedisOptions {
-  std::string bucket = {};             // empty = that of `database`
-  int database = 0;                    // as on the Redis port
-  std::optional<Millis> timeout = {};  // of each call; absent = ClientOptions::timeout, beside the waits
+  std::string bucket = {};  // If empty, the bucket of `database` is used.
+  int database = 0;         // The database number, as on the Redis port.
+  // The timeout of each call. The default is ClientOptions::timeout, plus the time that a blocking command waits.
+  std::optional<Millis> timeout = {};
 };
 
 // A cheap handle, safe for use from many threads.
@@ -79,10 +84,11 @@ class Redis {
  public:
   explicit Redis(Client client, RedisOptions options = {}) : client_(std::move(client)), options_(std::move(options)) {}
 
-  // `command`: its name, then its arguments.
+  // Runs one command. `command` holds its name followed by its arguments.
   RedisResult Execute(std::vector<std::string> command) const;
   RedisResult ExecuteBatch(RedisBatch batch) const;
-  // `done` runs as for Client::GetAsync. These calls don't count towards ClientOptions::in_flight_max.
+  // Runs `batch` without blocking. `done` runs as for Client::GetAsync. These calls don't count towards
+  // ClientOptions::in_flight_max.
   void ExecuteBatchAsync(RedisBatch batch, std::function<void(RedisResult)> done) const;
 
  private:

@@ -1,4 +1,4 @@
-// Joins whole clusters as sites, shares buckets between them, and tells how far each site is (docs/guide/sites.md).
+// Joins clusters as sites, shares buckets between them, and reports how far each site lags (docs/guide/sites.md).
 #pragma once
 
 #include <cstdint>
@@ -12,23 +12,24 @@
 namespace henge {
 inline namespace v0 {
 
-// Each order may be repeated.
+// A request about sites. Every order is safe to repeat. The comment on each action lists the fields that it uses.
 struct SitesOrder {
-  // A cluster joins in four orders. Each gets the ticket of the view before.
+  // A cluster joins in four steps. Each step takes the ticket that the previous one returned.
   enum class Action : uint8_t {
     kLook,
     kInit,        // makes the cluster the first site: `site`, `addresses`
-    kInvite,      // 1. at a site
-    kApply,       // 2. at the new cluster: `site`, `ticket`. It changes nothing
-    kAdd,         // 3. at the site that has invited: `site`, `addresses`, `ticket`
-    kJoin,        // 4. at the new cluster: `site`, `ticket`
+    kInvite,      // step 1, at an existing site
+    kApply,       // step 2, at the new cluster: `site`, `ticket`. It changes nothing
+    kAdd,         // step 3, at the inviting site: `site`, `addresses`, `ticket`
+    kJoin,        // step 4, at the new cluster: `site`, `ticket`
     kSetAddress,  // `site`, `addresses`
-    kRemove,      // `site`, `force`. Without force it only begins: the site first ships what it has
+    kRemove,      // `site`, `force`. Without force, the removal completes only after the site has shipped its writes
     kPause,       // `site`
     kResume,      // `site`
-    kVerify,      // compares all records with `site`, or with all sites. It has ended when no segment is marked
-    kShare,       // `bucket`, `writers`. For a shared bucket it changes the writers
-    kMoveHome,    // `bucket`, `site`, `force`. Without force it only begins: the old home first ships what it has
+    kVerify,  // compares all records with `site`, or with all sites. The comparison is done when no segment is marked
+    kShare,   // `bucket`, `writers`. For a shared bucket it changes the writers
+    // `bucket`, `site`, `force`. Without force, the move completes only after the old home has shipped its writes
+    kMoveHome,
   };
   Action action = Action::kLook;
   std::string site = {};
@@ -36,11 +37,11 @@ struct SitesOrder {
   std::string ticket = {};
   bool force = false;
   std::string bucket = {};
-  std::string writers = {};  // all or home; empty = home for a strict bucket, otherwise all
+  std::string writers = {};  // "all" or "home". The default is "home" for a strict bucket, and otherwise "all".
 };
 
-// The sites, as one of them sees them. Only the answer to kLook has `sites` and `buckets`. Times are Unix milliseconds;
-// 0 = unknown.
+// All sites, as one of them sees them. Only the reply to kLook fills in `sites` and `buckets`. Points in time are Unix
+// milliseconds, or 0 if unknown.
 struct SitesView {
   struct OfSite {
     std::string name;
@@ -48,52 +49,54 @@ struct SitesView {
     std::vector<std::string> addresses = {};
     std::string state = {};  // joining, member, leaving, behind or removed
     bool is_self = false;
-    bool is_first = false;  // the oldest site, which leads the reaping of shared buckets
+    bool is_first = false;  // True for the oldest site, which leads the reaping of shared buckets.
 
-    // The rest is only of other sites that are not removed.
+    // The remaining fields are set only for other sites that have not been removed.
     bool paused = false;
-    bool connected = false;       // some member has a working link to it
-    std::string link_error = {};  // why the answering member has none, or why a shipment has failed lately
-    bool same_map = false;        // it knows the same changes of sites and shared buckets as this site
-    uint64_t silent_ms = 0;       // since its last answer, or since the start of the member
+    bool connected = false;       // True if some member has a working link to that site.
+    std::string link_error = {};  // Why the answering member has no link, or why a recent shipment failed.
+    bool same_map = false;        // True if both sites know the same changes of sites and shared buckets.
+    uint64_t silent_ms = 0;       // The time since that site's last reply, or since the member started.
     uint64_t round_trip_us = 0;
-    int64_t clock_offset_ms = 0;    // its clock is so far ahead
-    int64_t recovery_point_ms = 0;  // this site has all writes that it had acknowledged by then, by its clock
-    int64_t shipped_until_ms = 0;   // it has all writes that this site had acknowledged by then
-    uint64_t lag_ms = 0;            // the age of the oldest change that it lacks
-    // Sums over the members that have answered; the last four count from their starts.
+    int64_t clock_offset_ms = 0;  // How far that site's clock is ahead.
+    // This site has all writes that the other site had acknowledged by this time, on that site's clock.
+    int64_t recovery_point_ms = 0;
+    int64_t shipped_until_ms = 0;  // That site has all writes that this site had acknowledged by this time.
+    uint64_t lag_ms = 0;           // The age of the oldest change that the other site lacks.
+    // The counts below are sums over the members that answered. The last four count from each member's start.
     uint64_t journal_entries = 0;
-    uint64_t marked_segments = 0;  // whose records must be compared with its own
+    uint64_t marked_segments = 0;  // segments whose records must be compared with that site's
     uint64_t shipped_records = 0;
     uint64_t shipped_bytes = 0;
-    uint64_t walked_records = 0;  // that were compared
+    uint64_t walked_records = 0;  // records that were compared
     uint64_t check_shipped = 0;   // records that a check found different
   };
   struct OfBucket {
     std::string name;
     std::string writers = {};  // all or home
     std::string home = {};
-    std::string next_home = {};  // while the home moves
-    bool loading = false;        // this site's copy is not complete, and answers LOADING
-    uint64_t keys = 0;           // estimates; 0 if the members don't answer
-    uint64_t dead_records = 0;   // deleted or expired, and not erased yet
+    std::string next_home = {};  // set while the home is moving
+    bool loading = false;        // True while this site's copy is incomplete. Its commands then get LOADING.
+    uint64_t keys = 0;           // This count and the next are estimates, and 0 if the members don't answer.
+    uint64_t dead_records = 0;   // records that are deleted or expired, but not reaped yet
   };
 
-  std::string self = {};        // empty: the cluster is no site
-  std::string removed_as = {};  // the name under which it was one
+  std::string self = {};        // This site's name. Empty if the cluster is not a site.
+  std::string removed_as = {};  // The cluster's former site name, if it was removed.
   int64_t now_ms = 0;
   std::vector<OfSite> sites = {};
   std::vector<OfBucket> buckets = {};
-  uint64_t journal_bytes = 0;  // of the member with the largest one
+  uint64_t journal_bytes = 0;  // The size of the largest journal of any member.
   uint64_t journal_bytes_max = 0;
-  std::string reaping_waits_for = {};  // a sentence without its end; empty: nothing at another site
+  // What reaping waits for at another site, as a sentence without a period. Empty if nothing.
+  std::string reaping_waits_for = {};
   std::vector<std::string> silent_members = {};
-  std::string ticket = {};        // for the next order of a join; opaque bytes
-  std::string link_address = {};  // where the answering node's link port listens; empty: it has none
+  std::string ticket = {};        // Opaque bytes to pass to the next step of a join.
+  std::string link_address = {};  // The address of the answering node's link port. Empty if it has none.
 };
 
-// All but kLook need the role of an administrator. Blocks, as all of henge/admin.h. UNIMPLEMENTED: the node runs an
-// earlier version.
+// Sends `order` and returns the resulting view. All actions but kLook need the admin role. The call blocks, like those
+// of henge/admin.h. It returns UNIMPLEMENTED if the node runs an earlier release.
 absl::StatusOr<SitesView> OrderSites(std::string_view endpoints, const SitesOrder& order, const AdminOptions& options);
 
 }  // namespace v0

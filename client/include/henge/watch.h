@@ -1,10 +1,10 @@
 // Watches of a key or a prefix, in versioned and in linearizable buckets.
 //
 //   auto flags = henge::LiveMap::Open(*client, {.bucket = "config", .key = "flag/", .prefix = true});
-//   if (flags->Get("flag/new-checkout") == "on") ...      // a look into local memory
+//   if (flags->Get("flag/new-checkout") == "on") ...      // reads local memory
 //
-// A watcher always ends with the final state of its keys. It may miss states in between. If its node fails, it goes on
-// at another one by itself.
+// A watcher always ends up with the final state of its keys, but may miss intermediate states. If its node fails, the
+// watch continues at another node automatically.
 #pragma once
 
 #include <cstdint>
@@ -27,34 +27,35 @@ inline namespace v0 {
 struct WatchOptions {
   std::string bucket = "default";
   std::string key;
-  bool prefix = false;  // all keys that begin with `key`, which may then be empty
+  bool prefix = false;  // If true, watches all keys that begin with `key`, which may then be empty.
 };
 
 // The present state of one key.
 struct WatchedChange {
   std::string key;
-  std::vector<std::string> values;  // as in ReadResult; none if the key was deleted or has expired
-  uint64_t version = 0;             // in a linearizable bucket
+  std::vector<std::string> values;  // The values, as in ReadResult. Empty if the key was deleted or has expired.
+  uint64_t version = 0;             // set only in a linearizable bucket
 
   bool operator==(const WatchedChange&) const = default;
 };
 
 struct WatchUpdate {
-  bool begins_snapshot = false;  // before `changes`. It may come again at any time
+  bool begins_snapshot = false;  // True if a snapshot begins before `changes`. A new snapshot may begin at any time.
   std::vector<WatchedChange> changes;
-  bool ends_snapshot = false;  // after them. Forget the keys that it has not named
+  // True if the snapshot ends after `changes`. Keys that the snapshot didn't name no longer exist.
+  bool ends_snapshot = false;
 };
 
-// All functions of a watch run on an IO thread of the client, one at a time. Other calls of the client wait for them.
-// None runs after the end of the watch's object.
+// The callbacks of a watch run on an IO thread of the client, one at a time, and delay the client's other calls. No
+// callback runs after the Watch is destroyed.
 class Watch {
  public:
   using UpdateFunction = std::function<void(WatchUpdate)>;
-  // The stream has broken. If `is_final`, the watch has ended: NOT_FOUND for a bucket that was dropped,
-  // PERMISSION_DENIED for a role that was withdrawn, and the like. Otherwise a snapshot follows once a node serves it.
+  // Reports that the stream broke. If `is_final`, the watch has ended, for example with NOT_FOUND for a dropped bucket
+  // or PERMISSION_DENIED for a withdrawn role. Otherwise a new snapshot follows once a node serves the watch again.
   using BreakFunction = std::function<void(const absl::Status& why, bool is_final)>;
 
-  // Doesn't wait. The first update begins a snapshot.
+  // Starts the watch without blocking. The first update begins a snapshot.
   Watch(Client client, WatchOptions options, UpdateFunction on_update, BreakFunction on_break = nullptr);
   Watch(Watch&&) noexcept;
   Watch& operator=(Watch&&) noexcept;
@@ -70,18 +71,18 @@ class Watch {
 // keeps the last values, and status() says why.
 class LiveMap {
  public:
-  // Gets each key of the first snapshot, and from then on each real change, after the map has it.
+  // Is called for each key of the first snapshot, and then for each actual change, after the map has been updated.
   using ChangeFunction = std::function<void(const WatchedChange&)>;
 
-  // Waits for the first snapshot, at most for `timeout`; absent = ClientOptions::timeout. The functions run as those
-  // of a Watch do.
+  // Opens a map and waits for its first snapshot, for at most `timeout` (by default ClientOptions::timeout). The
+  // callbacks run like those of a Watch.
   static absl::StatusOr<LiveMap> Open(Client client, WatchOptions options, ChangeFunction on_change = nullptr,
                                       Watch::BreakFunction on_break = nullptr, std::optional<Millis> timeout = {});
 
-  // Of several concurrent values the newest.
+  // Returns the value of `key`, or nullopt if there is none. If the key has concurrent values, returns the newest.
   std::optional<std::string> Get(std::string_view key) const;
   std::map<std::string, std::string> All() const;
-  // OK while the map is being kept current.
+  // Returns OK while the map is being kept current, and otherwise the reason why it isn't.
   absl::Status status() const;
 
  private:

@@ -9,7 +9,7 @@
 namespace henge::sdk {
 namespace {
 
-// For the fields that each attempt sets.
+// Reserves space in the request for the fields that each attempt sets later.
 constexpr size_t kAttemptFieldBytes = 16;
 
 static_assert(static_cast<int>(RedisValue::Kind::kMap) == v1::CommandValue::Kind_MAX);

@@ -1,4 +1,4 @@
-// Between the types of henge/redis.h and the messages of Kv.Execute. Pure.
+// Pure conversions between the types of henge/redis.h and the messages of Kv.Execute.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -7,13 +7,13 @@
 
 namespace henge::sdk {
 
-// INVALID_ARGUMENT for a batch that no node would read.
+// Builds the request for `batch`. Returns INVALID_ARGUMENT if it is empty or too large, or the database is negative.
 absl::StatusOr<v1::ExecuteRequest> ExecuteRequestOf(RedisBatch batch, const RedisOptions& options);
 
 RedisValue TakeRedisValue(v1::CommandValue& wire);
 
-// Sets the status and the outcome of a result whose values have all come. The value of EXEC becomes those of its
-// commands.
+// Sets the status and the outcome of a result that has all its values. For a transaction, it replaces the value of EXEC
+// by the values of its commands.
 void JudgeRedisValues(bool transaction, RedisResult* result);
 
 }  // namespace henge::sdk

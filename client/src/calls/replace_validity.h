@@ -1,7 +1,7 @@
-// Chooses for how long a node may begin the first attempt of a replacing write (P51).
+// Chooses how long a node has to begin the first attempt of a replacing write (P51).
 //
-// After a lost connection the retry has to wait that long, so the time should be short. A node that begins later
-// refuses the write, which costs a retry. A pure value; each connection has one, guarded by its lock.
+// The time should be short, because after a lost connection the retry must wait that long. But a node that begins later
+// refuses the write, which costs a retry. Each connection has one ReplaceValidity, guarded by its lock.
 #pragma once
 
 #include <algorithm>
@@ -20,8 +20,8 @@ class ReplaceValidity {
     usual_ = usual_ == SteadyDuration::zero() ? took : usual_ + (took - usual_) / kSmoothing;
   }
 
-  // Returns the time for a write of `bytes` that follows `calls_ahead` unanswered calls. It is at most `longest`, and
-  // that is also the time until the node has answered once.
+  // Returns the validity of a write of `bytes` that is queued behind `calls_ahead` unanswered calls. The result is at
+  // most `longest`, and equals it until the node has answered once.
   SteadyDuration For(size_t bytes, size_t calls_ahead, SteadyDuration longest) const {
     if (usual_ == SteadyDuration::zero()) return longest;
     const SteadyDuration queued = kPerCallAhead * static_cast<int64_t>(calls_ahead);
@@ -30,15 +30,15 @@ class ReplaceValidity {
   }
 
  private:
-  static constexpr int kSmoothing = 8;  // a new answer counts for one part in so many
+  static constexpr int kSmoothing = 8;  // A new answer has a weight of 1/kSmoothing in the moving average.
   static constexpr int kUsualAnswers = 4;
-  // The least time covers the short pauses of a busy machine.
+  // The minimum validity, which covers the short pauses of a busy machine.
   static constexpr SteadyDuration kShortest = std::chrono::milliseconds(20);
-  // A burst or a large value takes longer than the answers before it have shown.
+  // These allowances cover bursts and large values, which take longer than earlier answers suggest.
   static constexpr SteadyDuration kPerCallAhead = std::chrono::microseconds(200);
   static constexpr SteadyDuration kPerByte = std::chrono::microseconds(1);
 
-  SteadyDuration usual_{0};  // zero before the first answer
+  SteadyDuration usual_{0};  // The moving average of the answer times; zero before the first answer.
 };
 
 }  // namespace henge::sdk

@@ -1,4 +1,4 @@
-// A map that a watch keeps current. It turns each later snapshot into the changes that it brings.
+// Implements LiveMap, which a watch keeps current. It reduces each later snapshot to its differences from the map.
 #include <condition_variable>
 #include <mutex>
 #include <set>
@@ -14,7 +14,7 @@ inline namespace v0 {
 
 class LiveMap::Keys {
  public:
-  // Returns the real changes.
+  // Applies `update`, and returns the changes that actually altered the map.
   std::vector<WatchedChange> Take(WatchUpdate update) {
     const std::lock_guard lock(mutex_);
     std::vector<WatchedChange> changes;
@@ -36,7 +36,7 @@ class LiveMap::Keys {
     status_ = why;
   }
 
-  // The first snapshot is whole, or will never be.
+  // Wakes AwaitFirst(), because the first snapshot is complete or has failed for good.
   void Settle() {
     const std::lock_guard lock(mutex_);
     if (!first_.has_value()) first_ = status_;
@@ -49,10 +49,10 @@ class LiveMap::Keys {
     return absl::DeadlineExceededError(absl::StrCat("the snapshot did not come in time: ", status_.message()));
   }
 
-  template <class Look>
-  auto With(Look look) const {
+  template <class Read>
+  auto With(Read read) const {
     const std::lock_guard lock(mutex_);
-    return look(keys_, status_);
+    return read(keys_, status_);
   }
 
  private:
@@ -66,7 +66,7 @@ class LiveMap::Keys {
   std::condition_variable settled_;
   // Protected by mutex_:
   std::map<std::string, WatchedChange, std::less<>> keys_;
-  std::set<std::string> unnamed_;  // by the snapshot under way
+  std::set<std::string> unnamed_;  // The keys that the snapshot in progress has not named yet.
   absl::Status status_ = absl::UnavailableError("a large one needs a longer timeout");
   std::optional<absl::Status> first_;
 };

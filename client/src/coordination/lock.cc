@@ -1,4 +1,4 @@
-// A lock from its grant to its end, and the election on top of it.
+// Implements Lock, from its grant to its release or loss, and Election on top of it.
 #include "henge/lock.h"
 
 #include <algorithm>
@@ -16,16 +16,16 @@ namespace henge {
 inline namespace v0 {
 namespace {
 
-// A timer can't be cancelled. So none is set for longer, and those of released locks don't pile up.
+// Bounds a lock's timer. Timers can't be cancelled, so long ones would pile up for released locks.
 constexpr sdk::SteadyDuration kLockTickMax = std::chrono::seconds(2);
-// A client that gives up its wait doesn't wait long for that, too. Its place ends by itself.
+// Bounds the call that leaves a lock's queue. It can be short, because a place in the queue expires anyway.
 constexpr Millis kLeaveQueueTimeout{1000};
 
 struct LockName {
-  CallOptions options;  // with the TTL
+  CallOptions options;  // includes the TTL
   std::string key;
   uint64_t holder = 0;
-  uint64_t token = 0;  // 0: whichever it has, or its place in the queue
+  uint64_t token = 0;  // 0 matches any token of the holder, or its place in the queue
 };
 
 sdk::CallPtr LockCall(const Client& client, ClientOp op, const LockName& lock, sdk::WriteDone done) {
@@ -48,7 +48,8 @@ absl::Status Unlock(const Client& client, const LockName& lock) {
 
 }  // namespace
 
-// Shared by the Lock and, while they run, by its timer and its renewal. The Lock keeps `client_` alive until End().
+// The state of a held lock. The Lock shares it with the timer and the renewal while those run. It keeps `client_` alive
+// until End().
 class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
  public:
   Tenure(Client client, LockName name, const LockOptions& options, sdk::SteadyTime asked)
@@ -71,7 +72,7 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
     return StatusNow();
   }
 
-  // Returns the status before. `on_lost` has ended or never runs.
+  // Marks the lock as released and returns its previous status. Afterwards `on_lost` has finished or will never run.
   absl::Status End() {
     const std::lock_guard telling(telling_);
     const std::lock_guard lock(mutex_);
@@ -82,7 +83,7 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
     return before;
   }
 
-  // Renews the lock if that is due, and comes again.
+  // Renews the lock if that is due, and schedules the next tick.
   void Tick() {
     std::unique_lock lock(mutex_);
     if (!ended_.ok()) return;
@@ -109,7 +110,7 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
   }
 
  private:
-  // The rest of the TTL is for clocks that run apart, and for the holder to stop.
+  // The lock is trusted for 9/10 of its TTL. The rest allows for clock drift, and for the holder to stop its work.
   sdk::SteadyTime TrustedUntil() const { return confirmed_ + ttl_ * 9 / 10; }
 
   absl::Status StatusNow() const {
@@ -119,14 +120,14 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
   }
 
   void OnRenewed(const absl::Status& status, sdk::SteadyTime asked) {
-    // Another error leaves the lock as it is, until its TTL has passed.
+    // Only these two errors mean that the lock is lost. After any other, it stays valid until its TTL has passed.
     if (absl::IsFailedPrecondition(status) || absl::IsNotFound(status)) {
       return Lose(absl::FailedPreconditionError(absl::StrCat("the lock is lost: ", status.message())));
     }
     const std::lock_guard lock(mutex_);
     renewing_ = false;
     last_error_ = status;
-    // A lock that has once counted as lost stays so.
+    // A late renewal must not revive a lock that has already counted as lost.
     if (status.ok() && StatusNow().ok()) confirmed_ = asked;
   }
 
@@ -144,7 +145,8 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
   const LockName name_;
   const sdk::SteadyDuration ttl_;
   const std::function<void(const absl::Status&)> on_lost_;
-  std::recursive_mutex telling_;  // held while on_lost_ runs, which may release the lock; taken before mutex_
+  // Held while on_lost_ runs. It is recursive because on_lost_ may call Release(). Taken before mutex_.
+  std::recursive_mutex telling_;
 
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;

@@ -18,7 +18,7 @@ namespace henge::sdk {
 namespace {
 
 constexpr SteadyDuration kCancelPollInterval = std::chrono::milliseconds(100);
-// Beyond the wait itself: for an election and a write.
+// The time that a call gets on top of its wait, to allow for an election of a sequencer and a write.
 constexpr SteadyDuration kLockAnswerTime = std::chrono::seconds(1);
 constexpr SteadyDuration kLockPauseFirst = std::chrono::milliseconds(10);
 constexpr int kLockPauseDoublingsMax = 4;
@@ -40,12 +40,12 @@ absl::StatusOr<LockGrant> LockWait::Run() {
   HENGE_RETURN_IF_ERROR(CheckCall(call_));
   const SteadyTime begun = SteadyClock::now();
   const SteadyTime wait_until = begun + std::min(options_.wait.value_or(kLockWaitMax), kLockWaitMax);
-  // A client that doesn't want to wait for the holder still waits for a node.
+  // Even a client that doesn't wait for the lock's holder waits for an available node, up to its usual timeout.
   const SteadyTime deadline = std::max(wait_until, begun + std::min(engine_.options().timeout, kLockWaitMax));
   for (int failures = 0;;) {
     absl::StatusOr<LockGrant> grant = Ask(wait_until);
     const SteadyTime now = SteadyClock::now();
-    // After a pause of this process, the next call renews the lock or queues again.
+    // A grant may be stale if this process has paused. The next call then renews the lock or queues again.
     if (grant.ok() && now - grant->asked < options_.ttl * 2 / 3) return grant;
     if (grant.ok()) grant = absl::DeadlineExceededError("the lock was granted too late for its TTL: give a longer one");
     if (Cancelled()) return absl::CancelledError("the wait for the lock was cancelled");
@@ -70,7 +70,7 @@ absl::StatusOr<LockGrant> LockWait::Ask(SteadyTime wait_until) {
   v1::Request request;
   FillRequest(call_, now + node->round_trip(), &request);
   request.set_wait(wait > SteadyDuration::zero());
-  // The node waits for nearly all of the budget, if that ends first.
+  // The node waits for nearly the whole budget of a call, so the budget of the last call enforces `wait_until`.
   if (request.wait() && now + wait >= wait_until) {
     request.set_budget_us(
         static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(wait + kTimeToGrantMax).count()));
@@ -116,10 +116,10 @@ absl::StatusOr<v1::Reply> LockWait::Send(Connection& node, const v1::Request& re
     return absl::FailedPreconditionError(
         absl::StrCat("the node at ", node.address(), " has no locks: install the same henged on all nodes"));
   }
-  // gRPC has several words for a call that the end of a node has cut off.
-  const bool cut_off = absl::IsCancelled(status) || absl::IsUnknown(status) || IsTransient(status.code());
-  return cut_off ? absl::UnavailableError(absl::StrCat("no answer from ", node.address(), ": ", status.message()))
-                 : status;
+  // gRPC reports a call that a dying node broke off with any of several codes.
+  const bool broken_off = absl::IsCancelled(status) || absl::IsUnknown(status) || IsTransient(status.code());
+  return broken_off ? absl::UnavailableError(absl::StrCat("no answer from ", node.address(), ": ", status.message()))
+                    : status;
 }
 
 }  // namespace henge::sdk

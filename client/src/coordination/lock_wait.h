@@ -1,6 +1,8 @@
-// The wait for a lock: single calls that a node holds until the lock is granted, one after the other.
+// A LockWait waits for a lock with a series of unary calls. The node holds each call until it grants the lock or the
+// call's wait is over.
 //
-// Lives on the stack of the waiting thread. The calls bypass the streams, which take a late answer for a failure.
+// It lives on the stack of the waiting thread. Its calls bypass the SDK's streams, which would treat a late reply as a
+// failure.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +16,7 @@ namespace henge::sdk {
 
 struct LockGrant {
   uint64_t token = 0;
-  SteadyTime asked;  // the lock lasts for its TTL from then on, at least
+  SteadyTime asked;  // When the successful call began. The lock lasts for at least its TTL from then.
 };
 
 class LockWait {
@@ -22,7 +24,7 @@ class LockWait {
   LockWait(Engine& engine, std::string_view name, const LockOptions& options, uint64_t holder);
 
   absl::StatusOr<LockGrant> Run();
-  // Whether the holder may have the lock, or a place in its queue, although Run() has failed.
+  // Returns true if the holder may have the lock or a place in its queue, even though Run() has failed.
   bool may_be_listed() const { return may_be_listed_; }
 
  private:

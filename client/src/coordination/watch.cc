@@ -1,4 +1,4 @@
-// A watch: one stream after the other, each to any node that serves.
+// Implements Watch as a series of streams. When one breaks, the next goes to any node that is serving.
 #include "henge/watch.h"
 
 #include <grpcpp/client_context.h>
@@ -18,12 +18,13 @@ namespace henge {
 inline namespace v0 {
 namespace {
 
-// A node writes every two seconds.
+// A stream counts as dead after this much silence. A node sends a heartbeat every two seconds.
 constexpr sdk::SteadyDuration kWatchSilenceMax = std::chrono::seconds(6);
 constexpr sdk::SteadyDuration kWatchPauseFirst = std::chrono::milliseconds(20);
 constexpr int kWatchPauseDoublingsMax = 6;
 
-// gRPC has several words for a stream that the end of a node has cut off.
+// Returns true if the watch should reconnect. gRPC reports a stream that a dying node broke off with any of several
+// codes.
 bool MayWatchAgain(const absl::Status& why) {
   return sdk::IsTransient(why.code()) || absl::IsCancelled(why) || absl::IsUnknown(why) || absl::IsInternal(why);
 }
@@ -43,7 +44,7 @@ WatchUpdate TakeUpdate(v1::WatchReply& reply) {
 
 }  // namespace
 
-// Runs on the engine's first loop. An open stream keeps it alive. The engine lives as long as its loops run.
+// The state of one watch, on the engine's first loop. An open stream keeps it alive. The engine outlives its loops.
 class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std::enable_shared_from_this<Run> {
  public:
   Run(sdk::Engine& engine, const WatchOptions& options, UpdateFunction on_update, BreakFunction on_break)
@@ -59,7 +60,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     });
   }
 
-  // Any thread. Waits for a function of the user that is running on another one.
+  // Stops the watch, from any thread. If a user's callback is running on another thread, waits for it to return.
   void Stop() {
     const std::lock_guard lock(mutex_);
     stopped_ = true;
@@ -89,7 +90,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     return static_cast<sdk::IoTag*>(this);
   }
 
-  // Ends a stream whose node has fallen silent.
+  // Sets a timer that cancels the stream if its node stays silent for kWatchSilenceMax.
   void Listen() {
     engine_.loop().RunAt(heard_ + kWatchSilenceMax, [weak = weak_from_this()] {
       const std::shared_ptr<Run> self = weak.lock();
@@ -107,7 +108,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     });
   }
 
-  // The loop calls it only between Register and Unregister.
+  // context_ is not null here, because the loop calls this only between Register() and Unregister().
   void Cancel() override { context_->TryCancel(); }
 
   void Complete(bool ok) override {
@@ -138,7 +139,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
           absl::StrCat("the node at ", node_->address(), " has no watches: install the same henged on all nodes"));
     }
     if (silent_) node_->loop().Post([node = node_] { node->NoteSilence(sdk::SteadyClock::now()); });
-    // A node that has yet to hear of a new bucket doesn't end the watch.
+    // NOT_FOUND is retried a few times if this client knows the bucket, because the node may not know it yet.
     const RingPtr ring = engine_.topology().view()->ring();
     const bool is_behind = absl::IsNotFound(why) && failures_ < kWatchPauseDoublingsMax / 2 &&
                            ring->state().FindBucket(request_.bucket()) != nullptr;
@@ -154,7 +155,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
   const BreakFunction on_break_;
   v1::WatchRequest request_;
 
-  // Recursive, because a function of the user may end its own watch. Protects all that follows.
+  // Protects all members below. It is recursive because a user's callback may destroy its own watch.
   std::recursive_mutex mutex_;
   bool stopped_ = false;
   std::shared_ptr<Run> open_;
@@ -167,7 +168,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
   sdk::SteadyTime heard_;
   bool listens_ = false;
   bool silent_ = false;
-  int failures_ = 0;  // since the last whole snapshot
+  int failures_ = 0;  // The streams that have failed since the last complete snapshot.
 };
 
 Watch::Watch(Client client, WatchOptions options, UpdateFunction on_update, BreakFunction on_break)

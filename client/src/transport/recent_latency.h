@@ -1,7 +1,7 @@
-// The recent latency of one kind of call at one node, and whether calls should prefer another node for it (P61).
+// Tracks the recent latency of one kind of call at one node, so that calls can avoid a slow node (P61).
 //
-// The latency is the shortest of the last one or two windows. So a slow key or a short pause doesn't count, and
-// one quick answer clears a slow node. Pure. Owned by a Connection, whose loop notes the answers; any thread may ask.
+// The latency is the minimum over the last one or two windows. A slow key or a short pause therefore doesn't count, and
+// one quick answer clears a slow node. A Connection owns it and records answers on its loop. Any thread may query it.
 #pragma once
 
 #include <atomic>
@@ -14,14 +14,15 @@ namespace henge::sdk {
 
 class RecentLatency {
  public:
-  // A window ends once it has lasted this long, and has so many answers.
+  // A window ends once it has lasted kWindow and has at least kWindowAnswersMin answers.
   static constexpr SteadyDuration kWindow = std::chrono::milliseconds(400);
   static constexpr int kWindowAnswersMin = 2;
-  // A node is much slower than another one if its latency is twice the other's usual time, and this much more.
+  // A node is much slower than another if its latency exceeds twice the other's average by this margin.
   static constexpr SteadyDuration kMargin = std::chrono::milliseconds(5);
-  // A node that has not answered for so long may have become quick.
+  // A node's measurements expire after this long without an answer, because it may have become fast.
   static constexpr SteadyDuration kMemory = std::chrono::seconds(60);
-  // A slow node gets at most one of so many of its calls, and none for ten times its latency, up to the longest pause.
+  // A slow node gets one trial in kCallsPerTrial of its calls at most. Trials are apart by kLatenciesPerTrial times its
+  // latency, or by kTrialPauseMax if that is less.
   static constexpr uint32_t kCallsPerTrial = 32;
   static constexpr int kLatenciesPerTrial = 10;
   static constexpr SteadyDuration kTrialPauseMax = std::chrono::seconds(2);
@@ -29,21 +30,22 @@ class RecentLatency {
   void NoteAnswer(SteadyDuration took, SteadyTime now);
   void Forget();
 
-  // Zero until the first window has ended.
+  // Returns the recent latency, which is zero until the first window has ended.
   SteadyDuration latency() const { return latency_.load(std::memory_order_relaxed); }
-  // Whether no node can be much quicker.
+  // Returns true if the latency is so low that no node can be much faster.
   bool IsQuick() const { return latency() <= kMargin; }
-  // The other's shortest time would be an unfair measure, as the few trials of an avoided node seldom match it. A node
-  // of which nothing recent is known counts as quick, so that calls find out.
+  // Compares this node's latency with the average of `other`. The other's minimum would be unfair, because the few
+  // trials of an avoided node seldom match it. If `other` has no recent measurements it counts as fast, so that calls
+  // try it.
   bool IsMuchSlowerThan(const RecentLatency& other, SteadyTime now) const;
-  // Counts a call that would avoid this node. True: it goes here after all, to find out whether the node is quick
-  // again.
+  // Counts a call that would avoid this node. Returns true if the call should go here anyway, as a trial of whether the
+  // node is fast again.
   bool TakeTrial(SteadyTime now);
 
  private:
   SteadyDuration TrialPause() const;
 
-  // On the loop's thread only.
+  // Only the connection's loop uses the next four members.
   SteadyDuration previous_min_{0};
   SteadyDuration window_min_{0};
   SteadyTime window_began_;
