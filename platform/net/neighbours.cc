@@ -9,7 +9,7 @@
 
 namespace henge {
 
-// The kernel prints an address as the number that its bytes are in this machine's order.
+// /proc/net/route prints an address as its four bytes read in host byte order, so the bytes are compared unswapped.
 bool IsNeighbour(const TcpEnd& remote, std::string_view routes) {
   uint32_t address = 0;
   if (remote.ip.size() != sizeof(address)) return true;

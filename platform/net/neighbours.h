@@ -1,5 +1,5 @@
-// Tells the clients on this machine's own network from those that come by way of a gateway, as through a published port
-// of a container or a NAT. Any thread.
+// Distinguishes clients on this machine's own network from clients that come through a gateway, such as a NAT or a
+// container's published port. Any thread may call these functions.
 #pragma once
 
 #include <string_view>
@@ -8,11 +8,11 @@
 
 namespace henge {
 
-// `routes` is the text of /proc/net/route. A gateway itself is no neighbour, since it passes connections on under its
-// own address. Loopback and IPv6 addresses always are. Pure.
+// Returns true if `remote` is on a directly attached network. `routes` is the text of /proc/net/route. A gateway is not
+// a neighbour, because it forwards connections under its own address. Loopback and IPv6 addresses always are.
 bool IsNeighbour(const TcpEnd& remote, std::string_view routes);
 
-// The same for the other end of a connection, by the present routes.
+// Applies IsNeighbour() to the other end of `socket`, with the machine's current routes.
 bool ComesFromNeighbour(int socket);
 
 }  // namespace henge

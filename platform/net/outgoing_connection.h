@@ -1,4 +1,4 @@
-// The steps of dialling HOST:PORT by TCP, for a caller that owns its sockets. Any thread.
+// Resolves and dials HOST:PORT by TCP, for callers that manage their own sockets. Any thread may call these functions.
 #pragma once
 
 #include <sys/socket.h>
@@ -15,13 +15,13 @@ struct SocketAddress {
   socklen_t size = 0;
 };
 
-// The address of a host that is given as a number; empty for a name. It never blocks.
+// Parses an address whose host is numeric. Returns an empty list for a host name. Never blocks.
 std::vector<SocketAddress> NumericAddressOf(const std::string& address);
-// The addresses of any host; empty if its name leads nowhere. Blocks on the resolver.
+// Resolves any address, and blocks on the resolver. Returns an empty list if the name can't be resolved.
 std::vector<SocketAddress> LookUpAddresses(const std::string& address);
 
-// A socket that doesn't block, and whose first read or write tells whether it has connected. Invalid, with errno, if
-// the attempt has failed at once.
+// Starts a non-blocking connect. The socket's first read or write tells whether it succeeded. If the attempt fails at
+// once, returns an invalid descriptor and sets errno.
 FileDescriptor BeginConnect(const SocketAddress& address);
 
 }  // namespace henge

@@ -27,7 +27,7 @@ bool HasShellNotation(std::string_view part, bool first) {
   return false;
 }
 
-// Empty if the user has none.
+// Returns an empty string if the user has no name.
 std::string UserName(uid_t user) {
   passwd entry{};
   passwd* found = nullptr;

@@ -1,4 +1,5 @@
-// What to tell a user whose path is not what they meant, or not theirs. These block on the disk. Any thread.
+// Builds advice for a user whose path has shell notation or the wrong owner. These functions are thread-safe, and may
+// block on the disk.
 #pragma once
 
 #include <optional>
@@ -7,21 +8,23 @@
 
 namespace henge {
 
-// A part of a path that a shell would have replaced: ~, $NAME, %NAME%, a command, or quotes around it all.
+// A part of a path that a shell would have expanded: ~, $NAME, %NAME%, a command, or quotes around the whole path.
 struct ShellNotation {
-  std::string part;     // between its slashes
-  bool exists = false;  // there is a file or directory of that very name
+  std::string part;     // The path component that contains the notation.
+  bool exists = false;  // True if a file or directory with that literal name exists.
 };
 std::optional<ShellNotation> FindShellNotation(const std::string& path);
 
-// As one word of a shell's command.
+// Quotes `text`, if necessary, so that a shell reads it as one word.
 std::string ShellWord(std::string_view text);
 
-// "chown -R henge: PATH", for the user of this process.
+// Returns a command such as "chown -R henge: PATH", which gives `path` to the user of this process.
 std::string ChownCommand(const std::string& path, bool recursive);
-// "root", or a number. Empty if `path` is missing, or belongs to the user of this process.
+// Returns the owner of `path`, such as "root" or "user 1000". Returns an empty string if `path` is missing or belongs
+// to the user of this process.
 std::string ForeignOwnerOf(const std::string& path);
-// ". It belongs to root: run 'chown henge: PATH'"; empty without a foreign owner.
+// Returns a suffix for an error message, such as ". PATH belongs to root: run `chown henge: PATH`". It is empty unless
+// another user owns `path`.
 std::string OwnerAdvice(const std::string& path);
 
 }  // namespace henge

@@ -1,7 +1,7 @@
-// The sockets of one loop, and the wait for them, for a timeout or for another thread.
+// A SocketPoller lets one loop wait for its sockets, for a timeout or for a wake-up from another thread.
 //
-// Owned by a LoopExecutor. Only the loop's own thread calls Wait() and Dispatch(). Watches change on the loop, which
-// may be lent to another thread during a Wait(). Any thread may call Wake().
+// A LoopExecutor owns it. Only the loop's own thread calls Wait() and Dispatch(). Watches are changed on the loop,
+// which another thread may be running during a Wait(). Any thread may call Wake().
 #pragma once
 
 #include <sys/epoll.h>
@@ -20,7 +20,7 @@ class SocketWatcher {
  public:
   virtual ~SocketWatcher() = default;
 
-  // `events` are epoll's, and may be out of date. It may end any watch, also its own.
+  // Reports epoll `events`, which may be out of date. The watcher may destroy any watch here, including this one.
   virtual void OnReady(uint64_t tag, uint32_t events) = 0;
 };
 
@@ -29,9 +29,9 @@ class SocketPoller {
   SocketPoller();
 
   void Wait(Duration timeout);
-  // Tells the watchers what the last Wait() has found.
+  // Reports the events that the last Wait() found to their watchers.
   void Dispatch();
-  // Ends the present Wait(), or else the next one.
+  // Interrupts the current Wait(), or else the next one.
   void Wake();
 
  private:
@@ -39,25 +39,26 @@ class SocketPoller {
 
   static constexpr size_t kEventsOfTurnMax = 256;
 
-  struct Slot {
+  struct Entry {
     SocketWatcher* watcher = nullptr;
     uint64_t tag = 0;
-    uint32_t generation = 0;  // so that an event of an ended watch finds nobody
+    uint32_t generation = 0;  // Incremented when the watch ends, so that its stale events are ignored.
   };
 
   int WaitOnce(Duration timeout);
 
   const FileDescriptor epoll_;
   const FileDescriptor wake_;
-  std::vector<Slot> slots_;
-  std::vector<uint32_t> free_slots_;
-  // Of the loop's own thread:
+  std::vector<Entry> entries_;
+  std::vector<uint32_t> free_entries_;
+  // Only the loop's own thread uses the members below.
   std::array<epoll_event, kEventsOfTurnMax> ready_{};
   int ready_count_ = 0;
   bool has_fine_timeouts_ = true;
 };
 
-// Reports the events of one socket for as long as it exists. The poller, the socket and the watcher outlive it.
+// Reports the events of one socket for as long as the watch exists. The poller, the socket and the watcher must outlive
+// it.
 class SocketWatch {
  public:
   SocketWatch(SocketPoller& poller, int socket, SocketWatcher& watcher, uint64_t tag = 0);
@@ -65,13 +66,14 @@ class SocketWatch {
   SocketWatch(const SocketWatch&) = delete;
   SocketWatch& operator=(const SocketWatch&) = delete;
 
-  // Nothing is reported before the first call. False if the system has no room for a further watch.
+  // Sets the epoll events to report; none are reported before the first call. Returns false if the kernel can't add the
+  // watch.
   [[nodiscard]] bool Want(uint32_t events);
 
  private:
   SocketPoller& poller_;
   const int socket_;
-  uint32_t slot_ = 0;
+  uint32_t index_ = 0;
   uint32_t events_ = 0;
   bool added_ = false;
 };

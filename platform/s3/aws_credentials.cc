@@ -22,7 +22,7 @@ namespace {
 
 constexpr size_t kCredentialsFileBytesMax = size_t{1} << 20;
 
-// A secret that comes from a file often ends with a line break.
+// Validates the keys and strips whitespace, because a secret from a file often ends with a line break.
 absl::StatusOr<AwsKeys> TrimmedKeys(AwsKeys keys, const std::string& source) {
   for (std::string* text : {&keys.id, &keys.secret, &keys.token}) {
     absl::StripAsciiWhitespace(text);
@@ -65,7 +65,7 @@ absl::StatusOr<AwsKeys> AwsCredentials::Find(const S3Place& place) {
 absl::StatusOr<AwsKeys> AwsCredentials::KeysOfRole(absl::FunctionRef<absl::Status()> renew) {
   if (absl::Now() < renew_at_) return of_role_;
   if (absl::Status renewed = renew(); !renewed.ok()) {
-    // The present keys outlast an outage of their source.
+    // While their source is down, the current keys stay in use until they expire. Renewal is retried each minute.
     renew_at_ = std::min(absl::Now() + absl::Minutes(1), expiry_);
     if (absl::Now() >= expiry_) return renewed;
   }
@@ -118,7 +118,7 @@ absl::Status AwsCredentials::AssumeRole(const S3Place& place, const std::string&
       given.child_value("Expiration"), "the reply of STS");
 }
 
-// The path of the URL is a secret on ECS, and the reply may cite the token. So no error shows either.
+// Errors show neither the URL nor the reply. On ECS the URL's path is a secret, and the reply may quote the token.
 absl::Status AwsCredentials::AskContainerAgent(const std::string& url) {
   const std::string doing = "can't get the container's credentials: ";
   std::string token = variable_("AWS_CONTAINER_AUTHORIZATION_TOKEN");
@@ -129,7 +129,7 @@ absl::Status AwsCredentials::AskContainerAgent(const std::string& url) {
   if (std::ranges::any_of(token, absl::ascii_iscntrl)) {
     return absl::FailedPreconditionError(doing + "its authorization token is not one line of text: correct it");
   }
-  // Without TLS the agent is on this machine, and a proxy would see the secrets.
+  // A plain HTTP agent is on this machine. The request bypasses any proxy, which would see the secrets.
   HttpRequest request{.url = url, .avoids_proxy = !absl::StartsWithIgnoreCase(url, "https:")};
   if (!token.empty()) request.headers.push_back("Authorization: " + token);
   const absl::StatusOr<HttpReply> reply = http_.Send(request);
@@ -151,7 +151,7 @@ absl::Status AwsCredentials::AskContainerAgent(const std::string& url) {
 
 absl::Status AwsCredentials::KeepKeys(AwsKeys keys, const std::string& expiration, const std::string& source) {
   HENGE_ASSIGN_OR_RETURN(of_role_, TrimmedKeys(std::move(keys), source));
-  // Halfway, so that a clock that is somewhat wrong does no harm. Without a time they serve for one request.
+  // Keys are renewed halfway to their expiry, to tolerate clock skew. Keys without an expiry serve for one request.
   const absl::Time now = absl::Now();
   if (!absl::ParseTime(absl::RFC3339_full, expiration, &expiry_, nullptr)) expiry_ = now;
   renew_at_ = now + (expiry_ - now) / 2;

@@ -1,7 +1,8 @@
-// Finds the keys for S3: in the setting's file, the environment, a web identity, the file of AWS's tools, or at the
-// agent of a container.
+// Finds the keys for S3. It tries s3.credentials_file, the environment, a web identity, the file of AWS's tools and a
+// container's agent, in that order.
 //
-// Owned by the S3 store, on its thread. Files are read again for each request, so that new keys count at once.
+// The S3 store owns it and uses it on its thread. Files are read again for each request, so new keys take effect at
+// once.
 #pragma once
 
 #include <string>
@@ -20,14 +21,14 @@ class AwsCredentials {
  public:
   AwsCredentials(HttpClient& http, VariableReader variable) : http_(http), variable_(std::move(variable)) {}
 
-  // No error cites a secret. UNAVAILABLE may pass.
+  // Returns the keys for a request. UNAVAILABLE is worth retrying. No error message contains a secret.
   absl::StatusOr<AwsKeys> Find(const S3Place& place);
-  // The store says that the temporary keys have expired.
+  // Discards the temporary keys. Call it when S3 reports that they have expired.
   void Forget() { renew_at_ = expiry_ = absl::InfinitePast(); }
 
  private:
   absl::StatusOr<AwsKeys> ReadProfile(const std::string& path) const;
-  // The temporary keys. If they are due, it first calls `renew`, which is one of the next two.
+  // Returns the temporary keys. If they are due for renewal, first calls `renew`: AssumeRole() or AskContainerAgent().
   absl::StatusOr<AwsKeys> KeysOfRole(absl::FunctionRef<absl::Status()> renew);
   absl::Status AssumeRole(const S3Place& place, const std::string& token_file);
   absl::Status AskContainerAgent(const std::string& url);

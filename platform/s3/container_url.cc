@@ -16,7 +16,8 @@ constexpr char kEcsAgent[] = "169.254.170.2";
 constexpr char kEksAgent[] = "169.254.170.23";
 constexpr char kEksAgentIpv6[] = "[fd00:ec2::23]";
 
-// By the parser that the request uses, so that both see the same host. Empty if the URL is malformed.
+// Returns one part of `url`, or an empty string if the URL is malformed. It uses libcurl's parser, so that the check
+// and the request see the same host.
 std::string PartOfUrl(const std::string& url, CURLUPart part) {
   const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
   if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), CURLU_DISALLOW_USER) != CURLUE_OK) return "";

@@ -1,4 +1,4 @@
-// Where the agent of ECS or of EKS Pod Identity hands out a container's credentials. Pure: it resolves no name.
+// Finds the URL at which the agent of ECS or EKS Pod Identity serves a container's credentials. It resolves no names.
 #pragma once
 
 #include <string>
@@ -8,7 +8,8 @@
 
 namespace henge {
 
-// Empty if the environment names no agent. FAILED_PRECONDITION if secrets would cross a network without TLS.
+// Returns the agent's URL, or an empty string if the environment names none. Returns FAILED_PRECONDITION if secrets
+// would cross a network without TLS.
 absl::StatusOr<std::string> FindContainerUrl(const VariableReader& variable);
 
 }  // namespace henge

@@ -1,6 +1,6 @@
-// HTTP requests through libcurl. It keeps its connections between requests.
+// A blocking HTTP client on libcurl, which reuses its connections between requests.
 //
-// Owned by the S3 store. One thread uses it, and its calls block.
+// The S3 store owns it, and uses it on one thread.
 #pragma once
 
 #include <cstddef>
@@ -16,28 +16,29 @@ namespace henge {
 
 struct HttpRequest {
   const char* method = "GET";
-  std::string url;  // encoded; it is sent as it is
+  std::string url;  // Must be encoded already; it is sent unchanged.
   std::vector<std::string> headers = {};
   std::string_view body = {};
-  bool avoids_proxy = false;   // whatever the environment says
-  bool may_take_long = false;  // the server may be silent for minutes before it answers
+  bool avoids_proxy = false;   // If true, ignores any proxy in the environment.
+  bool may_take_long = false;  // If true, the server may stay silent for minutes before it replies.
 };
 
 struct HttpReply {
   int status = 0;
-  std::map<std::string, std::string> headers;  // by their names in lower case
+  std::map<std::string, std::string> headers;  // keyed by lower-case name
   std::string body;
 };
 
 class HttpClient {
  public:
-  // An empty `ca_file` stands for the system's authorities.
+  // An empty `ca_file` selects the system's certificate authorities.
   explicit HttpClient(std::string ca_file) : ca_file_(std::move(ca_file)) {}
   ~HttpClient();
   HttpClient(const HttpClient&) = delete;
   HttpClient& operator=(const HttpClient&) = delete;
 
-  // UNAVAILABLE if another attempt may get a reply, and FAILED_PRECONDITION if not.
+  // Returns the server's reply, whatever its HTTP status. Without a reply, returns UNAVAILABLE if a retry may help, and
+  // otherwise FAILED_PRECONDITION.
   absl::StatusOr<HttpReply> Send(const HttpRequest& request);
 
  private:
@@ -45,7 +46,7 @@ class HttpClient {
   void* curl_ = nullptr;
 };
 
-// Escapes all but the characters that are never reserved, and those in `kept`.
+// Percent-encodes `text`, except for unreserved characters and those in `kept`.
 std::string UrlEncoded(std::string_view text, std::string_view kept = "");
 
 }  // namespace henge

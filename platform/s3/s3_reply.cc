@@ -41,7 +41,7 @@ constexpr S3Meaning kS3Meanings[] = {
     {"RequestTimeout", kUnavailable, ""},
     {"OperationAborted", kUnavailable, ""},
     {"IDPCommunicationError", kUnavailable, ""},
-    // The body was damaged on its way.
+    // The next three errors mean that the request's body was damaged in transit.
     {"XAmzContentSHA256Mismatch", kUnavailable, ""},
     {"BadDigest", kUnavailable, ""},
     {"IncompleteBody", kUnavailable, ""},
@@ -62,7 +62,7 @@ bool IsTransientHttpStatus(int status) {
 S3Reply::S3Reply(HttpReply http, bool has_data) : http_(std::move(http)) {
   if (http_.body.empty() || (has_data && http_.status / 100 == 2)) return;
   is_truncated_ = xml_.load_buffer(http_.body.data(), http_.body.size()).status != pugi::status_ok;
-  // STS and a delete of many objects have their errors one level down.
+  // The replies of STS and of a multi-object delete nest their Error element one level down.
   error_ = std::string_view(root().name()) == "Error" ? root() : root().child("Error");
 }
 

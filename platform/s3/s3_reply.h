@@ -1,4 +1,4 @@
-// Reads a reply of S3 or STS: its XML, and what its error means. Pure.
+// Parses the XML of a reply from S3 or STS, and translates its error into a Status. It does no I/O.
 #pragma once
 
 #include <initializer_list>
@@ -11,19 +11,21 @@
 
 namespace henge {
 
-// Whether a request that got this status may succeed later.
+// Returns true if a request that got this HTTP status may succeed when retried.
 bool IsTransientHttpStatus(int status);
 
 class S3Reply {
  public:
-  // `has_data`: the body of a success is an object. Any other body may hold an error, also after the status 200.
+  // If `has_data`, the body of a success is an object's content and is not parsed. Any other body may hold an error,
+  // even with the status 200.
   S3Reply(HttpReply http, bool has_data);
 
-  // UNAVAILABLE if the same request may succeed later. The message lacks `secrets`, whatever the server has said.
+  // Returns OK or the reply's error, which is UNAVAILABLE if a retry may succeed. `secrets` are removed from the
+  // message.
   absl::Status Verdict(std::initializer_list<std::string> secrets) const;
 
   std::string code() const { return error_.child_value("Code"); }
-  // Of the bucket, if the reply names it.
+  // Returns the bucket's region if the reply names it, and otherwise an empty string.
   std::string region() const;
   std::string Header(const std::string& name) const;
   pugi::xml_node root() const { return xml_.document_element(); }

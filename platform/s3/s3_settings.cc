@@ -92,7 +92,7 @@ absl::StatusOr<S3Place> FindS3Place(std::string_view url, const S3Settings& sett
   if (settings.addressing != "auto" && settings.addressing != "path" && settings.addressing != "host") {
     return absl::InvalidArgumentError("s3.addressing must be auto, path or host");
   }
-  // AWS's certificates cover no bucket with a dot in its name.
+  // A bucket name with a dot needs path-style URLs, because AWS's wildcard certificates don't cover it.
   const bool needs_path = !place.endpoint.empty() || !HasOnlyLettersAnd(place.bucket, "-");
   place.path_style = settings.addressing == "auto" ? needs_path : settings.addressing == "path";
   place.credentials_file = settings.credentials_file;

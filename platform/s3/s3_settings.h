@@ -1,4 +1,4 @@
-// Where backups lie in S3, and how a node gets there. Plain values without secrets.
+// The location of backups in S3, and the settings for reaching it. These values contain no secrets.
 #pragma once
 
 #include <functional>
@@ -9,7 +9,7 @@
 
 namespace henge {
 
-// An empty one is taken from the variables of the environment that AWS's tools read.
+// The node's s3.* settings. An empty one falls back to the environment variables that AWS's tools read.
 struct S3Settings {
   std::string endpoint;
   std::string region;
@@ -18,29 +18,30 @@ struct S3Settings {
   std::string ca_file;
 };
 
-// The value of a variable of the environment; empty if it isn't set.
+// Returns the value of an environment variable, or an empty string if it isn't set.
 using VariableReader = std::function<std::string(const char* name)>;
 std::string ReadProcessVariable(const char* name);
 
 struct S3Place {
   std::string bucket;
   std::string prefix;    // empty, or ends with a slash
-  std::string endpoint;  // with its scheme and without a last slash; empty: that of AWS in the region
+  std::string endpoint;  // Has a scheme and no trailing slash. If empty, AWS's endpoint for the region is used.
   std::string region;
   bool path_style = false;
-  std::string credentials_file;  // of the settings
+  std::string credentials_file;  // copied from S3Settings
   std::string ca_file;
 
-  // Without a last slash.
+  // Returns the bucket's URL, without a trailing slash.
   std::string BucketUrl() const;
-  // Of AWS's `service` in the region.
+  // Returns the host name of the AWS service `service` in the region.
   std::string AwsHost(std::string_view service) const;
 };
 
-// Whether `backup_dir` is a URL, of any kind.
+// Returns true if `backup_dir` is a URL with any scheme.
 bool IsUrl(std::string_view backup_dir);
 bool IsRegionName(std::string_view text);
-// INVALID_ARGUMENT. Its message never cites a URL, which may hold a password.
+// Parses an s3:// URL and combines it with the settings. Errors are INVALID_ARGUMENT, and never quote a URL, which may
+// contain a password.
 absl::StatusOr<S3Place> FindS3Place(std::string_view url, const S3Settings& settings, const VariableReader& variable);
 
 }  // namespace henge

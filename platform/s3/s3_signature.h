@@ -1,7 +1,7 @@
 // Signs a request to S3 with AWS Signature Version 4. Pure.
 //
-// libcurl can sign, too, but its releases disagree on how to encode a URL: 8.14 to 8.18 get a '+' wrong. Here the URL
-// and the signature are made of the same encoded text.
+// libcurl can sign too, but its releases disagree on how to encode a URL: 8.14 to 8.18 get a '+' wrong. This code
+// builds the URL and the signature from the same encoded text.
 #pragma once
 
 #include <map>
@@ -17,15 +17,15 @@ namespace henge {
 struct AwsKeys {
   std::string id;
   std::string secret;
-  std::string token;  // of temporary keys
+  std::string token;  // The session token, which only temporary keys have.
 };
 
-// Nothing in it is encoded.
+// A request before signing. Its fields are not URL-encoded yet.
 struct S3Request {
   const char* method = "GET";
-  std::string key = {};                             // with the prefix; empty: the bucket
-  std::map<std::string, std::string> query = {};    // the names need no encoding
-  std::map<std::string, std::string> headers = {};  // names in lower case, and values without spaces
+  std::string key = {};                             // Includes the prefix. If empty, the request is for the bucket.
+  std::map<std::string, std::string> query = {};    // The names must not need encoding.
+  std::map<std::string, std::string> headers = {};  // Names must be in lower case, and values have no spaces.
   std::string_view body = {};
 };
 

@@ -24,20 +24,20 @@
 namespace henge {
 namespace {
 
-// A request fails only if an attempt fails that began this long after its first failure.
+// A request is retried for this long after its first failure, and then gets one last attempt.
 constexpr std::chrono::seconds kS3OutageMax{20};
 constexpr absl::Duration kS3PauseFirst = absl::Milliseconds(100);
 constexpr absl::Duration kS3PauseMax = absl::Seconds(4);
 constexpr size_t kKeysOfDeleteMax = 1000;
 
 struct S3Call {
-  const char* doing;  // for its error
+  const char* doing;  // The verb for error messages, such as "read".
   const char* method = "GET";
-  std::string key = {};  // with the prefix; empty: the bucket
+  std::string key = {};  // Includes the prefix. If empty, the call is for the bucket.
   std::map<std::string, std::string> query = {};
   std::map<std::string, std::string> headers = {};
   std::string_view body = {};
-  const char* result = nullptr;  // the element that a success has at its top
+  const char* result = nullptr;  // The root element that a successful reply must have, if any.
   bool may_take_long = false;
 };
 using S3ReplyPtr = std::unique_ptr<S3Reply>;
@@ -80,7 +80,8 @@ class S3Store final : public ObjectStore {
 
  private:
   absl::StatusOr<S3ReplyPtr> Send(const S3Call& call);
-  // Sets `*corrected` if the reply has taught it what the next attempt needs.
+  // Makes one attempt. Sets `*corrected` if it has switched the region or dropped expired keys, so that a retry may
+  // succeed.
   absl::StatusOr<S3ReplyPtr> SendOnce(const S3Call& call, bool* corrected);
   absl::Status Misfit(const std::string& key, const char* what) const {
     return absl::FailedPreconditionError(
@@ -97,7 +98,8 @@ absl::StatusOr<S3ReplyPtr> S3Store::SendOnce(const S3Call& call, bool* corrected
   HENGE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Find(place_));
   S3Request plain{call.method, call.key, call.query, call.headers, call.body};
   if (call.method[0] == 'P') plain.headers["content-type"] = "application/octet-stream";
-  // A delete of many objects needs it, and so does each write to a bucket with Object Lock, even an empty one.
+  // Content-MD5 is required for a multi-object delete, and for every write to a bucket with Object Lock, even an empty
+  // one.
   if (!call.body.empty() || std::string_view(call.method) == "PUT") {
     plain.headers["content-md5"] = Md5InBase64(call.body);
   }
@@ -174,7 +176,7 @@ absl::StatusOr<std::string> S3Store::GetRange(const std::string& key, uint64_t o
   if (absl::IsOutOfRange(reply.status())) return "";
   HENGE_RETURN_IF_ERROR(reply.status());
   HttpReply& http = (*reply)->http();
-  // A server may answer with the whole object.
+  // A server may ignore the range and reply with the whole object.
   if (http.status == 200) http.body.erase(0, std::min<uint64_t>(offset, http.body.size()));
   http.body.resize(std::min(http.body.size(), bytes));
   return std::move(http.body);
@@ -192,7 +194,7 @@ absl::Status S3Store::Delete(std::span<const std::string> keys) {
     const S3Call call{
         .doing = "delete in", .method = "POST", .query = {{"delete", ""}}, .body = body, .result = "DeleteResult"};
     absl::Status deleted = Send(call).status();
-    // Google's store deletes only one object at a time.
+    // Fall back to single deletes, because Google Cloud Storage has no multi-object delete.
     for (size_t i = first; absl::IsFailedPrecondition(deleted) && i < keys.size(); ++i) {
       absl::Status one = Send({.doing = "delete", .method = "DELETE", .key = place_.prefix + keys[i]}).status();
       if (!one.ok() && !absl::IsNotFound(one)) return one;
@@ -244,7 +246,7 @@ absl::Status S3Store::EndUpload(const Upload& upload) {
                                                  .result = "CompleteMultipartUploadResult",
                                                  .may_take_long = true});
   if (!absl::IsNotFound(ended.status())) return ended.status();
-  // An earlier attempt may have ended it, and lost its reply.
+  // An earlier attempt may have completed the upload and lost its reply, so check whether the object exists.
   HENGE_ASSIGN_OR_RETURN(const Listing found, List(upload.key, Depth::kAll));
   return found.objects.contains("") && found.objects.at("") == upload.bytes ? absl::OkStatus() : ended.status();
 }

@@ -1,4 +1,4 @@
-// A bucket of S3, or of a store that speaks its protocol, as an ObjectStore.
+// Implements ObjectStore on a bucket of S3, or of any service that speaks its protocol.
 #pragma once
 
 #include <memory>
@@ -8,7 +8,7 @@
 
 namespace henge {
 
-// It makes no request yet, so a node starts without its store.
+// Creates the store without sending a request, so that a node can start while S3 is unreachable.
 std::unique_ptr<ObjectStore> MakeS3Store(S3Place place, VariableReader variable);
 
 }  // namespace henge

@@ -35,7 +35,7 @@ absl::Status UseIdentity(SSL_CTX* context, const TlsTexts& texts) {
   while (const X509Ptr intermediate = NextCertificate(chain)) {
     if (SSL_CTX_add1_chain_cert(context, intermediate.get()) != 1) return Unusable("certificate's chain");
   }
-  ERR_clear_error();  // the end of the chain
+  ERR_clear_error();  // Reading past the end of the chain leaves an error.
   // Without a callback OpenSSL would ask the terminal for the password of an encrypted key.
   const auto no_password = [](char*, int, int, void*) { return -1; };
   const KeyPtr key(PEM_read_bio_PrivateKey(BioOver(texts.key).get(), nullptr, no_password, nullptr));
@@ -52,17 +52,18 @@ absl::Status TrustClientsOf(SSL_CTX* context, const std::string& authorities, Cl
     if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), authority.get()) != 1) return Unusable("authorities");
   }
   if (count == 0) return Unusable("authorities");
-  ERR_clear_error();  // the end of the bundle
-  // As for gRPC, an intermediate in the bundle needs no root.
+  ERR_clear_error();  // Reading past the end of the bundle leaves an error.
+  // As in gRPC, an intermediate authority in the bundle is trusted without its root.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
   const int required = certificate == ClientCertificate::kRequired ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | required, nullptr);
   return absl::OkStatus();
 }
 
-// It keeps what TLS 1.3 gives: forward secrecy, authenticated encryption, and one checked certificate per connection.
+// Allows TLS 1.2, restricted to what TLS 1.3 guarantees: forward secrecy, authenticated encryption, and one verified
+// certificate per connection.
 absl::Status AdmitTls12(SSL_CTX* context) {
-  SSL_CTX_clear_options(context, SSL_OP_NO_TLSv1_2);  // RequireTls13() has made that the default
+  SSL_CTX_clear_options(context, SSL_OP_NO_TLSv1_2);  // RequireTls13() disables TLS 1.2 by default.
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   if (SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) != 1 ||
@@ -78,7 +79,7 @@ std::string WhyTlsFailed(const SSL* ssl) {
   return absl::StrCat(OpensslError(), " (", X509_verify_cert_error_string(verdict), ")");
 }
 
-// Empty for a kind of name that can't be a member's.
+// Returns a host name or an IP address as text. Other kinds of name can't be a member's, and yield an empty string.
 std::string TextOfAlternativeName(const GENERAL_NAME* name) {
   int kind = 0;
   const auto* value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(name, &kind));
@@ -139,7 +140,7 @@ std::string TlsSession::ClientName() const {
   unsigned char* text = nullptr;
   const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
   if (size < 0) return "";
-  // With its length: "admin\0x" is not "admin".
+  // The name keeps its full length, so that "admin\0x" can't pass for "admin".
   std::string name(reinterpret_cast<const char*>(text), static_cast<size_t>(size));
   OPENSSL_free(text);
   return name;
@@ -175,7 +176,7 @@ absl::Status TlsServer::Use(const TlsTexts& texts) {
   }
   if (oldest_ == TlsVersion::kTls12) HENGE_RETURN_IF_ERROR(AdmitTls12(context.get()));
   SSL_CTX_set_num_tickets(context.get(), 0);
-  // Thousands of connections may be idle.
+  // Idle connections release their buffers, because there may be thousands of them.
   SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);
   HENGE_RETURN_IF_ERROR(UseIdentity(context.get(), texts));
   if (!texts.authorities.empty()) HENGE_RETURN_IF_ERROR(TrustClientsOf(context.get(), texts.authorities, certificate_));

@@ -1,6 +1,7 @@
-// TLS for a node that owns its sockets. It has the same rules as gRPC with the same files (credentials.h).
+// TLS for the sockets that a node manages itself. It applies the same rules to the same files as gRPC does
+// (credentials.h).
 //
-// It does no input or output on connections: the owner brings the bytes that have come, and sends those that it gets.
+// It does no I/O. The owner of a socket passes in the bytes received, and sends the bytes that it gets back.
 #pragma once
 
 #include <cstdint>
@@ -20,26 +21,27 @@ struct ssl_st;
 
 namespace henge {
 
-// One side of one connection. Owned by that connection; one thread at a time. After an error the owner sends
-// TakeOutput(), which may hold an alert, and closes the connection.
+// One side of a TLS connection. The connection owns it, and uses it on one thread at a time. After an error, the owner
+// must send TakeOutput(), which may hold an alert, and close the connection.
 class TlsSession {
  public:
-  // Takes bytes from the socket, and appends what they decrypt to. CANCELLED: the other side has ended the session.
+  // Decrypts `bytes` from the socket and appends the result to `plain`. Returns CANCELLED if the other side has closed
+  // the session.
   absl::Status Receive(std::string_view bytes, std::string* plain);
-  // Encrypts. FAILED_PRECONDITION before the session is established.
+  // Encrypts `plain` for TakeOutput(). Returns FAILED_PRECONDITION before the session is established.
   absl::Status Send(std::string_view plain);
   // Tells the other side that nothing follows.
   void Close();
-  // The bytes for the socket. Each of the calls above may bring some.
+  // Removes and returns the bytes to write to the socket. Receive(), Send() and Close() may each produce some.
   std::string TakeOutput();
 
-  // Whether the handshake is over. The owner limits the time for it.
+  // Returns true once the handshake is complete. The owner must enforce a timeout for the handshake.
   bool established() const;
-  // The common name of the other side's certificate, and that certificate with its chain in PEM. Empty if it has shown
-  // none.
+  // Return the common name of the other side's certificate, and the certificate with its chain in PEM. Both are empty
+  // if it presented none.
   std::string ClientName() const;
   std::string ClientChain() const;
-  // The alternative names in that certificate: host names, and addresses as text.
+  // Returns the subject alternative names of the other side's certificate: host names, and IP addresses as text.
   std::set<std::string> AlternativeNames() const;
 
  private:
@@ -52,18 +54,18 @@ class TlsSession {
 
 enum class TlsVersion : uint8_t { kTls12, kTls13 };
 
-// Makes the sessions of one port. Thread-safe; sessions may outlive it.
+// Creates the TLS sessions of one port. Thread-safe. Sessions may outlive it.
 class TlsServer {
  public:
   explicit TlsServer(ClientCertificate certificate, TlsVersion oldest = TlsVersion::kTls13)
       : certificate_(certificate), oldest_(oldest) {}
 
-  // Sessions that begin from now on use `texts`. After an error the former ones stay in use.
+  // Makes new sessions use the certificates in `texts`. After an error, the previous certificates stay in use.
   absl::Status Use(const TlsTexts& texts);
-  // FAILED_PRECONDITION before the first Use().
+  // Returns a session for an incoming connection, or FAILED_PRECONDITION before the first Use().
   absl::StatusOr<TlsSession> Accept() const;
-  // A session as the client of a port with the same authorities, whose certificate must be valid for `name`. It shows
-  // this port's certificate, and announces `protocol` (ALPN). The first Receive() begins the handshake.
+  // Returns a client session for a port with the same authorities, whose certificate must be valid for `name`. The
+  // session presents this port's certificate and announces `protocol` (ALPN). Its first Receive() begins the handshake.
   absl::StatusOr<TlsSession> Connect(const std::string& name, std::string_view protocol) const;
 
  private:

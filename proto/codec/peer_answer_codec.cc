@@ -1,4 +1,4 @@
-// The answers of peers on the wire. peer_codec.cc has their calls.
+// Converts the answers of peers to and from Protobuf. peer_codec.cc converts their calls.
 #include <chrono>
 #include <utility>
 
@@ -16,7 +16,7 @@ namespace {
 
 void ToProto(TreeReply reply, v1::PeerAnswer* out) { TreeReplyToProto(std::move(reply), out->mutable_tree()); }
 
-// For the acks of owners and of fallbacks.
+// Encodes the fields that the acks of owners (merges) and of fallbacks (hints) have in common.
 template <class Ack, class Answer>
 void AckToProto(const Ack& ack, Answer* answer) {
   answer->set_minter_counter(ack.minter_counter);
