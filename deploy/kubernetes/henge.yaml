@@ -1,5 +1,5 @@
 # Five nodes of Henge, each with a disk of its own. Before `kubectl apply -f`, make the secret `henge-certificates` with
-# the files of `henge pki` (docs/guide/operate.md).
+# the files of `henge pki` (docs/reference/containers.md).
 #
 # Supervision: /livez tells whether a process works and never depends on other nodes; /readyz whether the next pod may go.
 apiVersion: v1

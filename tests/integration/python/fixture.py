@@ -13,7 +13,7 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[3]
 SOURCES = str(TOP / "client/python/src")
 sys.path[1:1] = [SOURCES, str(TOP / "tests/integration/redis")]
-os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # for the programs that fork, as docs/guide/python.md advises
+os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # for the programs that fork, as docs/reference/sdks/python.md advises
 import henge  # noqa: E402
 from redis_nodes import BUILD, TIMEOUT_S, RedisNodes, processes, run  # noqa: E402, F401
 

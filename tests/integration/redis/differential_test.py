@@ -20,7 +20,7 @@ from perf.redis_clusters import conda_program  # isort: skip
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1 2 3").split()]
 ROUNDS = 50
 ROUNDS_OF_A_SPILL = 5
-# No command goes to a second sequencer sooner. From then on its events are not promised (docs/guide/redis.md).
+# No command goes to a second sequencer sooner. From then on its events are not promised (docs/reference/redis-differences.md).
 FAILOVER_S = 0.3
 ATTEMPTS = 3
 

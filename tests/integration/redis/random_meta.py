@@ -1,6 +1,6 @@
 """Memcached's meta commands with random flags in a random order, and a client that makes their replies comparable.
 
-It leaves out what docs/guide/caches.md lists as different, and what came after Debian's 1.6.18: E, x, and N and s of ms.
+It leaves out what docs/reference/cache-protocols.md lists as different, and what came after Debian's 1.6.18: E, x, and N and s of ms.
 """
 
 import random

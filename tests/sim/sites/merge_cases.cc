@@ -1,4 +1,4 @@
-// The table of merges in docs/guide/sites.md, as cases.
+// The table of merges in docs/reference/site-guarantees.md, as cases.
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "tests/sim/sites/site_merges.h"

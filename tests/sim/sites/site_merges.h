@@ -1,4 +1,4 @@
-// Holds the merged value of each writing command against the table in docs/guide/sites.md (I52).
+// Holds the merged value of each writing command against the table in docs/reference/site-guarantees.md (I52).
 //
 // Two sites that can't hear each other write one key. Unless the table names an exception, the result is that of the
 // same commands at one site, in the order of their times.
