@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/backoff.h"
+#include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/versions/read_edge.h"
@@ -18,17 +19,18 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Between two passes over the owners.
+// The initial backoff between two passes over the owners.
 constexpr Duration kFirstPause = milliseconds(5);
-// A request whose sender can ask another node begins no further pass after this long.
+// If the sender can try another node, the request begins no further pass after this long.
 constexpr Duration kPassesForImpatient = milliseconds(100);
-// For so long, a job goes to no silent owner, which would leave it in doubt before another can run it alone (T7). An
-// owner never sends one there: its own election finds out who answers. Nor does a waiter go there: it would stay
-// so long that the owner in reach forgets the outage.
+// For this long a job skips silent owners. An attempt there would leave the job in doubt before another owner can run
+// it alone (T7). An owner always skips them, because its own election finds out who answers. So does a waiter, which
+// would stay there so long that the reachable owner forgets the outage.
 constexpr Duration kSilentOwnersSpared = milliseconds(2500);
-// For so many passes a call stays with an owner that answers and is busy. Then the holders say whether they hear it.
+// A call stays with a busy owner for this many passes. Then it moves on, and the holders decide whether to replace that
+// owner.
 constexpr int kPassesAtBusyOwner = 3;
-// Of one shard.
+// Bounds the lock requests in flight on one shard.
 constexpr uint64_t kLockCallsMax = 16'384;
 constexpr int64_t kLockCallsRetryAfterMs = 100;
 
@@ -36,7 +38,7 @@ bool MayRunAlone(const SequencedCall& call) {
   return call.typed && call.request.consistency.mode == QuorumMode::kSloppy;
 }
 
-// A turn has decided, or the sender has to slow down.
+// Returns whether the reply ends the search: either a quorum has decided, or the sender must slow down.
 bool IsFinal(const ClientReply& reply) { return reply.facts.needed > 0 || reply.retry_after_ms > 0; }
 
 MonotonicTime FirstSent(const ClientRequest& request, MonotonicTime now) {
@@ -50,7 +52,8 @@ MonotonicTime WaitUntil(const SequencedCall& call, MonotonicTime now) {
                   call.deadline - std::min((call.deadline - now) / 5, kTimeToGrantMax));
 }
 
-// The owner serves alone. It needs permission, since no other could tell afterwards whether the job ran (T8).
+// Returns whether the owner serves without a term, and asks for permission to run the job that way. It needs permission
+// because no other owner could tell afterwards whether the job ran (T8).
 bool AsksToRunAlone(const SequencedCall& call) { return call.typed && absl::IsFailedPrecondition(call.reply.status); }
 
 }  // namespace
@@ -108,6 +111,7 @@ bool CallRouter::Begin(SequencedCall& call) {
 
 void CallRouter::End(SequencedCall& call) {
   SequencedReply& reply = call.reply;
+  HENGE_CHECK(call.request.op != ClientOp::kLock || lock_calls_ > 0);
   if (call.request.op == ClientOp::kLock) core_.metrics.lock_waiters = --lock_calls_;
   if (reply.facts.needed == 0 && call.in_doubt) reply.outcome = MutationOutcome::kUnknown;
   if (call.typed && call.in_doubt && !call.maybe_alone && call.hops == 0) MarkNeverAlone(&reply.status);
@@ -118,7 +122,7 @@ void CallRouter::End(SequencedCall& call) {
   if (misses.has_value()) reply = {{}, *std::move(misses)};
 }
 
-// A client that can ask other nodes does so, unless this one is cut off.
+// A client that can try other nodes gets a miss only if this node can't reach a majority.
 bool CallRouter::MayMiss(const SequencedCall& call) {
   return call.request.op == ClientOp::kQuery && call.hops == 0 && !call.request.wait && !core_.draining &&
          core_.voter.caches().Of(call.key.bucket) != nullptr &&
@@ -158,7 +162,8 @@ CallRouter::Next CallRouter::AfterAttempt(SequencedCall& call, MemberId owner, S
   if (IsFinal(reply) || (AsksToRunAlone(call) && !MayRunAlone(call) && call.hops > 0)) return Next::kReply;
   absl::Status failure = std::exchange(reply, {}).status;
   absl::Status& why = search->why;
-  // A disk that is as full as the sequencer's is no reason to wait for the term.
+  // If this node's disk is as full as the sequencer's, winning the term wouldn't help, so the full disk stays the
+  // error.
   const bool lost_election = is_own && absl::IsUnavailable(failure);
   if (lost_election && !why.ok() && why == core_.local.AdmitWrite(/*tombstone=*/false)) return Next::kNextOwner;
   search->loads = search->loads || failure == StillLoadingError();
@@ -173,7 +178,7 @@ std::optional<MonotonicTime> CallRouter::AfterPass(SequencedCall& call, Search* 
   const Duration pause = BackoffAfter(search->pass, kFirstPause, Forwarder::kTimeoutDoublingsMax);
   const MonotonicTime again =
       core_.env.clock.Now() + pause + Duration(core_.env.random.Below(static_cast<uint64_t>(pause.count())));
-  // An owner without space has asked this one to take over, and waits. If this one has none either, that is no gain.
+  // An owner with a full disk has asked this node to take over, and is waiting. This node can't help if it is full too.
   const bool is_no_help = call.hops > 1 && !core_.local.AdmitWrite(/*tombstone=*/false).ok();
   const bool patient = call.request.patient && call.hops == 0;
   const bool gives_way = is_no_help || (!patient && again > search->begun + kPassesForImpatient);

@@ -1,8 +1,8 @@
 // Finds the sequencer for a request: this node, if it holds the term or can win it, or another owner (T6).
 //
 // Owned by the Sequencer, on its loop. All nodes try the owners in the same order, so they agree on one sequencer while
-// they reach the same owners. A write whose attempt may have been applied goes on as a retry, once that attempt can no
-// longer begin (T8).
+// they reach the same owners. If an attempt of a write may have been applied, the router waits until that attempt can
+// no longer begin, and then continues with a retry (T8).
 #pragma once
 
 #include <cstdint>
@@ -21,44 +21,44 @@ class CallRouter {
   CallRouter(SequencerCore& core, TermTable& terms, KeyQueues& queues, TypedSequencer& typed)
       : core_(core), terms_(terms), queues_(queues), typed_(typed) {}
 
-  // As LocalSequencer::Serve.
+  // Implements LocalSequencer::Serve().
   Task<void> Serve(SequencedCallPtr call);
   // Stops waiting for locks and keys at other owners.
   void EndWaits() { forwarder_.EndWaits(); }
   StoppingPeers& stopping() { return stopping_; }
 
  private:
-  // How far the search for one call's sequencer has come.
+  // The progress of the search for one call's sequencer.
   struct Search {
     MonotonicTime begun;
-    MonotonicTime wait_until;  // of a call that waits at its sequencer
-    int pass = 0;              // over the owners
-    absl::Status why = {};     // of the attempt that tells most
-    bool loads = false;        // an owner is still loading its keys
+    MonotonicTime wait_until;  // How long the call may wait at its sequencer, for a lock or a key.
+    int pass = 0;              // Counts the passes over the owners.
+    absl::Status why = {};     // The most informative error of the attempts so far.
+    bool loads = false;        // True if an owner is still loading its keys.
   };
   enum class Next : uint8_t { kTryOwner, kNextOwner, kNextPass, kReply };
 
-  // False if the call has its reply.
+  // Prepares the call for its first attempt. Returns false if the call already has its reply.
   bool Begin(SequencedCall& call);
   void End(SequencedCall& call);
   Next BeforeAttempt(SequencedCall& call, MemberId owner, Search* search);
-  // Each attempt finds the call's reply new, and fills it in.
+  // Makes one attempt at `owner`. The call's reply must be empty, and the attempt fills it in.
   Task<void> Attempt(const SequencedCallPtr& call, MemberId owner, const Search& search);
   Next AfterAttempt(SequencedCall& call, MemberId owner, Search* search);
-  // When the next pass begins. None if the call is refused instead.
+  // Returns when the next pass over the owners begins, or nullopt if the call was refused instead.
   std::optional<MonotonicTime> AfterPass(SequencedCall& call, Search* search);
-  // The error for a client whose call no owner has run. `why`: of the attempt that tells most.
+  // Returns the client's error for a call that no owner has run. `why` is the most informative error of its attempts.
   absl::Status Refusal(const SequencedCall& call, const absl::Status& why) const;
-  // A write would run in such a term, find no majority, and stay in doubt.
+  // Ends this node's term if it can't reach a majority. A write would otherwise run in that term, and stay in doubt.
   void EndTermIfCutOff(PartitionId partition);
-  // Whether the call reads a cache for a client of this node, so that it may end as a miss.
+  // Returns whether the call reads a cache for a client of this node, so that it may end as a miss.
   bool MayMiss(const SequencedCall& call);
   PreferenceList OwnersToTry(const SequencedCall& call);
-  // Whether this node could be the sequencer.
+  // Returns whether this node could be the partition's sequencer.
   bool IsFit(PartitionId partition) const;
-  // Whether a job that came at `begun` leaves this owner out.
+  // Returns whether a job that arrived at `begun` skips this owner.
   bool Spares(const SequencedCall& call, MemberId owner, MonotonicTime begun) const;
-  // Why no further attempt may begin; OK if one may.
+  // Returns OK if another attempt may begin, or else the reason why not.
   absl::Status CheckGoesOn(const SequencedCall& call) const;
   Task<void> RunLinearizable(SequencedCallPtr call, MonotonicTime wait_until);
 

@@ -1,4 +1,4 @@
-// Makes one attempt of a request at another owner, and notes whether that leaves it in doubt (T6, T8).
+// Makes one attempt of a request at another owner, and notes whether the attempt leaves the request in doubt (T6, T8).
 //
 // Owned by the CallRouter, on its loop.
 #pragma once
@@ -11,13 +11,13 @@
 
 namespace henge {
 
-// Whether a late attempt could undo later writes, so that the next one must wait until it can no longer begin.
+// Returns whether a late attempt could undo later writes. The next attempt must then wait until this one has expired.
 bool MustWaitOut(const ClientRequest& request);
 bool WaitsAtSequencer(const ClientRequest& request);
 
 class Forwarder {
  public:
-  // An owner's time to answer doubles with each pass over the owners, so many times.
+  // An owner's timeout doubles with each pass over the owners, at most this many times.
   static constexpr int kTimeoutDoublingsMax = 4;
 
   explicit Forwarder(SequencerCore& core) : core_(core) {}
@@ -26,26 +26,26 @@ class Forwarder {
     MemberId owner;
     int pass = 0;
     MonotonicTime wait_until;
-    bool alone = false;  // the owner may run a write without a term
+    bool alone = false;  // If true, the owner may run a write without a term.
   };
-  // Fills in the reply of `call`, which is new. The caller keeps the call.
+  // Sends `call` to the attempt's owner, and fills in its reply, which must be empty. The caller keeps the call alive.
   Task<void> Forward(SequencedCall* call, Attempt attempt);
   // Stops waiting for locks and keys at other owners.
   void EndWaits();
 
  private:
-  // OK once the call has the owner's reply.
+  // Completes with OK once the call has the owner's reply.
   using Answered = Completion<absl::Status>;
 
   void Send(SequencedCall* call, MemberId owner, const ForwardTerms& terms, MonotonicTime deadline, Answered answered);
-  // Looks again and again whether the client has left, until `timer` is cancelled.
+  // Polls whether the client has left, and if so withdraws the job from `owner`. Cancelling `timer` stops the polling.
   void WatchClient(const SequencedCall* call, MemberId owner, std::optional<TimerId>* timer);
   void NoteEnd(SequencedCall& call, const Attempt& attempt, MonotonicTime sent, const absl::Status& answered);
 
   SequencerCore& core_;
-  std::map<uint64_t, Answered> waits_;  // by the number of the attempt
+  std::map<uint64_t, Answered> waits_;  // The attempts that wait at their sequencers, by attempt number.
   uint64_t attempts_ = 0;
-  std::map<MemberId, size_t> large_bytes_;  // of the large attempts under way, by their owners
+  std::map<MemberId, size_t> large_bytes_;  // The bytes of the large attempts in flight to each owner.
 };
 
 }  // namespace henge

@@ -109,7 +109,8 @@ void Sequencer::FollowBatches(MonotonicTime until) { parts_->core.voter.entries(
 
 std::vector<BatchSpan> Sequencer::BatchSpans() { return parts_->core.voter.entries().Spans(); }
 
-// A read needs its repair, and a new copy needs all records. The others come again.
+// A backup can't refuse a read repair, which a read waits for, nor a record for a new copy, which needs them all. Other
+// repairs are refused, because they will be retried.
 absl::Status Sequencer::AdmitRepair(const RecordKey& key, MergeCause cause) {
   SequencerCore& core = parts_->core;
   if (IsTypedShare(core.ring->state(), key.bucket)) core.voter.entries().NoteGap(key.partition);

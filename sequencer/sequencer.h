@@ -1,7 +1,7 @@
 // The sequencer of one shard. It puts the commands of linearizable and typed buckets in order, and votes on the terms
 // of other nodes (docs/internals/design/0060-linearizable-keys.md, docs/internals/design/0070-typed-buckets.md).
 //
-// Owned by the shard; runs on its loop. It does nothing until such a bucket is used. It must outlive the tasks that
+// Owned by the shard, and runs on its loop. It does nothing until such a bucket is used. It must outlive the tasks that
 // await Serve().
 #pragma once
 
@@ -33,7 +33,7 @@ class Sequencer final : public LocalSequencer {
   Sequencer(const Sequencer&) = delete;
   Sequencer& operator=(const Sequencer&) = delete;
 
-  // Before the first request. Without this call, collections have no limit.
+  // Sets the memory budget of collections, which are otherwise unlimited. Call it before the first request.
   void UseMemory(std::shared_ptr<CollectionMemory> memory);
 
   Task<void> Serve(SequencedCallPtr call) override;
@@ -42,42 +42,44 @@ class Sequencer final : public LocalSequencer {
             absl::AnyInvocable<void(absl::StatusOr<VoteReply>)> done);
 
   void UpdateRing(RingPtr ring);
-  // Runs `settled` once all rounds that have begun by now have ended (P25), perhaps inside this call.
+  // Runs `settled` once all vote rounds that are in flight have ended (P25), perhaps inside this call.
   void AfterRounds(Closure settled);
   void UpdateLiveness(LivenessPtr liveness);
-  // The replica has written or erased a record, durably.
+  // Tells the sequencer that the replica has durably written or erased a record.
   void OnChanged(const RecordKey& key, bool erased);
-  // The replica is writing a record that is not of this sequencer's batches.
+  // Tells the sequencer that the replica is writing a record that doesn't come from this sequencer's batches.
   void OnWrite(const RecordKey& key, const Object& record);
-  // The same for a record that has come from another site.
+  // Tells the sequencer that the replica is writing a record from another site.
   void OnArrival(const RecordKey& key, const Object& record);
-  // This replica may lack records that a majority has. The next command begins a term, which reads them there (T2).
+  // Ends the tenure because this replica may lack records that a majority has. The next command begins a new term,
+  // which reads them from the majority (T2).
   void EndTenure(PartitionId partition);
-  // `publish` gets key events and the messages of scripts, once their changes are replicated.
+  // Registers `publish`, which gets key events and the messages of scripts once their changes are replicated.
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish);
-  // `latest` returns the subscriptions of the cluster, for PUBLISH and PUBSUB in scripts.
+  // Registers `latest`, which returns the cluster's subscriptions for PUBLISH and PUBSUB in scripts.
   void CountSubscribersWith(std::function<SubscriberCountsPtr()> latest);
-  // Ends the waits for locks, and begins no further attempt.
+  // Prepares for shutdown: ends the waits for locks, and begins no further attempt.
   void Drain();
 
-  // For those who read the store directly. sequencer/entries/entry_settler.h describes these.
+  // These methods serve the components that read the store directly. See sequencer/entries/entry_settler.h.
   void StartSettling(uint32_t shard, uint32_t shards);
   void AwaitApplied(PartitionId partition, MonotonicTime deadline, absl::AnyInvocable<void(bool)> done);
   void AwaitAllApplied(MonotonicTime deadline, absl::AnyInvocable<void(std::vector<PartitionId>)> done);
   int FirstPending(PartitionId from) const;
   bool DrainEntries(PartitionId partition, Era era);
 
-  // For cuts (T52). sequencer/entries/holder/entry_holder.h describes the first three.
+  // These methods serve consistent cuts (T52). sequencer/entries/holder/entry_holder.h describes the first three.
   uint64_t CountGaps(PartitionId partition);
   void FollowBatches(MonotonicTime until);
   std::vector<BatchSpan> BatchSpans();
-  // The replica is about to take a record that comes without its batch.
+  // Notes that the replica is about to store a record outside its batch. Returns UNAVAILABLE if a backup can't allow
+  // that.
   absl::Status AdmitRepair(const RecordKey& key, MergeCause cause);
 
-  // For swaps. sequencer/typed/typed_sequencer.h describes the first.
+  // These methods serve swaps. sequencer/typed/typed_sequencer.h describes AwaitQuiet().
   void AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done);
   void AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
-  // `copies` outlives it.
+  // Lets `copies` slow down writes. `copies` must outlive the sequencer.
   void HeedCopies(CopyTracker* copies);
   std::vector<CrossSlotUse> CrossSlotUses(const Bucket& bucket);
 

@@ -1,5 +1,5 @@
-// The peers that have said that they are shutting down (docs/internals/design/0074-outages.md). They vote for a moment
-// longer, but a write that is under way when a majority goes has an unknown outcome. Safety doesn't depend on it.
+// Tracks the peers that have announced their shutdown (docs/internals/design/0074-outages.md). They still vote for a
+// moment, but a write in flight when a majority stops has an unknown outcome. Safety doesn't depend on these notices.
 //
 // Owned by the CallRouter, on its loop.
 #pragma once
@@ -14,11 +14,11 @@ class StoppingPeers {
  public:
   explicit StoppingPeers(SequencerCore& core) : core_(core) {}
 
-  // Tells all shards of all peers that this node is one.
+  // Tells all shards of all peers that this node is shutting down.
   void AnnounceOwnStop();
-  // Whether `request` is such a notice. It then needs no vote.
+  // Records `request` and returns true if it is a stop notice. Such a request needs no vote.
   bool TakeNotice(MemberId from, const VoteRequest& request);
-  // Whether owners are stopping, and the others in reach are no majority.
+  // Returns whether some owners are stopping, and the other reachable owners are not a majority.
   bool MajorityIsGoing(PartitionId partition);
 
  private:

@@ -7,13 +7,13 @@
 
 namespace henge {
 
-// `first`, doubled for each of the `failures`, but at most `doublings_max` times.
+// Returns `first`, doubled once per failure, but at most `doublings_max` times.
 template <class Pause>
 constexpr Pause BackoffAfter(int failures, Pause first, int doublings_max) {
   return first * (int64_t{1} << std::clamp(failures, 0, doublings_max));
 }
 
-// The pause that follows `last`. Where that begins at zero, `shortest` is the first one.
+// Returns twice `last`, but at least `shortest` and at most `longest`. A `last` of zero thus gives `shortest`.
 template <class Pause>
 constexpr Pause NextBackoff(Pause last, std::type_identity_t<Pause> longest,
                             std::type_identity_t<Pause> shortest = {}) {

@@ -1,10 +1,11 @@
-// Writes and reads a message that lists its fields once (docs/internals/FORMAT.md). Pure.
+// Encodes and decodes a message struct from a single list of its fields (docs/internals/FORMAT.md). Pure.
 //
 //   static auto Fields(auto& m) { return field::List(field::Fixed(m.cluster), field::UpTo(m.key, kKeyBytesMax)); }
 //
-// The bytes are these fields in a row; std::tie does for plain ones. Numbers, ids and enums are varints. A string or a
-// list follows its length, a variant its index, and an optional a flag. A plain enum has a value kLast. A struct with a
-// method IsWellFormed() is refused unless that holds. For any other form, specialise FieldCodec.
+// The encoding is these fields in order. If all fields have their default form, std::tie can replace field::List.
+// Numbers, ids and enums are varints. A string or a list is preceded by its length, a variant by its index, and an
+// optional by a flag. An enum in its default form needs a value kLast. Decoding fails for a struct whose method
+// IsWellFormed() returns false. For any other form, specialise FieldCodec.
 #pragma once
 
 #include <cstdint>
@@ -67,7 +68,7 @@ struct FieldCodec {
   }
 };
 
-// The forms of fields. Each refers to its value, which is const while a message is written.
+// Wrappers that give a field a special encoding. Each refers to its field, which is const during encoding.
 namespace field {
 
 template <class... T>
@@ -75,7 +76,7 @@ std::tuple<T...> List(T&&... fields) {
   return {std::forward<T>(fields)...};
 }
 
-// A number or an id in eight bytes.
+// Encodes a number or an id in eight bytes.
 template <class T>
 struct Fixed {
   explicit Fixed(T& number) : value(number) {}
@@ -91,7 +92,7 @@ struct Fixed {
   T& value;
 };
 
-// A number, a string or a list whose value or length is bounded.
+// Bounds a number's value, or the length of a string or a list. Decoding fails above the bound.
 template <class T>
 struct UpTo {
   UpTo(T& bounded, uint64_t bound) : value(bounded), max(bound) {}
@@ -105,7 +106,7 @@ struct UpTo {
   uint64_t max;
 };
 
-// An enum without a value kLast, or without a zero.
+// Encodes an enum by an explicit range of values. Use it if the enum has no kLast, or no zero.
 template <class T>
 struct Between {
   Between(T& one, std::remove_const_t<T> lowest, std::remove_const_t<T> highest)
@@ -121,7 +122,7 @@ struct Between {
   T last;
 };
 
-// A field that is there only if an earlier one has a certain value.
+// Encodes a field only if an earlier field has the `wanted` value.
 template <class Tag, class T>
 struct OnlyIf {
   OnlyIf(const Tag& earlier, Tag wanted, T& dependent) : tag(earlier), present_at(wanted), value(dependent) {}
@@ -137,8 +138,8 @@ struct OnlyIf {
   T& value;
 };
 
-// A string or a list at the very end of a message, which is left out while it is empty. So a later release level can
-// add it to a message that earlier ones have.
+// Encodes a message's last field, a string or a list, only if it isn't empty. A later release level can thus append a
+// field to an existing message.
 template <class T>
 struct LastIfAny {
   explicit LastIfAny(T& last) : value(last) {}
@@ -208,7 +209,7 @@ struct FieldCodec<std::variant<T...>> {
   }
 };
 
-// The first of the values is usually the message's version.
+// Encodes `values` in order. The first value is usually the message's version.
 template <class... T>
 std::string EncodeMessage(const T&... values) {
   std::string bytes;
@@ -217,7 +218,7 @@ std::string EncodeMessage(const T&... values) {
   return bytes;
 }
 
-// INVALID_ARGUMENT unless `bytes` are exactly one T. `what` names it, as "a gossip message" does.
+// Decodes `bytes` as exactly one T, or returns INVALID_ARGUMENT. `what` names the type in errors: "a gossip message".
 template <class T>
 absl::StatusOr<T> DecodeMessage(std::string_view bytes, const char* what) {
   ByteReader in(bytes);
@@ -227,7 +228,7 @@ absl::StatusOr<T> DecodeMessage(std::string_view bytes, const char* what) {
   return message;
 }
 
-// The same, behind a version.
+// Checks the leading version byte, and then decodes the rest as exactly one T.
 template <class T>
 absl::StatusOr<T> DecodeMessage(std::string_view bytes, uint8_t version, const char* what) {
   ByteReader in(bytes);

@@ -1,4 +1,5 @@
-// A value for each partition, found without a hash. Memory is taken in blocks, at the first change within each.
+// An array with a value for each partition. It allocates each block of values at the first operator[] within that
+// block.
 //
 // Not thread-safe. References stay valid for the life of the table.
 #pragma once
@@ -21,7 +22,7 @@ class PartitionTable {
     return (*block)[partition.value() % kBlockSize];
   }
 
-  // For a partition that was never changed: null, or a default value.
+  // Looks a value up without allocating. For an untouched partition the result is null, or points to a default value.
   T* Find(PartitionId partition) { return PlaceOf(partition); }
   const T* Find(PartitionId partition) const { return PlaceOf(partition); }
 

@@ -1,5 +1,5 @@
-// Tells whether this program is of the quick build, which scripts/demo and scripts/test make. It behaves as the
-// optimised build does, but is slower. So the programs say so wherever somebody might judge their speed.
+// Tells whether this program comes from the quick build, which scripts/demo and scripts/test make. That build behaves
+// like the optimised one, but is slower. The programs therefore mention it wherever a user might judge their speed.
 #pragma once
 
 #include <string>

@@ -10,7 +10,7 @@
 namespace henge {
 namespace {
 
-// Where the string ends that begins at `at`.
+// Returns the offset just past the quoted string that begins at `at`.
 size_t EndOfTomlString(std::string_view text, size_t at) {
   const char quote = text[at];
   const std::string three(3, quote);
@@ -33,8 +33,8 @@ uint64_t LineAt(std::string_view text, size_t at) {
   return 1 + static_cast<uint64_t>(std::ranges::count(text.substr(0, at), '\n'));
 }
 
-// Appends the escape of the character that `text` begins with, and returns its length; 0 if that is not UTF-8. The
-// parser refuses the escape of a surrogate.
+// Appends the \U escape of the first character of `text`. Returns that character's length in bytes, or 0 if it is not
+// UTF-8. Surrogates pass here, because the parser refuses their escapes.
 size_t AppendEscape(std::string_view text, std::string* out) {
   constexpr uint32_t kLeast[] = {0, 0, 0x80, 0x800, 0x10000};
   const auto first = static_cast<unsigned char>(text[0]);
@@ -50,7 +50,7 @@ size_t AppendEscape(std::string_view text, std::string* out) {
   return length;
 }
 
-// Appends `string`, with its quotes, as a basic string. False at a wrong character.
+// Appends the quoted `string` as a TOML basic string in ASCII. Returns false at a character that can't be escaped.
 bool AppendAsciiString(std::string_view string, std::string* out) {
   const bool literal = string[0] == '\'';
   const size_t quotes = string.starts_with("'''") ? 3 : 1;

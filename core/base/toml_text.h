@@ -1,4 +1,4 @@
-// Helpers for the readers of TOML, beside the parser. Pure.
+// Helpers that work around the TOML parser's limits. Pure.
 #pragma once
 
 #include <cstddef>
@@ -8,20 +8,20 @@
 
 namespace henge {
 
-// The first line with a key of more than `parts_max` dotted parts; 0 if there is none. The parser has no limit for
-// these, and would run out of stack.
+// Returns the number of the first line whose key has more than `parts_max` dotted parts, or 0 if there is none. The
+// parser doesn't limit the parts, and would overflow its stack.
 uint64_t LineOfDeepTomlKey(std::string_view text, size_t parts_max);
 
-// The same document on the same lines, with only ASCII outside of comments. Give the parser nothing else: its test for
-// white space has undefined behaviour on many other characters, such as an é in a key.
+// A TOML document rewritten to contain only ASCII outside of comments, with its line numbers unchanged. Give the parser
+// only such text: its test for white space has undefined behaviour on many other characters, such as an é in a key.
 struct AsciiToml {
   std::string text;
-  uint64_t wrong_line = 0;  // if not 0, there is no such document, because kNoAsciiToml holds for this line
+  uint64_t wrong_line = 0;  // If not 0, the rewrite failed at this line, for the reason in kNoAsciiToml.
 };
 inline constexpr char kNoAsciiToml[] = "a character that is not ASCII must be UTF-8, and stand between straight quotes";
 AsciiToml ToAsciiToml(std::string_view text);
 
-// The shortest text that gives this number again, and still shows that it is a float.
+// Returns the shortest text that parses back to `number` and that TOML reads as a float.
 std::string TomlFloatText(double number);
 
 }  // namespace henge

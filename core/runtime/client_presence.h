@@ -1,5 +1,5 @@
-// Says whether the client of a request has left, so that a write which was held up does not begin (T51). That client
-// may have written newer values at another node since.
+// Tells whether the client of a request has left, so that a delayed write does not begin (T51). That client may since
+// have written newer values through another node.
 //
 // Shared by a front end and its requests; any thread.
 #pragma once
@@ -14,21 +14,22 @@
 
 namespace henge {
 
-// TCP doesn't tell a client that has left from one that has only ended its input and still reads, as netcat does. So a
-// command of a closed connection begins unless it was held up for this long.
+// A command of a closed connection still begins unless it was delayed for this long. TCP can't tell a client that has
+// left from one that has only ended its input and still reads, as netcat does.
 inline constexpr Duration kClosedClientGrace = std::chrono::milliseconds(100);
-// The same if the end came right behind the last command, and so was no timeout. Its commands may take long themselves.
+// The grace period if the input ended right after the last command, so that no client timeout caused the end. It is
+// longer because the client's own commands may take long.
 inline constexpr Duration kHalfClosedClientGrace = std::chrono::seconds(5);
 
 class ClientPresence {
  public:
-  // For a client whose cancellation leaves no doubt.
+  // Makes the presence of a client that cancels explicitly, and so needs no grace period.
   ClientPresence() = default;
-  // For a connection. `has_closed` looks at its socket.
+  // Makes the presence of a connection. `has_closed` polls its socket.
   explicit ClientPresence(std::function<bool()> has_closed)
       : has_closed_(std::move(has_closed)), grace_(kClosedClientGrace) {}
 
-  // A connection says so before its socket closes.
+  // A connection calls this before it closes its socket.
   void NoteEnded() { has_ended_ = true; }
   void NoteHalfClose() { grace_ = kHalfClosedClientGrace; }
 

@@ -1,8 +1,8 @@
-// Connects commands that may wait, for a key or through an outage, with their front end. The front end learns when a
-// blocking command waits, and may stop it.
+// Connects a front end with its commands that may wait, either for a key or through an outage. The front end learns
+// when a blocking command waits, and may stop the command.
 //
-// Shared by both. A blocking command has one of its own. Stop(), NoteReplyLost() and the constant methods are for any
-// thread, the rest for the dispatcher's loop.
+// Shared by the front end and the dispatcher. Each blocking command has its own ClientWait. Any thread may call Stop(),
+// NoteReplyLost() and the const methods. The other methods run on the dispatcher's loop.
 #pragma once
 
 #include <atomic>
@@ -30,8 +30,8 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
   // A client of the Redis port.
   struct Connection {
     Duration outage_wait{0};
-    // Whether either side is closing it, which its session may not have seen yet. The client may still read. Any
-    // thread.
+    // Returns whether either side is closing the connection, which the session may not have seen yet. The client may
+    // still read. Any thread may call it.
     std::function<bool()> is_ending;
   };
 
@@ -42,7 +42,8 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
   const std::optional<Connection>& connection() const { return connection_; }
   bool IsGone() const { return reason() == Reason::kGone || (connection_.has_value() && connection_->is_ending()); }
 
-  // No claim is sent from now on; one that is on its way may still succeed. False if it was stopped before.
+  // Stops the wait, so that no further claim is sent. A claim in flight may still succeed. Returns false if the wait
+  // was already stopped.
   bool Stop(Reason why) {
     Reason none = Reason::kNone;
     if (!reason_.compare_exchange_strong(none, why)) return false;
@@ -55,7 +56,7 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
   }
   Reason reason() const { return reason_.load(); }
 
-  // `stopped` runs on `loop` after a later Stop(). Nulls end that.
+  // Registers `stopped` to run on `loop` after a later Stop(). Null arguments unregister it.
   void OnStop(Executor* loop, Closure stopped) {
     stopped_ = std::move(stopped);
     loop_.store(loop);
@@ -64,13 +65,13 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
     if (waits_) waits_();
   }
 
-  // The client can't have read the reply, or never will if that has yet to come.
+  // Notes that the client has not read the reply and never will. The reply need not have been sent yet.
   void NoteReplyLost() {
     reply_lost_.store(true);
     if (Executor* const loop = giver_.load(); loop != nullptr)
       loop->Post([self = shared_from_this()] { self->GiveBack(); });
   }
-  // `give_back` runs once on `loop` if the reply is lost, also after the request's end.
+  // Registers `give_back` to run once on `loop` if the reply is lost, even after the request has ended.
   void OnReplyLost(Executor* loop, Closure give_back) {
     give_back_ = std::move(give_back);
     giver_.store(loop);

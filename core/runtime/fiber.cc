@@ -18,10 +18,10 @@
 namespace henge {
 namespace {
 
-// As that of a thread. Only the pages that are used take memory.
+// A fiber's stack is as large as a thread's. Only the pages that it touches take memory.
 constexpr size_t kFiberStackBytes = size_t{8} << 20;
 
-// One side of a switch, with what the sanitizers have to know of it.
+// The context of the fiber or of its caller, with what the sanitizers must know about that stack.
 struct FiberSide {
   ucontext_t context = {};
   const void* stack = nullptr;
@@ -46,7 +46,7 @@ void EndSwitch([[maybe_unused]] FiberSide* left, [[maybe_unused]] void* fake_sta
 #endif
 }
 
-// Returns once `to` has switched back.
+// Switches from one side to the other. Returns once `to` has switched back.
 void SwitchSides(FiberSide* from, FiberSide* to, bool comes_back) {
   void* fake_stack = nullptr;
   BeginSwitch(from, *to, comes_back ? &fake_stack : nullptr);
@@ -60,7 +60,8 @@ void SwitchSides(FiberSide* from, FiberSide* to, bool comes_back) {
 struct Fiber::State {
   enum class Phase : uint8_t { kNew, kRunning, kYielded, kEnded };
 
-  // makecontext passes only integers of 32 bits.
+  // The fiber's entry point. It gets the State's address in two halves, because makecontext passes only 32-bit
+  // integers.
   static void Enter(uint32_t high, uint32_t low) {
     State& state = *reinterpret_cast<State*>(uintptr_t{high} << 32 | low);  // NOLINT(performance-no-int-to-ptr)
     EndSwitch(&state.outside, nullptr);

@@ -1,6 +1,6 @@
-// Runs a function on a stack of its own, so that it can leave its loop to others in the middle of any call.
+// Runs a function on its own stack, so that the function can yield to the loop from any depth of calls.
 //
-// It is no thread: it runs only within Resume(), on its owner's loop. So it is as deterministic as a coroutine.
+// A fiber is not a thread. It runs only inside Resume(), on its owner's loop, so it is as deterministic as a coroutine.
 #pragma once
 
 #include <memory>
@@ -12,14 +12,14 @@ namespace henge {
 class Fiber {
  public:
   explicit Fiber(Closure body);
-  // The body has ended, or has never begun.
+  // The body must have ended, or never have begun.
   ~Fiber();
   Fiber(const Fiber&) = delete;
   Fiber& operator=(const Fiber&) = delete;
 
-  // Runs the body until it yields or ends. It has not ended before.
+  // Runs the body until it yields or ends. The body must not have ended already.
   void Resume();
-  // Only within the body.
+  // Returns control to the caller of Resume(). Only the body may call this.
   void Yield();
   bool has_ended() const;
 

@@ -14,23 +14,25 @@
 
 namespace henge {
 
-// One request from its arrival at a node to its reply, over all its attempts. Each layer gets a pointer to it, so a job
-// is neither copied nor encoded within its node. It belongs to the loop of its partition until it has its reply. From
-// then on its sender may take the job and the reply.
+// One request from its arrival at a node to its reply, over all its attempts. Each layer gets a pointer to the call, so
+// a job is neither copied nor encoded within its node. The partition's loop owns the call until it has its reply. After
+// that, the sender may take the job and the reply.
 struct SequencedCall : SequencedRequest {
   SequencedReply reply;
 
-  // The rest is the sequencer's.
+  // Only the sequencer uses the fields below.
   OpId write_id;
-  size_t bytes = 0;             // of its job or its value
-  bool met_busy_owner = false;  // its last attempt has failed only because large work took its time (T50)
-  // Set if an attempt may have been applied, here or before the request came: none was sent earlier (T8).
+  size_t bytes = 0;             // The size of the call's job or value.
+  bool met_busy_owner = false;  // True if the last attempt failed only because large work kept the owner busy (T50).
+  // Set if an attempt may have been applied, whether it came from this node or from an earlier one. No attempt was sent
+  // before this time (T8).
   std::optional<MonotonicTime> first_sent;
-  bool in_doubt = false;     // an attempt of this node may have been applied
-  bool maybe_alone = false;  // an attempt that may have been applied was allowed to run without a term (T7)
-  std::optional<Completion<CommandResult>> turn;  // of the attempt that waits for its linearizable key
+  bool in_doubt = false;     // True if an attempt by this node may have been applied.
+  bool maybe_alone = false;  // True if an attempt that may have been applied was allowed to run without a term (T7).
+  std::optional<Completion<CommandResult>> turn;  // Completes the attempt that is queued for its linearizable key.
 };
-// Whether the call must not begin any more (T51). A blocking command in doubt goes on, to give back what it has taken.
+// Returns whether the call must not begin because its client has left (T51). A blocking command in doubt still runs, so
+// that it can give back what it has taken.
 inline bool IsAbandoned(const SequencedCall& call, MonotonicTime now) {
   return IsAbandoned(call.request, now) && !(call.job.wait.has_value() && call.first_sent.has_value());
 }

@@ -1,6 +1,6 @@
 // A bucket of an object store such as S3: the seam between backups and the network.
 //
-// All calls block, and one worker makes them. A call has already been repeated as often as that may help. Keys are
+// All calls block, and a single worker makes them. Each call retries internally for as long as that may help. Keys are
 // relative to the store's prefix.
 #pragma once
 
@@ -19,34 +19,34 @@ namespace henge {
 
 class ObjectStore {
  public:
-  // Of one upload in parts. All but the last one need at least 5 MiB.
+  // The most parts of one upload. Every part but the last must have at least 5 MiB.
   static constexpr uint64_t kUploadPartsMax = 10'000;
 
   struct Listing {
-    std::map<std::string, uint64_t> objects;  // their sizes, by what follows the prefix
-    std::vector<std::string> directories;     // without the prefix and the slash
+    std::map<std::string, uint64_t> objects;  // Maps each key, without the listed prefix, to its object's size.
+    std::vector<std::string> directories;     // The names have neither the prefix nor the final slash.
   };
   enum class Depth : uint8_t { kOneLevel, kAll };
 
   virtual ~ObjectStore() = default;
 
-  // For people.
+  // Returns the key's URL, for messages.
   virtual std::string UrlOf(std::string_view key) const = 0;
 
   virtual absl::StatusOr<Listing> List(const std::string& prefix, Depth depth) = 0;
-  // NOT_FOUND if there is no such object. For small ones.
+  // Reads a whole object, which should be small. Returns NOT_FOUND if there is no such object.
   virtual absl::StatusOr<std::string> Get(const std::string& key) = 0;
-  // Fewer bytes only at the end of the object.
+  // Reads `bytes` bytes from `offset` on. Returns fewer only at the end of the object.
   virtual absl::StatusOr<std::string> GetRange(const std::string& key, uint64_t offset, size_t bytes) = 0;
   virtual absl::Status Put(const std::string& key, std::string_view bytes) = 0;
-  // Keys without an object are no error.
+  // Deletes the objects. A key without an object is not an error.
   virtual absl::Status Delete(std::span<const std::string> keys) = 0;
 
   // An upload in parts. The object appears with EndUpload.
   struct Upload {
     std::string key;
     std::string id;
-    std::vector<std::string> tags;  // of the parts so far
+    std::vector<std::string> tags;  // One tag for each part uploaded so far.
     uint64_t bytes = 0;
   };
   virtual absl::StatusOr<Upload> BeginUpload(const std::string& key) = 0;

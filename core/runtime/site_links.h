@@ -1,7 +1,7 @@
 // The seam to other sites, at the level of messages (docs/internals/design/0090-sites.md).
 //
-// One for each node; thread-safe. A call may be refused or lost, run twice, lose its reply, or be answered late. Calls
-// keep no order.
+// Each node has one instance, which is thread-safe. A call may be refused or lost, run twice, lose its reply, or be
+// answered late. Calls may be reordered.
 #pragma once
 
 #include <cstddef>
@@ -14,12 +14,12 @@
 
 namespace henge {
 
-// Of a request or a reply, before compression.
+// Bounds a request or a reply, before compression.
 inline constexpr size_t kLinkMessageBytesMax = size_t{48} << 20;
 
 struct LinkTarget {
-  std::string site;     // the name that its certificate must have
-  std::string address;  // host:port of one of its link ports
+  std::string site;     // The name that the target's certificate must have.
+  std::string address;  // The host:port of one of the site's link ports.
 };
 
 class SiteLinks {
@@ -28,8 +28,8 @@ class SiteLinks {
 
   virtual ~SiteLinks() = default;
 
-  // Has Node::ServeLink run at the target. `done` is posted to `loop` exactly once, with the bytes that this has
-  // answered. Each error is one of the way: UNAVAILABLE, which says why, or DEADLINE_EXCEEDED by `deadline`.
+  // Sends `request` to Node::ServeLink at the target. Posts `done` to `loop` exactly once, with the reply's bytes.
+  // Errors come only from the transport: UNAVAILABLE with a reason, or DEADLINE_EXCEEDED at `deadline`.
   virtual void Call(const LinkTarget& to, std::string request, MonotonicTime deadline, Executor& loop,
                     Callback done) = 0;
 };

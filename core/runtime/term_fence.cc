@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kFencedPartitionsAtOnce = 512;
 
-// The answers of a partition's holders. It doesn't matter to whom one has promised its term.
+// Counts the replies of a partition's holders. It doesn't matter to which candidate a holder has promised its term.
 struct FenceTally {
   void Note(MemberId holder, const absl::StatusOr<PeerReply>& reply) {
     const auto* const vote = reply.ok() ? std::get_if<VoteReply>(&*reply) : nullptr;
@@ -77,7 +77,7 @@ Task<absl::Status> TermFence::RaiseAbove(PartitionId partition, PartitionId othe
   co_return promised.status();
 }
 
-// A majority promises a term above all that were won by now, and nobody serves in it.
+// Has a majority promise a term above all terms won so far. No sequencer ever serves in that term.
 Task<absl::Status> TermFence::EndTerms(MonotonicTime deadline) {
   absl::Status status;
   while (!missed_.empty() && status.ok()) {

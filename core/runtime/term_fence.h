@@ -1,7 +1,7 @@
-// Ends the terms whose sequencers may lack records that have come from outside, as those of a conversion or a restore
-// do (T49). A sequencer trusts its own store once that has equalled a majority's. The next term compares them again.
+// Ends the terms of sequencers that may have missed records written from outside, such as by a conversion or a restore
+// (T49). A sequencer trusts its own store once that has equalled a majority's, and only a new term compares them again.
 //
-// Owned by whoever sends such records, on that loop. The records count as delivered only after EndTerms().
+// Owned by the sender of such records, on its loop. The records count as delivered only after EndTerms().
 #pragma once
 
 #include <functional>
@@ -17,22 +17,24 @@ namespace henge {
 
 class TermFence {
  public:
-  // As Transport::Call, but the member may be this node.
+  // Works like Transport::Call(), but the member may be this node.
   using Caller = std::function<void(MemberId, PeerRequest, MonotonicTime, Transport::Callback)>;
 
   TermFence(std::function<RingPtr()> ring, Caller call) : ring_(std::move(ring)), call_(std::move(call)) {}
 
-  // A majority has the record. An owner that is one of those who `have` it has told its own sequencer.
+  // Notes that the members in `have`, a majority, have stored the record. Each of them has told its own sequencer, so
+  // the term has to end only if an owner is missing from `have`.
   void NoteDelivered(const RecordKey& key, std::span<const MemberId> have);
-  // The same for typed records of any buckets.
+  // Notes a delivery of typed records to `partition`, whatever their buckets.
   void NoteDelivered(PartitionId partition, std::span<const MemberId> have);
-  // UNAVAILABLE if a partition's majority has not answered by `deadline`. The next call goes on with the rest.
+  // Ends the term of each partition in which an owner has missed records. Returns UNAVAILABLE if a majority has not
+  // answered by `deadline`. The next call then continues with the remaining partitions.
   Task<absl::Status> EndTerms(MonotonicTime deadline);
-  // Ends the term of `partition`, so that its later ballots lie above all that `other` has had by now.
+  // Ends the term of `partition`, so that its later ballots exceed all that the partition `other` has used so far.
   Task<absl::Status> RaiseAbove(PartitionId partition, PartitionId other, MonotonicTime deadline);
 
  private:
-  // Ends with the newest term that a majority knows.
+  // Sends a vote to all holders. Completes with the newest term that a majority knows.
   Completion<absl::StatusOr<Term>> AskHolders(PartitionId partition, VoteKind kind, Term term, MonotonicTime deadline);
 
   const std::function<RingPtr()> ring_;

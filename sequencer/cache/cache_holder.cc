@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "core/base/check.h"
 #include "core/model/ring/bucket_changes.h"
 
 namespace henge {
@@ -10,7 +11,7 @@ namespace {
 
 constexpr Duration kCacheTidyPause = std::chrono::milliseconds(100);
 constexpr Duration kBusyCacheTidyPause = std::chrono::milliseconds(1);
-// An answer with items ends with the one that passes this.
+// ReadItems() stops after the item that takes its reply past this size.
 constexpr size_t kItemBytesOfAnswer = size_t{256} << 10;
 
 }  // namespace
@@ -48,6 +49,7 @@ void CacheHolder::UpdateRing(RingPtr ring) {
 }
 
 void CacheHolder::Add(const Bucket& bucket) {
+  HENGE_CHECK(memory_ != nullptr);
   if (process_ == 0) process_ = memory_->Process(env_.random.Next64());
   const auto on_loss = [this, id = bucket.id](CacheTable::Loss loss, PartitionId partition, std::string_view key) {
     if (loss == CacheTable::Loss::kPagesFreed) {
@@ -62,8 +64,9 @@ void CacheHolder::Add(const Bucket& bucket) {
                                        {bucket.id, memory_->UsageOf(bucket.id), memory_->shards, now().tick, on_loss}});
 }
 
-// Stale copies must stay a minority of the owners (T25). So a new owner starts empty, and so do all of a shorter list.
-// In a state that this node has missed, either may have happened.
+// Empties the partitions whose copies may be stale, because stale copies must stay a minority of the owners (T25). A
+// new owner therefore starts empty, and so do all owners of a list that has shrunk. If this node has skipped a cluster
+// state, either may have happened.
 void CacheHolder::EmptyMovedPartitions(const Ring& before) {
   const bool skipped = ring_->version().value() > before.version().value() + 1;
   for (uint16_t p = 0; p < kPartitionCount; ++p) {
@@ -75,7 +78,7 @@ void CacheHolder::EmptyMovedPartitions(const Ring& before) {
   }
 }
 
-// The timer's closure is dropped with its loop, which ends before this object does.
+// The timer may capture `this`, because the loop drops its timers before this object is destroyed.
 void CacheHolder::Tidy() {
   bool busy = false;
   for (auto& [bucket, cache] : caches_) busy = cache.table.Tidy(now()) || busy;

@@ -1,4 +1,4 @@
-// A holder's side of caches: one shard's table of each, kept in line with the cluster state
+// The holder's side of caches. It keeps one shard's table of each cache in line with the cluster state
 // (docs/internals/design/0080-caches.md).
 //
 // Owned by the Voter, which checks the terms; runs on the shard's loop. It does nothing while there is no cache.
@@ -38,35 +38,36 @@ struct CacheMetrics : FigureSet {
 struct HeldCache {
   CacheMetrics metrics;
   CacheTable table;
-  bool dropped = false;  // its memory is being freed
-  int runs = 0;          // of jobs that point to it. It outlives them
+  bool dropped = false;  // True while the memory of a dropped cache is being freed.
+  int runs = 0;          // Counts the running jobs that point to this object. It is erased only at 0.
 };
 
 class CacheHolder {
  public:
-  // Hears of each key that has changed or gone. An empty one stands for all of its partition.
+  // Called for each key that has changed or gone. An empty key stands for all keys of the partition.
   using ChangeFn = std::function<void(PartitionId, BucketId, std::string_view key)>;
 
   CacheHolder(MemberId self, ShardEnvironment environment, RingPtr ring)
       : self_(self), env_(environment), ring_(std::move(ring)) {}
 
-  // Before the first request. Without this call it holds no cache.
+  // Must be called before the first request. Until then the holder keeps no cache.
   void Start(std::shared_ptr<CacheMemory> memory, ChangeFn on_change);
   void UpdateRing(RingPtr ring);
-  // `freed` hears of each collection in pages that leaves a table. It may be null.
+  // Registers `freed`, which may be null, to be called for each paged collection that leaves a table.
   void OnPagesFreed(std::function<void(const RecordKey&)> freed) { on_pages_freed_ = std::move(freed); }
 
-  // Null unless the cluster state has such a cache. Valid until the next wait.
+  // Returns the cache, or null if the cluster state has no such cache. The pointer is valid until the next wait.
   HeldCache* Of(BucketId bucket);
-  // As CacheMemory::Process; 0 until there is a cache.
+  // Returns the id from CacheMemory::Process(), or 0 until there is a cache.
   uint64_t process() const { return process_; }
   CacheTime now() const;
 
-  // ABORTED if this node has yet to learn of one of its caches.
+  // Returns ABORTED if the batch writes to a cache that this node has yet to learn of.
   absl::Status CheckKnows(const CacheBatch& batch) const;
-  // `trusted`: it has this node's layout, and this node has lost no promise.
+  // Applies the batch to the tables. `trusted` means that the batch has this node's layout epoch, and that this node
+  // has lost no promise.
   void Take(PartitionId partition, const CacheBatch& batch, bool trusted);
-  // The body of the answer to that batch: empty, or as kLacksPages says.
+  // Returns the body of the reply to the partition's last batch: empty, or kLacksPages and the keys that lack pages.
   std::string TakeAnswer(PartitionId partition);
   CacheCopy CopyOf(const CacheKeys::Key& key, Term term);
   CachePatch PagesOf(const CachePageQuestion& question);
@@ -74,7 +75,7 @@ class CacheHolder {
 
   CacheContents Answer(const CacheQuestion& question);
 
-  // For the leader of a cache's split (T62). The answer has the first of the keys.
+  // These three serve the leader of a cache's split (T62). ReadItems() may return only the first of the `keys`.
   std::vector<CopiedKey> ReadItems(BucketId bucket, std::span<const CopiedKey> keys);
   void StoreItems(BucketId bucket, PartitionId target, std::span<CopiedKey> items);
   void EmptyTarget(BucketId bucket, PartitionId target);
@@ -92,7 +93,8 @@ class CacheHolder {
   std::shared_ptr<CacheMemory> memory_;
   ChangeFn on_change_;
   std::function<void(const RecordKey&)> on_pages_freed_;
-  std::map<PartitionId, CacheKeys> incomplete_;  // after the last batch, until it is answered
+  // The keys that lacked pages in each partition's last batch. TakeAnswer() removes them.
+  std::map<PartitionId, CacheKeys> incomplete_;
   uint64_t process_ = 0;
   std::map<BucketId, HeldCache> caches_;
   bool tidies_ = false;

@@ -23,7 +23,8 @@ class CacheMemory {
     return usage;
   }
 
-  // Tells this process from the member's earlier ones, whose caches are gone. The first caller's `random` counts.
+  // Returns an id that tells this process from the member's earlier ones, whose caches are gone. The first call derives
+  // it from `random`.
   uint64_t Process(uint64_t random) {
     const std::lock_guard lock(mutex_);
     if (process_ == 0) process_ = random | 1;

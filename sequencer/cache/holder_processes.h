@@ -1,6 +1,6 @@
-// The processes of the members, as their votes have named them last. A new one has an empty cache.
+// Remembers the process id that each member has last named in a vote. A new process has an empty cache.
 //
-// A value of the sequencer's loop.
+// Owned by the SequencerCore, on its loop.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ class HolderProcesses {
  public:
   struct Known {
     uint64_t process = 0;
-    uint64_t change = 0;  // the value of changes() when it was new
+    uint64_t change = 0;  // The value of changes() when this process was first seen.
   };
 
   void Note(MemberId member, uint64_t process) {
@@ -30,7 +30,8 @@ class HolderProcesses {
   }
   uint64_t changes() const { return changes_; }
 
-  // Whether this read should ask all its `owners`. Most ask only a majority, and would never notice a new process.
+  // Returns whether this read should ask all `owners`. Most reads ask only a majority, and could miss a restart
+  // forever.
   bool TakeTurnToAskAll(std::span<const MemberId> owners, MonotonicTime now) {
     if (std::ranges::all_of(owners, [&](MemberId owner) { return now < next_turns_[owner]; })) return false;
     for (const MemberId owner : owners) next_turns_[owner] = now + kTurnPause;

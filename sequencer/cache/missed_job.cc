@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
@@ -51,7 +52,8 @@ std::optional<JobResult> RunAsMisses(const SequencedRequest& request, int64_t no
                                      CacheMetrics& metrics) {
   const CommandJob& reads = request.job;
   if (reads.wait.has_value()) return std::nullopt;
-  // A reader is never told to compute a value.
+  // The role is lowered to kRead, so that the reply never tells the client to compute the value.
+  HENGE_CHECK(!reads.databases.empty());
   const JobDatabase& selected = reads.databases[0];
   const JobDatabase database{selected.number, selected.bucket, std::min(selected.role, Role::kRead)};
   EmptyCache keys(database, now_ms);
@@ -59,7 +61,7 @@ std::optional<JobResult> RunAsMisses(const SequencedRequest& request, int64_t no
   if (reads.transaction) runner.RunTransaction(reads, keys, &result.replies.emplace_back());
   for (size_t i = 0; !reads.transaction && i < reads.commands.size(); ++i) {
     runner.Run(reads.commands[i], keys, reads.protocol, &result.replies.emplace_back());
-    // A script may take long, and have a large reply.
+    // The job ends after a script, which may take long and have a large reply.
     if (absl::StartsWithIgnoreCase(reads.commands[i][0], "eval")) break;
   }
   if (keys.aborted()) return std::nullopt;

@@ -1,4 +1,5 @@
-// Answers a read of a cache without its owners: each key is a miss, which is never wrong. On the sequencer's loop.
+// Answers a read of a cache without its owners. Every key is a miss, which is never wrong. Runs on the sequencer's
+// loop.
 #pragma once
 
 #include <optional>
@@ -9,7 +10,7 @@
 
 namespace henge {
 
-// None for a job that needs more than reads of single keys.
+// Runs the job against an empty cache. Returns nullopt if the job does more than read single keys.
 std::optional<JobResult> RunAsMisses(const SequencedRequest& request, int64_t now_ms, CommandRunner& runner,
                                      CacheMetrics& metrics);
 

@@ -11,7 +11,7 @@ namespace {
 
 using WindowAnswer = Completion<absl::StatusOr<PeerReply>>;
 
-// The first read of an entry may be lost, and the last one has time for the largest entry on a slow link.
+// The first timeout is short, because a read may be lost. The last one suffices for the largest entry on a slow link.
 constexpr Duration kFirstFetchTimeout = std::chrono::milliseconds(250);
 constexpr Duration kLastFetchTimeout = std::chrono::seconds(16);
 constexpr int kFetchTimeoutGrowth = 4;
@@ -38,9 +38,9 @@ WindowAnswer AskForRecord(SequencerCore* core, MemberId holder, const RecordKey&
 
 }  // namespace
 
-Task<absl::StatusOr<Entry>> FetchEntry(SequencerCore* core, MemberId holder, PartitionId partition, size_t slot) {
+Task<absl::StatusOr<Entry>> FetchEntry(SequencerCore* core, MemberId holder, PartitionId partition, size_t index) {
   for (Duration timeout = kFirstFetchTimeout;; timeout *= kFetchTimeoutGrowth) {
-    const WindowAnswer asking = AskForRecord(core, holder, EntryRecordKey(partition, slot), timeout);
+    const WindowAnswer asking = AskForRecord(core, holder, EntryRecordKey(partition, index), timeout);
     const absl::StatusOr<PeerReply> answer = co_await asking;
     if (answer.ok()) co_return Entry::FromRecord(std::get<ReadReply>(*answer).object);
     if (!absl::IsDeadlineExceeded(answer.status()) || timeout >= kLastFetchTimeout) co_return answer.status();
@@ -52,15 +52,15 @@ Task<void> RepairWindow(SequencerCore* core, PartitionId partition) {
   std::vector<std::pair<size_t, WindowAnswer>> asked;
   for (const MemberId holder : HoldersOf(*core->ring, partition)) {
     if (holder == core->self || core->reach.IsSilent(holder, PeerReach::kSilence, core->env.clock.Now())) continue;
-    for (size_t slot = 0; slot < kEntryWindowSize; ++slot) {
-      asked.emplace_back(slot, AskForRecord(core, holder, EntryRecordKey(partition, slot), kFirstFetchTimeout));
+    for (size_t index = 0; index < kEntryWindowSize; ++index) {
+      asked.emplace_back(index, AskForRecord(core, holder, EntryRecordKey(partition, index), kFirstFetchTimeout));
     }
   }
-  for (const auto& [slot, asking] : asked) {
+  for (const auto& [index, asking] : asked) {
     absl::StatusOr<PeerReply> answer = co_await asking;
     if (!answer.ok() || !std::get<ReadReply>(*answer).found) continue;
     ReadReply& read = std::get<ReadReply>(*answer);
-    MergeRequest merge{.key = EntryRecordKey(partition, slot),
+    MergeRequest merge{.key = EntryRecordKey(partition, index),
                        .epoch = core->ring->Epoch(partition),
                        .object = std::move(read.object),
                        .cause = MergeCause::kTerm,

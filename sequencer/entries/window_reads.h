@@ -1,6 +1,6 @@
-// Reads the entries in the slots of holders, as the ordinary records that they are.
+// Reads the entry records in the holders' windows, as ordinary records.
 //
-// On the sequencer's loop; `core` outlives the tasks.
+// Runs on the sequencer's loop. `core` must outlive the tasks.
 #pragma once
 
 #include <cstddef>
@@ -11,10 +11,10 @@
 
 namespace henge {
 
-// `holder` may be this node.
-Task<absl::StatusOr<Entry>> FetchEntry(SequencerCore* core, MemberId holder, PartitionId partition, size_t slot);
+// Reads entry record `index` of the window of `holder`, which may be this node.
+Task<absl::StatusOr<Entry>> FetchEntry(SequencerCore* core, MemberId holder, PartitionId partition, size_t index);
 
-// Merges the slots of the holders that answer soon into this node's, as anti-entropy would later.
+// Merges the windows of the holders that answer quickly into this node's window, as anti-entropy would do later.
 Task<void> RepairWindow(SequencerCore* core, PartitionId partition);
 
 }  // namespace henge

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -75,11 +76,12 @@ Task<void> KeyQueues::Work(RecordKey key) {
 void KeyQueues::Answer(KeyTurn& turn, const absl::Status& status, std::vector<SequencedCallPtr>* waiting) {
   const std::vector<SequencedCallPtr>& calls = turn.calls();
   const size_t answered = status.ok() ? turn.results().size() : calls.size();
+  HENGE_CHECK(answered <= calls.size());
   waiting->insert(waiting->begin(), calls.begin() + static_cast<ptrdiff_t>(answered), calls.end());
   for (size_t i = 0; i < answered; ++i) {
     CommandResult result = status.ok() ? std::move(turn.results()[i]) : CommandResult{NotRun(status)};
     if (absl::IsResourceExhausted(status)) result.reply.retry_after_ms = kLargeValuesRetryAfterMs;
-    // A copy, because the caller goes on inside Set, and may replace its own.
+    // Set() runs on a copy, because the caller resumes inside it and may replace `turn`.
     Completion<CommandResult>(*calls[i]->turn).Set(std::move(result));
   }
 }
@@ -104,7 +106,7 @@ void KeyQueues::WakeNext(const RecordKey& key, const KeyState& state) {
   if (found == locks_.end()) return;
   Lock& lock = found->second;
   if (lock.timer.has_value()) core_.env.executor.Cancel(*std::exchange(lock.timer, std::nullopt));
-  // A value that is no lock, or a queue that is gone: each waiter has to learn of it.
+  // All waiters must learn if the key's value is not a lock, or if the lock's queue is gone.
   if (state.has_value() ? state.holder == 0 : state.waiters.empty()) return Wake(key, SIZE_MAX);
   const int64_t due_ms = state.has_value() ? state.ends_ms : state.waiters.front().ends_ms;
   lock.timer = core_.env.executor.RunAt(MonotonicTime(std::chrono::milliseconds(due_ms)), [this, key] {
@@ -126,7 +128,7 @@ void KeyQueues::Wake(const RecordKey& key, size_t sleepers_max) {
   for (Completion<bool>& one : woken) one.Set(true);
 }
 
-// Later, because the replica is in the middle of a batch.
+// The wake-up is posted, because the replica is in the middle of a batch.
 void KeyQueues::OnChanged(const RecordKey& key) {
   if (locks_.empty() || !locks_.contains(key) || waiting_.contains(key)) return;
   core_.env.executor.Post([this, key] { Wake(key, SIZE_MAX); });

@@ -1,7 +1,7 @@
-// The calls that wait for a key on this shard: for its next turn, or for its lock.
+// Queues the calls that wait for a linearizable key on this shard: for the key's next turn, or for its lock.
 //
-// Owned by the Sequencer, on its loop. The calls that come during one turn of a key share the next one. A key has an
-// entry only while a call waits for it.
+// Owned by the Sequencer, on its loop. The calls that arrive during one turn of a key share the next turn. A key has a
+// queue only while a call waits for it.
 #pragma once
 
 #include <cstddef>
@@ -26,36 +26,38 @@ class KeyQueues {
   // Runs `call` under this node's term. A kLock that is queued waits for its lock, until `wait_until`.
   Task<CommandResult> Run(SequencedCallPtr call, MonotonicTime wait_until);
 
-  // The replica has a new record of `key`. If another sequencer wrote it, the lock's waiters have to go there.
+  // Notes a new record of `key` in the replica. If another sequencer wrote it, the lock's waiters must move there.
   void OnChanged(const RecordKey& key);
-  // Makes all waiters for locks look again.
+  // Wakes all lock waiters, so that they check their locks again.
   void WakeAll();
 
  private:
   struct Sleeper {
     uint64_t holder = 0;
-    Completion<bool> woken;  // false: its time is over, or its client has left
+    Completion<bool> woken;  // Completes with false if the wait has timed out, or the client has left.
   };
   struct Lock {
     std::list<Sleeper> sleepers;
-    std::optional<TimerId> timer;  // for the end of the holder's or the first waiter's time
+    std::optional<TimerId> timer;  // Fires when the holder's TTL or the first waiter's place expires.
   };
 
   Task<CommandResult> RunInTurns(SequencedCallPtr call, MonotonicTime wait_until);
-  // Also ends the holder's calls that still wait, or they would take the lock for a client that has gone.
+  // Runs a kUnlock. It also ends the holder's waiting calls, which would otherwise take the lock for a client that has
+  // gone.
   Task<CommandResult> Unlock(SequencedCallPtr call);
   Task<void> Work(RecordKey key);
   void Answer(KeyTurn& turn, const absl::Status& status, std::vector<SequencedCallPtr>* waiting);
   Task<bool> Sleep(SequencedCallPtr call, MonotonicTime until);
-  // Wakes the waiter that may take the lock, now or when that is due.
+  // Wakes the waiter that may take the lock, either at once or by a timer.
   void WakeNext(const RecordKey& key, const KeyState& state);
   void Wake(const RecordKey& key, size_t sleepers_max);
 
   SequencerCore& core_;
   TermTable& terms_;
-  absl::node_hash_map<RecordKey, std::vector<SequencedCallPtr>> waiting_;  // of the keys with a turn under way
+  // The calls that wait for the next turn, for each key with a turn in progress.
+  absl::node_hash_map<RecordKey, std::vector<SequencedCallPtr>> waiting_;
   std::map<RecordKey, Lock> locks_;
-  std::multiset<std::pair<uint64_t, RecordKey>> unlocking_;  // with the holder
+  std::multiset<std::pair<uint64_t, RecordKey>> unlocking_;  // The holder and the key of each kUnlock in flight.
   size_t held_bytes_ = 0;
   TaskScope workers_;
 };

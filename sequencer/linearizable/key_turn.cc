@@ -14,11 +14,11 @@
 namespace henge {
 namespace {
 
-// The values that the turns of one shard may hold, and the replies of one turn.
+// These two bound the records that all turns of a shard hold, and the replies of one turn.
 constexpr size_t kHeldBytesMax = size_t{32} << 20;
 constexpr size_t kTurnReplyBytesMax = size_t{4} << 20;
 
-// From which time on a quorum of the owners has forgotten no write to the key. `now` is after all answers.
+// Returns the time since which a quorum of the owners remembers every write to the key. `now` must follow all replies.
 MonotonicTime RememberedSince(const Votes& votes, PartitionId partition, MonotonicTime now) {
   std::vector<MonotonicTime> times;
   for (const auto& [member, reply] : votes.answers) {
@@ -95,7 +95,7 @@ Task<absl::Status> KeyTurn::Run() {
     NoteQuorum(votes);
     if (!messages_.empty()) core_.publish(std::move(messages_));
   } else {
-    // This node's record may be of this term, and on no quorum.
+    // The term must end, because this node may hold a record of it that no quorum has.
     terms_.End(key_.partition, term_, votes.promised);
   }
   co_return votes.status;
@@ -129,7 +129,7 @@ absl::Status KeyTurn::TakeAnswers(const Votes& votes) {
   uint64_t age_ms = UINT64_MAX;
   for (const auto& [member, reply] : votes.answers) {
     HENGE_ASSIGN_OR_RETURN(KeyState theirs, KeyState::FromBytes(reply.object));
-    // The youngest copy counts, so that one clock that jumps ends no lock.
+    // The youngest copy's age counts, so that one jumping clock can't expire a lock.
     if (theirs.ballot == state_.ballot) age_ms = std::min(age_ms, reply.age_ms);
     if (theirs.ballot > state_.ballot) {
       state_ = std::move(theirs);
@@ -138,7 +138,7 @@ absl::Status KeyTurn::TakeAnswers(const Votes& votes) {
     }
     recalled_.insert(recalled_.end(), reply.recalled.begin(), reply.recalled.end());
   }
-  // A record of a later term, or one from a backup. Versions must go on above it (T20).
+  // The record is from a later term or from a backup. The term ends, so that new versions continue above it (T20).
   if (const uint64_t newest = std::max(state_.ballot, state_.version);
       newest > terms_.Of(key_.partition)->last_ballot) {
     terms_.End(key_.partition, term_, TermOf(newest));
@@ -155,7 +155,8 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
   TermTable::Held& held = *terms_.Of(key_.partition);
   CommandContext context{.now = Now(), .bucket_ttl_ms = core_.ring->state().FindBucket(key_.bucket)->ttl_ms};
   const size_t settled = first_use_ ? 0 : state_.writes.size();
-  // A minority may hold another record. A new ballot protects this read, and the verdict on a retry (T22).
+  // A minority may hold a different record. A write under a new ballot keeps that record from overturning this read, or
+  // the verdict on a retry (T22).
   bool writes = first_use_ && (state_.ballot != 0 || !Retried().empty());
   writes = state_.Expire(context.now.running_ms) || writes;
   bool stores = false;
@@ -185,27 +186,28 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
 
 CommandResult KeyTurn::Apply(const SequencedCall& call, const CommandContext& context) {
   if (!IsJobOp(call.request.op)) return RunCommand(call.request, context, &state_);
-  absl::Status room = core_.local.AdmitWrite(/*tombstone=*/false);
-  if (!room.ok()) {
-    // Only a run tells whether the job stores a value.
+  absl::Status admitted = core_.local.AdmitWrite(/*tombstone=*/false);
+  if (!admitted.ok()) {
+    // On a full disk, only a trial run can tell whether the job stores a value.
     KeyState trial = state_;
     std::vector<ChannelMessage> unsent;
     RunRegisterJob(call, context, core_.runner, core_.subscribers(), &trial, &unsent);
-    if (trial.version == context.version) return {NotRun(std::move(room))};
+    if (trial.version == context.version) return {NotRun(std::move(admitted))};
   }
   return RunRegisterJob(call, context, core_.runner, core_.subscribers(), &state_, &messages_);
 }
 
 CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context) {
   const ClientRequest& request = call.request;
+  HENGE_CHECK(call.turn.has_value());
   if (call.turn->is_set()) return {NotRun(absl::DeadlineExceededError("nobody waits for the reply"))};
   if (!IsMutation(request.op)) return Apply(call, context);
   if (std::optional<CommandResult> earlier = FindEarlierAttempt(call); earlier.has_value()) return *std::move(earlier);
   const MonotonicTime now = core_.env.clock.Now();
   if (now >= request.valid_until.value_or(MonotonicTime::max())) return {NotRun(TooLateError())};
   if (IsAbandoned(call, now)) return {NotRun(AbandonedError())};
-  if (absl::Status room = core_.local.AdmitWrite(!StoresValue(request.op)); !room.ok())
-    return {NotRun(std::move(room))};
+  if (absl::Status admitted = core_.local.AdmitWrite(!StoresValue(request.op)); !admitted.ok())
+    return {NotRun(std::move(admitted))};
   CommandResult result = Apply(call, context);
   if (!result.changed) return result;
   call.in_doubt = true;
@@ -214,7 +216,7 @@ CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context
   return result;
 }
 
-// Each write in the key's history is in its record, or a quorum remembers it
+// Every write in the key's history is either in the key's record or remembered by a quorum
 // (docs/internals/design/0060-linearizable-keys.md).
 std::optional<CommandResult> KeyTurn::FindEarlierAttempt(const SequencedCall& call) {
   if (!MustRunOnce(call.request.op)) return std::nullopt;

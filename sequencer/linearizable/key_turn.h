@@ -1,4 +1,4 @@
-// One turn of a linearizable key: loads its state, runs some commands on it, and has a quorum take the result.
+// One turn of a linearizable key: it loads the key's state, runs some commands, and stores the result on a quorum.
 //
 // Lives in the coroutine of the key's queue, on the shard's loop. A key has one turn at a time. A turn takes one round
 // trip, and one more if the key has no record of the present term (T22).
@@ -17,18 +17,19 @@ namespace henge {
 
 class KeyTurn {
  public:
-  // `held_bytes` counts the values of all turns of the shard, and outlives this object.
+  // `held_bytes` sums the sizes of the records held by all turns of the shard. It must outlive this object.
   KeyTurn(SequencerCore& core, TermTable& terms, const RecordKey& key, std::vector<SequencedCallPtr> calls,
           size_t* held_bytes);
   ~KeyTurn();
   KeyTurn(const KeyTurn&) = delete;
   KeyTurn& operator=(const KeyTurn&) = delete;
 
-  // After an error the calls have no results. Those that may have been applied are marked as in doubt.
+  // Runs the turn. After an error the calls have no results, and the ones that may have been applied are marked in
+  // doubt.
   Task<absl::Status> Run();
 
   const std::vector<SequencedCallPtr>& calls() const { return calls_; }
-  // Of the first calls. The others have found no room in this turn.
+  // Returns the results of the first calls. The other calls didn't fit into this turn.
   std::vector<CommandResult>& results() { return results_; }
   const KeyState& state() const { return state_; }
 
@@ -37,11 +38,12 @@ class KeyTurn {
   absl::Status TakeOwnRecord(absl::StatusOr<ReadReply> read);
   std::vector<OpId> Retried() const;
   absl::Status TakeAnswers(const Votes& votes);
-  // The request that makes the results hold. None if the quorum that was read does.
+  // Runs the calls, and returns the vote that makes their results valid. Returns nullopt if the quorum read has done
+  // that.
   std::optional<VoteRequest> RunCommands(bool was_read);
   CommandResult RunOne(SequencedCall& call, const CommandContext& context);
   CommandResult Apply(const SequencedCall& call, const CommandContext& context);
-  // The reply to `call` if it must not run: an earlier attempt has, or may have.
+  // Returns the reply to `call` if an earlier attempt has run or may have run. Returns nullopt if the call may run.
   std::optional<CommandResult> FindEarlierAttempt(const SequencedCall& call);
   void NoteQuorum(const Votes& votes);
   SequencerTime Now() const;
@@ -51,14 +53,14 @@ class KeyTurn {
   const RecordKey& key_;
   std::vector<SequencedCallPtr> calls_;
   size_t* const held_bytes_;
-  size_t own_bytes_ = 0;  // of *held_bytes_
+  size_t own_bytes_ = 0;  // This turn's part of *held_bytes_.
   const RequestAges::Token age_;
   const Era era_;
   Term term_;
   KeyState state_;
   bool first_use_ = false;
   std::vector<RecentWrite> recalled_;
-  MonotonicTime remembered_since_ = MonotonicTime::max();  // by a quorum
+  MonotonicTime remembered_since_ = MonotonicTime::max();  // A quorum remembers every write to the key since this time.
   std::vector<CommandResult> results_;
   std::vector<ChannelMessage> messages_;
 };

@@ -7,13 +7,14 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/hash.h"
 #include "redis/reply_writer.h"
 
 namespace henge {
 namespace {
 
-// Writes go to a copy of the state.
+// A Keyspace of one key. Writes go to a copy of the key's state, so an aborted job changes nothing.
 class RegisterKeyspace final : public Keyspace {
  public:
   RegisterKeyspace(std::string_view key, const JobDatabase& database, const CommandContext& context,
@@ -110,6 +111,7 @@ CommandResult RunRegisterJob(const SequencedRequest& request, const CommandConte
   if (!job.transaction && job.commands.empty()) {
     return {{.status = absl::InvalidArgumentError("there is no command"), .outcome = MutationOutcome::kNotApplied}};
   }
+  HENGE_CHECK(!job.databases.empty());
   RegisterKeyspace keys(request.request.key, job.databases[0], context, std::move(subscribers), *state);
   CommandResult result;
   if (job.transaction) {

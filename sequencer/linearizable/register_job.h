@@ -1,6 +1,6 @@
-// Redis commands on the one key of a turn, in a linearizable bucket. Such a key is a string.
+// Runs Redis commands on a single key of a linearizable bucket. Such a key is always a string.
 //
-// Pure, but for the runner's compiled scripts.
+// Pure, except for the runner's cache of compiled scripts.
 #pragma once
 
 #include <vector>
@@ -11,7 +11,7 @@
 
 namespace henge {
 
-// As RunCommand, for a job. Appends the messages that may leave once a quorum has the state.
+// Applies a job to `state`, like RunCommand(). Appends the `messages` to publish once a quorum has the new state.
 CommandResult RunRegisterJob(const SequencedRequest& request, const CommandContext& context, CommandRunner& runner,
                              SubscriberCountsPtr subscribers, KeyState* state, std::vector<ChannelMessage>* messages);
 

@@ -16,7 +16,8 @@ uint64_t HashOfAbsentKey(const RecordKey& key) { return Hash64(key.key, key.buck
 
 AbsentVersion AbsentVersion::Of(uint64_t tombstone_stamp, const RecordKey& key, uint64_t floor, uint64_t exchange) {
   const uint64_t tombstone = tombstone_stamp == 0 ? 0 : 1 + Hash64("tombstone", tombstone_stamp) % kTombstoneHashes;
-  // A sum keeps the floors of one partition apart, while those of a split's targets still differ from its source's.
+  // The floor is added rather than hashed, so that successive floors of one partition never collide. The partition's
+  // hash still tells a split's targets from its source.
   return {static_cast<uint32_t>(tombstone), static_cast<uint16_t>(floor + Hash64("floor", key.partition.value())),
           static_cast<uint16_t>(key.bucket.value() + Hash64("exchange", exchange))};
 }

@@ -1,4 +1,4 @@
-// What lets WATCH tell whether an absent key has come and gone, although its tombstone may be erased by then.
+// Lets WATCH tell whether an absent key was created and deleted again, even if its tombstone has since been erased.
 //
 // Pure values. One shard's sequencer owns the table.
 #pragma once
@@ -14,9 +14,10 @@ namespace henge {
 
 // The version of an absent key under WatchUse::kTransaction (docs/internals/FORMAT.md). Each field is a short hash.
 struct AbsentVersion {
-  uint32_t tombstone = 0;  // of the stamp of the key's delete; 0 without one. In a cache it is unique instead
-  uint16_t floor = 0;      // of the partition's floor. While that stays, no later tombstone is erased
-  uint16_t bucket = 0;     // of the bucket's id and of its last SWAPDB
+  // Hashes the stamp of the key's delete, or is 0 without one. In a cache it is a unique number instead.
+  uint32_t tombstone = 0;
+  uint16_t floor = 0;   // Hashes the partition's floor. No later tombstone is erased while the floor stays.
+  uint16_t bucket = 0;  // Hashes the bucket's id and its last SWAPDB.
 
   static AbsentVersion Of(uint64_t tombstone_stamp, const RecordKey& key, uint64_t floor, uint64_t exchange);
   // Returns an even, negative number. No other version is negative.
@@ -24,15 +25,15 @@ struct AbsentVersion {
   static std::optional<AbsentVersion> Decode(int64_t version);
 };
 
-// The absent keys that clients have watched, each with its version. An entry says that nobody has created the key since
-// that version was given out. The oldest entries give way to new ones.
+// The absent keys that clients have watched, each with its version. An entry means that nobody has created the key
+// since that version was handed out. New entries evict the oldest ones.
 class AbsentKeys {
  public:
-  // At least so many of the newest entries stay.
+  // At least this many of the newest entries are kept.
   static constexpr size_t kKeysKept = 32'768;
 
   bool empty() const { return newer_.empty() && older_.empty(); }
-  // An entry counts only for the tenure that has made it: under another sequencer the key may have been created.
+  // Finds an entry only if `tenure` made it, because another sequencer may have created the key in between.
   std::optional<AbsentVersion> Find(const RecordKey& key, uint64_t tenure) const;
   void Note(const RecordKey& key, uint64_t tenure, AbsentVersion version);
   void Forget(const RecordKey& key);
@@ -43,7 +44,7 @@ class AbsentKeys {
     AbsentVersion version;
   };
 
-  // Both are by the hash of the key. No key is in both.
+  // Two generations of entries, indexed by the key's hash. No key is in both.
   absl::flat_hash_map<uint64_t, Entry> newer_;
   absl::flat_hash_map<uint64_t, Entry> older_;
 };

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+
 namespace henge {
 namespace {
 
-// In the table, which is half empty at times, and in the order.
+// The estimated memory of one job in `jobs_`, which is half empty at times, and in `order_`.
 constexpr size_t kLoggedJobBytes = 128;
 
 }  // namespace
@@ -73,11 +75,12 @@ void BatchLog::NoteTaken(PartitionId partition, Term term, RecordBatch batch, st
   key_bytes_ += last.bytes;
 }
 
-// A job is never known for longer than the keys of its batch.
+// Evicts old jobs and batches. A job is never remembered for longer than the keys of its batch.
 void BatchLog::Trim(MonotonicTime now) {
   const MonotonicTime over = key_bytes_ > bytes_max_ ? now : now - kLife;
   while (!order_.empty() && (job_bytes_ > bytes_max_ || order_.front().second <= over)) {
     const auto oldest = jobs_.find(order_.front().first);
+    HENGE_CHECK(oldest != jobs_.end() && oldest->second.notes > 0);
     since_ = std::max(since_, order_.front().second);
     order_.pop_front();
     job_bytes_ -= kLoggedJobBytes;
@@ -129,7 +132,8 @@ std::vector<uint64_t> BatchLog::CacheBallotsInDoubt(PartitionId partition, Term 
   return ballots;
 }
 
-// A batch of a term is on no disk before two holders know of it: its sequencer, and one that takes it (T30).
+// This relies on a term's batch reaching no disk before two holders know of it: its sequencer, and a holder that stores
+// it (T30).
 bool ShowsJobLost(std::span<const JobTrace> traces, size_t holders, bool maybe_alone) {
   if (traces.empty()) return false;
   const JobTrace most = std::ranges::max(traces);

@@ -1,6 +1,6 @@
-// What one shard remembers of recent batches: the results of their jobs, and the keys of each term's last one (T8).
+// One shard's memory of recent batches: the results of their jobs, and the keys of each term's last batch (T8).
 //
-// A pure value of the shard's loop. It is bounded, and says how far back it is complete.
+// A pure value on the shard's loop. It is bounded, and reports how far back it is complete.
 #pragma once
 
 #include <chrono>
@@ -23,38 +23,40 @@ namespace henge {
 class BatchLog {
  public:
   static constexpr size_t kBytesMax = size_t{24} << 20;
-  // Longer than the Redis port holds a job in an outage, by default.
+  // How long a job is remembered. This exceeds the default time for which the Redis port holds a job in an outage.
   static constexpr Duration kLife = std::chrono::seconds(90);
-  // Longer results have a bound of their own, so that they push no job out. If one has had to go, a retry learns only
-  // that its job has run.
+  // Results above kResultBytesMax count towards a separate bound, so that they evict no job. If such a result was
+  // evicted, a retry learns only that its job has run.
   static constexpr size_t kResultBytesMax = size_t{64} << 10;
   static constexpr size_t kLongResultsBytesMax = size_t{64} << 20;
 
   struct Job {
     std::string result;
-    uint64_t tenure = 0;  // in which this shard has run it; 0: it has not
-    Term term;            // of the batch that this shard has taken
-    uint32_t notes = 0;   // its places in `order_`
+    uint64_t tenure = 0;  // The tenure in which this shard has run the job, or 0 if it has not.
+    Term term;            // The term of the batch in which this shard has taken the job.
+    uint32_t notes = 0;   // The number of times that the job appears in `order_`.
     JobTrace trace = JobTrace::kNone;
   };
 
   explicit BatchLog(MonotonicTime start, size_t bytes_max = kBytesMax) : bytes_max_(bytes_max), since_(start) {}
 
   void NoteRun(OpId id, JobTrace trace, uint64_t tenure, std::string result, MonotonicTime now);
-  // The batch of the job will never be sent.
+  // Notes that the job's batch will never be sent.
   void NoteUnsent(OpId id);
-  // `keys` are those of the batch's records.
+  // Notes that this holder has stored `batch`. `keys` are the keys of the batch's records.
   void NoteTaken(PartitionId partition, Term term, RecordBatch batch, std::vector<RecordKey> keys, MonotonicTime now);
-  // The results of a batch that a majority has.
+  // Notes the job results of a batch that a majority has.
   void NoteCommitted(std::vector<std::pair<OpId, std::string>> results, MonotonicTime now);
 
-  // Null if nothing is known. Valid until the next change.
+  // Returns the job, or null if nothing is known of it. The pointer is valid until the next change.
   const Job* Find(OpId id) const;
-  // The keys of the last batch of each term before `term`. A batch is sent only once a majority has the one before.
+  // Returns the keys of the last batch of each term before `term`. No earlier batch is in doubt, because a batch is
+  // sent only once a majority has its predecessor.
   std::vector<RecordKey> InDoubt(PartitionId partition, Term term) const;
-  // Returns the ballot of the caches in the batch of each of those keys; 0 if it has changed no cache.
+  // Returns, for each key of InDoubt(), the cache ballot of its batch. The ballot is 0 if the batch has changed no
+  // cache.
   std::vector<uint64_t> CacheBallotsInDoubt(PartitionId partition, Term term) const;
-  // From this time on, nothing was forgotten.
+  // Returns the time since which the log has forgotten nothing.
   MonotonicTime complete_since() const { return since_; }
 
  private:
@@ -79,14 +81,15 @@ class BatchLog {
   MonotonicTime since_;
   MonotonicTime swept_;
   absl::flat_hash_map<OpId, Job> jobs_;
-  std::deque<std::pair<OpId, MonotonicTime>> order_;        // the oldest first
-  std::deque<OpId> with_long_results_;                      // likewise
-  PartitionTable<absl::InlinedVector<LastBatch, 1>> last_;  // ascending by term
+  std::deque<std::pair<OpId, MonotonicTime>> order_;  // The jobs, oldest first.
+  std::deque<OpId> with_long_results_;                // The jobs with results above kResultBytesMax, oldest first.
+  // Each partition's last batches, in ascending order of term.
+  PartitionTable<absl::InlinedVector<LastBatch, 1>> last_;
 };
 
-// Whether a job that no witness has taken can never take effect, so that its retry may run. The witnesses are the
-// holders that have promised the present term, and remember back to the first attempt; `traces` are theirs.
-// `maybe_alone`: an attempt was allowed to run without a term.
+// Returns whether a job that no witness has stored can never take effect, so that its retry may run. A witness is a
+// holder that has promised the current term, and remembers back to the first attempt. `traces` has one element per
+// witness. `maybe_alone` is true if an attempt was allowed to run without a term.
 bool ShowsJobLost(std::span<const JobTrace> traces, size_t holders, bool maybe_alone);
 
 }  // namespace henge

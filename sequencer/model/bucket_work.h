@@ -15,7 +15,7 @@ namespace henge {
 class BucketWork {
  public:
   void Note(BucketId bucket, uint64_t commands) { commands_[bucket] += commands; }
-  // Also forgets the buckets that `state` lacks.
+  // Adds each typed bucket's counter to `sum`, and forgets the buckets that `state` lacks.
   void AddMetrics(const ClusterState& state, FigureList* sum);
 
  private:

@@ -1,5 +1,5 @@
-// The memory of a node for collections that have pages. One shard may use all of it, since the Redis databases share
-// one. When it is full, the shards that have more than an equal share unload collections.
+// A node's memory budget for collections that have pages. One shard may use all of it, because the Redis databases
+// share a shard. When the budget is used up, the shards above an equal share unload collections.
 //
 // Shared by the sequencers of all shards; thread-safe.
 #pragma once
@@ -17,7 +17,7 @@ struct CollectionMemory {
 
   const size_t bytes_max;
   const size_t share;
-  const size_t command_bytes_max;  // the bounds of a long job follow from it
+  const size_t command_bytes_max;  // The bounds of a long job are derived from this size.
   std::atomic<size_t> bytes = 0;
 };
 

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/hash.h"
 
 namespace henge {
 namespace {
 
-// Erasures share the table, and so its bound.
+// Erasures are logged under made-up ids, so that they share the table of writes and its bound.
 OpId IdOfErasure(const RecordKey& key) { return {Hash64(key.key, key.bucket.value()), 0}; }
 
 }  // namespace
@@ -17,6 +18,7 @@ void WriteLog::Add(OpId id, const Entry& entry) {
   order_.push_back(id);
   if (order_.size() <= writes_max_) return;
   const auto oldest = entries_.find(order_.front());
+  HENGE_CHECK(oldest != entries_.end());
   since_ = std::max(since_, oldest->second.noted);
   entries_.erase(oldest);
   order_.pop_front();

@@ -1,6 +1,6 @@
 // The writes to linearizable keys that one shard remembers, so that a retry doesn't run again (T8).
 //
-// A pure value of the shard's loop. It is bounded, and says how far back it is complete.
+// A pure value on the shard's loop. It is bounded, and reports how far back it is complete.
 #pragma once
 
 #include <cstddef>
@@ -17,17 +17,17 @@ namespace henge {
 
 class WriteLog {
  public:
-  // About 5 MiB.
+  // This many writes take about 5 MiB.
   static constexpr size_t kWritesMax = 57'000;
 
   explicit WriteLog(MonotonicTime start, size_t writes_max = kWritesMax) : writes_max_(writes_max), since_(start) {}
 
   void Note(const RecentWrite& write, MonotonicTime now);
-  // The record of `key` was erased, and the writes in it may never have been noted.
+  // Notes that the record of `key` was erased. The writes in that record may never have been logged.
   void NoteErasure(const RecordKey& key, MonotonicTime now);
 
   std::optional<RecentWrite> Find(OpId id) const;
-  // From this time on, no write to `key` was forgotten.
+  // Returns the time since which the log has forgotten no write to `key`.
   MonotonicTime CompleteSince(const RecordKey& key) const;
 
  private:
@@ -41,7 +41,7 @@ class WriteLog {
   const size_t writes_max_;
   MonotonicTime since_;
   absl::flat_hash_map<OpId, Entry> entries_;
-  std::deque<OpId> order_;  // of entries_, the oldest first
+  std::deque<OpId> order_;  // The ids of `entries_`, oldest first.
 };
 
 }  // namespace henge

@@ -11,7 +11,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kRangeEndsKept = 256;
-// Of one unfinished cut, for one part. Beyond that, the link is the cheaper way.
+// Bounds the bytes read from one unfinished cut for one part. Beyond this, resending over the link is cheaper.
 constexpr size_t kLeftoverBytesReadMax = size_t{8} << 20;
 
 bool IsTypedRecord(const SharedRecord& record) {
@@ -41,12 +41,12 @@ Task<absl::StatusOr<bool>> PatchSources::Rebuild(CutPart* part) {
   const absl::StatusOr<Found> found = co_await Find(part);
   if (!found.ok()) co_return found.status();
   const KnownChunks known(found->records, part->chunk_bytes);
-  size_t room = std::min<size_t>(part->record_bytes, kSocketFrameBytesMax);
+  size_t capacity = std::min<size_t>(part->record_bytes, kSocketFrameBytesMax);
   for (SharedRecord& record : part->parcel.records) {
     if (!IsPatch(record)) continue;
-    std::optional<std::string> object = known.Rebuild(record, room);
+    std::optional<std::string> object = known.Rebuild(record, capacity);
     if (!object.has_value()) co_return false;
-    room -= object->size();
+    capacity -= object->size();
     record.object = *std::move(object);
     record.digest = 0;
   }
@@ -89,7 +89,8 @@ std::vector<StagedCut> PatchSources::LeftoversFor(const CutPart& part) const {
   return leftovers;
 }
 
-// The ranges of a cut's parts ascend.
+// Adds the leftover's records that `part` names to `found`. A binary search works because a cut's parts ascend by
+// range.
 Task<void> PatchSources::SearchLeftover(StagedCut leftover, const CutPart* part, Found* found) {
   uint32_t first = 0;
   for (uint32_t end = leftover.parts; first < end;) {

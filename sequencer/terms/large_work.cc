@@ -13,7 +13,7 @@ namespace {
 // A notice is a kAsk with this text, a byte that says whether holders pass it on, and the size of the work as a varint.
 constexpr std::string_view kBusyNotice = "busy";
 constexpr Duration kBusyNoticePause = std::chrono::milliseconds(100);
-// For the longest step that a loop or a disk can't interrupt.
+// The busy time announced per MiB. It covers the longest step that a loop or a disk can't interrupt.
 constexpr Duration kBusyTimeOfMiB = std::chrono::milliseconds(40);
 
 Duration BusyTimeOf(size_t bytes) { return kBusyAfterProgress + kBusyTimeOfMiB * static_cast<int64_t>(bytes >> 20); }

@@ -1,8 +1,8 @@
-// Tells the other members that this node works on a large job or batch, and hears the same of them (T50).
+// Tells the other members that this node is working on a large job or batch, and receives their notices in turn (T50).
 //
 // Owned by the SequencerCore, on its loop. Such work holds up a loop or a disk for longer than a sequencer may be
-// silent. The holders of the partition will get the same bytes, so each passes the notice on in its own name. Nobody
-// vouches for another member, and so one that has died is excused only for the time that it has asked for.
+// silent. The partition's holders will get the same bytes, so each of them repeats the notice in its own name. No
+// member vouches for another, so a dead member is excused only for the time that it asked for itself.
 #pragma once
 
 #include <map>
@@ -16,28 +16,29 @@
 
 namespace henge {
 
-// Smaller work needs no notice. A batch of small jobs stays below it.
+// Work below this size needs no notice. A batch of small jobs stays below it.
 inline constexpr size_t kLargeWorkBytes = size_t{3} << 20;
-// A step that follows a notice after this time finds it sent.
+// Large work waits this long after its notice, so that the notice is sent before the work holds up the loop.
 inline constexpr Duration kLargeWorkHeadStart = std::chrono::milliseconds(1);
 
 class LargeWork {
  public:
-  // `ring` is its owner's present one.
+  // `ring` refers to the owner's pointer to the current ring.
   LargeWork(MemberId self, ShardEnvironment environment, const RingPtr& ring)
       : self_(self), env_(environment), ring_(ring) {}
 
-  // The notices are repeated while the result lives. Null if the work is small, or the cluster knows no notices.
+  // Begin() announces the work, and repeats the notice while the token lives. The token is null if the work is small,
+  // or if the cluster version has no notices.
   using Token = std::shared_ptr<void>;
   Token Begin(PartitionId partition, size_t bytes);
-  // A smaller batch is making progress on a slow link. Those who wait for this node can't see that.
+  // Announces that a smaller batch is making progress on a slow link, which the nodes waiting for this one can't see.
   void NoteSlowTransfer(PartitionId partition);
-  // The object of a kAsk. With `for_holders`, the holders of its partition pass it on.
+  // Encodes a notice as the object of a kAsk. If `for_holders` is true, the partition's holders repeat it.
   static std::string NoticeOf(size_t bytes, bool for_holders);
-  // False if the request is no such notice.
+  // Records `request` and returns true if it is a busy notice.
   bool TakeNotice(MemberId from, const VoteRequest& request);
 
-  // `member` may be this node.
+  // Returns whether `member`, which may be this node, has announced large work that is still going on.
   bool IsBusy(MemberId member) const {
     return env_.clock.Now() < (member == self_ ? own_until_ : env_.transport.BusyUntil(member));
   }

@@ -3,14 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace henge {
 namespace {
 
-// After an outage each job may have a deadline of its own, so the search for a list is bounded.
+// Bounds the search for an open list, because after an outage each job may have its own deadline.
 constexpr size_t kListsSearchedMax = 64;
 constexpr size_t kListItemsUsual = 32;
 
-// A peer may answer an item twice, or one that it has not got.
+// Passes each answer to its item's callback. It ignores duplicate answers and unknown item numbers from the peer.
 void GiveAnswers(MemberId from, const absl::StatusOr<PeerReply>& answer, std::vector<PeerLists::Answered>* waiting) {
   const ListReply* const part = answer.ok() ? &std::get<ListReply>(*answer) : nullptr;
   if (part != nullptr) {
@@ -65,6 +67,7 @@ void PeerLists::Add(const Item& item, ItemList::BodyWriter write, Answered answe
     is_large = (bulk_bytes_[item.to] += item.bytes) > kBulkBacklogBytes;
     answered = [this, bytes = item.bytes, answered = std::move(answered)](
                    MemberId from, absl::StatusOr<std::string_view> reply) mutable {
+      HENGE_CHECK(bulk_bytes_[from] >= bytes);
       bulk_bytes_[from] -= bytes;
       answered(from, std::move(reply));
     };
@@ -90,7 +93,7 @@ void PeerLists::SendLarge(const Item& item, ItemList::BodyWriter write, Answered
   Send(std::move(list), /*is_large=*/true);
 }
 
-// No answer comes inside a call, so nothing is added meanwhile.
+// No callback runs inside Transport::Call(), so `open_` doesn't change during the loop.
 void PeerLists::SendOpen() {
   for (OpenList& list : open_) Send(std::move(list), /*is_large=*/false);
   open_.clear();

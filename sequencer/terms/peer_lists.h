@@ -1,7 +1,7 @@
 // Gathers the votes and the jobs of one turn into one list for each peer, and gives each item its own answer (T45).
 //
-// Owned by the SequencerCore, on its loop. To its caller an item is as a call of the Transport, but its deadline may
-// come up to kDeadlineSpread early.
+// Owned by the SequencerCore, on its loop. An item behaves like a call of the Transport, but it may time out up to
+// kDeadlineSpread early.
 #pragma once
 
 #include <chrono>
@@ -17,14 +17,14 @@
 
 namespace henge {
 
-// Many items of this size fill a slow link as a large one does. So they travel as large messages, too, while so many of
-// their bytes are unanswered (T50).
+// Many items of kBulkItemBytes fill a slow link as one large item does. They therefore travel as large messages too,
+// while more than kBulkBacklogBytes of them are in flight to the peer (T50).
 inline constexpr size_t kBulkItemBytes = size_t{4} << 10;
 inline constexpr size_t kBulkBacklogBytes = size_t{512} << 10;
 
 class PeerLists {
  public:
-  // Items share a list if their times lie so close together. The earliest one then holds for all.
+  // Items share a list only if their deadlines lie this close together. The earliest deadline then applies to all.
   static constexpr Duration kDeadlineSpread = std::chrono::milliseconds(5);
 
   PeerLists(Executor& loop, Transport& transport) : loop_(loop), transport_(transport) {}
@@ -35,16 +35,17 @@ class PeerLists {
     PartitionId partition;
     MonotonicTime deadline;
     std::optional<MonotonicTime> valid_until = {};
-    size_t bytes = 0;  // roughly
-    // It overtakes no earlier such item of its partition. A holder would miss a large batch that the next one passes.
+    size_t bytes = 0;  // The approximate size of the body.
+    // If true, the item overtakes no earlier such item of its partition. A holder would miss a large batch if the next
+    // batch overtook it.
     bool keeps_order = false;
   };
-  // Runs once, never inside Add. The reply lasts until it returns.
+  // The callback runs once, and never inside Add(). `reply` is valid only until the callback returns.
   using Answered = absl::AnyInvocable<void(MemberId from, absl::StatusOr<std::string_view> reply)>;
   void Add(const Item& item, ItemList::BodyWriter write, Answered answered);
 
  private:
-  // The times that the items of a list have named.
+  // The earliest and the latest of the times in a list's items.
   struct TimeSpan {
     MonotonicTime earliest = MonotonicTime::max();
     MonotonicTime latest = MonotonicTime::min();
@@ -58,7 +59,7 @@ class PeerLists {
     TimeSpan deadlines = {};
     TimeSpan validities = {};
     ItemList items = {};
-    std::vector<Answered> waiting = {};  // by the numbers of the items
+    std::vector<Answered> waiting = {};  // Indexed by item number.
 
     void Add(const Item& item, ItemList::BodyWriter write, Answered answered);
   };
@@ -70,10 +71,10 @@ class PeerLists {
 
   Executor& loop_;
   Transport& transport_;
-  std::vector<OpenList> open_;  // of this turn
-  // The unanswered items that keep their order and travel as large messages.
+  std::vector<OpenList> open_;  // The lists that this turn will send.
+  // Counts the ordered items in flight as large messages, by peer and partition.
   std::map<std::pair<MemberId, PartitionId>, int> ordered_;
-  std::map<MemberId, size_t> bulk_bytes_;  // that are unanswered
+  std::map<MemberId, size_t> bulk_bytes_;  // The bytes of the bulk items in flight to each peer.
 };
 
 }  // namespace henge

@@ -1,6 +1,6 @@
 // Tells one shard's sequencer which peers are silent (T6). Safety doesn't depend on it.
 //
-// A value of the shard's loop. Requests tell when a peer is late, so nodes exchange no heartbeats for it.
+// A value on the shard's loop. Ordinary requests reveal that a peer is late, so no heartbeats are needed.
 #pragma once
 
 #include <chrono>
@@ -18,7 +18,7 @@ namespace henge {
 
 class PeerReach {
  public:
-  // After so long without an answer, another owner takes the place of a sequencer.
+  // After this long without an answer, another owner replaces a sequencer.
   static constexpr Duration kSilence = std::chrono::milliseconds(400);
 
   explicit PeerReach(const Transport& transport) : transport_(transport) {}
@@ -28,7 +28,7 @@ class PeerReach {
     back_.clear();
   }
 
-  // A call that was sent at `sent` has no answer yet.
+  // Notes that `peer` has not yet answered a call that was sent at `sent`.
   void NoteLate(MemberId peer, MonotonicTime sent, MonotonicTime now) {
     if (now < transport_.BusyUntil(peer)) return;
     Lateness& late = late_[peer];
@@ -41,7 +41,7 @@ class PeerReach {
     if (liveness_->Of(peer) == Liveness::kDead) back_.insert(peer);
   }
 
-  // Whether `peer` is out of reach, or has been late for `span` or longer.
+  // Returns whether `peer` is unreachable, or has been late for at least `span`.
   bool IsSilent(MemberId peer, Duration span, MonotonicTime now) const {
     if (!transport_.IsConnected(peer)) return true;
     const bool is_dead = liveness_->Of(peer) == Liveness::kDead && !back_.contains(peer);
@@ -52,7 +52,7 @@ class PeerReach {
   }
 
  private:
-  // A peer that nobody has asked for so long gets another chance. Gossip finds a dead one sooner.
+  // A late peer that nobody has asked for this long gets another chance. Gossip detects a dead peer sooner than that.
   static constexpr Duration kLateFor = std::chrono::seconds(10);
 
   struct Lateness {
@@ -63,7 +63,7 @@ class PeerReach {
   const Transport& transport_;
   LivenessPtr liveness_ = std::make_shared<const LivenessSnapshot>();
   absl::flat_hash_map<MemberId, Lateness> late_;
-  absl::flat_hash_set<MemberId> back_;  // have answered, although gossip still calls them dead
+  absl::flat_hash_set<MemberId> back_;  // The peers that have answered although gossip still calls them dead.
 };
 
 }  // namespace henge

@@ -13,7 +13,7 @@
 namespace henge {
 namespace {
 
-// The term ends here, which leaves room for the turns that are under way.
+// A term ends at this ballot number, which leaves enough numbers for the turns in progress.
 constexpr uint32_t kBallotNumberMax = UINT32_MAX - (1U << 24);
 // Two candidates that take the term from each other get nothing done. A term is contested if it is lost within this
 // time. After two such terms in a row, a candidate waits before it stands. Each further one doubles the wait (T50).
@@ -80,7 +80,7 @@ Task<void> TermTable::Elect(PartitionId partition) {
   for (Completion<absl::Status>& ended : std::exchange(partitions_[partition].waiting, {})) ended.Set(won);
 }
 
-// The first round changes nothing. So an owner that can't win, such as one that hears nobody, ends no term.
+// The first round, kAsk, changes nothing. So an owner that can't win, such as one that hears nobody, ends no term.
 Task<absl::Status> TermTable::AskForTerm(PartitionId partition) {
   VoteRequest request{.key = PromiseKey(partition), .kind = VoteKind::kAsk};
   if (absl::Status may = CheckMayStand(partition); !may.ok()) co_return may;

@@ -19,18 +19,18 @@ class TermTable {
   struct Held {
     Term term;
     LayoutEpoch epoch;
-    uint64_t last_ballot = 0;  // that was given out (T23)
+    uint64_t last_ballot = 0;  // The last ballot handed out in this term (T23).
   };
 
   explicit TermTable(SequencerCore& core) : core_(core) {}
 
-  // Null if this node holds no term, as far as it knows. Valid until the next wait.
+  // Returns the term that this node believes it holds, or null. The pointer is valid until the next wait.
   Held* Of(PartitionId partition);
-  // Of a term that Of() has returned since the last wait.
+  // Hands out the term's next ballot. Of() must have returned that term since the last wait.
   uint64_t NextBallot(PartitionId partition) { return ++partitions_[partition].held.last_ballot; }
-  // Begins an election, or joins the one under way. UNAVAILABLE says why it has failed.
+  // Begins an election, or joins the one in progress. Completes with OK, or with UNAVAILABLE and the reason.
   Completion<absl::Status> Stand(PartitionId partition);
-  // Gives `term` up, if this node still holds it. Its next one will be above `seen`.
+  // Gives up `term`, if this node still holds it. The node's next term will be above `seen`.
   void End(PartitionId partition, Term term, Term seen = Term());
 
  private:
@@ -38,12 +38,12 @@ class TermTable {
     Held held;
     Term seen;
     MonotonicTime won_at;
-    int contested = 0;                              // terms in a row that another candidate has taken soon after
-    std::vector<Completion<absl::Status>> waiting;  // for the election under way
+    int contested = 0;  // Counts the consecutive terms that another candidate took over soon after they were won.
+    std::vector<Completion<absl::Status>> waiting;  // The callers that wait for the election in progress.
   };
 
   absl::Status CheckMayStand(PartitionId partition) const;
-  // The node has lost `held`, and `by` is the newest term that it knows.
+  // Records that this node has lost `known.held`. `by` is the newest term that it knows.
   void NoteLoss(Partition& known, Term by);
   Task<void> Elect(PartitionId partition);
   Task<absl::Status> AskForTerm(PartitionId partition);

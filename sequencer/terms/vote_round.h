@@ -1,8 +1,8 @@
-// One question to the holders of a partition, until a quorum has agreed or can't any more.
+// Sends one vote request to the holders of a partition, and ends once a quorum has agreed or can no longer agree.
 //
-// Loop-affine; kept alive by its callbacks. This node is always one of the quorum. So its own record of a key, if that
-// is of the present term, is the newest one that a quorum holds. Only a batch differs: this node takes it after
-// another holder has, and need not be of its quorum (T30).
+// Runs on the sequencer's loop, and is kept alive by its callbacks. This node is always part of the quorum. So its own
+// record of a key, if written in the current term, is the newest one that a quorum holds. Batches are the exception:
+// this node stores a batch after another holder has, and need not be part of its quorum (T30).
 #pragma once
 
 #include <chrono>
@@ -24,35 +24,37 @@ struct Votes {
     VoteReply reply;
   };
 
-  absl::Status status;  // UNAVAILABLE, with each holder's answer, if there is no quorum
-  RingPtr ring;         // by which they were counted
+  absl::Status status;  // Without a quorum this is UNAVAILABLE, and lists each holder's answer.
+  RingPtr ring;         // The ring by which the votes were counted.
   uint32_t agreed = 0;
-  Term promised;                // the newest that any holder has named
-  std::vector<Answer> answers;  // to a kRead, kLoad, kRecall, kReport, kFetch or kFetchPages, of those that agreed
-  bool refused = false;         // a holder follows another sequencer
-  std::vector<MemberId> heard;  // that have answered a kAsk
+  Term promised;  // The newest term that any holder has named.
+  // The replies of the holders that agreed to a kRead, kLoad, kRecall, kReport, kFetch or kFetchPages.
+  std::vector<Answer> answers;
+  bool refused = false;         // True if a holder follows another sequencer.
+  std::vector<MemberId> heard;  // The holders that have answered a kAsk.
 };
 
 struct RoundOptions {
   Duration timeout = std::chrono::seconds(2);
-  std::vector<MemberId> required = {};  // must agree, beside a quorum
-  bool lingers = false;                 // waits a moment for the other holders that are not silent
+  std::vector<MemberId> required = {};  // These holders must agree, in addition to a quorum.
+  bool lingers = false;  // If true, the round waits a moment beyond its quorum for the holders that are not silent.
   // Runs when this node has answered, which may be after the round's end, or never if the round fails.
   absl::AnyInvocable<void(bool agreed)> own_answer = {};
   // Runs for each call to another holder that fails, also after the round's end.
   absl::AnyInvocable<void(MemberId holder)> missed = {};
-  // For a kEntry: the body of a kSettle, for a holder that lacks the batch before. It agrees once it has applied that.
+  // In a kEntry round, returns the body of a kSettle for a holder that lacks the previous batch. That holder agrees
+  // once it has applied the kSettle.
   absl::AnyInvocable<std::string()> previous = {};
-  // For a batch: gets what follows kLacksPages in each such answer, before `own_answer`, and also after the round's
-  // end.
+  // In a batch's round, runs for each reply that begins with kLacksPages, and gets the rest of that reply. It runs
+  // before `own_answer`, and also after the round's end.
   absl::AnyInvocable<void(std::string_view keys)> lacks_pages = {};
 };
 
 class VoteRound : public std::enable_shared_from_this<VoteRound> {
  public:
-  // Asks under the core's present ring, and fills in the request's epoch.
+  // Starts a round under the core's current ring, and fills in the request's epoch.
   static Completion<Votes> Start(SequencerCore& core, VoteRequest request, RoundOptions options = {});
-  // The same without a coroutine. `done` may run inside the call.
+  // The second Start() reports by a callback, which may run inside the call.
   using Done = absl::AnyInvocable<void(Votes&&)>;
   static void Start(SequencerCore& core, VoteRequest&& request, RoundOptions&& options, Done done);
 
@@ -63,11 +65,11 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
     MemberId member;
     enum class State : uint8_t { kNotAsked, kAsked, kAgreed, kFailed } state = State::kNotAsked;
     bool whole = false;
-    absl::Status why = absl::OkStatus();  // it has failed
-    MonotonicTime agreed_at = {};         // to a batch, for the first time
+    absl::Status why = absl::OkStatus();  // Why the holder has failed.
+    MonotonicTime agreed_at = {};         // When the holder last agreed to the batch.
     bool asked_twice = false;
-    bool reports = false;           // it was asked for a kReport, in place of a second copy of a large entry
-    bool gets_large_batch = false;  // by a kSettle that is on its way
+    bool reports = false;           // True if the holder was sent a kReport instead of a second copy of a large entry.
+    bool gets_large_batch = false;  // True if a kSettle with a large batch has been sent to the holder.
   };
   using State = Holder::State;
 
@@ -82,14 +84,14 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   void OnOwnAgreement();
   void OnBatchTaken(size_t index);
   bool AwaitsMore() const;
-  // `hopeful`: also count those that have not answered.
+  // Returns whether a quorum has agreed. If `hopeful` is true, the holders that have yet to answer count as agreeing.
   bool HasQuorum(bool hopeful) const;
   void Decide();
   void WakeAfter(Duration pause);
   void OnDue();
   bool AwaitsBusyHolder(size_t first = 0) const;
   bool ShouldAskAgain(const Holder& holder) const;
-  // Keeps the holders from following another candidate.
+  // Sends a kConfirm to all holders, which keeps them from following another candidate.
   void ConfirmTerm();
   VoteRequest WithoutBody(VoteKind kind) const {
     return {request_.key, request_.epoch, request_.era, kind, request_.term};
@@ -101,9 +103,9 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   VoteRequest request_;
   RoundOptions options_;
   const MonotonicTime begun_;
-  MonotonicTime deadline_ = begun_ + options_.timeout;  // moves on while a holder is busy (T50)
+  MonotonicTime deadline_ = begun_ + options_.timeout;  // Extended while a holder is busy (T50).
   RequestAges::Token age_;
-  absl::InlinedVector<Holder, 4> holders_;  // this node first
+  absl::InlinedVector<Holder, 4> holders_;  // This node is at index 0.
   Votes votes_;
   Done done_;
   std::optional<TimerId> timer_;

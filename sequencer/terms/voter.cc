@@ -15,9 +15,10 @@
 namespace henge {
 namespace {
 
-// For so long after its last request, a sequencer is not replaced by an owner that comes after it in the list (T6).
+// For this long after its last request, a sequencer is not replaced by an owner that follows it in the list (T6).
 constexpr Duration kSequencerHeardFor = std::chrono::milliseconds(250);
-// The same while it is busy (T50). This has a bound, since a node whose disk hangs may seem busy for ever.
+// A busy sequencer is protected for this longer time (T50). It is bounded, since a node whose disk hangs may seem busy
+// forever.
 constexpr Duration kBusySequencerHeardFor = std::chrono::seconds(5);
 
 }  // namespace
@@ -25,7 +26,8 @@ constexpr Duration kBusySequencerHeardFor = std::chrono::seconds(5);
 Voter::Voter(VoterPlace place, ShardEnvironment environment, RingPtr ring)
     : place_(std::move(place)), env_(environment), ring_(std::move(ring)), writes_(env_.clock.Now()) {}
 
-// Writes from before this node held a partition are not in its log. A state in between may have lacked it, too.
+// Notes since when this node has held each partition, because its logs lack earlier writes. If the node has skipped a
+// cluster state, it may not have held the partition in that state.
 void Voter::UpdateRing(RingPtr ring) {
   const RingPtr before = std::exchange(ring_, std::move(ring));
   caches_.UpdateRing(ring_);
@@ -36,7 +38,8 @@ void Voter::UpdateRing(RingPtr ring) {
     const PartitionId partition(p);
     if (ring_->Epoch(partition) == before->Epoch(partition) || !ring_->Holds(partition, place_.self)) continue;
     if (skipped || !before->Holds(partition, place_.self)) partitions_[partition].held_since = env_.clock.Now();
-    // Logs are not gathered. So a quorum of a lower N remembers only the writes since, which needed both lists (P58).
+    // Gathering doesn't copy logs. So a quorum of a lower N is sure to remember only the writes since the gathering
+    // began, which needed both lists (P58).
     if (ring_->Gathers(partition, place_.self)) partitions_[partition].gathers_since = env_.clock.Now();
     if (ring_->state().ReplicasOf(partition) < before->state().ReplicasOf(partition)) {
       Partition& known = partitions_[partition];
@@ -100,7 +103,8 @@ void Voter::LoadPromise(Vote&& vote, Step next) {
                                                         : absl::StatusOr<Object>(Object());
     if (!record.ok()) return vote.done(record.status());
     known.promised = std::max(known.promised, record->MaxHlc());
-    // The record may have changed since the read began. All that changed before the vote came is in it.
+    // The result is cached only if the record hasn't changed since the read began. It does include every change from
+    // before the vote arrived, so this vote can use it.
     if (known.load == Partition::Load::kUnderWay && known.loads == load) {
       known.load = Partition::Load::kDone;
       known.stored = TermOf(record->MaxHlc());
@@ -169,7 +173,7 @@ void Voter::Decide(Vote&& vote) {
   if (request.kind == VoteKind::kFetch) return StorePromise(std::move(vote), &Voter::Fetch);
   if (request.kind == VoteKind::kFetchPages) return FetchPages(std::move(vote));
   if (request.kind == VoteKind::kTouch) return Touch(std::move(vote));
-  // After a restart, only the promise keeps an earlier term from filling a cache (T26).
+  // The promise must be durable, because after a restart nothing else keeps an earlier term from filling a cache (T26).
   if (request.kind == VoteKind::kBatch && caches_.process() != 0) return StorePromise(std::move(vote), &Voter::Take);
   if (request.kind == VoteKind::kBatch) return Take(std::move(vote));
   if (request.kind == VoteKind::kConfirm) return Confirm(std::move(vote));
@@ -203,7 +207,7 @@ void Voter::Read(Vote&& vote) {
       });
 }
 
-// A record that is refused in the end stays, as one that a repair has brought.
+// Stores the record, and only then checks the promise. A refused record stays, as if a repair had brought it.
 void Voter::Write(Vote&& vote) {
   VoteRequest& request = vote.request;
   const absl::StatusOr<KeyState> state = KeyState::FromBytes(request.object);

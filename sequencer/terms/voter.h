@@ -1,8 +1,9 @@
-// A holder's side of terms: it promises them, and takes reads and writes from the newest one only (T1, T3, T4).
+// The holder's side of terms. It promises terms, and accepts reads and writes only from the newest one (T1, T3, T4).
 //
-// Owned by the Sequencer of a shard; runs on its loop. It serves the sequencer of its own shard and those of peers.
-// Records and promises go through the replica, as any other merge. A write is checked against the promise once it is
-// durable, and a read begins once its promise is. So of a write and a later term's read, one sees the other.
+// Owned by a shard's Sequencer, and runs on its loop. It serves the sequencer of its own shard and those of peers.
+// Records and promises go through the replica like any other merge. A write is checked against the promise after the
+// write is durable, and a read begins after its own promise is durable. So either the write is refused, or a later
+// term's read sees it.
 #pragma once
 
 #include <cstdint>
@@ -24,20 +25,20 @@ class Voter {
  public:
   Voter(VoterPlace place, ShardEnvironment environment, RingPtr ring);
 
-  // `done` runs once, perhaps inside this call.
+  // Handle() calls `done` once, perhaps before it returns.
   using Done = absl::AnyInvocable<void(absl::StatusOr<VoteReply>)>;
   void Handle(MemberId from, VoteRequest request, MonotonicTime deadline, Done done);
 
   void UpdateRing(RingPtr ring);
-  // `is_busy` is LargeWork::IsBusy.
+  // Registers `is_busy`, which is LargeWork::IsBusy().
   void AskWhoIsBusy(std::function<bool(MemberId)> is_busy) { is_busy_ = std::move(is_busy); }
-  // The replica has written or erased the partition's promise, or erased a linearizable key.
+  // The replica calls these two after it has written or erased the partition's promise, or erased a linearizable key.
   void OnPromiseChanged(PartitionId partition);
   void OnErased(const RecordKey& key) { writes_.NoteErasure(key, env_.clock.Now()); }
 
-  // Whether this node holds the partition, and has lost nothing of it (T9).
+  // Returns whether this node holds the partition, and has lost none of its data (T9).
   bool IsWhole(PartitionId partition) const;
-  // The newest term that this shard has heard of.
+  // Returns the partition's newest term that this shard has heard of.
   Term Promised(PartitionId partition) const;
   const WriteLog& writes() const { return writes_; }
   BatchLog& batches() { return batches_; }
@@ -46,30 +47,31 @@ class Voter {
 
  private:
   struct Partition {
-    enum class Load : uint8_t { kNeeded, kUnderWay, kDone } load = Load::kNeeded;  // of the promise's record
-    uint32_t loads = 0;                                                            // that have begun
-    uint64_t promised = 0;  // the term and its candidate, as a ballot; perhaps not durable
-    Term stored;            // durable
-    MemberId sequencer;     // that was last served
+    // Whether the promise's record has been read.
+    enum class Load : uint8_t { kNeeded, kUnderWay, kDone } load = Load::kNeeded;
+    uint32_t loads = 0;     // Counts the reads of that record that have begun.
+    uint64_t promised = 0;  // The promised term and its candidate, as a ballot. It may not be durable yet.
+    Term stored;            // The term whose promise is known to be durable.
+    MemberId sequencer;     // The sequencer that was served last.
     MonotonicTime served_at;
     MonotonicTime held_since;
-    MonotonicTime gathers_since;     // the last time that this node began to gather it (P58)
-    Term recalled, recalled_before;  // the last two terms that have sent a kRecall
-    MonotonicTime witness_left;      // the present holders may not know of all batches before this time (T8)
+    MonotonicTime gathers_since;     // When this node last began to gather the partition (P58).
+    Term recalled, recalled_before;  // The last two terms that have sent a kRecall.
+    MonotonicTime witness_left;      // The current holders may not know of all batches before this time (T8).
   };
   struct Vote {
     MemberId from;
     VoteRequest request;
     MonotonicTime deadline;
     Done done;
-    bool whole = false;  // when it came
+    bool whole = false;  // The result of IsWhole() when the vote arrived.
 
     BatchReplica::Place place() const { return {request.key.partition, request.epoch, request.era}; }
   };
   using Step = void (Voter::*)(Vote&&);
 
   absl::Status CheckPlace(const VoteRequest& request) const;
-  // Both go on with `next`, or answer with an error.
+  // These two read or store the promise, and then continue with `next`. On an error they answer the vote instead.
   void LoadPromise(Vote&& vote, Step next);
   void StorePromise(Vote&& vote, Step next);
 
@@ -80,7 +82,7 @@ class Voter {
   void Confirm(Vote&& vote);
   VoteReply ReplyTo(const Vote& vote, bool granted) const;
 
-  // For typed keys. A vote without a term needs no promise (T7).
+  // These steps serve typed keys. A vote without a term needs no promise (T7).
   void Load(Vote&& vote);
   void Take(Vote&& vote);
   void Recall(Vote&& vote);
@@ -90,12 +92,12 @@ class Voter {
   bool Follows(const Vote& vote) const;
   void AnswerWith(Vote&& vote, std::string body);
   void AnswerWrite(Vote&& vote, const absl::Status& stored);
-  // The step that writes a batch runs this. It checks the promise, and takes the parts that stay in memory. `keys` are
-  // those of the records that are merged at once.
+  // An Admission runs in the step that writes a batch. It checks the promise, and applies the batch's parts that stay
+  // in memory. `keys` are the keys of the records that are merged at once.
   using Admission = absl::AnyInvocable<absl::Status()>;
   absl::StatusOr<Admission> AdmissionOf(const Vote& vote, RecordBatch batch, std::vector<RecordKey> keys);
 
-  // For entries.
+  // These steps serve entries.
   absl::Status CheckLevelOf(VoteKind kind) const;
   void Report(Vote&& vote);
   void TakeEntry(Vote&& vote);

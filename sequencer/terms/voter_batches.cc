@@ -1,4 +1,5 @@
-// The votes of a holder on typed keys and caches: loads, batches, and what earlier terms have left in doubt.
+// The part of the Voter for typed keys and caches: loads, batches, and recalls of what earlier terms have left in
+// doubt.
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -12,7 +13,7 @@
 namespace henge {
 namespace {
 
-// The answer to a load ends with the record that passes this.
+// The reply to a load ends with the record that takes it past this size.
 constexpr size_t kLoadReplyBytesMax = size_t{4} << 20;
 
 }  // namespace
@@ -65,7 +66,8 @@ absl::StatusOr<Voter::Admission> Voter::AdmissionOf(const Vote& vote, RecordBatc
       if (change.is_new) keys.push_back({partition, writes.bucket, change.key});
     }
   }
-  // A later term may have heard that no holder has this batch, and run its jobs again (T1).
+  // The promise is checked at the write: a later term may have heard that no holder has this batch, and rerun its jobs
+  // (T1).
   return Admission([this, partition, epoch = vote.request.epoch, whole = vote.whole, term = vote.request.term,
                     rest = std::move(batch), keys = std::move(keys)]() mutable {
     if (term == Term()) return absl::OkStatus();
@@ -138,7 +140,8 @@ void Voter::Recall(Vote&& vote) {
     reply.term = job->term;
     reply.result = job->result;
   }
-  // Batches become durable in order, and a read waits for the writes of its key.
+  // Reading the last stored key in doubt waits for all those batches: they become durable in order, and a read waits
+  // for its key's writes.
   std::vector<RecordKey> last;
   for (auto key = reply.in_doubt.rbegin(); key != reply.in_doubt.rend() && last.empty(); ++key) {
     if (caches_.Of(key->bucket) == nullptr && !ring_->state().IsDropped(key->bucket, key->partition))

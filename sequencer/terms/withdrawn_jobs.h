@@ -1,5 +1,5 @@
-// Takes a large or long job back from its sequencer when its client has left (T51). Such a job may begin seconds after
-// it was sent, and the small notice overtakes it.
+// Remembers the large or long jobs that were withdrawn because their clients have left (T51). Such a job may begin
+// seconds after it was sent, so the small notice of its withdrawal can overtake it.
 //
 // Owned by the SequencerCore, on its loop.
 #pragma once
@@ -16,7 +16,7 @@ namespace henge {
 
 class WithdrawnJobs {
  public:
-  // The object of a kAsk.
+  // Encodes the notice that withdraws `job`, as the object of a kAsk.
   static std::string NoticeOf(const OpId& job) {
     std::string notice(kPrefix);
     ByteWriter out(&notice);
@@ -25,7 +25,7 @@ class WithdrawnJobs {
     return notice;
   }
 
-  // False if the request is no such notice.
+  // Records `request` and returns true if it is a notice of withdrawal.
   bool TakeNotice(const VoteRequest& request) {
     if (request.kind != VoteKind::kAsk || !request.object.starts_with(kPrefix)) return false;
     ByteReader in(std::string_view(request.object).substr(kPrefix.size()));
@@ -40,7 +40,7 @@ class WithdrawnJobs {
 
  private:
   static constexpr std::string_view kPrefix = "left";
-  // More than the large jobs that the queues of several members hold.
+  // This exceeds the number of large jobs that the queues of several members can hold.
   static constexpr size_t kJobsMax = 4096;
 
   std::deque<OpId> jobs_;

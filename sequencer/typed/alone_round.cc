@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 
 namespace henge {
@@ -41,7 +42,7 @@ PeerAnswer CallPeer(SequencerCore* core, MemberId member, PeerRequest request, D
   return answer;
 }
 
-// `batch` outlives the task.
+// Stores each record as a hint on `fallback`, and returns whether all succeeded. `batch` must outlive the task.
 Task<bool> StoreHints(SequencerCore* core, MemberId fallback, HintRequest hint, const RecordBatch* batch) {
   std::vector<PeerAnswer> answers;
   answers.reserve(batch->records.size());
@@ -115,6 +116,7 @@ Task<absl::Status> WriteAlone(SequencerCore* core, VoteRequest request, RecordBa
   const std::vector<MemberId> fallbacks = copies < hint.needed ? ring->Fallbacks(partition) : std::vector<MemberId>();
   for (size_t i = 0; i < fallbacks.size() && copies < hint.needed; ++i) {
     if (!IsInReach(*core, fallbacks[i])) continue;
+    HENGE_CHECK(copies - votes.answers.size() < missing.size());
     hint.target = missing[copies - votes.answers.size()];
     const bool stored = co_await StoreHints(core, fallbacks[i], hint, &batch);
     if (stored) ++copies;

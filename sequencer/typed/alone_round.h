@@ -1,6 +1,6 @@
-// The reads and writes of an owner that serves without a majority: they go to whoever is in reach (T7).
+// The reads and writes of an owner that serves without a majority. They go to all reachable nodes (T7).
 //
-// On the sequencer's loop; `core` outlives the tasks.
+// Runs on the sequencer's loop. `core` must outlive the tasks.
 #pragma once
 
 #include <vector>
@@ -10,16 +10,18 @@
 
 namespace henge {
 
-// Finds out which fallbacks are silent. A node that is cut off from all others is slow to call any of them dead.
+// Probes which fallbacks are silent. Gossip is too slow for that on a node that is cut off from all others.
 void ProbeFallbacks(SequencerCore* core, PartitionId partition);
 
-// UNAVAILABLE unless so many nodes seem to be in reach as a write to `bucket` needs.
+// Returns UNAVAILABLE unless enough nodes seem reachable for a write to `bucket`.
 absl::Status CheckCopiesInReach(const SequencerCore& core, PartitionId partition, const Bucket& bucket);
 
-// Asks this node, the holders that are not silent, and `also`. Waits for all. Fails only if this node does.
+// Sends `request` to this node, to the holders that are not silent, and to those in `also`, and waits for all of them.
+// Fails only if this node's own vote fails.
 Task<Votes> AskInReach(SequencerCore* core, VoteRequest request, std::vector<MemberId> also);
 
-// Stores the batch on these holders, and as hints on further members until it has the copies that its buckets need.
+// Stores the batch on the holders that AskInReach() asks. It then adds hints on fallbacks, until the batch has as many
+// copies as its buckets need.
 Task<absl::Status> WriteAlone(SequencerCore* core, VoteRequest request, RecordBatch batch, std::vector<MemberId> also);
 
 }  // namespace henge

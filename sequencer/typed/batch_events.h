@@ -1,8 +1,9 @@
 // Publishes the messages of jobs once their batch is committed.
 //
-// A batch may count though its sequencer has given it up, as when the owners are short of CPU time. Its keys have then
-// expired, and no later use has that event again. So a batch with such events also carries a *receipt*: a tombstone
-// with a random name. If a later term finds it, the batch counts.
+// A batch may take effect although its sequencer has given it up, as when the owners are short of CPU time. The keys
+// that it expired are then gone, and no later use would publish their `expired` events. So a batch with such events
+// also carries a *receipt*: a tombstone with a random key. If a later term finds the receipt, the batch has taken
+// effect.
 //
 // Owned by the TypedSequencer, on its loop.
 #pragma once
@@ -20,21 +21,21 @@ namespace henge {
 
 class BatchEvents {
  public:
-  // Brings a request to the present sequencer of its partition.
+  // Routes a request to the current sequencer of its partition.
   using Route = std::function<Task<void>(SequencedCallPtr)>;
 
   explicit BatchEvents(SequencerCore& core) : core_(core) {}
-  // Before the first job.
+  // Must be called before the first job.
   void UseRoute(Route route) { route_ = std::move(route); }
 
-  // The changes of `run` are in the open batch.
+  // Publishes `messages` once the open batch commits. The changes of `run` must already be in that batch.
   void Add(Tenure& tenure, const JobKeyspace& run, std::vector<ChannelMessage> messages);
 
  private:
-  using BatchName = std::pair<uint64_t, uint64_t>;  // its tenure and its number
+  using BatchName = std::pair<uint64_t, uint64_t>;  // The tenure's id and the batch's number.
   struct Expiries {
-    SequencedRequest question;  // reads the receipt
-    RequestAges::Token age;     // no round of reaping erases the receipt meanwhile (P21)
+    SequencedRequest question;  // The request that reads the receipt.
+    RequestAges::Token age;     // Keeps reaping from erasing the receipt meanwhile (P21).
     bool alone = false;
     std::vector<ChannelMessage> events = {};
   };
@@ -46,8 +47,8 @@ class BatchEvents {
 
   SequencerCore& core_;
   Route route_;
-  std::map<BatchName, Expiries> expiries_;  // of the batches that have yet to end
-  TaskScope tasks_;                         // last: its frames go before what they refer to
+  std::map<BatchName, Expiries> expiries_;  // Has entries only for batches that have not ended.
+  TaskScope tasks_;  // Declared last, so that its coroutines are destroyed before the members they use.
 };
 
 }  // namespace henge

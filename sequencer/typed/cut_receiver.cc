@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/versions/conflict.h"
@@ -13,10 +14,10 @@
 namespace henge {
 namespace {
 
-// A part waits so long for one that it has overtaken, and the last part for its cut to be applied.
+// A part waits this long for a part that it has overtaken. The last part waits this long for its cut to be applied.
 constexpr Duration kCutWaitMax = std::chrono::milliseconds(1500);
 constexpr size_t kTakenCutsKept = 64;
-// One part may take minutes on a slow link.
+// An idle staged cut is freed after this time. It is long because one part may take minutes on a slow link.
 constexpr int64_t kStagedCutLifeMs = 3'600'000;
 constexpr int64_t kLeftoverAgeMs = 120'000;
 constexpr Duration kStagedCutPollInterval = std::chrono::minutes(1);
@@ -27,12 +28,12 @@ int64_t UnixMsOf(const Tenure& tenure) {
   return std::max<int64_t>(tenure.core.env.clock.WallNow().time_since_epoch().count(), 0);
 }
 
-// Its parts are freed soon, unless another cut takes the place.
+// Resets a staged cut. Its parts are freed soon, unless another cut takes its place.
 void Empty(StagedCut* cut) {
   *cut = {.site = cut->site, .sender = cut->sender, .stored = cut->stored, .is_second = cut->is_second};
 }
 
-// A nearly full disk still takes deletes.
+// Returns whether the parcel holds any value. A nearly full disk still accepts a parcel of deletes.
 bool NeedsDiskSpace(const Parcel& parcel) {
   return std::ranges::any_of(parcel.records, [](const SharedRecord& record) {
     const absl::StatusOr<Object> object = Object::Decode(record.object);
@@ -62,7 +63,7 @@ absl::Status CutReceiver::CheckMayTake(const CutPart& part) {
   if (!is_open_ || site == nullptr || !site->is_linked() || state.sites.own().behind) {
     return absl::UnavailableError("a member there exchanges no records with this site");
   }
-  // Its joint floor may be an old one (P24).
+  // A member that has just started may know only an old joint floor (P24).
   if (tenure_.core.reaping.doubts.Has(tenure_.partition()))
     return absl::UnavailableError("a member there has just started");
   return CheckKnowsBuckets(state, part.parcel);
@@ -100,7 +101,7 @@ void CutReceiver::NoteTaken(uint64_t cut) {
 
 Task<absl::StatusOr<CutPart::End>> CutReceiver::Take(Owner owner, CutPart part) {
   if (!tenure_.uses_entries()) co_return absl::UnavailableError("too few of its members answer");
-  // The cluster has become a site, or was upgraded, within this tenure.
+  // The receiver is still closed if the cluster became a site, or was upgraded, during this tenure.
   if (!is_open_) {
     const absl::Status opened = co_await Open(owner, /*is_caught_up=*/false);
     if (!opened.ok()) co_return opened;
@@ -136,7 +137,7 @@ Task<absl::StatusOr<CutPart::End>> CutReceiver::Take(Owner owner, CutPart part) 
   co_return end;
 }
 
-// A patch may build on the cut before it, which this node's replica has yet to get.
+// A patch may build on the previous cut, so this first waits until this node's replica has that cut.
 Task<absl::StatusOr<bool>> CutReceiver::RebuildPatches(CutPart* part) {
   if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
   if (part->after != 0 && part->index == 0) {
@@ -146,8 +147,9 @@ Task<absl::StatusOr<bool>> CutReceiver::RebuildPatches(CutPart* part) {
   co_return co_await sources_.Rebuild(part);
 }
 
-// The holders check no stamp. But a round erases only what all owners hold, so this node has the record that would hide
-// an old value, and that goes in its place (S9).
+// The holders don't check the parcel's stamp, so an old value could return after its tombstone is reaped. But a round
+// erases only what all owners hold, so this node has the record that hides the old value. That record is replicated
+// instead (S9).
 Task<absl::StatusOr<std::vector<ScannedRecord>>> CutReceiver::Prepare(Parcel parcel) {
   std::vector<ScannedRecord> records = LocalRecords(tenure_.core.ring->state(), std::move(parcel));
   std::vector<RecordKey> names(records.size());
@@ -169,7 +171,7 @@ Task<absl::StatusOr<std::vector<ScannedRecord>>> CutReceiver::Prepare(Parcel par
 
 Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeWhole(CutPart part) {
   const bool stores = NeedsDiskSpace(part.parcel);
-  if (absl::Status room = tenure_.core.local.AdmitWrite(/*tombstone=*/!stores); !room.ok()) co_return room;
+  if (absl::Status admitted = tenure_.core.local.AdmitWrite(/*tombstone=*/!stores); !admitted.ok()) co_return admitted;
   Tenure::Age age = tenure_.BeginAge();
   const JointEra stamp = part.parcel.stamp;
   absl::StatusOr<std::vector<ScannedRecord>> records = co_await Prepare(std::move(part.parcel));
@@ -190,7 +192,7 @@ StagedCut* CutReceiver::Find(SiteId site, uint64_t cut) {
   return nullptr;
 }
 
-// The sender's longest unfinished cut stays, as a source of patches.
+// Returns the place in which to stage a new cut. The sender's longest unfinished cut is kept as a source of patches.
 StagedCut& CutReceiver::PlaceFor(const CutPart& part) {
   std::vector<StagedCut*> own;
   for (StagedCut& cut : staged_) {
@@ -203,7 +205,7 @@ StagedCut& CutReceiver::PlaceFor(const CutPart& part) {
   return staged_.emplace_back(StagedCut{.site = part.site, .sender = part.sender, .is_second = is_second});
 }
 
-// The cut of another sender may only be waiting for this one.
+// Another sender's cut is freed only once it is old, because it may just be waiting for this cut.
 void CutReceiver::GiveUpLeftovers(const CutPart& part) {
   for (StagedCut& cut : staged_) {
     const bool is_abandoned = cut.sender == part.sender || UnixMsOf(tenure_) - cut.changed_at_ms > kLeftoverAgeMs;
@@ -226,9 +228,9 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPa
   if (part.index == CountStaged(part)) {
     if (is_due()) co_return Answer::kWorking;
     if (part.only_asks) co_return Answer::kMissing;
-    if (absl::Status room = tenure_.core.local.AdmitWrite(!NeedsDiskSpace(part.parcel)); !room.ok()) {
+    if (absl::Status admitted = tenure_.core.local.AdmitWrite(!NeedsDiskSpace(part.parcel)); !admitted.ok()) {
       GiveUpLeftovers(part);
-      co_return room;
+      co_return admitted;
     }
     const StatusCompletion staging = Stage(part);
     part.parcel.records.clear();
@@ -242,7 +244,7 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPa
   if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
   if (part.index >= CountStaged(part)) co_return Answer::kLost;
   if (part.is_last && is_due()) co_return Answer::kWorking;
-  // The list in memory is ahead of the disks.
+  // `staged_` is ahead of the disks, so the answer waits until the parts are durable.
   const StatusCompletion catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
   if (absl::Status durable = co_await catching_up; !durable.ok()) co_return durable;
   co_return Answer::kDone;
@@ -250,6 +252,7 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPa
 
 StatusCompletion CutReceiver::Stage(const CutPart& part) {
   StagedCut* const cut = part.index == 0 ? &PlaceFor(part) : Find(part.site, part.cut);
+  HENGE_CHECK(cut != nullptr);
   if (part.index == 0) Empty(cut);
   cut->cut = part.cut;
   cut->stored = std::max(cut->stored, ++cut->parts);
@@ -257,7 +260,8 @@ StatusCompletion CutReceiver::Stage(const CutPart& part) {
   cut->changed_at_ms = UnixMsOf(tenure_);
   for (const SharedRecord& record : part.parcel.records) {
     const Bucket* const bucket = tenure_.core.ring->state().FindBucket(record.share);
-    // The only writer may delete keys meanwhile, which ApplyNextPart has to know.
+    // A bucket that only this site writes isn't listed: its commands may delete keys meanwhile, which ApplyNextPart()
+    // must know.
     if (bucket == nullptr || bucket->role == SiteRole::kOnlyWriter) continue;
     if (std::ranges::count(cut->buckets, bucket->id) == 0) cut->buckets.push_back(bucket->id);
   }
@@ -271,7 +275,7 @@ StatusCompletion CutReceiver::Stage(const CutPart& part) {
 ScannedRecord CutReceiver::MakeRecord(RecordKey key, std::string value) {
   Sibling version;
   version.value = std::move(value);
-  // As entries are: a promise may have the same ballot.
+  // The record has the same actor as entries. Under the promise's actor, it could repeat a promise's ballot and dot.
   const RecordKey minter{key.partition, BucketId(kPageBucketBit), ""};
   const Object record = RecordUnder(tenure_.terms.NextBallot(key.partition), minter, std::move(version));
   return {std::move(key), record.Encode()};
@@ -368,13 +372,14 @@ Task<absl::Status> CutReceiver::ApplyNextPart(StagedCut cut) {
   StagedCut* const present = Find(cut.site, cut.cut);
   HENGE_CHECK(present != nullptr);  // S32: nothing replaces a complete cut
   if (part.cut != cut.cut) {
-    // Only the loss of a majority's disks does that. The sender makes a new cut.
+    // A staged part vanishes only if a majority loses its disks. The sender then makes a new cut.
     core.env.tracer.Event(Severity::kError, "StagedCutLost", {{"partition", uint64_t{key.partition.value()}}});
     Empty(present);
     co_return absl::OkStatus();
   }
-  // A joint round has waited for these records by another way, unless their site was removed. Even then nobody can have
-  // deleted a key of a bucket whose commands all wait.
+  // Records from before the floor are dropped, because a joint round has received them by another way. That isn't so if
+  // their site was removed. They then stay in the listed buckets that only this site writes: those buckets' commands
+  // all wait, so nobody can have deleted a key.
   if (stamp < Floor()) {
     const ClusterState& state = core.ring->state();
     const Site* const site = state.sites.map.Find(cut.site);
@@ -386,7 +391,7 @@ Task<absl::Status> CutReceiver::ApplyNextPart(StagedCut cut) {
   }
   ++present->applied;
   records->push_back(MakeRecord(key, ""));
-  // The part gives up as much room as its records need.
+  // No free disk space is needed, because erasing the staged part frees as much as its records take.
   const StatusCompletion applying = Store(*std::move(records), /*stores=*/false, std::move(age));
   if (!present->is_due()) NoteTaken(cut.cut);
   co_return co_await applying;

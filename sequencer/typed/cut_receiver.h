@@ -1,7 +1,8 @@
-// Takes the cuts that other sites make of a tenure's partition (S31, S32; docs/internals/design/0090-sites.md).
+// Receives the cuts that other sites make of a tenure's partition (S31, S32; docs/internals/design/0090-sites.md).
 //
-// Owned by the tenure's KeyLoader, on the sequencer's loop. A cut of one part is one batch. A larger one is staged in
-// the partition until it is complete. From then on each tenure goes on applying it, whatever has become of its sender.
+// Owned by the tenure's KeyLoader, on the sequencer's loop. A cut with a single part becomes one batch. A larger cut is
+// staged in the partition until it is complete. From then on every tenure continues to apply it, even if its sender is
+// gone.
 #pragma once
 
 #include <memory>
@@ -15,15 +16,16 @@ namespace henge {
 
 class CutReceiver {
  public:
-  // `owner` keeps this object, and the tenure.
+  // An Owner keeps this object and its tenure alive.
   using Owner = std::shared_ptr<void>;
   explicit CutReceiver(Tenure& tenure) : tenure_(tenure) {}
 
-  // Before the tenure's first job. With `is_caught_up` this node's replica has all that a majority has.
+  // Loads the list of staged cuts, before the tenure's first job. `is_caught_up` means that this node's replica has all
+  // that a majority has.
   Task<absl::Status> Open(Owner owner, bool is_caught_up);
-  // After an error the sender may try again.
+  // Applies or stages one part of a cut. After an error the sender may try again.
   Task<absl::StatusOr<CutPart::End>> Take(Owner owner, CutPart part);
-  // Ends when it is worth looking at the tenure's `half_filled` again.
+  // Returns a completion that is set when the tenure's `half_filled` may have changed.
   StatusCompletion NextChange() { return waiting_.emplace_back(); }
 
  private:
@@ -36,16 +38,16 @@ class CutReceiver {
   void NoteChange();
   void NoteTaken(uint64_t cut);
 
-  // False if the sender has to send whole records.
+  // Turns the part's patches into whole records. Returns false if the sender must send whole records instead.
   Task<absl::StatusOr<bool>> RebuildPatches(CutPart* part);
-  // The records to replicate for a parcel. Its stamp has to be checked afterwards.
+  // Returns the records to replicate for a parcel. The caller must check the parcel's stamp afterwards.
   Task<absl::StatusOr<std::vector<ScannedRecord>>> Prepare(Parcel parcel);
   Task<absl::StatusOr<Answer>> TakeWhole(CutPart part);
 
-  // Null if it isn't staged.
+  // Returns the staged cut, or null if it isn't staged.
   StagedCut* Find(SiteId site, uint64_t cut);
   StagedCut& PlaceFor(const CutPart& part);
-  // Frees the unfinished cuts that this one has replaced.
+  // Frees the unfinished cuts that the cut of `part` has replaced.
   void GiveUpLeftovers(const CutPart& part);
   uint32_t CountStaged(const CutPart& part);
   Task<absl::StatusOr<Answer>> TakeStaged(Owner owner, CutPart part);
@@ -53,10 +55,10 @@ class CutReceiver {
   ScannedRecord MakeRecord(RecordKey key, std::string value);
   // Replicates the list of the staged cuts together with `records`.
   StatusCompletion Store(std::vector<ScannedRecord> records, bool stores, Tenure::Age age);
-  // Empty if there is no such record.
+  // Returns the value of a staging record, or an empty string if there is no such record.
   Task<absl::StatusOr<std::string>> ReadStaged(RecordKey key, bool asks_holders);
 
-  // Applies the complete cuts, and frees the abandoned ones.
+  // Starts the task that applies the complete cuts, and frees the abandoned ones.
   void BeginWork(Owner owner);
   Task<void> Work(Owner owner);
   Task<absl::Status> ApplyNextPart(StagedCut cut);
@@ -64,8 +66,8 @@ class CutReceiver {
   void ShowDueBuckets();
 
   Tenure& tenure_;
-  std::vector<StagedCut> staged_;  // as the entries under way will leave them
-  std::vector<uint64_t> taken_;    // the last cuts that are in entries of this tenure
+  std::vector<StagedCut> staged_;  // The staged cuts, as they will be once the entries in flight are applied.
+  std::vector<uint64_t> taken_;    // The ids of the last cuts that this tenure has put into entries.
   PatchSources sources_{tenure_.core, tenure_.partition(), staged_};
   bool is_open_ = false;
   bool works_ = false;

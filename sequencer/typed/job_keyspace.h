@@ -1,6 +1,7 @@
-// The keyspace of one run of a job: the loaded keys of a tenure, with a log to undo what the run changes.
+// The keyspace for one run of a job: the loaded keys of a tenure, with a log to undo the run's changes.
 //
-// Lives within one step of the sequencer's loop, or in a LongRun. Its changes go into no batch by themselves.
+// Lives within one step of the sequencer's loop, or for the slices of a long run. It puts no change into a batch by
+// itself.
 #pragma once
 
 #include <cstddef>
@@ -25,36 +26,39 @@
 
 namespace henge {
 
-// Of one command, transaction or script.
+// The most keys that one command, transaction or script may use, in a normal and in a long run.
 inline constexpr size_t kJobKeysMax = 131'072;
 inline constexpr size_t kLongJobKeysMax = 400'000;
-// A long name is in memory several times. It counts as a further key for each stretch of this size.
+// A long key name is in memory several times, so each further stretch of this size counts as another key.
 inline constexpr size_t kNameBytesOfKey = 512;
-// Of a run that a long one may follow.
+// The most keys in a short run. A command that needs more runs again as a long job.
 inline constexpr size_t kShortJobKeysMax = 16'384;
 
 class JobKeyspace final : public Keyspace {
  public:
-  // Both outlive it. The job's first database is a typed bucket of the tenure's ring.
-  // With `pause` the run is long. That returns why it must not go on, if the loop has run meanwhile.
+  // `tenure` and `job` must outlive the keyspace. The job's first database must be a typed bucket of the tenure's ring.
+  // A non-null `pause` makes the run long. It returns nullopt if it didn't yield to the loop, and otherwise a status
+  // that says whether the run may continue.
   using Pauser = std::function<std::optional<absl::Status>()>;
   JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed, Pauser pause = nullptr);
-  // What was not undone stays.
+  // Keeps the changes that were not undone.
   ~JobKeyspace() override;
 
-  // Each key misses the processor's caches several times. In one tight loop these misses overlap.
+  // Prefetches the commands' keys. Each key misses the CPU caches several times, and in one tight loop the misses
+  // overlap.
   void Prefetch(std::span<const CommandWords> commands);
-  // A script that stops at each absent key finds only one further key in each run (T37). So a short run may ask for a
-  // long one at the next key that is not loaded, and a long run may wait while `load` loads it.
+  // A script that stops at the first absent key discovers only one more key per run (T37). To avoid many reruns, a
+  // short run may ask for a long run at the next key that is not loaded, and a long run may wait while `load` loads the
+  // key.
   void LeaveColdKeysToLongRun() { leaves_cold_keys_ = length_ == RunLength::kShort; }
   using ColdKeyLoader = std::function<absl::Status(const LoadedKeyPtr&)>;
   void LoadColdKeysWith(ColdKeyLoader load) { load_ = std::move(load); }
 
   void BeginCommand();
-  // After that, for a command or the commands of a transaction. They may use only the slot of their first key,
-  // whichever other slots the tablet has (T56).
+  // Restricts a command, or the commands of a transaction, to the slot of their first key, even if the tablet has other
+  // slots (T56). Call it after BeginCommand().
   void KeepToSlotOf(std::span<const CommandWords> commands);
-  // Adds the reply, or the error of a command that was aborted. False if the job has to end here.
+  // Adds the reply, or the error of an aborted command, to `result`. Returns false if the job must end here.
   bool EndCommand(std::string reply, JobResult* result);
   void UndoAll() { UndoTo(0); }
 
@@ -62,34 +66,35 @@ class JobKeyspace final : public Keyspace {
     LoadedKeyPtr key;
     const JobDatabase* database = nullptr;
   };
-  // If one of them is not loaded, the run has taken it for absent.
+  // Returns the keys that the run has used. The run has treated each key that is not loaded as absent.
   std::span<const Use> used() const { return used_; }
   bool lacks_keys() const { return lacks_keys_; }
-  // It lacks one because a cut of another site is half applied (S32).
+  // Returns whether the run lacks a key because a cut from another site is half applied (S32).
   bool awaits_cut() const { return awaits_cut_; }
-  // The keys in which the run has met too many expired fields. It has taken them for absent.
+  // Returns the keys in which the run has met too many expired fields. It has treated those keys as absent.
   std::span<const Use> overdue() const { return overdue_; }
-  // In place of a command: removes some of them.
+  // Removes some expired fields of an overdue key. It runs instead of a command.
   void RemoveOverdueFields(const Use& use);
-  // Why a long run has ended early. It then has no result.
+  // Returns why a long run has ended early, or OK. An interrupted run has no result.
   const absl::Status& interruption() const { return interruption_; }
-  // Whether the last command would fail in a spread bucket. `commands` are as for KeepToSlotOf().
+  // Returns whether the last command would fail in a spread bucket. `commands` are as for KeepToSlotOf().
   bool CrossedSlots(std::span<const CommandWords> commands) const;
   std::string_view command_name() const { return first_call_ == nullptr ? "" : first_call_->name; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
   bool HasCreated(const LoadedKey& key) const { return key.created_in == run_; }
-  // Whether a write of the run may let a blocked command end.
+  // Returns whether a write of the run may let a blocked command finish.
   bool may_serve_waiters() const { return writes_ > quiet_writes_; }
   bool wrote() const { return !undo_.empty() || flushes_; }
-  // Whether the siblings of its shared keys are to be joined. The first site's reaper asks for that with WATCH (S26).
+  // Returns whether to join the siblings of the run's shared keys. The first site's reaper requests that with WATCH
+  // (S26).
   bool joins_siblings() const { return call_ == "watch" && ring_->state().sites.is_first(); }
-  // Whether it has emptied a cache.
+  // Returns whether the run has flushed a cache.
   bool flushes() const { return flushes_; }
-  // Whether a nearly full disk refuses it.
+  // Returns whether the run stores a value, so that a nearly full disk refuses it.
   bool stores() const { return stores_; }
   std::vector<ChannelMessage> TakeMessages() { return std::move(messages_); }
-  // For a run on a cache that counts: puts its changes into the open batch, and counts its reads. The result reserves
-  // their memory, and is to be kept until the batch has ended.
+  // Puts the changes of a successful run on a cache into the open batch, and counts its reads. The result reserves the
+  // memory for the changes, so the caller must keep it until the batch has ended.
   std::shared_ptr<void> CloseCache(const SequencedRequest& request);
 
   int64_t now_ms() const override { return write_.now_ms; }
@@ -171,79 +176,81 @@ class JobKeyspace final : public Keyspace {
   bool Pause() override;
 
  private:
-  // A key before a command.
+  // The state of a key before a command first changed it.
   struct Undo {
     LoadedKey* key = nullptr;
     uint64_t saved_in = 0;
     HeadCore head;
-    size_t steps = 0;  // of its collection
+    size_t steps = 0;  // The length of the collection's own undo log.
     size_t member_bytes = 0;
     CacheMarks marks;
     size_t cache_bytes = 0;
   };
 
   struct ListedKeys {
-    std::vector<std::set<std::string>> names;  // by segment
-    size_t used = 0;                           // so many of the run's keys have been added
+    std::vector<std::set<std::string>> names;  // Indexed by segment.
+    size_t used = 0;                           // How many of the run's `used_` keys have been added to `names`.
   };
 
   // After CLIENT NO-TOUCH, only TOUCH changes the idle time and the frequency of a key.
   bool CountsUses() const { return !job_.no_touch || call_ == "touch"; }
-  // An empty stand-in if it has expired.
+  // Returns the key for reading, or an empty stand-in if the key has expired.
   LoadedKey& Read(std::string_view key);
-  // The same, but it aborts unless all pieces are in memory.
+  // Works like Read(), but aborts unless all pieces of the string are in memory.
   LoadedKey& ReadString(std::string_view key);
-  // `found` is a hash. Returns a stand-in if too many of its fields have expired.
+  // Removes or hides the expired fields of the hash `found`. Returns a stand-in if there are too many of them.
   LoadedKey& WithoutExpiredFields(std::string_view key, LoadedKey& found);
   void RemoveExpiredFields(std::string_view key, LoadedKey& found, size_t count);
-  // For a write that creates or deletes the key. Clears it first if it has expired.
+  // Returns the key for a write that creates or deletes it. Clears the key first if it has expired.
   LoadedKey& Open(std::string_view key);
-  // As it is.
+  // Returns the key as it is, even if it has expired.
   LoadedKey& Held(std::string_view key);
-  // Whether another sequencer may renew a key of the selected database, and its head can wait for that.
+  // Returns whether an expired key of the selected database lapses instead of being cleared. It does if another
+  // sequencer may still renew it, and its head can wait for that renewal.
   bool MayLapse() const;
   LoadedKey& Find(std::string_view key);
-  // For `name_`, which the run may use.
+  // Adds the key `name_` to the run and returns it. The run must be allowed to use that key.
   LoadedKey& UseNamedKey();
-  // The loop has run in between. `may_go_on` is what the pause has returned.
+  // Continues after the loop has run other work, unless `may_go_on` is an error. Returns false if the run is aborted.
   bool Resume(absl::Status may_go_on);
   void UseBucket(const Bucket* bucket);
 
   // ---- Versions, in job_keyspace_versions.cc.
   // Returns the version under WatchUse::kVersion.
   int64_t PlainVersionOf(std::string_view key);
-  // Both need a key that is absent, and leave its name in `name_`.
+  // These two require an absent key, and leave its name in `name_`.
   AbsentVersion AbsentVersionOf(std::string_view key);
   bool MayHaveExisted(std::string_view key, const AbsentVersion& watched);
 
   // ---- Shared buckets, in job_keyspace_sites.cc.
   static BucketUse UseOfCommand(const CommandSpec& command);
-  // Aborts unless the selected database allows that at this site (S4).
+  // Aborts unless the selected database allows `use` at this site (S4).
   void CheckUse(BucketUse use);
-  // Only the home lets an expired key lapse, once no renewal can be on its way from another site (S28).
+  // Returns whether this site may let the expired key lapse. Only the home may, once no renewal can be in flight from
+  // another site (S28).
   bool MayLapseHere(const LoadedKey& key) const;
-  // The same for fields: those that have expired by then are removed, and the others only hidden.
+  // Returns the time up to which expired fields are removed. Fields that expired later are only hidden.
   int64_t FieldsLapseUntil() const;
-  // Whether all sites of the selected database know fractions, bounds of scores and renewals (S6).
+  // Returns whether the selected database is shared, and all sites know fractions, bounds of scores and renewals (S6).
   bool SitesKnowAllParts() const { return bucket_->shared() && ring_->state().sites.uses_cuts(); }
   bool MustAwaitCut(const LoadedKey& key) const;
 
-  // Sets `name_` to a key of `bucket`, but for the partition.
+  // Sets the bucket and the key of `name_`, but not its partition.
   void Name(const Bucket& bucket, std::string_view key);
-  // After an interruption the run has only the keys that it has used.
+  // Finds `name_` among the keys that the run has already used. After an interruption, the run may use no others.
   LoadedKey& FindUsed();
   bool MayUseSlotOf(std::string_view key, PartitionId partition) const;
   void NoteSlotOf(const LoadedKey& key);
   bool HasUsableListing(const KeySelection& wanted) const;
-  // Those of the listing and those in memory. Null after an abort.
+  // Returns the keys of the job's listing together with those in memory, or null after an abort.
   const ListedKeys* ListKeys(const KeySelection& wanted);
   void AddToListed(const RecordKey& key, ListedKeys* listed);
   void Need(JobResult::Need need, int database);
-  // Aborts unless all its members are in memory.
+  // Aborts and returns false unless all members of the key are in memory.
   bool CheckComplete(const LoadedKey& key);
   // Runs `change` so that it can be undone, and counts its bytes.
   void Write(LoadedKey& key, absl::FunctionRef<void()> change);
-  // Runs `change` on the key, which it creates if it is absent, and checks the limits. `bytes` are of the new value.
+  // Runs `change` on the key, which is created if absent, and checks the limits. `bytes` is the size of the new value.
   void Store(std::string_view key, KeyType type, size_t bytes, absl::FunctionRef<void(LoadedKey&)> change);
   void CheckSize();
   void CheckGrowth();
@@ -256,44 +263,45 @@ class JobKeyspace final : public Keyspace {
   const CommandJob& job_;
   const CellWriter local_writer_;
   const CellWriter shared_writer_;
-  HeadWrite write_;  // in the selected database
+  HeadWrite write_;  // The writer and the time for writes in the selected database.
   uint64_t random_;
   const uint64_t run_;
   const RingPtr ring_;
   const Bucket* const first_bucket_;
-  HeldCache* const cache_;  // a job that uses a cache uses no other bucket
+  HeldCache* const cache_;  // Null unless the job uses a cache. Such a job uses no other bucket.
   const bool has_large_keys_;
   const Pauser pause_;
   const RunLength length_;
   absl::Status interruption_;
-  size_t counted_keys_ = 0;  // of `used_`, with their names
+  size_t counted_keys_ = 0;  // The size of `used_`, with long key names counted several times.
   bool leaves_cold_keys_ = false;
   ColdKeyLoader load_;
-  uint64_t news_;  // of the loaded keys, at the last pause
+  uint64_t news_;  // The value of LoadedKeys::news() at the last pause.
   size_t writes_ = 0;
-  size_t quiet_writes_ = 0;  // of those
+  size_t quiet_writes_ = 0;  // How many of `writes_` can't serve a waiter.
   uint64_t hits_ = 0;
   uint64_t misses_ = 0;
   int64_t unevictable_growth_ = 0;
   bool refused_ = false;
   const JobDatabase* database_ = nullptr;
   const Bucket* bucket_ = nullptr;
-  RecordKey name_;             // of the last key
-  LoadedKey* last_ = nullptr;  // null after a change of the database
+  RecordKey name_;             // The key that was looked up last.
+  LoadedKey* last_ = nullptr;  // The key named by `name_`, or null after a change of database.
   absl::InlinedVector<Use, 16> used_;
-  std::map<RecordKey, LoadedKey> stand_ins_;                                             // for keys that are not loaded
-  absl::flat_hash_map<std::pair<BucketId, std::string_view>, LoadedKey*> used_by_name_;  // of FindUsed
+  std::map<RecordKey, LoadedKey> stand_ins_;  // Empty keys that stand in for keys that are not loaded.
+  // An index of `used_`, which FindUsed() builds.
+  absl::flat_hash_map<std::pair<BucketId, std::string_view>, LoadedKey*> used_by_name_;
   bool lacks_keys_ = false;
   bool awaits_cut_ = false;
   std::vector<Use> overdue_;
-  std::map<int, ListedKeys> listed_;  // by database
+  std::map<int, ListedKeys> listed_;  // Indexed by database number.
   bool stores_ = false;
   std::vector<Undo> undo_;
   std::vector<ChannelMessage> messages_;
-  SubscriberCountsPtr subscribers_;  // null until a command asks
-  int64_t changed_bytes_ = 0;        // of records and messages
-  size_t held_bytes_ = 0;            // of the log and the replies
-  // Of the present command:
+  SubscriberCountsPtr subscribers_;  // Null until a command asks for the subscribers.
+  int64_t changed_bytes_ = 0;        // The bytes of changed records and of messages.
+  size_t held_bytes_ = 0;            // The bytes of the undo log and of the replies.
+  // The fields below describe the current command.
   uint64_t command_ = 0;
   const CommandSpec* first_call_ = nullptr;
   const LoadedKey* first_key_ = nullptr;
@@ -301,10 +309,10 @@ class JobKeyspace final : public Keyspace {
   std::optional<PartitionId> only_slot_;
   std::vector<std::string_view> named_keys_;
   std::string_view call_;
-  std::vector<std::unique_ptr<std::string>> texts_;  // of strings in pieces, for the present call
+  std::vector<std::unique_ptr<std::string>> texts_;  // Strings joined from their pieces, kept for the current call.
   bool uses_keys_ = false;
   DiskNeed disk_need_;
-  bool flushes_ = false;  // the job ends with such a command
+  bool flushes_ = false;  // True if the command flushes a cache, which also ends the job.
   size_t first_undo_ = 0;
   size_t first_message_ = 0;
   std::optional<std::string> error_;

@@ -1,8 +1,9 @@
-// The part of a job's keyspace that is only for caches: marks, flushes, and the room in their tables.
+// The part of a job's keyspace that serves only caches: marks, flushes, and the capacity of their tables.
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/model/ring/bucket_changes.h"
 #include "sequencer/typed/job_keyspace.h"
 
@@ -15,7 +16,7 @@ std::string CachedCollectionTooLarge(size_t bytes_max, bool knows_pages) {
                                   : " before cluster version 0.5: remove members, or finish the upgrade");
 }
 
-// It begins with the words of Redis, which clients look for.
+// Returns the OOM error. It begins with Redis's own words, which clients match.
 std::string CacheIsFull(EvictionPolicy policy) {
   return absl::StrCat("OOM command not allowed when used memory > 'maxmemory'. The cache is full, and ", NameOf(policy),
                       policy == EvictionPolicy::kNoEviction ? " evicts nothing" : " evicts only keys with a TTL",
@@ -24,13 +25,14 @@ std::string CacheIsFull(EvictionPolicy policy) {
 
 }  // namespace
 
-// No list has all keys of a cache: the other owners may hold one that this node has evicted (T27). The flush itself
-// waits for CloseCache, since the run may be undone. Until then, each key is deleted as the run meets it.
+// Flushes a cache as a whole, because no listing has all its keys: other owners may hold a key that this node has
+// evicted (T27). The real flush waits for CloseCache(), since the run may be undone. Until then, the run deletes each
+// key that it meets.
 bool JobKeyspace::Flush() {
   if (!is_cache() || !bucket_->tablets.is_together()) return false;
   flushes_ = true;
   for (const Use& use : used_) DeleteFlushed(*use.key);
-  held_bytes_ += used_.size() * sizeof(Use);  // so that a script can't repeat this for long
+  held_bytes_ += used_.size() * sizeof(Use);  // Each flush counts, so that a script can't repeat it endlessly.
   CheckSize();
   return true;
 }
@@ -69,6 +71,7 @@ bool JobKeyspace::CacheHasCapacityFor(int64_t growth) const {
 }
 
 void JobKeyspace::CheckCacheCapacity() {
+  HENGE_CHECK(is_cache());
   const CacheTable& table = cache_->table;
   int64_t growth = 0;
   int64_t unevictable = 0;
@@ -97,6 +100,7 @@ void JobKeyspace::CheckCacheCapacity() {
 }
 
 std::shared_ptr<void> JobKeyspace::CloseCache(const SequencedRequest& request) {
+  HENGE_CHECK(is_cache());
   const bool mutates = IsMutation(request.request.op);
   if (flushes_) {
     const uint64_t flushed_at = tenure_.caches.Flush(first_bucket_->id);

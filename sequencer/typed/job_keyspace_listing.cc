@@ -1,4 +1,4 @@
-// The part of a job's keyspace that names keys: those that the client's node has listed, and those in memory.
+// The part of a job's keyspace that lists keys. It combines the listing from the client's node with the keys in memory.
 #include <algorithm>
 #include <utility>
 
@@ -8,7 +8,7 @@
 
 namespace henge {
 
-// The id of a tenure is random, so the mark of another one falls outside the range.
+// A listing mark includes its tenure's random id, so another tenure's mark falls outside the valid range.
 bool JobKeyspace::HasUsableListing(const KeySelection& wanted) const {
   if (!database_->listing.has_value() || !database_->listed.Includes(wanted)) return false;
   if (database_->listing_mark == 0 || listed_.contains(database_->number)) return true;
@@ -24,7 +24,8 @@ void JobKeyspace::AddToListed(const RecordKey& key, ListedKeys* listed) {
   listed->names[segment].emplace(ClientKey(*bucket_, key.key));
 }
 
-// The keys that were created since the listing are still loaded, or have come from another site.
+// The listing lacks the keys created after it. Those keys are either still loaded, or noted as arrivals from another
+// site.
 const JobKeyspace::ListedKeys* JobKeyspace::ListKeys(const KeySelection& wanted) {
   crosses_slots_ = true;
   if (!flushes_ && !HasUsableListing(wanted) && !aborted()) {
@@ -57,7 +58,7 @@ std::vector<std::string> JobKeyspace::AllKeys() {
   return names;
 }
 
-// It goes beyond the wanted segments for a full page, but not so far that each page has to look at all names.
+// Selects beyond the wanted segments to fill a page, but not so far that every page visits all names.
 Keyspace::Selected JobKeyspace::SelectKeys(const KeySelection& wanted) {
   constexpr size_t kSelectedNamesUsual = 2048;
   const ListedKeys* const listed = ListKeys(wanted);

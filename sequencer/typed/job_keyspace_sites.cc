@@ -7,14 +7,14 @@
 namespace henge {
 namespace {
 
-// They choose the element that they take, so two sites would hand out the same one.
+// These commands choose the element that they take, so two sites would hand out the same element.
 constexpr std::string_view kPoppingCommands[] = {"lpop",    "rpop",     "blpop",     "brpop",      "lmpop", "blmpop",
                                                  "lmove",   "blmove",   "rpoplpush", "brpoplpush", "spop",  "zpopmin",
                                                  "zpopmax", "bzpopmin", "bzpopmax",  "zmpop",      "bzmpop"};
 
 }  // namespace
 
-// A script has no flag "write". Its commands are checked one by one.
+// A script has no "write" flag, so it counts as a read. The commands that it calls are checked one by one.
 BucketUse JobKeyspace::UseOfCommand(const CommandSpec& command) {
   if (command.flags.find("write") == std::string_view::npos) return BucketUse::kRead;
   const bool changes_stream = command.name.starts_with('x');
@@ -26,7 +26,7 @@ void JobKeyspace::CheckUse(BucketUse use) {
   if (!Allows(bucket_->role, use)) Abort(SiteRefusal(ring_->state(), *bucket_));
 }
 
-// One site does it for all, so that its listeners get each event.
+// Only the home lets keys lapse, so that its subscribers get every `expired` event.
 bool JobKeyspace::MayLapseHere(const LoadedKey& key) const {
   if (!bucket_->shared()) return true;
   return IsHome(bucket_->role) && tenure_.core.reaping.sites_heard_until_ms >= key.head.expires_at_ms();
@@ -38,14 +38,14 @@ int64_t JobKeyspace::FieldsLapseUntil() const {
   return std::min(now_ms(), tenure_.core.reaping.sites_heard_until_ms);
 }
 
-// Where all sites write, the keys merge one by one. Only a list or a stream could show a gap.
+// Where all sites write, keys merge one by one anyway. Only a list or a stream must wait there, as it could show a gap.
 bool JobKeyspace::MustAwaitCut(const LoadedKey& key) const {
   if (std::ranges::count(tenure_.half_filled, bucket_->id) == 0) return false;
   const KeyType type = key.head.created.second;
   return !AllSitesWrite(bucket_->role) || type == KeyType::kList || type == KeyType::kStream;
 }
 
-// The increment is the exact difference of the two texts, so one writer gets the digits that Redis would have (S33).
+// Stores the exact difference of the two decimal texts, so that a single writer gets the same digits as in Redis (S33).
 bool JobKeyspace::AddUpTo(std::string_view key, KeyType type, std::string_view name, std::string_view sum) {
   if (!SitesKnowAllParts()) return false;
   const auto exact = [](std::string_view text) {
@@ -69,7 +69,8 @@ bool JobKeyspace::AddUpTo(std::string_view key, KeyType type, std::string_view n
   return aborted() || present() == wanted->Text();
 }
 
-// Another site may have the key, and so a logout must leave its clear (S29).
+// Writes the delete even if the key is absent here, because another site may have the key. A logout relies on this
+// (S29).
 void JobKeyspace::DeleteExpired(std::string_view key) {
   LoadedKey& found = Held(key);
   if (!others_write() || found.HeldType() != KeyType::kNone) return Delete(key);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/model/ring/stored_key.h"
 #include "redis/command_runner.h"
 #include "sequencer/typed/job_keyspace.h"
@@ -10,7 +11,8 @@
 namespace henge {
 namespace {
 
-// A command removes so many expired fields of a hash by itself, and else waits while they go in steps of that size.
+// A command removes up to this many expired fields of a hash itself. If there are more, it waits while they are removed
+// in steps of this size.
 constexpr size_t kExpiredFieldsOfStep = 2048;
 constexpr size_t kUndoStepBytes = 64;
 
@@ -33,7 +35,7 @@ std::string_view JobKeyspace::Text(std::string_view key) {
   return *texts_.emplace_back(std::make_unique<std::string>(ReadOfText(found, 0, size)));
 }
 
-// A string that only bytes have changed stays whole as long as it can, so that the newest write wins as a whole.
+// A string changed only by byte ranges stays in one piece as long as it can, so that the newest write wins as a whole.
 size_t JobKeyspace::WriteText(std::string_view key, size_t offset, std::string_view bytes, TextEdit edit) {
   const LoadedKey& before = ReadString(key);
   const size_t size = std::max(SizeOfText(before), offset + bytes.size());
@@ -89,12 +91,12 @@ void JobKeyspace::SetMember(std::string_view key, KeyType type, std::string_view
 }
 
 void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) {
-  // With a fraction of 0 it also adds to a concurrent score that is no integer.
+  // A fraction of "0" lets the increment also apply to a concurrent score that is not an integer.
   const std::string_view fraction = type == KeyType::kSortedSet && SitesKnowAllParts() ? "0" : "";
   Store(key, type, name.size(), [&](LoadedKey& found) { found.collection->Add(write_, name, delta, fraction); });
 }
 
-// The size counts at the end of the command, since further removals may empty the page.
+// The size is checked only at the end of the command, because further removals may empty the page.
 void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
   const Element* const member = Members(key).Find(name);
   if (member == nullptr || aborted()) return;
@@ -137,8 +139,9 @@ LoadedKey& JobKeyspace::WithoutExpiredFields(std::string_view key, LoadedKey& fo
   return stand_ins_[RecordKey()];
 }
 
-// A field expires by a write, as a key does. It is an ordinary removal, which a concurrent renewal survives.
+// A field expires by a write, as a key does. That write is an ordinary removal, which a concurrent renewal survives.
 void JobKeyspace::RemoveExpiredFields(std::string_view key, LoadedKey& found, size_t count) {
+  HENGE_CHECK(found.collection != nullptr);
   const MemberIndex& fields = found.collection->members();
   Write(found, [&] {
     for (size_t i = 0; i < count; ++i) found.collection->Remove(write_, fields.ExpiringAt(0).name());

@@ -1,4 +1,4 @@
-// The part of a job's keyspace that serves WATCH: the versions of keys, and whether they still hold.
+// The part of a job's keyspace that serves WATCH: it computes the versions of keys, and checks them at EXEC.
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -7,13 +7,13 @@
 
 namespace henge {
 
-// The version is odd for a key that exists.
+// The version is odd if the key exists, and even if it is absent.
 int64_t JobKeyspace::VersionOf(std::string_view key) {
   const LoadedKey& found = Read(key);
   if (job_.watch_use == WatchUse::kRefill) held_bytes_ += found.BatchBytes();
   if (found.type() != KeyType::kNone || job_.watch_use != WatchUse::kTransaction) return PlainVersionOf(key);
   AbsentVersion version = AbsentVersionOf(key);
-  // A run that lacks the key has only taken it for absent.
+  // A run that lacks keys has only assumed that this key is absent, so nothing is remembered.
   if (lacks_keys_ || aborted()) return version.Encode();
   AbsentKeys& absent = tenure_.keys.absent();
   const std::optional<AbsentVersion> known = absent.Find(name_, tenure_.id());
@@ -27,7 +27,7 @@ int64_t JobKeyspace::VersionOf(std::string_view key) {
   return version.Encode();
 }
 
-// A merge may bring a write with an older stamp, so all writers count.
+// The version covers the stamps of all writers, because a merge may bring a write with an older stamp.
 int64_t JobKeyspace::PlainVersionOf(std::string_view key) {
   const LoadedKey& found = Read(key);
   const Head& head = Held(key).head;
@@ -60,7 +60,7 @@ bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
 // Without a proof that the key has stayed absent, the transaction fails and its client tries again.
 bool JobKeyspace::MayHaveExisted(std::string_view key, const AbsentVersion& watched) {
   const AbsentVersion present = AbsentVersionOf(key);
-  // After a flush, a conversion or a SWAPDB, the records that could tell are elsewhere or gone.
+  // After a flush, a conversion or a SWAPDB, the records that could prove the key's absence are elsewhere or gone.
   if (present.bucket != watched.bucket) return true;
   if (present.tombstone != 0) return present.tombstone != watched.tombstone;
   const std::optional<AbsentVersion> known = tenure_.keys.absent().Find(name_, tenure_.id());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/ring/stored_key.h"
@@ -13,16 +14,17 @@
 namespace henge {
 namespace {
 
-// The holders store a batch at different times, so a root may equal one that this node had a moment ago.
+// Holders store a batch at different times, so a holder's root is compared with this many recent roots of this node.
 constexpr size_t kOwnRootsKept = 4;
-// The reads of a collection that are under way together, so that the disks work while the loop builds the index.
+// A collection is read by this many concurrent tasks, so that the disks work while the loop builds the index.
 constexpr int kPageLanes = 2;
-// Then other keys have their turn.
+// A load yields to the loop after this many pages, so that other keys get their turn.
 constexpr size_t kPagesOfTurn = 8;
 
-// As many as one load takes, from `next` on, which it moves behind them.
+// Returns the unread pages from `next` on, as many as one load takes, and advances `next` past them.
 std::vector<RecordLoad> UnreadPages(const LoadedKeyPtr& key, PageNumber* next) {
   std::vector<RecordLoad> pages;
+  HENGE_CHECK(key->collection != nullptr);
   const absl::btree_set<PageNumber>& unread = key->collection->unread();
   for (auto at = unread.lower_bound(*next); at != unread.end() && pages.size() < kLoadKeysMax; ++at) {
     pages.push_back({key, *at});
@@ -31,7 +33,7 @@ std::vector<RecordLoad> UnreadPages(const LoadedKeyPtr& key, PageNumber* next) {
   return pages;
 }
 
-// The newer of two copies replaces the older one, as on a replica.
+// Merges the copies of one record as a replica would, so a newer copy replaces an older one.
 absl::StatusOr<Object> MergeCopies(RecordLoad* load) {
   Object all;
   for (const std::string& bytes : std::exchange(load->objects, {})) {
@@ -91,6 +93,7 @@ Task<void> KeyLoader::RunLane([[maybe_unused]] KeyLoaderPtr self, LoadedKeyPtr k
     const absl::StatusOr<Era> loaded = co_await loading;
     load->status.Update(loaded.status());
   }
+  HENGE_CHECK(load->lanes > 0);
   if (--load->lanes > 0) co_return;
   PageLoad ended = std::move(page_loads_.extract(key->key).mapped());
   TellAll(&ended.waiting, ended.status);
@@ -133,14 +136,16 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
   }
   absl::StatusOr<Era> floor = Era();
   if (asks) floor = co_await AskHolders(records, std::move(witnesses));
-  // Another holder may show a cut that the keys in memory have yet to get (S31).
+  // Another holder's copy may include a cut that the keys in memory don't have yet, so the load waits for that cut
+  // (S31).
   if (awaits_capacity && std::ranges::any_of(records, [](const RecordLoad& one) { return one.objects.size() > 1; })) {
     const StatusCompletion applying = tenure_->AwaitArrivals();
     if (absl::Status applied = co_await applying; !applied.ok()) co_return applied;
   }
   absl::Status status = floor.ok() ? tenure_->Check() : floor.status();
   for (size_t i = 0; i < records.size() && status.ok(); ++i) {
-    // The pages that a long string has replaced are empty. Their repairs share a batch, since each has that string.
+    // The pages that a long string has replaced are empty. Their repairs share one batch, since every batch would carry
+    // that string.
     const LoadedKey& key = *records[i].key;
     const bool shares_batch =
         i > 0 && records[i - 1].key.get() == &key && key.head.string.text().size() > kPieceBytes && !HasPieces(key);
@@ -216,7 +221,7 @@ absl::Status KeyLoader::Install(RecordLoad* load) {
                                       : load->page == 0 ? InstallHead(*load, *record)
                                                         : key.collection->Absorb(load->page, *record, load->changes);
   if (!is_new.ok()) key.ready = false;
-  // If two sites minted their joins, they would send them to and fro for ever (S24).
+  // A shared key's join is not written back. If two sites minted their joins, they would exchange them forever (S24).
   if (is_new.ok() && (differs || key.has_ended_life || (*is_new && !tenure_->IsShared(key.key.bucket)))) {
     if (load->page != 0) key.collection->Rewrite(load->page);
     tenure_->AddKey(load->key, /*stores=*/false);
@@ -243,8 +248,8 @@ absl::StatusOr<bool> KeyLoader::AbsorbHead(LoadedKey& key, const Object& record,
     core.env.tracer.Event(Severity::kDebug, "TypeConflict", {{"key", key.key.key}});
   }
   if (is_news && key.head.pages > 0) {
-    // A member may be one era ahead of this one, and another site may have begun any round that is known here. A still
-    // later era is that of a backup's cluster.
+    // The head's era is capped. A member may be one era ahead of this node, and another site may have begun any round
+    // that is known here. An even later era comes from a backup's cluster.
     const PartitionEras& eras = core.reaping.eras.Of(tenure_->partition());
     const uint32_t latest = tenure_->IsShared(key.key.bucket) ? eras.known.value() : eras.era.value() + 1;
     key.paged_before = Era(std::min(key.head.written.value(), latest) + 1);
@@ -260,7 +265,7 @@ void KeyLoader::TakeArrival(const RecordKey& name, const Object& record) {
 }
 
 bool KeyLoader::JoinInPlace(LoadedKey& key, PageNumber page, const Object& record) {
-  // A long job may have to undo its writes.
+  // No record is joined in while the tenure is reserved, because the long job may have to undo its writes.
   if (key.tenure != tenure_->id() || !key.ready || tenure_->is_reserved() || page > key.head.pages) return false;
   if (page == 0) {
     if (!AbsorbHead(key, record, TypedKey::Pages::kKeep).ok()) return false;
@@ -312,7 +317,7 @@ Task<absl::Status> KeyLoader::ShareCached(std::vector<RecordKey> keys, CacheDoub
 Task<absl::Status> KeyLoader::Share(std::vector<RecordKey> keys, Witnesses witnesses) {
   absl::Status status = tenure_->Check();
   if (keys.empty()) co_return status;
-  // Its kind is unknown.
+  // A bucket that this node has yet to learn of may or may not be a cache, so its keys can't be loaded.
   const auto is_ahead = [this](const RecordKey& key) {
     return ListedBucketOf(key.bucket) >= tenure_->core.ring->state().next_bucket_id;
   };

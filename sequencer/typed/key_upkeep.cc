@@ -15,19 +15,21 @@ namespace henge {
 namespace {
 
 constexpr size_t kUpkeepKeysMax = 65'536;
-// Between two passes, so that a busy queue doesn't give up a page with each pop.
+// The pause between two passes, so that a busy list used as a queue doesn't release a page with each pop.
 constexpr Duration kUpkeepPause = std::chrono::seconds(1);
-// After an owner has not answered.
+// The pause in reads from all owners after one of them has not answered.
 constexpr Duration kSettlePause = std::chrono::seconds(5);
-// An empty page takes about as long to write as so many bytes of a string, beside those of its key.
+// Writing an empty page takes about as long as writing this many bytes of a string, not counting the page's key.
 constexpr size_t kWeightOfEmptyPageBytes = 1024;
 
-// Each batch has the head, and with it a whole string that has replaced the pages. So a long one takes more of them.
+// Returns how many extra pages one step may take. Every batch carries the head, including a whole string that has
+// replaced the pages, so a longer string justifies more pages per batch.
 size_t FurtherPagesOfStep(const LoadedKey& key) {
   return HasPieces(key) ? 0 : key.head.string.text().size() / (kWeightOfEmptyPageBytes + key.key.key.size());
 }
 
-// Reaping erases a lapsed key only if it has no pages.
+// Returns whether the key has lapsed but still has pages. It must be cleared, as reaping erases only keys without
+// pages.
 bool AwaitsClear(const LoadedKey& key) {
   return key.ready && key.head.lapsed && key.head.pages > 0 && key.HeldType() != KeyType::kNone;
 }
@@ -77,7 +79,7 @@ Task<void> KeyUpkeep::Run([[maybe_unused]] KeyLoaderPtr owner) {
 Task<void> KeyUpkeep::Step() {
   Tenure& tenure = loader_.tenure();
   SequencerCore& core = tenure.core;
-  // A page whose change has yet to reach the owners can't be settled.
+  // The open batch commits first, because a page can't be settled before its change has reached the owners.
   const StatusCompletion committed = tenure.Commit();
   absl::Status status = co_await committed;
   if (!status.ok() || !tenure.Check().ok()) co_return;
@@ -92,15 +94,15 @@ Task<void> KeyUpkeep::Step() {
     if (key != nullptr) key->in_upkeep = false;
     if (key == nullptr || !may_write || !NeedsUpkeep(*key)) continue;
     if (core.ring->state().IsDropped(key->key.bucket, tenure.partition())) continue;
-    const size_t room = kLoadKeysMax - 1 - records.size() - pages + FurtherPagesOfStep(*key);
+    const size_t capacity = kLoadKeysMax - 1 - records.size() - pages + FurtherPagesOfStep(*key);
     if (key->head.pages > 0 && key->complete() && key->collection->NeedsSweep()) {
-      const size_t count = key->collection->Sweep(room);
+      const size_t count = key->collection->Sweep(capacity);
       if (count > 0) tenure.AddKey(key, /*stores=*/false);
       core.metrics.pages_swept += count;
       pages += count;
       swept.push_back(key);
     } else if (may_read) {
-      ChooseRecords(key, room, &records);
+      ChooseRecords(key, capacity, &records);
     }
   }
   for (const LoadedKeyPtr& key : swept) key->collection->NeedsSweep() ? due_.push_back(key) : Consider(key);
@@ -133,7 +135,8 @@ void KeyUpkeep::ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector
   if (needs_round) AskForRound(key->key.bucket);
 }
 
-// No owner takes a write from before its floor (P22). So all owners together have all of them.
+// Reads the records from all owners, and settles them. No owner accepts a write from before its floor (P22), so the
+// owners together have all such writes.
 Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
   Tenure& tenure = loader_.tenure();
   KeyLoader::Witnesses all{.members = HoldersOf(*tenure.core.ring, tenure.partition())};
@@ -143,21 +146,22 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
   const absl::StatusOr<Era> floor = co_await loader_.LoadRecords(records, std::move(all));
   if (!floor.ok()) co_return floor.status();
   bool changed = false;
-  // Its head is in the open batch, and may fill that alone. A further release adds nothing to it.
+  // The key whose last page was just released. Its head may fill the open batch alone, but a further release adds no
+  // bytes.
   const LoadedKey* releasing = nullptr;
   for (const RecordLoad& record : records) {
     if (record.key.get() != releasing) {
-      if (absl::Status room = co_await loader_.tenure().AwaitCapacity(); !room.ok()) co_return room;
+      if (absl::Status capacity = co_await loader_.tenure().AwaitCapacity(); !capacity.ok()) co_return capacity;
     }
     const BucketId bucket = record.key->key.bucket;
     changed =
         SettleRecord(record, tenure.IsShared(bucket) ? std::min({*floor, joint, tenure.FloorOf(bucket)}) : *floor);
     if (changed) tenure.AddKey(record.key, /*stores=*/false);
     releasing = changed && record.page > record.key->head.pages ? record.key.get() : nullptr;
-    // The load has written it again, for an owner that was behind.
+    // The load may have rewritten the last page for an owner that was behind, so the key is considered again.
     if (!changed && record.page != 0 && record.page == record.key->head.pages) Consider(record.key);
   }
-  // Only the last key may have more records than there was room for.
+  // Only the last key can have had more records than fitted into this step.
   if (changed) due_.push_back(records.back().key);
   co_return absl::OkStatus();
 }
@@ -165,7 +169,7 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
 bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
   Tenure& tenure = loader_.tenure();
   LoadedKey& key = *record.key;
-  // No owner has a renewal, and none is on its way.
+  // The lapsed key can be cleared: no owner has a renewal, and none is in flight.
   if (record.page == 0 && AwaitsClear(key) && floor >= key.paged_before) {
     key.Expire({.writer = tenure.WriterOf(key.key.bucket)});
     key.collection->Keep();
@@ -173,7 +177,8 @@ bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
     return true;
   }
   if (!key.ready || !key.complete() || record.page > key.head.pages) return false;
-  // A page that is begun again has forgotten its removals, which another site may have missed (S27).
+  // A shared page is released only once its record is erased. A restarted page forgets its removals, which another site
+  // may have missed (S27).
   const bool is_gone = tenure.IsShared(key.key.bucket) ? !record.has_record : !record.has_value;
   if (record.page != 0 && record.page == key.head.pages && is_gone && floor >= key.paged_before &&
       key.collection->IsSpare(record.page)) {
@@ -187,7 +192,8 @@ bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
   return true;
 }
 
-// A tombstone makes the partition's leader begin a round. This one is empty, so it would hide no key of that name.
+// Writes a tombstone, which makes the partition's leader begin a round of reaping. The tombstone is empty, so it would
+// hide no client's key of that name.
 void KeyUpkeep::AskForRound(BucketId bucket) {
   Tenure& tenure = loader_.tenure();
   const Era era = tenure.WriterOf(bucket).era;

@@ -1,7 +1,8 @@
-// What a tenure does for its keys in the background. It empties the pages that a clear has hidden, gives up pages that
-// are no longer needed (T15), clears paged keys that have lapsed (T18), and folds records that have many writers (T13).
+// The background work of a tenure on its keys. It empties the pages that a clear has hidden, releases unused pages
+// (T15), clears paged keys that have lapsed (T18), and folds records that have many writers (T13).
 //
-// Owned by the tenure's KeyLoader, on the sequencer's loop. Work that can't be done now is left to the key's next use.
+// Owned by the tenure's KeyLoader, on the sequencer's loop. Work that can't be done at once waits for the key's next
+// use.
 #pragma once
 
 #include <cstddef>
@@ -21,28 +22,28 @@ class KeyUpkeep {
  public:
   explicit KeyUpkeep(KeyLoader& loader) : loader_(loader) {}
 
-  // A job has used the key.
+  // Queues `key`, which a job has just used, if it needs upkeep.
   void Consider(const LoadedKeyPtr& key);
   // Mints the joins of some of the key's records that have siblings (S26).
   void MintJoins(const LoadedKeyPtr& key);
 
  private:
-  // `owner` keeps this object.
+  // Runs passes until no key is queued. `owner` keeps this object alive.
   Task<void> Run(std::shared_ptr<KeyLoader> owner);
   // Does one batch of the work in `due_`.
   Task<void> Step();
-  // Appends the key's head and up to `pages` pages, if a read from all owners can settle any of them.
+  // Appends the key's head and up to `pages` pages to `records`, if a read from all owners can settle any of them.
   void ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector<RecordLoad>* records);
   Task<absl::Status> Settle(std::span<RecordLoad> records);
-  // Returns whether the key has changed.
+  // Clears, releases or folds one record that all owners have sent. Returns whether the key has changed.
   bool SettleRecord(const RecordLoad& record, Era floor);
   void AskForRound(BucketId bucket);
 
   KeyLoader& loader_;
-  std::vector<std::weak_ptr<LoadedKey>> wanted_;  // for the next pass
-  std::vector<std::weak_ptr<LoadedKey>> due_;     // in this one; the last goes first
+  std::vector<std::weak_ptr<LoadedKey>> wanted_;  // The keys for the next pass.
+  std::vector<std::weak_ptr<LoadedKey>> due_;     // The keys left in this pass, taken from the back.
   bool running_ = false;
-  MonotonicTime next_read_;  // from all owners
+  MonotonicTime next_read_;  // The earliest time for the next read from all owners.
   std::optional<Era> asked_in_;
   std::optional<Era> asked_jointly_in_;
 };

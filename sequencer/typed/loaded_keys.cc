@@ -2,20 +2,21 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/model/ring/stored_key.h"
 
 namespace henge {
 namespace {
 
-// Of a node of a list or a tree, with its share of a table.
+// The estimated overhead of one node of a list or a tree, including its share of a hash table.
 constexpr size_t kLinkBytes = 64;
-// One call passes over so many keys that have to stay.
+// One call of Trim() skips at most this many keys that must stay.
 constexpr int kKeysPassedMax = 256;
 constexpr size_t kLoadedCacheBytesMax = size_t{2} << 20;
-// To unpack a larger collection of a cache again would cost much more than a command does.
+// A cache's collection above this size stays loaded like a paged key, as unpacking it costs far more than a command.
 constexpr size_t kUnpackedAgainBytesMax = size_t{32} << 10;
 
-// The names of about 50,000 keys, which is more than arrive while a client's node lists a database for a script.
+// This holds about 50,000 key names, which is more than arrive while a client's node lists a database for a script.
 constexpr size_t kArrivalBytesMax = size_t{4} << 20;
 
 LoadedKey::Kind KindOfLoaded(const LoadedKey& key) {
@@ -159,7 +160,7 @@ bool LoadedKeys::UnloadAll(absl::FunctionRef<bool(const RecordKey&)> is_unwanted
 void LoadedKeys::Trim() {
   Trim(whole_, [this] { return whole_.bytes > bytes_max_; });
   Trim(cached_, [this] { return cached_.bytes > std::min(kLoadedCacheBytesMax, bytes_max_); });
-  // The last one stays, or each command on a collection at the limit would load it.
+  // The last paged key stays. Otherwise every command on a collection at the limit would reload it.
   Trim(paged_, [this] {
     return paged_.bytes > memory_->share && paged_.order.size() > 1 &&
            memory_->bytes.load(std::memory_order_relaxed) > memory_->bytes_max;
@@ -169,6 +170,7 @@ void LoadedKeys::Trim() {
 void LoadedKeys::Trim(Group& group, absl::FunctionRef<bool()> is_full) {
   std::list<LoadedKeyPtr>& order = group.order;
   for (int passed = 0; is_full() && passed < kKeysPassedMax;) {
+    HENGE_CHECK(!order.empty());
     const bool spared = std::exchange(order.front()->recent, false) && passed < kKeysPassedMax / 2;
     if (!spared && order.front().use_count() == 1) {
       Drop(order.begin());

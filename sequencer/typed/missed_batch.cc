@@ -6,7 +6,7 @@
 namespace henge {
 namespace {
 
-// Of the hints that wait for the disk. Anti-entropy brings the others, and those that can't be stored.
+// Bounds the hints that wait for the disk. Anti-entropy repairs the records beyond it, and those whose hints fail.
 constexpr size_t kUnstoredHintBytesMax = size_t{32} << 20;
 
 }  // namespace

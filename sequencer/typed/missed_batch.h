@@ -1,7 +1,7 @@
-// Turns the records of a batch into hints for the holders that have missed it. Anti-entropy would find them too, but in
-// a large partition only by listing nearly all its keys.
+// Turns the records of a batch into hints for the holders that have missed the batch. Anti-entropy would find these
+// records too, but in a large partition only by listing nearly all its keys.
 //
-// On the sequencer's loop; shared by the batch's task and its calls, which may outlast its round.
+// Runs on the sequencer's loop. Shared by the batch's task and its calls, which may outlast the batch's round.
 #pragma once
 
 #include <vector>
@@ -12,11 +12,11 @@ namespace henge {
 
 class MissedBatch {
  public:
-  // It keeps only the records of buckets whose keys lie together.
+  // Keeps only the records of buckets that list their tablets, and so have large partitions.
   MissedBatch(SequencerCore& core, const VoteRequest& vote, std::vector<ScannedRecord> records);
 
   void NoteMissed(MemberId holder);
-  // No hint is made before, or a batch that has failed could turn up later (T30).
+  // Notes that a majority has the batch. No hint is stored earlier, or a failed batch could turn up later (T30).
   void NoteCommitted();
 
  private:

@@ -12,12 +12,12 @@ namespace henge {
 namespace {
 
 constexpr Duration kAloneAfter = std::chrono::seconds(1);
-// An outage that no request has met for so long is forgotten.
+// An outage is forgotten once no request has met it for this long.
 constexpr Duration kOutageLife = std::chrono::seconds(3);
-// During an outage, each further partition waits so long for its holders.
+// During a known outage, the probe for each further partition has this shorter timeout.
 constexpr Duration kProbeTimeoutInOutage = std::chrono::milliseconds(100);
 constexpr Duration kOutageTick = std::chrono::milliseconds(100);
-// A timer that is so late shows that this process has stood still.
+// A timer that fires this late shows that the process was paused.
 constexpr Duration kStandstill = std::chrono::milliseconds(200);
 
 }  // namespace
@@ -57,7 +57,8 @@ Task<absl::Status> OutageWatch::Probe(PartitionId partition) {
   co_return absl::FailedPreconditionError(probe.status.message());
 }
 
-// Its probes wait longer than those of requests, so holders that are only slow end the outage.
+// Measures an outage until it ends. These probes wait longer than those of requests, so merely slow holders end the
+// outage.
 Task<void> OutageWatch::Follow(PartitionId partition, Holders holders, std::shared_ptr<Outage> outage) {
   while (!outage->over) {
     if (core_.draining || !core_.ring->IsOwner(partition, core_.self) || SortedHolders(partition) != holders) break;

@@ -1,7 +1,7 @@
-// Tells whether a majority of a partition's holders has been out of reach for long enough to serve alone (T7).
+// Tells whether a majority of a partition's holders has been unreachable for long enough to serve alone (T7).
 //
-// Owned by the TenureTable, on its loop. Only time in which this node was asking and listening counts. A process that
-// was paused finds all its calls timed out, which says nothing about the others.
+// Owned by the TenureTable, on its loop. Only the time in which this node was asking and listening counts. A process
+// that was paused finds all its calls timed out, which says nothing about the other nodes.
 #pragma once
 
 #include <map>
@@ -13,25 +13,27 @@
 
 namespace henge {
 
-// Asks the holders whether they would follow this node, which is an owner. That changes nothing, and needs no sync.
+// Asks the holders whether they would follow this node, which must be an owner. The probe changes nothing, and needs no
+// sync.
 Completion<Votes> ProbeHolders(SequencerCore& core, PartitionId partition, Duration timeout);
 
 class OutageWatch {
  public:
-  // Both outlive it.
+  // `core` and `tasks` must outlive this object.
   OutageWatch(SequencerCore& core, TaskScope& tasks) : core_(core), tasks_(tasks) {}
 
-  // OK if a majority would follow this node. FAILED_PRECONDITION if it may serve alone, else UNAVAILABLE.
+  // Returns OK if a majority would follow this node, FAILED_PRECONDITION if it may serve alone, and otherwise
+  // UNAVAILABLE.
   Task<absl::Status> Probe(PartitionId partition);
-  // The network has changed for the better.
+  // Forgets all outages, because the network has recovered.
   void ForgetAll();
 
  private:
-  using Holders = std::vector<MemberId>;  // ascending
+  using Holders = std::vector<MemberId>;  // Sorted by id.
   struct Outage {
     Duration silence{0};
-    MonotonicTime counted;  // up to here
-    MonotonicTime needed;   // when a request last failed for it
+    MonotonicTime counted;  // `silence` covers the time up to this instant.
+    MonotonicTime needed;   // When a request last failed because of this outage.
     bool over = false;
   };
 

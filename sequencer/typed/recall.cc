@@ -13,22 +13,22 @@ namespace {
 struct Recalled {
   size_t holders = 0;
   size_t answers = 0;
-  std::vector<JobTrace> traces;  // of those that remember back far enough
+  std::vector<JobTrace> traces;  // One trace from each holder that remembers back far enough.
   bool ran_alone = false;
-  bool committed = false;  // `result` is that of an entry that counts
+  bool committed = false;  // True if `result` comes from a committed entry.
   std::optional<std::string> result;
-  Term term;    // of the job's batch
-  Term former;  // the last term before this one that may have served
+  Term term;    // The term of the job's batch.
+  Term former;  // The last term before the current one that may have served.
   std::vector<MemberId> takers;
   std::vector<MemberId> remembering;
   RingPtr ring;
   std::vector<RecordKey> in_doubt;
   KeyLoader::Witnesses witnesses;
   EntryReports entries;
-  Duration witnessed_for{0};  // one holder alone knows all jobs that were committed for so long
+  Duration witnessed_for{0};  // For this past period, a single holder knows all committed jobs.
 };
 
-// `last_index` is that of the tenure's last entry before it asked.
+// Decodes one holder's reply. `last_index` is the index of the tenure's last entry before the request.
 absl::StatusOr<RecallReply> ReadRecallAnswer(const Tenure& tenure, const Votes::Answer& answer, uint64_t last_index,
                                              Recalled* recalled) {
   if (!tenure.uses_entries()) return RecallReply::Decode(answer.reply.object, tenure.partition());
@@ -82,7 +82,7 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
     recalled.former = std::max(recalled.former, reply->former);
     recalled.ran_alone = recalled.ran_alone || reply->trace == JobTrace::kRunAlone;
     recalled.committed = recalled.committed || reply->trace == JobTrace::kCommitted;
-    // A holder may have given up a long result that another one still has.
+    // One holder may have evicted a long result that another still has.
     if (reply->trace >= JobTrace::kTaken && (!recalled.result.has_value() || !reply->result.empty())) {
       recalled.result = std::move(reply->result);
     }
@@ -100,7 +100,8 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
   co_return recalled;
 }
 
-// A term that has served without the job's batch may have given its number or its lock to another client.
+// Returns whether every term since the job has seen its batch. A term that served without the batch may have given the
+// job's number or lock to another client.
 bool HaveAllTermsSeen(const Recalled& recalled, const Tenure& tenure) {
   const auto are_quorum = [&](const std::vector<MemberId>& holders) {
     return IsQuorum(*recalled.ring, tenure.partition(), holders, holders);
@@ -148,7 +149,8 @@ Task<absl::StatusOr<std::optional<std::string>>> RecallJob(KeyLoaderPtr loader, 
   const MonotonicTime witnessed_since = loader->tenure().core.env.clock.Now() - recalled->witnessed_for;
   if (needed_entry && witnessed_since < call->first_sent.value_or(MonotonicTime::min())) co_return std::nullopt;
   traces.resize(traces.size() + recalled->holders - recalled->answers, JobTrace::kNone);
-  // A slow owner is worth the wait. So is one that is gone, unless the job needs it only to rule out a run alone.
+  // A retry is worthwhile if the missing answers could show the job lost. The exception is a disconnected owner that is
+  // needed to rule out a run without a term.
   const SequencerCore& core = loader->tenure().core;
   const bool one_is_gone = std::ranges::any_of(HoldersOf(*core.ring, call->key.partition), [&core](MemberId holder) {
     return holder != core.self && !core.env.transport.IsConnected(holder);

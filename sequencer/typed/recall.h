@@ -1,4 +1,4 @@
-// Asks the holders what earlier terms have left in doubt (T8). On the sequencer's loop.
+// Asks the holders what earlier terms have left in doubt (T8). Runs on the sequencer's loop.
 #pragma once
 
 #include <optional>
@@ -8,11 +8,13 @@
 
 namespace henge {
 
-// Gives the last batches of earlier terms a majority, so that no half of one turns up later. A term begins with this.
+// Replicates the last batches of earlier terms to a majority, so that no half of a batch turns up later. Every term
+// begins with this step.
 Task<absl::Status> SettleEarlierTerms(KeyLoaderPtr loader);
 
-// The kept result, if an earlier attempt of `call` has run; a majority then has its records. None if no attempt ever
-// takes effect. UNKNOWN if that can't be told any more, UNAVAILABLE if not now.
+// Returns the kept result if an earlier attempt of `call` has run, after ensuring that a majority has its records.
+// Returns nullopt if no earlier attempt can ever take effect. Fails with UNKNOWN if nobody can tell any more, and with
+// UNAVAILABLE if a later try may tell.
 Task<absl::StatusOr<std::optional<std::string>>> RecallJob(KeyLoaderPtr loader, SequencedCallPtr call);
 
 }  // namespace henge

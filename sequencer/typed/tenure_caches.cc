@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
 #include "redis/model/types/cache_item.h"
@@ -12,7 +13,8 @@
 namespace henge {
 namespace {
 
-// A holder may have no room for a collection. So a refill is followed by a pause of this many times its duration.
+// A refill is followed by a pause of this many times its duration, because the holder may have no capacity for the
+// collection.
 constexpr int kRefillPauseFactor = 4;
 constexpr Duration kRefillPauseMin = std::chrono::milliseconds(250);
 
@@ -22,7 +24,7 @@ void ForgetValue(LoadedKey& key) {
   key.ready = key.held_in_pages = false;
 }
 
-// False unless the patch has the pages from `next` on. Moves that behind them.
+// Unpacks the patch's pages into `key`, and advances `next` past them. Returns false unless they continue at `next`.
 bool UnpackPages(const CachePatch& patch, const HeadWrite& write, uint32_t* next, LoadedKey* key) {
   for (const CachePage& page : patch.pages) {
     if (page.number != (*next)++ || !UnpackPage(page.members, page.number, write, key)) return false;
@@ -69,10 +71,10 @@ TenureCaches::OfCache& TenureCaches::StateOf(BucketId bucket) {
 
 uint64_t TenureCaches::NextBallot() { return tenure_.terms.NextBallot(tenure_.partition()); }
 
-// The conversions take the highest bits of the term, except for the sign.
+// The cache's count of conversions goes into the highest bits of the term, below the sign bit.
 uint64_t TenureCaches::NextCas(const Bucket& cache) {
   constexpr int kConversionsShift = 55;
-  // A long run that has outlasted the term will be undone.
+  // A long run that has outlasted the term will be undone, so any value will do.
   if (tenure_.is_reserved() && !tenure_.Check().ok()) return 0;
   return NextBallot() + (uint64_t{static_cast<uint8_t>(cache.conversions)} << kConversionsShift);
 }
@@ -93,7 +95,7 @@ void TenureCaches::Fill(LoadedKey& key, std::string_view item, int64_t expires_a
   tenure_.keys.Recount(key);
 }
 
-// A key with a write in flight stays loaded and ready, so it is never read from a table.
+// A key with a write in flight stays loaded and ready, so it is never reloaded from a table that lacks the write.
 void TenureCaches::Open(const LoadedKeyPtr& key, bool doubts_miss) {
   if (loads_.contains(key->key)) return;
   const OfCache& state = StateOf(key->key.bucket);
@@ -157,6 +159,7 @@ TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& vot
                                           std::span<const CacheCopy* const> copies, const CacheDoubts& doubts) {
   if (const CacheEntry* const own = OwnCopy(key.key); own != nullptr && TermOf(own->ballot) == tenure_.term())
     return {tenure_.core.self, {own->ballot, own->expires_at_ms, std::string(own->item())}, /*is_written=*/true};
+  HENGE_CHECK(!copies.empty() && copies.size() == votes.answers.size());
   OfCache& state = StateOf(key.key.bucket);
   const std::span<const MemberId> owners = votes.ring->Owners(tenure_.partition());
   const size_t quorum = QuorumOf(*votes.ring, tenure_.partition());
@@ -173,7 +176,7 @@ TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& vot
     ++holding;
     witnessing += std::ranges::count(doubts.witnesses, member);
   }
-  // An owner that was only slow may have them, too.
+  // An owner that was merely too slow to answer may also have keys of earlier terms.
   const auto is_late = [&](MemberId owner) {
     return std::ranges::count(votes.answers, owner, &Votes::Answer::member) == 0 &&
            !tenure_.core.reach.IsSilent(owner, PeerReach::kSilence, tenure_.core.env.clock.Now());
@@ -187,7 +190,7 @@ TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& vot
 
 Task<absl::Status> TenureCaches::Install(LoadedKeyPtr key, Source source, bool in_doubt) {
   for (;;) {
-    if (absl::Status room = co_await tenure_.AwaitCapacity(); !room.ok()) co_return room;
+    if (absl::Status capacity = co_await tenure_.AwaitCapacity(); !capacity.ok()) co_return capacity;
     if (!loads_.contains(key->key)) break;
     const StatusCompletion other_load = loads_[key->key].emplace_back();
     if (absl::Status loaded = co_await other_load; !loaded.ok()) co_return loaded;
@@ -217,7 +220,8 @@ Task<absl::Status> TenureCaches::Install(LoadedKeyPtr key, Source source, bool i
   co_return absl::OkStatus();
 }
 
-// Nobody writes a key that is not ready. After a flush meanwhile, no batch takes it, and Open forgets it.
+// The key isn't ready, so nobody writes it during the load. If the cache is flushed meanwhile, no batch takes the key,
+// and Open() forgets it.
 Task<absl::StatusOr<bool>> TenureCaches::LoadPages(LoadedKeyPtr key, Source source) {
   UnpackItem(source.copy.item, WriteOfLoad(), source.copy.expires_at_ms, key.get(), &key->marks);
   key->held_in_pages = key->may_use_pages = true;
@@ -226,13 +230,13 @@ Task<absl::StatusOr<bool>> TenureCaches::LoadPages(LoadedKeyPtr key, Source sour
     Task<absl::StatusOr<CachePatch>> asking = AskForPages(question);
     const absl::StatusOr<CachePatch> patch = co_await asking;
     if (!patch.ok()) co_return patch.status();
-    if (absl::Status room = co_await tenure_.AwaitCapacity(); !room.ok()) co_return room;
+    if (absl::Status capacity = co_await tenure_.AwaitCapacity(); !capacity.ok()) co_return capacity;
     if (!UnpackPages(*patch, WriteOfLoad(), &question.first, key.get())) co_return false;
     if (question.first == patch->count) co_return true;
   }
 }
 
-// Either way the holders hear of this node, and so follow no other candidate during a long load.
+// Even a local read confirms the term, so that the holders follow no other candidate during a long load.
 Task<absl::StatusOr<CachePatch>> TenureCaches::AskForPages(CachePageQuestion question) {
   SequencerCore& core = tenure_.core;
   if (question.holder == core.self) {
@@ -267,7 +271,7 @@ void TenureCaches::BeginRefill(const RecordKey& name, uint64_t ballot) {
   if (is_new) tenure_.tasks.Spawn(Refill(tenure_.shared_from_this(), tenure_.keys.Of(name, tenure_.id())));
 }
 
-// The key stays loaded meanwhile, since this node's table may be the one that lacks pages.
+// The key stays loaded during the refill, because this node's own table may be the one that lacks pages.
 Task<void> TenureCaches::Refill([[maybe_unused]] std::shared_ptr<Tenure> tenure, LoadedKeyPtr key) {
   const ShardEnvironment& env = tenure_.core.env;
   while (refills_.at(key->key) > key->refilled_at) {
@@ -285,9 +289,9 @@ Task<void> TenureCaches::Refill([[maybe_unused]] std::shared_ptr<Tenure> tenure,
 Task<bool> TenureCaches::RewritePages(LoadedKeyPtr key) {
   SequencerCore& core = tenure_.core;
   for (PageNumber next = 0;;) {
-    const absl::Status room = co_await tenure_.AwaitCapacity();
+    const absl::Status capacity = co_await tenure_.AwaitCapacity();
     const HeldCache* const cache = core.voter.caches().Of(key->key.bucket);
-    if (!room.ok() || cache == nullptr || core.ring->state().IsDropped(key->key.bucket, tenure_.partition()))
+    if (!capacity.ok() || cache == nullptr || core.ring->state().IsDropped(key->key.bucket, tenure_.partition()))
       co_return false;
     Open(key);
     if (!key->ready) {
@@ -307,7 +311,7 @@ Task<bool> TenureCaches::RewritePages(LoadedKeyPtr key) {
     const StatusCompletion committing = tenure_.Commit();
     const absl::Status committed = co_await committing;
     if (is_last || !committed.ok()) co_return committed.ok();
-    // The holder that needs the pages may be slower than the majority.
+    // The pause helps the holder that needs the pages, which may be slower than the majority.
     const MonotonicTime now = core.env.clock.Now();
     co_await SleepUntil(core.env.executor, now + (now - sent));
   }
@@ -325,7 +329,8 @@ void TenureCaches::NoteNewProcesses() {
 void TenureCaches::Close(const LoadedKeyPtr& key, Usage usage) {
   NoteNewProcesses();
   const bool exists = key->type() != KeyType::kNone;
-  // The others may hold a key that a write has found absent, and it must not come back (T27).
+  // A write that finds the key absent sends a delete, because other holders may have the key, and it must not return
+  // (T27).
   const bool changes = usage.written || (usage.by_mutation && !exists);
   key->is_new = key->is_new || changes;
   if (changes || (exists && (usage.resent || key->ballot < restarted_at_))) tenure_.AddKey(key, /*stores=*/false);
@@ -360,7 +365,7 @@ CacheBatch TenureCaches::TakeBatch(std::span<const LoadedKeyPtr> keys) {
       if (key->key.bucket != state.bucket || key->flushed_at != state.flushed_at) continue;
       writes.changes.push_back(TakeChange(*key, batch.ballot));
       if (IsCollection(key->type()) || key->head.pages == 0) continue;
-      // The key's next member must not bring all its empty pages back.
+      // The emptied collection drops its pages, or the key's next member would bring them all back.
       key->collection.reset();
       key->head.pages = 0;
       tenure_.keys.Recount(*key);

@@ -1,8 +1,8 @@
-// The part of a tenure that serves caches (docs/internals/design/0080-caches.md): it decides which copy is a hit (T25),
-// and turns loaded keys into the changes of a batch. It moves large collections in steps, so that no size is too much
-// for a message or a turn of the loop (T64).
+// The part of a tenure that serves caches (docs/internals/design/0080-caches.md). It decides which copy is a hit (T25),
+// and turns loaded keys into the changes of a batch. It moves large collections in steps, so that none overloads a
+// message or a turn of the loop (T64).
 //
-// Owned by its Tenure, which has a term; on the sequencer's loop.
+// Owned by its Tenure, which has a term. Runs on the sequencer's loop.
 #pragma once
 
 #include <cstdint>
@@ -22,12 +22,12 @@ namespace henge {
 
 class Tenure;
 
-// What holders know of the batches that may lack a majority. A key of such a batch is deleted unless a copy shows what
-// the batch has made of it (T8).
+// What the holders know of the batches that may lack a majority. A key of such a batch is deleted unless some copy
+// includes that batch's change (T8).
 struct CacheDoubts {
-  // That is a copy with at least this ballot.
+  // For each such key, the least ballot of a copy that includes the change.
   std::map<RecordKey, uint64_t> ballots = {};
-  // These holders have named no ballots, as before kLevelOfCacheGaps. So each of them must hold the key.
+  // The holders that reported no ballots, as before kLevelOfCacheGaps. Each of them must hold the key.
   std::vector<MemberId> witnesses = {};
 
   bool empty() const { return ballots.empty() && witnesses.empty(); }
@@ -39,70 +39,72 @@ class TenureCaches {
 
   bool knows_pages() const;
 
-  // Before a run uses the key. Makes it ready, unless it is large or the other holders have to be asked.
-  // With `doubts_miss`, they are asked even if the key has looked absent: one that was away may be back with its copy.
+  // Prepares the key for a run. Makes it ready, unless it is large or the other holders must be asked. With
+  // `doubts_miss` they are asked even if the key seemed absent, because a holder that was away may be back with its
+  // copy.
   void Open(const LoadedKeyPtr& key, bool doubts_miss = false);
-  // Loads at most kLoadKeysMax such keys. The caller keeps the tenure.
+  // Loads at most kLoadKeysMax keys that Open() has left unready. The caller keeps the tenure alive.
   Task<absl::Status> Fetch(std::vector<LoadedKeyPtr> keys, CacheDoubts doubts);
 
-  // After a run that counts.
+  // How a successful run has used a key. Close() takes this after the run.
   struct Usage {
     bool read = false;
     bool written = false;
     bool by_mutation = false;
-    bool resent = false;  // an owner lacks the key
+    bool resent = false;  // True if the key must be resent because an owner lacks it.
   };
   void Close(const LoadedKeyPtr& key, Usage usage);
   // Deletes all keys of a cache in this partition, with the open batch (T27). Returns the `flushed_at` of the keys that
   // are written after it.
   uint64_t Flush(BucketId bucket);
-  // Above all earlier ones of the partition.
+  // Returns a ballot above all earlier ballots of the partition.
   uint64_t NextBallot();
-  // A CAS value that no item of this cache has had, not even in the partition that it has left by a conversion.
+  // Returns a CAS value that no item of this cache has had, even in the partition that it used before a conversion.
   uint64_t NextCas(const Bucket& cache);
 
-  // Of the open batch, which has these keys among others.
+  // Returns the cache changes of the open batch. `keys` are the batch's keys, and may include stored ones.
   CacheBatch TakeBatch(std::span<const LoadedKeyPtr> keys);
-  // For RoundOptions::lacks_pages. Null if the batch has no patch.
+  // Returns the callback for RoundOptions::lacks_pages, or null if the batch has no patch.
   absl::AnyInvocable<void(std::string_view)> RefillerFor(const CacheBatch& batch);
-  // The body of a kTouch, if the next confirmation should be one.
+  // Returns the body of a kTouch if the next confirmation should be one, or else nullopt.
   std::optional<std::string> TakeTouches();
 
  private:
   struct OfCache {
     BucketId bucket;
-    bool fetches = true;      // the other holders alone may be a majority that holds a key of an earlier term
-    bool flushes = false;     // in the open batch
-    uint64_t flushed_at = 0;  // the ballot below which all copies are void
-    uint64_t written_at = 0;  // the ballot of its last batch
+    // True while a local miss must ask the other holders: they may be a majority that holds a key of an earlier term.
+    bool fetches = true;
+    bool flushes = false;     // True if the open batch flushes the cache.
+    uint64_t flushed_at = 0;  // All copies below this ballot count as deleted.
+    uint64_t written_at = 0;  // The ballot of the cache's last batch.
   };
 
-  // The copy that a key is loaded from. Without an item it is a miss.
+  // The copy from which a key is loaded. A source without an item is a miss.
   struct Source {
     MemberId holder;
     CacheCopy copy = {};
-    bool is_written = false;  // in this term
+    bool is_written = false;  // True if the copy was written in this term.
   };
 
   OfCache& StateOf(BucketId bucket);
-  // Null if this node has none.
+  // Returns this node's copy of the key, or null if it has none.
   const CacheEntry* OwnCopy(const RecordKey& key);
   HeadWrite WriteOfLoad() const;
   void Fill(LoadedKey& key, std::string_view item, int64_t expires_at_ms);
-  // `copies` are those of the votes' answers.
+  // Chooses the copy from which to load `key`. `copies` is parallel to `votes.answers`.
   Source Choose(const LoadedKey& key, const Votes& votes, std::span<const CacheCopy* const> copies,
                 const CacheDoubts& doubts);
   Task<absl::Status> Install(LoadedKeyPtr key, Source source, bool in_doubt);
-  // False if the source has lost its copy meanwhile.
+  // Loads the key's pages from `source`. Returns false if the source has lost its copy meanwhile.
   Task<absl::StatusOr<bool>> LoadPages(LoadedKeyPtr key, Source source);
   Task<absl::StatusOr<CachePatch>> AskForPages(CachePageQuestion question);
   void NoteNewProcesses();
 
-  // A refill writes all pages of a key again, for a holder that lacks some after the batch with this ballot.
+  // Starts a refill, which rewrites all pages of a key for a holder that lacked some after the batch with `ballot`.
   void BeginRefill(const RecordKey& name, uint64_t ballot);
-  // `tenure` keeps this object.
+  // Runs refills until no holder lacks pages. `tenure` keeps this object alive.
   Task<void> Refill(std::shared_ptr<Tenure> tenure, LoadedKeyPtr key);
-  // False if there is no more need, or no way.
+  // Rewrites all pages of the key in steps. Returns false if that has become unnecessary or impossible.
   Task<bool> RewritePages(LoadedKeyPtr key);
 
   Tenure& tenure_;
@@ -113,7 +115,7 @@ class TenureCaches {
   // The keys that are being refilled, with the last ballot at which a holder has lacked pages.
   std::map<RecordKey, uint64_t> refills_;
   uint64_t processes_seen_ = 0;
-  uint64_t restarted_at_ = 0;  // a holder has lost the copies below this ballot
+  uint64_t restarted_at_ = 0;  // Some holder has restarted, and lost its copies below this ballot.
 };
 
 }  // namespace henge

@@ -29,7 +29,7 @@ TenureTable::TenureTable(const TenureParts& parts) : parts_(parts) {
       {std::bind_front(&TenureTable::HasKeys, this), std::bind_front(&TenureTable::OnOwnWrite, this)});
 }
 
-// A tenure that is being opened loads keys, too.
+// Returns whether the partition may have loaded keys. A tenure that is still being opened loads keys too.
 bool TenureTable::HasKeys(PartitionId partition) {
   const Partition* const known = partitions_.Find(partition);
   return known != nullptr && known->loader != nullptr && (!known->serves || Of(partition) != nullptr);
@@ -78,7 +78,7 @@ Task<void> TenureTable::RunOpening(PartitionId partition) {
   TellAll(&known.waiting, status);
 }
 
-// The election may be slow for its syncs. The probe beside it needs none, so it tells whether the holders are there.
+// The election's syncs may make it slow. The parallel probe needs no sync, so it tells whether the holders are there.
 Task<absl::Status> TenureTable::WinTerm(PartitionId partition) {
   SequencerCore& core = parts_.core;
   const StatusCompletion election = parts_.terms.Stand(partition);
@@ -99,7 +99,8 @@ KeyLoaderPtr TenureTable::BeginAlone(PartitionId partition) {
   return known.loader;
 }
 
-// The others get this tenure's writes before its clients go to them, so that nobody misses a write of their own.
+// Ends a tenure that serves alone once a majority answers. It first shares the tenure's writes, so that no client
+// misses its own write at the next sequencer.
 Task<void> TenureTable::AwaitMajority(KeyLoaderPtr loader) {
   SequencerCore& core = parts_.core;
   Tenure& tenure = loader->tenure();

@@ -1,4 +1,4 @@
-// The tenures of one shard: it begins them, decides when an owner may serve alone, and when it stops (T7).
+// The tenures of one shard. The table begins them, and decides when an owner starts and stops serving alone (T7).
 //
 // Owned by the TypedSequencer, on its loop.
 #pragma once
@@ -11,29 +11,30 @@
 
 namespace henge {
 
-// By the silence of the holders, without asking them.
+// Returns whether the holders that aren't silent form a quorum. It sends no message.
 bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition);
 
 class TenureTable {
  public:
   explicit TenureTable(const TenureParts& parts);
 
-  // Null unless a tenure serves jobs.
+  // Returns the loader of the partition's tenure, or null unless a tenure is serving jobs.
   KeyLoaderPtr Of(PartitionId partition);
-  // Tries to begin one within a term. FAILED_PRECONDITION: no majority answers, and BeginAlone may be called.
+  // Tries to begin a tenure within a term. FAILED_PRECONDITION means that no majority answers, and the caller may use
+  // BeginAlone().
   StatusCompletion Open(PartitionId partition);
   KeyLoaderPtr BeginAlone(PartitionId partition);
 
-  // Somebody else writes a record on this shard.
+  // Notes that somebody other than the sequencer writes a record on this shard.
   void OnWrite(const RecordKey& key, const Object& record);
-  // The same for a record from another site.
+  // Notes that the replica writes a record from another site.
   void OnArrival(const RecordKey& key, const Object& record);
 
  private:
   struct Partition {
     KeyLoaderPtr loader;
     bool serves = false;
-    StatusCompletions waiting;  // for the tenure that is being opened
+    StatusCompletions waiting;  // The callers that wait for the tenure that is being opened.
   };
 
   bool HasKeys(PartitionId partition);

@@ -1,11 +1,11 @@
-// The jobs of a TypedSequencer that bring a cut of another site, or wait for one (S31, S32).
+// The part of the TypedSequencer for jobs that bring a cut from another site, or wait for one (S31, S32).
 #include "sequencer/model/job_failures.h"
 #include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {
 namespace {
 
-// It may go on after the job has given up.
+// Takes the part in a separate task, which may continue after the job has given up.
 Task<void> TakeCutInto(KeyLoaderPtr loader, CutPart part, std::shared_ptr<CutPart::End> end, StatusCompletion done) {
   Task<absl::StatusOr<CutPart::End>> taking = loader->cuts().Take(loader, std::move(part));
   absl::StatusOr<CutPart::End> taken = co_await taking;

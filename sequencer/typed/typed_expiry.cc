@@ -1,6 +1,7 @@
-// The timers by which a TypedSequencer ends the keys and fields in its memory on time.
+// The timers by which a TypedSequencer expires its loaded keys and fields on time.
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/model/ring/shared_buckets.h"
 #include "core/model/ring/stored_key.h"
 #include "sequencer/typed/typed_sequencer.h"
@@ -8,13 +9,13 @@
 namespace henge {
 namespace {
 
-// Fields that expire within this time go together.
+// Field expiries are rounded up to this step, so that neighbouring fields are removed together.
 constexpr int64_t kFieldExpiryStepMs = 100;
-// The sweep finds keys that expire later.
+// A key that expires later than this gets no timer. The sweep finds it.
 constexpr int64_t kTimedExpiryMsMax = 86'400'000;
 constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
 constexpr size_t kExpiryJobKeysMax = 512;
-// At first. It grows while another site is away.
+// The initial interval for polling an expired key of a shared bucket. It grows while another site is unreachable.
 constexpr int64_t kExpiredPollIntervalMs = 500;
 
 }  // namespace
@@ -40,7 +41,7 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   if (key.expiry_timer.has_value()) core_.env.executor.Cancel(*std::exchange(key.expiry_timer, std::nullopt));
   if (expires_at_ms == 0 || expires_at_ms > now_ms + kTimedExpiryMsMax) return;
   const std::chrono::milliseconds left(std::max(expires_at_ms, now_ms) - now_ms + 1);
-  // The timer ends with the key's place in memory.
+  // The timer may refer to `key`, because unloading the key cancels it.
   key.expiry_timer = core_.env.executor.RunAt(core_.env.clock.Now() + left, [this, &key] {
     key.expiry_timer.reset();
     key.timed_expiry_ms = 0;
@@ -50,8 +51,8 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   });
 }
 
-// Any use of a key ends it once it has expired. The keys that expire during one job share the next. If a job fails, the
-// sweep makes another.
+// Expires the due keys by running WATCH on them, since any use of an expired key ends it. The keys that become due
+// during one job share the next job. If a job fails, the sweep expires its keys later.
 Task<void> TypedSequencer::Expire(ExpiringPlace place) {
   std::deque<std::string>& keys = expiring_.at(place);
   while (!keys.empty() && !core_.draining && tenures_.Of(place.first) != nullptr) {
@@ -69,6 +70,7 @@ Task<void> TypedSequencer::Expire(ExpiringPlace place) {
     co_await Run(call);
     // A job runs only as many commands as fit into its slice of time.
     const size_t answered = call->reply.result.replies.size();
+    HENGE_CHECK(answered <= keys.size());
     keys.erase(keys.begin(), keys.begin() + static_cast<ptrdiff_t>(answered == 0 ? count : answered));
   }
   expiring_.erase(place);

@@ -21,47 +21,49 @@ namespace henge {
 struct TypedJob {
   enum class Stage : uint8_t {
     kNew,
-    kLacksCapacity,   // in the open batch
-    kLacksKeys,       // those in `held` have to be loaded (T37)
-    kAwaitsCut,       // it has met a key that a cut of another site may have filled only in part (S32)
-    kHasOverdue,      // the expired fields of those in `overdue` have to go
+    kLacksCapacity,   // the open batch is full
+    kLacksKeys,       // the keys in `held` must be loaded (T37)
+    kAwaitsCut,       // it has met a key that a cut from another site may have filled only in part (S32)
+    kHasOverdue,      // the expired fields of the keys in `overdue` must be removed
     kIsLong,          // it may begin its long run
-    kGivesWay,        // until `awaited`: it has met a key that is reserved for a waiter
+    kGivesWay,        // it has met a key that is reserved for a waiter, and waits for `awaited`
     kHasResult,       // it must not run, and may be answered once all earlier batches are committed
-    kAwaitsMajority,  // until `awaited`
+    kAwaitsMajority,  // it has run, and may be answered once `awaited` completes
     kEnded,           // it may be answered at once
   };
   enum class Effect : uint8_t {
     kNone,
-    kWrote,       // in this attempt
+    kWrote,       // this attempt has written
     kLostResult,  // an earlier attempt has run, and its result was not kept
   };
 
-  const SequencedCallPtr& call;  // the coroutine keeps it
+  const SequencedCallPtr& call;  // The attempt's coroutine keeps the call alive.
   KeyLoaderPtr loader;
   Stage stage = Stage::kNew;
   Effect effect = Effect::kNone;
   std::optional<StatusCompletion> awaited = {};
-  size_t commands_max = SIZE_MAX;  // that a run begins
-  int cold_runs = 0;               // that have met keys which were not loaded
+  size_t commands_max = SIZE_MAX;  // The most commands that one run may begin.
+  int cold_runs = 0;               // Counts the runs that have met keys that were not loaded.
   size_t keys_of_cold_runs = 0;
-  // The same in each run, so that a script asks for the same keys again.
+  // The time and the seed are the same in every run, so that a script asks for the same keys again.
   int64_t now_ms = 0;
   uint64_t seed = 0;
   std::vector<LoadedKeyPtr> held = {};
   std::vector<JobKeyspace::Use> overdue = {};
-  std::vector<ChannelMessage> messages = {};  // of a read: they go with its reply
-  std::shared_ptr<void> cache_capacity = {};  // that its writes will take
+  std::vector<ChannelMessage> messages = {};  // The messages of a read, which are published with its reply.
+  std::shared_ptr<void> cache_capacity = {};  // Reserves the cache memory that the job's writes will take.
 
-  std::shared_ptr<void> busy = {};  // from the beginning of a long run on
+  std::shared_ptr<void> busy = {};  // Set from the first long run on. While it lives, the term is confirmed regularly.
 
-  LargeWork::Token large = {};  // once that has used many keys
+  LargeWork::Token large = {};  // Announces large work once a long run has used many keys.
   bool has_long_turn = false;
-  Duration client_delay{0};  // for so long the client's node holds the reply (T61) or a retry back
-  // For the waiting lines:
-  std::shared_ptr<void> claim = {};                      // until a claim has run
-  MonotonicTime gives_way_until = MonotonicTime::max();  // set when it first does
-  std::vector<StatusCompletion> served = {};             // the waiters for the keys that it has changed
+  Duration client_delay{0};  // The client's node delays the reply (T61), or a retry, by this long.
+  // The last three fields serve the waiting lines.
+  std::shared_ptr<void> claim = {};  // Keeps the waiter's turn until its claim has run.
+  // The job yields to waiters until this time, which is set when it first yields.
+  MonotonicTime gives_way_until = MonotonicTime::max();
+  // Each completes once the waiters for a key that the job has changed are served.
+  std::vector<StatusCompletion> served = {};
 
   const CommandJob& commands() const { return call->job; }
   JobResult& result() const { return call->reply.result; }
@@ -69,7 +71,7 @@ struct TypedJob {
   bool HasRun() const { return stage == Stage::kAwaitsMajority || stage == Stage::kEnded; }
 
   MonotonicTime BeginBy() const { return std::min(call->deadline, call->request.valid_until.value_or(call->deadline)); }
-  // The end of a pause of at most `most`, after which there is still time to begin.
+  // Returns the end of a pause that lasts at most `most`, and still leaves the job time to begin.
   MonotonicTime PauseUntil(MonotonicTime now, Duration most) const {
     return now + std::min(most, (BeginBy() - now) * 3 / 4);
   }
@@ -78,7 +80,7 @@ struct TypedJob {
   WaiterId waiter() const { return {call->key.partition, commands().wait->sender, commands().wait->number}; }
   std::optional<WaiterId> claimant() const { return Is(WaitStep::kClaim) ? std::optional(waiter()) : std::nullopt; }
 
-  // `kept` is the result of an earlier attempt, as the log of batches has it.
+  // Takes `kept`, the result of an earlier attempt as the BatchLog stores it, as this attempt's result.
   void TakeEarlierResult(std::string_view kept) {
     absl::StatusOr<JobResult> earlier = JobResult::Decode(kept);
     effect = earlier.ok() ? Effect::kNone : Effect::kLostResult;

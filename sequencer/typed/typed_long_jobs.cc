@@ -1,5 +1,5 @@
 // The long jobs of a TypedSequencer (T46, docs/internals/design/0075-long-jobs.md). Such a job has its partition to
-// itself, and runs in slices, between which the loop serves the others.
+// itself. It runs in slices, between which the loop serves other partitions.
 #include <chrono>
 #include <utility>
 
@@ -14,15 +14,15 @@ namespace {
 
 constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
 constexpr size_t kLongJobLoadedBytesMax = size_t{512} << 20;
-// A key holds up the loops of its owners for as long as so many bytes do (T50).
+// One key holds up the loops of its owners about as long as this many bytes do (T50).
 constexpr size_t kWorkBytesOfKey = 512;
 constexpr Duration kLongJobSlice = std::chrono::milliseconds(4);
-// A slice also ends after so many chances to pause, since a simulated clock stands still.
+// A slice also ends after this many chances to pause, because the simulator's clock doesn't advance within a slice.
 constexpr int kPausesOfSlice = 512;
-// Well below the time for which the holders hear a sequencer.
+// A long job confirms its term at this interval, well before the holders would follow another candidate.
 constexpr Duration kBusyConfirmPause = std::chrono::milliseconds(50);
 
-// One run on a fiber. If it is destroyed before its end, it interrupts the run and lets it unwind.
+// One run of a job on a fiber. If it is destroyed early, it interrupts the run and lets the fiber unwind.
 class SlicedRun {
  public:
   SlicedRun(const Clock& clock, Closure body) : clock_(clock), fiber_(std::move(body)) {}
@@ -32,7 +32,7 @@ class SlicedRun {
   SlicedRun(const SlicedRun&) = delete;
   SlicedRun& operator=(const SlicedRun&) = delete;
 
-  // Unless `may_go_on` is OK, it only unwinds.
+  // Runs the next slice. If `may_go_on` is an error, the run only unwinds.
   void RunSlice(absl::Status may_go_on) {
     may_go_on_ = std::move(may_go_on);
     pauses_ = 0;
@@ -42,7 +42,7 @@ class SlicedRun {
   }
   bool has_ended() const { return fiber_.has_ended(); }
 
-  // These three are for the body. The time stands still between slices.
+  // Only the run's body calls the next three methods. The clock of Now() stands still between slices.
   MonotonicTime Now() const { return MonotonicTime() + run_time_ + (clock_.Now() - slice_began_); }
   std::optional<absl::Status> Pause() {
     if (++pauses_ < kPausesOfSlice && clock_.Now() - slice_began_ < kLongJobSlice) return std::nullopt;
@@ -74,13 +74,14 @@ Task<absl::Status> TypedSequencer::RunLong(Job* job) {
   if (runs_long_job_ && !job->has_long_turn) co_return co_await Await(awaiting_long_turn_.emplace_back(), job);
   runs_long_job_ = job->has_long_turn = true;
   tenure.Reserve();
-  // The records of an open batch are taken from its keys, which must not be in the middle of a run then.
+  // The open batch commits first, because it reads its records from keys that must not be in the middle of a run.
   absl::Status status = co_await Await(tenure.Commit(), job);
   if (core_.HasClientLeft(*job->call)) status.Update(AbandonedError());
   if (status.ok() && tenure.Check().ok() && !NeedsSuccessor(*job)) status = co_await RunInSlices(job);
   core_.large.Begin(tenure.partition(), job->result().ReplyBytes());
   tenure.Release();
-  // The keys of several such jobs together would have no bound.
+  // A job that must load many keys keeps the long turn, because the keys of several such jobs together would be
+  // unbounded.
   if (job->stage != Stage::kLacksKeys || job->held.size() <= kShortJobKeysMax) EndLongTurn(job);
   const bool was_undone = job->stage != Stage::kNew && !job->HasRun();
   if (status.ok() && was_undone) status = co_await AwaitNextRun(job);
@@ -116,7 +117,8 @@ Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
   JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed, [&run] { return run->Pause(); });
   LoadedKeyPtr cold;
   size_t loaded_bytes = 0;
-  // The first run finds the keys that can be loaded together. Beyond the bounds the run ends, as one that lacks keys.
+  // Only a rerun loads keys one by one, as the first run finds those that can be loaded together. Beyond the bounds,
+  // the run ends as lacking keys.
   if (job->cold_runs > 0 && !keys.is_cache()) {
     keys.LoadColdKeysWith([&](const LoadedKeyPtr& key) {
       if (loaded_bytes > LoadedBytesMax(*job) || tenure.open_bytes() > kJobBytesMax) return absl::OkStatus();
@@ -138,14 +140,14 @@ Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
       loaded_bytes += std::exchange(cold, nullptr)->counted_bytes;
     }
     co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + Duration{1});
-    HENGE_CHECK(tenure.is_reserved());  // T46: nobody else changes its keys
+    HENGE_CHECK(tenure.is_reserved());  // T46: nobody else changes the job's keys
     may_go_on.Update(CheckLongRun(*job));
     sliced.RunSlice(std::move(may_go_on));
   }
   if (keys.interruption().ok()) co_return KeepOrUndo(job, keys);
   keys.UndoAll();
   job->result() = {};
-  // After a pause the next try tells the sender what the job needs.
+  // If the bucket was paused, the next try tells the sender that the job needs a successor.
   co_return absl::IsAborted(keys.interruption()) ? absl::OkStatus() : keys.interruption();
 }
 

@@ -20,17 +20,18 @@
 namespace henge {
 namespace {
 
-// No further command of a job begins after so long, so that other clients get their turn.
+// A job begins no further command after this long, so that other clients get their turn.
 constexpr Duration kJobSlice = std::chrono::milliseconds(5);
-// After so many runs that have lacked keys, or a few that have used so many, a job goes on as a long one.
+// A job becomes a long one after kColdRunsMax runs that lacked keys, or after a few such runs with over
+// kKeysOfColdRunsMax keys in all.
 constexpr int kColdRunsMax = 32;
 constexpr size_t kKeysOfColdRunsMax = 8192;
-// Of one job. The upkeep sweeps further pages.
+// The most pages whose subtotals one job sweeps. KeyUpkeep sweeps the rest.
 constexpr size_t kSubtotalPagesMax = 1024;
 
 absl::Status OwnersLate() { return absl::DeadlineExceededError("the owners did not answer in time"); }
 
-// It may go on after the job has given up.
+// Recalls the job in a separate task, which may continue after the job has given up.
 Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_ptr<std::optional<std::string>> result,
                       StatusCompletion done) {
   absl::StatusOr<std::optional<std::string>> recalled = co_await RecallJob(std::move(loader), std::move(call));
@@ -38,7 +39,8 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
   done.Set(recalled.status());
 }
 
-// The majority goes on with its subtotals, so it must get a clear together with what that has seen of them (T12).
+// Sweeps the subtotals of keys cleared without a term. The majority keeps adding to its subtotals, so it must get the
+// clear together with the values that the clear has seen (T12).
 void SweepSubtotals(const JobKeyspace& keys) {
   size_t left = kSubtotalPagesMax;
   for (const JobKeyspace::Use& use : keys.used()) {
@@ -81,7 +83,8 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
     status = co_await *job.awaited;
     core_.env.executor.Cancel(late);
   }
-  // So that the client finds the destination of a BLMOVE changed, too.
+  // The reply waits until the waiters are served, so that the client also finds the destination of their BLMOVE
+  // changed.
   for (const StatusCompletion& served : job.served) {
     [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(served, job.PauseUntil(ran, kReservationTime));
   }
@@ -136,9 +139,10 @@ absl::Status TypedSequencer::CheckAlone(const SequencedCall& call) const {
   return absl::FailedPreconditionError("a strict request is not served without a majority");
 }
 
-// An attempt of this tenure is left to TryToRun, because it may yet come while this one waits.
+// Looks for an attempt in earlier tenures. TryToRun() checks for one in this tenure, as that may still arrive during
+// the wait.
 Task<absl::Status> TypedSequencer::FindEarlierAttempt(Job* job) {
-  // The long job that runs now may be that attempt (T46).
+  // The long job that is running may be the earlier attempt (T46).
   while (job->loader->tenure().is_reserved()) {
     job->call->in_doubt = true;
     if (absl::Status ended = co_await Await(job->loader->tenure().NextCapacity(), job); !ended.ok()) co_return ended;
@@ -220,7 +224,8 @@ void TypedSequencer::FindRunOfTenure(Job* job) {
   }
 }
 
-// The network may bring the job again. If a pop has found nothing, its copy must not take an element for nobody.
+// Remembers a forwarded write that changed nothing, because the network may deliver it again. If a pop has found
+// nothing, its duplicate must not take an element for nobody.
 void TypedSequencer::NoteIdleRun(const Job& job) {
   const SequencedCall& call = *job.call;
   if (call.hops == 0 || !job.mutates()) return;
@@ -264,14 +269,14 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   return KeepOrUndo(job, keys);
 }
 
-// Each step is a batch of its own, so that no number of them is too many.
+// Each step is a separate batch, so that any number of fields can be removed.
 Task<absl::Status> TypedSequencer::RemoveOverdueFields(Job* job) {
   Tenure& tenure = job->loader->tenure();
   for (const JobKeyspace::Use& use : std::vector(std::move(job->overdue))) {
     for (bool removed = true; removed;) {
       if (absl::Status holds = tenure.Check(); !holds.ok()) co_return holds;
       if (!tenure.HasCapacity() || NeedsSuccessor(*job) || !CheckMayRun(*job).ok()) co_return absl::OkStatus();
-      if (absl::Status room = core_.local.AdmitWrite(/*tombstone=*/true); !room.ok()) co_return room;
+      if (absl::Status admitted = core_.local.AdmitWrite(/*tombstone=*/true); !admitted.ok()) co_return admitted;
       {
         JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed);
         keys.RemoveOverdueFields(use);
@@ -296,9 +301,9 @@ void TypedSequencer::RunJob(Job* job, CommandRunner& runner, JobKeyspace& keys) 
 
 absl::Status TypedSequencer::KeepOrUndo(Job* job, JobKeyspace& keys) {
   const bool needs_disk = keys.wrote() && !keys.lacks_keys() && !keys.is_cache();
-  absl::Status room = needs_disk ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
-  if (needs_disk && room.ok()) room = CheckThrottle(job, keys);
-  if (!keys.lacks_keys() && room.ok() && !GivesWay(job, keys)) {
+  absl::Status admitted = needs_disk ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
+  if (needs_disk && admitted.ok()) admitted = CheckThrottle(job, keys);
+  if (!keys.lacks_keys() && admitted.ok() && !GivesWay(job, keys)) {
     EndRun(job, keys);
     return absl::OkStatus();
   }
@@ -314,7 +319,7 @@ absl::Status TypedSequencer::KeepOrUndo(Job* job, JobKeyspace& keys) {
   }
   job->held.clear();
   for (const JobKeyspace::Use& use : keys.used()) job->held.push_back(use.key);
-  return room;
+  return admitted;
 }
 
 void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
@@ -330,9 +335,9 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
     job->effect = Job::Effect::kWrote;
     job->client_delay = DelayOfWriter(*job, keys);
   }
-  // The scan for a listing finds only the writes that are committed.
+  // A request for a listing also waits for a commit, because the scan finds only committed writes.
   const bool needs_batch = KeepRun(job, keys) || wrote || result.listing_mark != 0;
-  // The client learns nothing from this run, so it needs no majority. The id for which `$` stands does.
+  // A blocked command's run tells the client nothing, so it needs no majority. One that has resolved `$` to an id does.
   if (result.wait.has_value() && !wrote && (job->mutates() || result.wait->command.again.empty())) {
     return EndWithoutEffect(job, std::move(result));
   }
@@ -342,7 +347,8 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
   (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
   work_.Note(call.key.bucket, call.readers * result.replies.size());
   if (keys.flushes()) {
-    // A later term completes only the keys of a batch in doubt, so a retry must not hear that the flush has succeeded.
+    // A later term completes a batch in doubt only key by key, so a retry must not be told that the flush has
+    // succeeded.
     tenure.AddResult(call.write_id, "", keys.is_cache());
   } else if (wrote) {
     tenure.AddResult(call.write_id, result.Encode(), keys.is_cache());
@@ -361,7 +367,7 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
   }
 }
 
-// No result is kept: a retry may flush again.
+// The job's result isn't kept, because a retry may simply flush again.
 bool TypedSequencer::FlushesCache(Job* job) {
   const CommandJob& commands = job->commands();
   if (commands.transaction || commands.commands.size() != 1 || commands.commands[0][0] != "flushdb") return false;

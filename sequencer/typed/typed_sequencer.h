@@ -1,7 +1,7 @@
 // Runs the jobs of typed buckets on this node (docs/internals/design/0070-typed-buckets.md).
 //
 // Owned by the Sequencer, on its loop. A job runs in one step once its keys are loaded, and is answered once a majority
-// has all that it has read and written. So a job waits for no keys but its own (T37).
+// has all that it has read and written. So a job waits only for its own keys (T37).
 #pragma once
 
 #include <cstddef>
@@ -35,11 +35,11 @@ class TypedSequencer {
   }
   ~TypedSequencer() { core_.voter.caches().OnPagesFreed(nullptr); }
 
-  // Fills in the reply by the call's deadline. FAILED_PRECONDITION: it could run alone, but the sender has not allowed
-  // that. The listener of a blocked command waits until `listen_until`.
+  // Runs the job, and fills in the reply by the call's deadline. The reply is FAILED_PRECONDITION if the job could only
+  // run without a term, and the sender has not allowed that. A blocked command's listener waits until `listen_until`.
   Task<void> Run(SequencedCallPtr call, MonotonicTime listen_until = {});
-  // Sends away the waiters of the partitions that this node has stopped serving. If a bucket has gone, all ask again,
-  // and so find its successor at once.
+  // Dismisses the waiters of the partitions that this node has stopped serving. If a bucket has gone, it dismisses all
+  // waiters, so that they ask again and find the bucket's successor at once.
   void CheckWaiters(bool bucket_has_gone = false);
   // Frees the memory of the keys in dropped buckets and former tablets, in the background.
   void UnloadDropped();
@@ -48,9 +48,10 @@ class TypedSequencer {
   void OnArrival(const RecordKey& key, const Object& record);
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
   void UseRoute(BatchEvents::Route route) { events_.UseRoute(std::move(route)); }
-  // OK once no job that has begun by now can still change a key of these tablets, unless it is pending at a holder.
+  // Calls `done` with OK once no job begun so far can change a key of these tablets, except by a batch pending at a
+  // holder.
   void AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done);
-  // OK once this node has the partition's newest term, and no batch of an earlier one is in doubt.
+  // Calls `done` with OK once this node has the partition's newest term, and no batch of an earlier term is in doubt.
   void AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
   void HeedCopies(CopyTracker* copies) { copies_ = copies; }
   BucketWork& work() { return work_; }
@@ -66,19 +67,19 @@ class TypedSequencer {
 
   using Job = TypedJob;
   using Stage = TypedJob::Stage;
-  // The keys of a run that have waiters.
+  // The keys of a run for which commands are waiting.
   struct AwaitedUses {
     size_t checked = 0;
     std::vector<const LoadedKey*> keys;
-    const CommandSpec* writer = nullptr;  // the first command that has changed one
+    const CommandSpec* writer = nullptr;  // The first command that has changed one of these keys.
   };
 
-  // All of these end by the time from which the job must not begin.
+  // Each of these waits ends by TypedJob::BeginBy() at the latest.
   Task<absl::Status> Await(StatusCompletion completion, const Job* job);
   Task<absl::Status> FindTenure(Job* job);
   Task<absl::Status> FindEarlierAttempt(Job* job);
   Task<absl::Status> LoadKeys(Job* job);
-  // Waits for what has kept the job from running.
+  // Waits for whatever has kept the job from running, according to its stage.
   Task<absl::Status> AwaitNextRun(Job* job);
 
   absl::Status CheckAlone(const SequencedCall& call) const;
@@ -86,14 +87,14 @@ class TypedSequencer {
   // Gives the job its result if this tenure has run it before.
   void FindRunOfTenure(Job* job);
   void NoteIdleRun(const Job& job);
-  // The job's stage then says whether it has run, or what it lacks.
+  // Runs the job if it can. The job's stage then says whether it has run, or what it lacks.
   absl::Status TryToRun(Job* job);
   void RunJob(Job* job, CommandRunner& runner, JobKeyspace& keys);
-  // Ends the job, or undoes the run and notes what it has lacked.
+  // Keeps the run's changes and ends the job, or undoes the run and notes what it has lacked.
   absl::Status KeepOrUndo(Job* job, JobKeyspace& keys);
   Task<absl::Status> RemoveOverdueFields(Job* job);
   void EndRun(Job* job, JobKeyspace& keys);
-  // The dispatcher sends FLUSHDB to each partition of a cache. Returns whether this is such a job.
+  // Runs the job and returns true if it is a FLUSHDB of a cache, which the dispatcher sends to each partition.
   bool FlushesCache(Job* job);
   // Puts the changes of a run into the open batch. Returns whether a key of the run has yet to reach a majority.
   bool KeepRun(Job* job, JobKeyspace& keys);
@@ -102,17 +103,17 @@ class TypedSequencer {
   void Reply(Job* job, const absl::Status& status);
 
   // ---- Swaps and splits, in typed_copies.cc.
-  // Whether its keys are paused, or lie elsewhere by now. Then it ends without an effect (T47, T60).
+  // Returns whether the job's keys are paused or have moved elsewhere. Such a job ends without an effect (T47, T60).
   bool NeedsSuccessor(const Job& job) const;
-  // How long the client of a write has to wait, so that the copy of its keys (T61), or their reaping, catches up.
+  // Returns how long a writing client must wait, so that the copying of its keys (T61), or their reaping, can catch up.
   Duration DelayOfWriter(const Job& job, const JobKeyspace& keys);
   // Returns about how many records the run has changed.
   static size_t RecordsOf(const Job& job, const JobKeyspace& keys);
-  // Returns null unless the job writes into a bucket with many dead records.
+  // Returns the bucket's throttle, or null unless the job writes to a bucket with many dead records.
   WriteThrottle* ThrottleOf(const Job& job) const;
   // Refuses a run whose writes would have to wait too long for the reaping, and notes when its client may try again.
   absl::Status CheckThrottle(Job* job, const JobKeyspace& keys) const;
-  // Returns how many of its commands a run may begin.
+  // Returns how many of the job's commands one run may begin.
   size_t CommandsMax(const Job& job) const;
   Task<void> UnloadUntilNoneIsLeft();
   Task<void> Settle(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
@@ -136,7 +137,7 @@ class TypedSequencer {
   Task<void> ConfirmWhileBusy(KeyLoaderPtr loader, std::weak_ptr<void> busy);
 
   // ---- Blocking commands, in typed_waits.cc.
-  // Ends the job, unless it has to run.
+  // Enters, renews or leaves the job's place in the lines. Ends the job unless its command must run.
   Task<absl::Status> StandInLine(Job* job, MonotonicTime listen_until);
   void WakeWaitersOf(const RecordKey& record);
   bool EnterLines(const Job& job, const CommandJob& commands);
@@ -145,33 +146,33 @@ class TypedSequencer {
   bool EndsWithoutTurn(Job* job);
   void EndWithoutEffect(Job* job, JobResult result);
   JobResult RunBlocking(const Job& job, CommandRunner& runner, JobKeyspace& keys);
-  // Undoes the run if there is no room.
+  // Enters a newly blocked command in the lines. If they are full, it undoes the run and makes `result` an error.
   void TakePlace(const Job& job, JobKeyspace& keys, JobResult* result);
-  // Whether the run has used a reserved key. Then the job gives way.
+  // Returns whether the run has used a key that is reserved for a waiter. The job then yields to that waiter.
   bool GivesWay(Job* job, const JobKeyspace& keys);
   Task<absl::Status> AwaitFreeKey(Job* job);
   Task<absl::Status> AwaitUntil(StatusCompletion completion, MonotonicTime until);
   void TellLines(Job* job, const JobKeyspace& keys, const JobResult& result);
-  // Whether the job has to end before its command `next`.
+  // Returns whether the job must end before its command `next`, so that waiters see the changes so far.
   bool WaitersComeFirst(const CommandJob& job, size_t next, const JobKeyspace& keys, AwaitedUses* awaited) const;
 
   SequencerCore& core_;
   LoadedKeys keys_;
   TenureTable tenures_;
-  BatchLog idle_runs_{core_.env.clock.Now(), kIdleRunBytesMax};  // the writes of other nodes that changed nothing
+  BatchLog idle_runs_{core_.env.clock.Now(), kIdleRunBytesMax};  // Remembers the forwarded writes that changed nothing.
   WaitingLines lines_{core_.env.executor, core_.env.clock,
                       [this](PartitionId partition, const CommandJob& job) { return MightEnd(partition, job); }};
-  std::set<PartitionId> awaited_;  // ConfirmWhileAwaited runs for these
-  // The keys whose timers have fired. Expire runs for each of these places.
+  std::set<PartitionId> awaited_;  // The partitions for which ConfirmWhileAwaited() is running.
+  // The keys whose timers have fired. An Expire() task runs for each partition and bucket in this map.
   std::map<ExpiringPlace, std::deque<std::string>> expiring_;
   BatchEvents events_{core_};
   CrossSlotLog cross_slot_log_;
   BucketWork work_;
   CopyTracker* copies_ = nullptr;
-  bool unloads_ = false;        // UnloadUntilNoneIsLeft runs
-  bool runs_long_job_ = false;  // one at a time, which bounds their memory
+  bool unloads_ = false;        // True while UnloadUntilNoneIsLeft() is running.
+  bool runs_long_job_ = false;  // Only one long job runs at a time, which bounds their memory.
   StatusCompletions awaiting_long_turn_;
-  TaskScope tasks_;  // last: its frames go before what they refer to
+  TaskScope tasks_;  // Declared last, so that its coroutines are destroyed before the members they use.
 };
 
 }  // namespace henge

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
 #include "redis/command_spec.h"
@@ -48,7 +49,8 @@ void TypedSequencer::CheckWaiters(bool bucket_has_gone) {
   }
 }
 
-// Listeners ask no majority. Without this they could stay with a sequencer that another has replaced.
+// Confirms the term regularly while the partition has waiters. Listeners ask no majority, so they could otherwise stay
+// with a sequencer that was replaced.
 Task<void> TypedSequencer::ConfirmWhileAwaited(PartitionId partition) {
   while (lines_.HasWaiters(partition)) {
     co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kWaitersTermCheckPause);
@@ -142,6 +144,7 @@ JobResult TypedSequencer::RunBlocking(const Job& job, CommandRunner& runner, Job
 }
 
 void TypedSequencer::TakePlace(const Job& job, JobKeyspace& keys, JobResult* result) {
+  HENGE_CHECK(job.commands().wait.has_value() && result->wait.has_value());
   CommandJob waiting = job.commands();
   const BlockedCommand& blocked = result->wait->command;
   waiting.wait->ticket = result->wait->ticket;
@@ -168,6 +171,7 @@ bool TypedSequencer::GivesWay(Job* job, const JobKeyspace& keys) {
 }
 
 Task<absl::Status> TypedSequencer::AwaitFreeKey(Job* job) {
+  HENGE_CHECK(job->awaited.has_value());
   const StatusCompletion key_free = *std::exchange(job->awaited, std::nullopt);
   [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(key_free, job->gives_way_until);
   co_return absl::OkStatus();
@@ -190,7 +194,8 @@ void TypedSequencer::TellLines(Job* job, const JobKeyspace& keys, const JobResul
   }
 }
 
-// Calls of the same command count as one change. Otherwise a pipeline of pushes would take a batch for each.
+// Consecutive calls of the same command count as one change. Otherwise a pipeline of pushes would take a batch for
+// each.
 bool TypedSequencer::WaitersComeFirst(const CommandJob& job, size_t next, const JobKeyspace& keys,
                                       AwaitedUses* awaited) const {
   if (lines_.size() == 0) return false;

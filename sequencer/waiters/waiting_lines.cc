@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "core/base/check.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/stored_key.h"
 
@@ -12,13 +13,14 @@ namespace {
 constexpr Duration kPlaceLife = 3 * kListenTime;
 constexpr Duration kCallAheadPeriod = kEarlyClaimTime / 2;
 constexpr size_t kCallsAheadMax = 64;
-// Then the loop's other work has its turn.
+// Pump() yields to the loop's other work after this many steps.
 constexpr int kPumpStepsMax = 256;
-// With a line of its own.
+// The estimated memory of one place, assuming that it needs its own line.
 constexpr size_t kPlaceBytes = 512;
 constexpr uint64_t kTicketsOfMillisecond = 4096;
 
 size_t MemoryOfWaiter(const CommandJob& job) {
+  HENGE_CHECK(job.wait.has_value() && !job.commands.empty());
   size_t bytes = 0;
   for (const std::string& word : job.commands.front()) bytes += sizeof(std::string) + word.size();
   for (const std::string& key : job.wait->keys) bytes += kPlaceBytes + 2 * key.size();
@@ -135,6 +137,7 @@ void WaitingLines::Leave(const WaiterId& id) {
   Tell(waiter, /*called=*/false);
   if (waiter.lapse.has_value()) loop_.Cancel(*waiter.lapse);
   if (--senders_[id.sender].waiters == 0) senders_.erase(id.sender);
+  HENGE_CHECK(bytes_ >= waiter.bytes);
   bytes_ -= waiter.bytes;
   waiters_.erase(known);
 }
@@ -145,7 +148,7 @@ void WaitingLines::Dismiss(PartitionId partition) {
 
 void WaitingLines::OnChange(const RecordKey& key, const std::optional<WaiterId>& claimant) {
   const LinePtr line = FindLine(key);
-  // A waiter that takes from a key brings nothing for those before it.
+  // A change by the waiter whose turn it is begins no new pass: taking from a key can't help the waiters before it.
   if (line != nullptr && (line->turn == nullptr || line->turn->rank.second != claimant)) BeginPass(line);
 }
 
@@ -155,12 +158,16 @@ std::optional<WaitingLines::Signal> WaitingLines::AwaitKey(const RecordKey& key,
   if (line == nullptr || !line->reserved) return std::nullopt;
   const auto known = claimant.has_value() ? waiters_.find(*claimant) : waiters_.end();
   if (known == waiters_.end()) return line->held.emplace_back();
-  // A claim gives way only to earlier waiters, so two never wait for each other.
+  // A claim yields only to earlier waiters, so two claims never wait for each other.
   if (line->turn == nullptr || line->turn->rank >= known->second.rank) return std::nullopt;
   return line->later_claims.emplace_back();
 }
 
-WaitingLines::Signal WaitingLines::AwaitServed(const RecordKey& key) { return FindLine(key)->held.emplace_front(); }
+WaitingLines::Signal WaitingLines::AwaitServed(const RecordKey& key) {
+  const LinePtr line = FindLine(key);
+  HENGE_CHECK(line != nullptr);
+  return line->held.emplace_front();
+}
 
 void WaitingLines::BeginPass(const LinePtr& line) {
   line->next = {};
@@ -188,7 +195,7 @@ void WaitingLines::GiveTurn(Line& line, Waiter& waiter) {
   line.turn = &waiter;
   if (++waiter.turns == 1) RenewLapse(waiter);
   Tell(waiter, /*called=*/true);
-  // A line that moves fast calls the next waiters now, so that their claims are here when their turns come.
+  // A fast-moving line calls the next waiters early, so that their claims have arrived when their turns come.
   const int64_t period = clock_.Now().time_since_epoch() / kCallAheadPeriod;
   if (period != line.period) {
     line.former_turns = period == line.period + 1 ? line.turns : 0;
@@ -203,6 +210,7 @@ void WaitingLines::GiveTurn(Line& line, Waiter& waiter) {
 }
 
 void WaitingLines::EndTurn(const LinePtr& line) {
+  HENGE_CHECK(line->turn != nullptr && line->turn->turns > 0);
   --std::exchange(line->turn, nullptr)->turns;
   to_advance_.push_back(line);
   for (const Signal& claim : std::exchange(line->later_claims, {})) to_signal_.emplace_back(claim, absl::OkStatus());
@@ -240,7 +248,7 @@ bool WaitingLines::Step() {
   } else if (Line& line = *to_release_.front(); line.reserved || line.held.empty()) {
     to_release_.pop_front();
   } else {
-    // One at a time, because each may reserve the key again.
+    // The held jobs resume one at a time, because each may reserve the key again.
     take_first(line.held).Set(absl::OkStatus());
   }
   return true;

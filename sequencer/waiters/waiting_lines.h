@@ -1,8 +1,8 @@
-// The blocking commands that wait for the keys of one shard, and whose turn it is
+// Queues the blocking commands that wait for the keys of one shard, and decides whose turn it is
 // (docs/internals/design/0071-blocking-commands.md).
 //
-// Owned by the TypedSequencer, on its loop. It decides only when jobs run, so no write depends on it for its safety.
-// It sets signals only within Pump(), which also runs by itself soon after each change.
+// Owned by the TypedSequencer, on its loop. It decides only when jobs run, so the safety of writes doesn't depend on
+// it. It sets signals only within Pump(), which it also schedules itself after each change.
 #pragma once
 
 #include <chrono>
@@ -31,13 +31,13 @@
 
 namespace henge {
 
-// Of one shard. The calls between two nodes have room for twice as many.
+// The most waiters on one shard. The connection between two nodes has capacity for twice as many calls.
 inline constexpr size_t kWaitersMax = 32'768;
 inline constexpr size_t kWaiterBytesMax = size_t{64} << 20;
 inline constexpr Duration kListenTime = std::chrono::seconds(1);
-// For so long a key is reserved for a waiter that was called.
+// A key stays reserved this long for a waiter that was called.
 inline constexpr Duration kReservationTime = std::chrono::milliseconds(200);
-// For so long a claim that was called ahead waits for its turn.
+// The claim of a waiter that was called ahead of its turn waits this long for the turn.
 inline constexpr Duration kEarlyClaimTime = std::chrono::milliseconds(25);
 
 struct WaiterId {
@@ -51,7 +51,7 @@ struct WaiterId {
 class WaitingLines {
  public:
   using Signal = Completion<absl::Status>;
-  // Whether the job's command might end if it ran now. It must change nothing.
+  // Returns whether the job's command might finish if it ran at once. A probe must change nothing.
   using Probe = std::function<bool(PartitionId, const CommandJob&)>;
 
   WaitingLines(Executor& loop, const Clock& clock, Probe probe)
@@ -63,34 +63,35 @@ class WaitingLines {
 
   // ---- Waiters.
 
-  // Above all that this shard has seen, and near those of other sequencers.
+  // Returns a ticket above all that this shard has seen. It follows the wall clock, to stay near other sequencers'
+  // tickets.
   uint64_t NewTicket();
-  // Gives the waiter the places that `job.wait` names, or renews them. False if there is no room.
+  // Gives the waiter the places that `job.wait` names, or renews them. Returns false if the lines are full.
   bool Enter(const WaiterId& id, const CommandJob& job, const Bucket& bucket);
-  // After Enter(). OK: a listener is called, or a claim has its turn. A claim keeps its turn while `claim` lives; a
-  // listener gives null.
+  // Returns a signal that gets OK when a listener is called, or a claim has its turn. The waiter must have entered. A
+  // claim keeps its turn while `claim` lives, and a listener passes null.
   Signal AwaitCall(const WaiterId& id, const std::shared_ptr<void>& claim);
   bool HasTurn(const WaiterId& id) const;
-  // It has found nothing, and keeps its places.
+  // Ends the turn of a waiter that has found nothing. The waiter keeps its places.
   void PassTurn(const WaiterId& id);
   void Leave(const WaiterId& id);
-  // All waiters of the partition have to look for its sequencer again.
+  // Removes all waiters of the partition, which must then search for its sequencer again.
   void Dismiss(PartitionId partition);
 
-  // ---- Keys. `claimant`: the job is that waiter's claim.
+  // ---- Keys. If the calling job is a waiter's claim, `claimant` names that waiter.
 
-  // Reserves the key until no waiter finds anything there.
+  // Reserves the changed key for its waiters, until none of them finds anything there.
   void OnChange(const RecordKey& key, const std::optional<WaiterId>& claimant);
-  // None if a job may use the key now. Otherwise it should ask again after the signal.
+  // Returns nullopt if a job may use the key at once. Otherwise the job should ask again after the returned signal.
   std::optional<Signal> AwaitKey(const RecordKey& key, const std::optional<WaiterId>& claimant);
-  // Right after OnChange() for a key that is awaited. Set when its reservation ends.
+  // Returns a signal that is set when the key's reservation ends. Call it right after OnChange(), for an awaited key.
   Signal AwaitServed(const RecordKey& key);
 
-  // Gives turns and sets signals. Those who wait go on inside this call.
+  // Gives turns and sets signals. The coroutines that await those signals resume inside this call.
   void Pump();
 
  private:
-  using Rank = std::pair<uint64_t, WaiterId>;  // the ticket first
+  using Rank = std::pair<uint64_t, WaiterId>;  // Orders waiters by ticket, and then by id.
   struct Waiter;
   struct Place {
     Waiter* waiter = nullptr;
@@ -99,15 +100,15 @@ class WaitingLines {
   struct Line {
     RecordKey key;
     std::map<Rank, Place> places;
-    std::map<uint64_t, size_t> kinds;  // how many places have each
-    // A pass goes through the places after each change.
+    std::map<uint64_t, size_t> kinds;  // The number of places of each kind.
+    // After each change a *pass* visits the places in order. The key is reserved during the pass.
     bool reserved = false;
     Rank next;
-    std::set<uint64_t> unserved;  // the kinds that have found nothing in this pass
+    std::set<uint64_t> unserved;  // The kinds that have found nothing in this pass.
     Waiter* turn = nullptr;
-    std::vector<Signal> later_claims;  // until the turn ends
-    std::list<Signal> held;            // until the pass ends
-    // The turns in the present and the former period.
+    std::vector<Signal> later_claims;  // The claims that wait until the current turn ends.
+    std::list<Signal> held;            // The jobs that wait until the pass ends.
+    // The number of turns in the current and in the previous period, which says how many waiters to call ahead.
     int64_t period = 0;
     size_t turns = 0;
     size_t former_turns = 0;
@@ -115,7 +116,7 @@ class WaitingLines {
   using LinePtr = std::shared_ptr<Line>;
   struct Sender {
     size_t waiters = 0;
-    bool silent = false;  // it has missed a turn, and sent nothing since
+    bool silent = false;  // True if the sender has missed a turn, and has sent nothing since.
   };
   struct Waiter {
     Rank rank;
@@ -137,7 +138,7 @@ class WaitingLines {
   void GiveTurn(Line& line, Waiter& waiter);
   void EndTurn(const LinePtr& line);
   void Tell(Waiter& waiter, bool called);
-  // False if there was nothing to do.
+  // Does one piece of the work of Pump(). Returns false if there was nothing to do.
   bool Step();
   void PumpSoon();
 
@@ -145,11 +146,11 @@ class WaitingLines {
   const Clock& clock_;
   const Probe probe_;
   std::map<WaiterId, Waiter> waiters_;
-  absl::flat_hash_map<std::pair<BucketId, std::string_view>, LinePtr> lines_;  // those with places
+  absl::flat_hash_map<std::pair<BucketId, std::string_view>, LinePtr> lines_;  // Holds only the lines that have places.
   absl::flat_hash_map<uint64_t, Sender> senders_;
   size_t bytes_ = 0;
   uint64_t ticket_ = 0;
-  // The work of Pump(), in this order:
+  // Pump() drains these three queues, in this order of priority.
   std::deque<LinePtr> to_advance_;
   std::deque<std::pair<Signal, absl::Status>> to_signal_;
   std::deque<LinePtr> to_release_;

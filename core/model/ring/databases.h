@@ -10,26 +10,30 @@
 
 namespace henge {
 
-// Null if no bucket has this number yet.
+// Returns the bucket of database `number`, or null if there is none yet.
 const Bucket* FindDatabase(const ClusterState& state, int number);
-// The bucket that has the number, or else the one that gets it at its first use: "redis-3". Roles go by this name.
+// Returns the name of the database's bucket. If there is none yet, returns the name that it will get at its first use,
+// such as "redis-3". Access roles refer to this name.
 std::string DatabaseName(const ClusterState& state, int number);
 
-// The partition of a together bucket. "redis-0" to "redis-15" share one, so that a command can use several of them.
+// Returns the partition of a together bucket. "redis-0" to "redis-15" share one, so that a command can use several.
 PartitionId HomeOfBucket(std::string_view name);
 
-// Makes the database that nobody has configured. ALREADY_EXISTS: a bucket has the number. FAILED_PRECONDITION: its name
-// belongs to a bucket that can't take the number. Other errors as CreateBucket().
+// Creates the default bucket for database `number`. Returns ALREADY_EXISTS if a bucket has the number, and
+// FAILED_PRECONDITION if the default name belongs to a bucket that can't take it. Other errors are as in
+// CreateBucket().
 absl::StatusOr<ClusterState> CreateDatabase(const ClusterState& state, int number);
 
-// It holds the libraries of all databases, as the fields of one hash.
+// This bucket holds the function libraries of all databases, as the fields of the hash kLibrariesKey.
 inline constexpr char kFunctionBucket[] = "redis-functions";
 inline constexpr char kLibrariesKey[] = "libraries";
 
-// For all databases, also later ones. FAILED_PRECONDITION: the cluster version has no databases.
+// Sets the key events of all databases, including future ones. Returns FAILED_PRECONDITION if the cluster version has
+// no databases.
 absl::StatusOr<ClusterState> WithKeyEvents(const ClusterState& state, uint32_t mask);
 
-// For clients that know no typed buckets. They see last-writer-wins buckets, which also show one value for a key.
+// Returns the state for clients that know no typed buckets. Typed buckets appear as last-writer-wins buckets, which
+// also show one value per key.
 ClusterState WithoutTypes(ClusterState state);
 
 }  // namespace henge

@@ -13,7 +13,7 @@ struct ReplicaBounds {
   uint32_t most = 0;
 };
 
-// The bounds cover the owners and the other lists of the moves, but not the wish.
+// Returns the least and greatest N among the owners and the other lists of the moves. The wanted N doesn't count.
 ReplicaBounds BoundsOfLists(const ClusterState& state) {
   ReplicaBounds bounds{state.replicas, state.replicas};
   if (!state.partition_replicas.empty()) {

@@ -13,32 +13,33 @@
 
 namespace henge {
 
-// Whether another N is staged, or the lists differ in theirs.
+// Returns whether a change of N is staged, or the lists of owners differ in their N.
 bool ChangesReplicas(const ClusterState& state);
 
-// The lowest N that a partition has, gets by its move, or would get by the next plan. No bucket's R or W exceeds it.
+// Returns the lowest N that any partition has, gets by its move, or would get by the next plan. No bucket's R or W
+// exceeds this number.
 uint32_t LeastReplicas(const ClusterState& state);
 
-// The N of the partition once its move has ended.
+// Returns the N that the partition has once its move has ended.
 uint32_t ReplicasAfterMoves(const ClusterState& state, PartitionId partition);
 
-// How many partitions have each N.
+// Returns the number of partitions for each N.
 std::map<uint32_t, uint32_t> CountByReplicas(const ClusterState& state);
 
-// "100 partitions have 3 copies, 16284 have 5".
+// Formats the result of CountByReplicas(), such as "100 partitions have 3 copies, 16284 have 5".
 std::string ReplicasText(const std::map<uint32_t, uint32_t>& partitions_by_replicas);
 
-// Gives the owners of a partition another N. SettleReplicas must follow.
+// Sets the N of one partition's owners. The caller must call SettleReplicas() afterwards.
 void SetReplicasOf(ClusterState* state, PartitionId partition, uint32_t replicas);
 
-// Restores the canonical form after a change of the wish, of the moves or of a partition's N: `replicas` is the
-// greatest N of any list, and the other fields are empty where they would repeat it.
+// Restores the canonical form after a change of the wanted N, of the moves or of a partition's N. In that form
+// `replicas` is the greatest N of any list, and the other fields are empty where they would repeat it.
 void SettleReplicas(ClusterState* state);
 
-// Whether the state has that form, and no list is longer than its N.
+// Returns whether the state has the canonical form of SettleReplicas(), and no list is longer than its N.
 bool HasSoundReplicas(const ClusterState& state);
 
-// The state for clients that know one N only. To them a list with a lower N looks like one that has lost members.
+// Returns the state for clients that know only one N. To them, a list with a lower N seems to have lost members.
 ClusterState WithoutReplicaChanges(ClusterState state);
 
 }  // namespace henge

@@ -8,8 +8,8 @@
 
 namespace henge {
 
-// Positions compare as bytes. One is also the cursor with which any replica continues a scan behind that key, whether
-// the key is there or not.
+// Returns the key's position in scan order. Positions compare as bytes. A position is also a cursor, from which any
+// replica continues a scan after that key, whether or not the key exists.
 std::string ScanPositionOf(BucketId bucket, std::string_view key);
 
 }  // namespace henge

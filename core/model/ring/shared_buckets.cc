@@ -4,6 +4,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
@@ -34,7 +35,8 @@ std::string UnusedName(const ClusterState& state, const std::set<std::string>& t
   return name;
 }
 
-// Two sites may have given out one name or number at once. The lower id keeps it, at all sites.
+// Gives each shared bucket its name and Redis number. Two sites may have assigned the same one concurrently. The share
+// with the lower id then keeps it, at all sites.
 void NameSharedBuckets(ClusterState* state) {
   std::set<std::string> names;
   std::set<int> numbers;
@@ -70,7 +72,7 @@ void RaiseLevelOfSites(SiteState* sites) {
   sites->upgraded.clear();
 }
 
-// Two sites may have invited one cluster. It has taken one of the entries, and the other would wait for ever.
+// Two sites may have invited the same cluster. The cluster takes one of the entries, and the other would wait forever.
 void RemoveUntakenEntries(SiteMap* map) {
   for (Site& site : map->sites) {
     const auto has_its_name = [&site](const Site& other) { return other.name == site.name && other.is_linked(); };
@@ -133,6 +135,7 @@ std::string SiteRefusal(const ClusterState& state, const Bucket& bucket) {
     return absl::StrCat("READONLY the site ", own, " is being removed: write to the bucket '", bucket.name,
                         "' at another one");
   }
+  HENGE_CHECK(map.Find(bucket.share) != nullptr);
   const ShareHome home = map.HomeOf(*map.Find(bucket.share));
   const char* const what = home.only_writer ? "writes" : "pops and changes of streams";
   if (home.next != SiteId()) {

@@ -10,23 +10,23 @@
 
 namespace henge {
 
-// Makes the buckets follow `state.sites.map`: it creates, changes and drops the shared ones. A local bucket with the
-// name or the Redis number of a shared one is renamed, so nothing is lost. If the map has removed this site, all its
-// buckets become local. RESOURCE_EXHAUSTED: there would be too many buckets or entries.
+// Creates, changes and drops shared buckets to match `state.sites.map`. A local bucket with the name or the Redis
+// number of a shared one is renamed, so nothing is lost. If the map has removed this site, all its buckets become
+// local. Returns RESOURCE_EXHAUSTED if there would be too many buckets or map entries.
 absl::StatusOr<ClusterState> FollowSiteMap(ClusterState state);
 
-// The state of the same cluster as no site. Clients get this.
+// Returns the state with everything about sites removed. Clients get this form.
 ClusterState WithoutSites(ClusterState state);
 
 // What a request does with a bucket.
 enum class BucketUse : uint8_t {
   kRead,
   kWrite,
-  kConsume,  // it pops an element or changes a stream, which two sites must not do at once
+  kConsume,  // pops an element or changes a stream, which two sites must not do at once
 };
 
 inline bool IsHome(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kOnlyWriter; }
-// Whether the bucket has `writers = all`. Its keys then merge one by one, and no site sees whole transactions.
+// Returns whether the bucket has `writers = all`. Its keys then merge one by one, and no site sees whole transactions.
 inline bool AllSitesWrite(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kGuest; }
 
 inline bool Allows(SiteRole role, BucketUse use) {
@@ -34,16 +34,16 @@ inline bool Allows(SiteRole role, BucketUse use) {
   return role == SiteRole::kGuest ? use != BucketUse::kConsume : role == SiteRole::kReader && use == BucketUse::kRead;
 }
 
-// Why the bucket's role doesn't allow a use, as a Redis error: it begins with LOADING or READONLY.
+// Explains why the bucket's role forbids a use. The text is a Redis error that begins with LOADING or READONLY.
 std::string SiteRefusal(const ClusterState& state, const Bucket& bucket);
 
-// The same as UNAVAILABLE or FAILED_PRECONDITION; OK if the use is allowed.
+// Returns OK if the bucket's role allows `use`. Otherwise returns SiteRefusal() as UNAVAILABLE or FAILED_PRECONDITION.
 absl::Status CheckSiteRole(const ClusterState& state, const Bucket& bucket, BucketUse use);
 
-// FAILED_PRECONDITION if the bucket is shared. `use` is such as "be converted".
+// Returns FAILED_PRECONDITION if the bucket is shared. `use` completes "it can't ...", as in "be converted".
 absl::Status CheckIsLocal(const Bucket& bucket, const char* use);
 
-// The end of a cluster state's bytes: docs/internals/FORMAT.md, "Sites".
+// Encode and decode the sites' section, which ends an encoded cluster state (docs/internals/FORMAT.md, "Sites").
 void EncodeSites(const ClusterState& state, ByteWriter* out);
 void DecodeSites(ByteReader* in, ClusterState* state);
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/hash.h"
 
 namespace henge {
@@ -112,15 +113,17 @@ void SiteState::NoteColdStart(uint64_t now_ms) {
   if (is_site()) map.Find(self)->cold_start_ms = std::max(own().cold_start_ms + 1, now_ms);
 }
 
-// Only this site raises its own cold start. So a later one in another map means that this site has old disks. The join
-// would hide this site's last start, which is therefore noted again.
+// Only this site raises its own `cold_start_ms`, so a later value in another map means that this site runs on old
+// disks. The join would hide this site's last start, which is therefore recorded again.
 void SiteState::JoinMap(const SiteMap& other) {
+  HENGE_CHECK(map.Find(self) != nullptr);
   const uint64_t noted_ms = own().cold_start_ms;
   map.Join(other);
   if (own().cold_start_ms > noted_ms) NoteColdStart(/*now_ms=*/0);
 }
 
 uint32_t SiteState::OwnNumber() const {
+  HENGE_CHECK(map.Find(self) != nullptr);
   const auto is_older = [place = std::pair(own().generation, self)](const Site& site) {
     return std::pair(site.generation, site.id) < place;
   };

@@ -1,7 +1,7 @@
 // The site map: the clusters that share buckets, and these buckets (S2, docs/internals/design/0090-sites.md).
 //
-// A pure value. Each site keeps one in its cluster state. Join is commutative, associative and idempotent, so no change
-// needs the consent of another site. Entries are never taken out.
+// A pure value. Each site keeps a copy in its cluster state. Join() is commutative, associative and idempotent, so no
+// change needs the consent of another site. Entries are marked as removed, but never erased.
 #pragma once
 
 #include <cstdint>
@@ -19,13 +19,13 @@
 namespace henge {
 
 inline constexpr size_t kSitesMax = 5;
-// Of a map, with the removed sites and the dropped buckets.
+// These two bound a map's entries, including those of removed sites and dropped buckets.
 inline constexpr size_t kSiteEntriesMax = 64;
 inline constexpr size_t kShareEntriesMax = 16'384;
 inline constexpr size_t kSiteAddressesMax = 16;
 inline constexpr size_t kSiteNameBytesMax = 63;
 
-// A value that any site may change. The greater one wins.
+// A value that any site may change. A join keeps the greater setting, which is first of all the one with more changes.
 template <class Value>
 struct SiteSetting {
   uint64_t changes = 0;
@@ -39,30 +39,31 @@ struct SiteSetting {
   }
 };
 
-// It only rises. The numbers are those on disk.
+// A site's phase only ever rises. The values are stored on disk.
 enum class SitePhase : uint8_t {
-  kJoining = 0,  // it has yet to take the map, and gets no records
+  kJoining = 0,  // has yet to take the map, and gets no records
   kMember = 1,
-  kLeaving = 2,  // it takes no writes, and ships what it has
-  kDrained = 3,  // all others have its writes
+  kLeaving = 2,  // takes no writes, and ships its remaining ones
+  kDrained = 3,  // all other sites have its writes
   kRemoved = 4,
 };
 
 struct Site {
   SiteId id;
   std::string name;
-  uint32_t generation = 0;  // above that of each site which its sponsor knew
+  uint32_t generation = 0;  // Greater than the generation of every site that its sponsor knew.
   SitePhase phase = SitePhase::kJoining;
-  bool behind = false;  // it has started from disks that are older than a joint round (S19)
-  uint64_t losses = 0;  // of disks and members (S13)
+  bool behind = false;  // True if the site has started from disks older than a joint round (S19).
+  uint64_t losses = 0;  // Counts the disks and members that the site has lost (S13).
   SiteSetting<std::vector<std::string>> addresses = {};
-  // About the Unix time at which all its members last had to start anew, perhaps from old disks; 0 = never (S40).
+  // The approximate Unix time at which all members of the site last had to restart, perhaps from old disks. 0 means
+  // never (S40).
   uint64_t cold_start_ms = 0;
 
   bool operator==(const Site&) const = default;
 
   bool is_removed() const { return phase == SitePhase::kRemoved; }
-  // Whether records go to it and come from it.
+  // Returns whether the site sends and receives records.
   bool is_linked() const { return phase != SitePhase::kJoining && !is_removed() && !behind; }
 };
 
@@ -73,17 +74,17 @@ struct ShareDefaults {
   auto operator<=>(const ShareDefaults&) const = default;
 };
 
-// Only the home changes it, unless an operator forces that (S4).
+// The home of a shared bucket. Only the home site changes this value, unless an operator forces a move (S4).
 struct ShareHome {
   SiteId site;
-  SiteId next;               // not 0: the home has stopped, and ships what it has to this site
-  bool only_writer = false;  // other sites refuse all writes
+  SiteId next;               // If not 0, the home has stopped, and is shipping its writes to this site.
+  bool only_writer = false;  // If true, the other sites refuse all writes.
 
   auto operator<=>(const ShareHome&) const = default;
 };
 
-// A forced move of the home counts as so many changes, because the old home may have made some that nobody has heard
-// of.
+// A forced move of the home counts as this many changes, so that it outranks any changes of the old home that nobody
+// has heard of.
 inline constexpr uint64_t kChangesOfForcedMove = 1024;
 
 struct Share {
@@ -91,47 +92,47 @@ struct Share {
   std::string name;
   ConflictPolicy conflict = ConflictPolicy::kSiblings;
   bool typed = false;
-  TabletMap tablets = {};   // the same at all sites, which compare records by partition
-  bool strict = false;      // as each site's bucket begins
-  SiteId origin;            // the site that has shared it
-  uint32_t generation = 0;  // of the map at that time
-  bool had_data = false;    // it was a local bucket before
+  TabletMap tablets = {};   // Equal at all sites, because they compare records by partition.
+  bool strict = false;      // The initial mode of the bucket at each site.
+  SiteId origin;            // The site that shared the bucket.
+  uint32_t generation = 0;  // The map's generation when the bucket was shared.
+  bool had_data = false;    // True if the bucket was a local one before.
   bool dropped = false;
   SiteSetting<ShareDefaults> defaults = {};
   SiteSetting<ShareHome> home = {};
 
   bool operator==(const Share&) const = default;
 
-  // Rises with each forced move of the home, and seldom otherwise.
+  // Returns a number that rises with each forced move of the home, and seldom otherwise.
   uint64_t forced_moves() const { return home.changes / kChangesOfForcedMove; }
 };
 
 struct SiteMap {
-  std::vector<Site> sites;    // by id
-  std::vector<Share> shares;  // by id
+  std::vector<Site> sites;    // Sorted by id.
+  std::vector<Share> shares;  // Sorted by id.
 
   bool operator==(const SiteMap&) const = default;
 
-  // These find removed sites and dropped buckets, too.
+  // Find() returns null for an unknown id. It also finds removed sites and dropped buckets.
   const Site* Find(SiteId id) const;
   Site* Find(SiteId id);
   const Share* Find(ShareId id) const;
   Share* Find(ShareId id);
-  // Only of the sites that are not removed.
+  // Returns the site with this name, or null. Removed sites are skipped.
   const Site* FindByName(std::string_view name) const;
-  // The oldest one, which leads the joint rounds (S18). Null if all are removed.
+  // Returns the oldest site that isn't removed, or null. That site leads the joint rounds (S18).
   const Site* First() const;
-  // For people.
+  // Returns the site's name for messages, or its id if the site is unknown.
   std::string NameOf(SiteId id) const;
 
-  // Rises with each site that is added.
+  // Returns the greatest generation of any site. It rises whenever a site is added.
   uint32_t generation() const;
-  // The setting, with the first site in the place of a removed home.
+  // Returns the share's effective home. A removed home is replaced by its `next` site, or else by First().
   ShareHome HomeOf(const Share& share) const;
 
   void Join(const SiteMap& other);
 
-  // docs/internals/FORMAT.md, "Sites". Read fails `in` for bytes that Write doesn't give.
+  // The format is in docs/internals/FORMAT.md, "Sites". Read() fails `in` on bytes that Write() can't produce.
   void Write(ByteWriter* out) const;
   static SiteMap Read(ByteReader* in);
   uint64_t Digest() const;
@@ -139,32 +140,32 @@ struct SiteMap {
 
 // What a cluster state holds about sites.
 struct SiteState {
-  SiteId self;  // 0: the cluster is no site, and the map is empty
+  SiteId self;  // This cluster's id as a site. If it is 0, the cluster is not a site, and the map is empty.
   SiteMap map = {};
-  std::vector<SiteId> paused = {};       // this site exchanges no records with them
-  std::vector<BucketId> displaced = {};  // have given way to shared buckets, and go if they are empty
-  // If the cluster was a site before:
+  std::vector<SiteId> paused = {};       // The sites with which this site exchanges no records.
+  std::vector<BucketId> displaced = {};  // Local buckets renamed in favour of shared ones. They are dropped if empty.
+  // The next two fields are set if the cluster was a site before.
   std::string former_name = {};
   uint32_t former_generation = 0;
   // All sites know the records and calls of this level. It never falls, so no older site is added afterwards (S6).
   ReleaseLevel level = kLevelOfSites;
-  std::vector<SiteId> upgraded = {};  // have named the next level
+  std::vector<SiteId> upgraded = {};  // The sites that have announced the next level.
 
   bool operator==(const SiteState&) const = default;
 
   bool is_site() const { return self != SiteId(); }
   bool uses_cuts() const { return level >= kLevelOfSiteCuts; }
-  // Only of a site.
+  // Returns this site's entry. The cluster must be a site.
   const Site& own() const { return *map.Find(self); }
   bool is_first() const { return is_site() && map.First()->id == self; }
   bool IsPaused(SiteId site) const;
-  // The other sites that are not removed.
+  // Returns the other sites that are not removed.
   std::vector<const Site*> Others() const;
-  // A write may have reached one other site, and its only sender is gone (S13).
+  // Records the loss of a disk or member, which may have shipped a write to only some of the other sites (S13).
   void NoteLoss();
-  // All members have started anew at about that time (S40).
+  // Records that all members have restarted at about `now_ms` (S40).
   void NoteColdStart(uint64_t now_ms);
-  // Joins the map of another site into this one's.
+  // Joins another site's map into `map`. The cluster must be a site.
   void JoinMap(const SiteMap& other);
   // Returns how many sites were added before this one, removed ones included. It is below kSiteEntriesMax.
   uint32_t OwnNumber() const;
@@ -173,7 +174,7 @@ struct SiteState {
   static SiteState Read(ByteReader* in);
 };
 
-// Whether it is a label of a host name, in lower case. So a certificate can have it.
+// Returns whether `name` is a lower-case label of a host name, as a certificate needs it to be.
 bool IsSiteName(std::string_view name);
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// The bytes of a site map, and of a cluster's own part: docs/internals/FORMAT.md, "Sites".
+// Encodes and decodes SiteMap and SiteState (docs/internals/FORMAT.md, "Sites").
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
@@ -117,7 +117,7 @@ Share ReadShare(ByteReader* in) {
   return share;
 }
 
-// Their ids ascend, and none is 0.
+// Reads a list of sites or shares. Fails `in` unless their ids ascend and none is 0.
 template <class Entry>
 std::vector<Entry> ReadMapEntries(ByteReader* in, size_t count_max, Entry (*read)(ByteReader*)) {
   std::vector<Entry> entries;

@@ -16,7 +16,8 @@ namespace henge {
 
 struct SlotShare {
   std::bitset<kPartitionCount> slots;
-  uint64_t slots_before = 0;  // of the nodes that come before this one, in an order that all know
+  // The number of slots of the nodes that precede this one, in an order that all nodes know.
+  uint64_t slots_before = 0;
 
   bool HasKey(std::string_view key) const { return slots[PartitionOf(key).value()]; }
 
@@ -27,13 +28,13 @@ struct SlotShare {
     return false;
   }
 
-  // Its first slot from `slot` on; kPartitionCount if there is none.
+  // Returns the share's first slot at or after `slot`, or kPartitionCount if there is none.
   uint32_t NextFrom(uint32_t slot) const {
     while (slot < kPartitionCount && !slots[slot]) ++slot;
     return slot;
   }
 
-  // Its part of so many keys, if they lie evenly. The parts of all nodes add up to exactly `keys`.
+  // Returns this share's part of `keys` evenly spread keys. The parts of all nodes add up to exactly `keys`.
   uint64_t PartOf(uint64_t keys) const {
     return keys * (slots_before + slots.count()) / kPartitionCount - keys * slots_before / kPartitionCount;
   }

@@ -11,7 +11,7 @@ namespace {
 
 using PartitionTags = std::array<std::array<char, kPartitionTagBytes>, kPartitionCount>;
 
-// Each partition has four pairs of bytes. The greatest one without '}' counts.
+// Four pairs of bytes hash to each partition. Its tag is the greatest pair without a '}'.
 PartitionTags FindPartitionTags() {
   PartitionTags tags{};
   for (uint32_t number = 0; number <= UINT16_MAX; ++number) {

@@ -10,9 +10,10 @@
 namespace henge {
 namespace {
 
-// Lower numbers stand for the partition of a together bucket, plus 1.
+// An encoded map begins with a number: 0 if it is per-slot, a together bucket's partition plus 1, or this mark before a
+// list of tablets.
 constexpr uint64_t kTabletListMark = kPartitionCount + 1;
-// The same list, with a split that names its middle.
+// Marks a list of tablets whose split in progress names its middle.
 constexpr uint64_t kUnevenSplitMark = kTabletListMark + 1;
 
 std::vector<PartitionId> SortedPartitionsOf(std::span<const Tablet> tablets) {
@@ -84,12 +85,14 @@ std::optional<PartitionId> TabletMap::home() const {
 size_t TabletMap::size() const { return is_per_slot() ? kPartitionCount : lists_->tablets.size(); }
 
 Tablet TabletMap::operator[](size_t index) const {
+  HENGE_CHECK(is_per_slot() || index < lists_->tablets.size());
   const auto slot = static_cast<uint16_t>(index);
   return is_per_slot() ? Tablet{slot, slot, PartitionId(slot)} : lists_->tablets[index];
 }
 
 PartitionId TabletMap::PartitionOfSlot(uint32_t slot) const {
   if (is_per_slot()) return PartitionId(static_cast<uint16_t>(slot));
+  HENGE_CHECK(slot < kPartitionCount);
   return std::ranges::lower_bound(lists_->tablets, static_cast<uint16_t>(slot), {}, &Tablet::last_slot)->partition;
 }
 
@@ -149,6 +152,7 @@ TabletMap TabletMap::AfterSplit() const {
   Lists lists = *lists_;
   const auto [low, high] = split_->Halves();
   const auto source = std::ranges::find(lists.tablets, split_->source);
+  HENGE_CHECK(source != lists.tablets.end());
   lists.former.push_back(std::exchange(*source, high));
   lists.tablets.insert(source, low);
   TabletMap next = *this;

@@ -1,7 +1,7 @@
 // Maps each hash slot of a bucket to its partition (T55, docs/internals/design/0077-tablets.md).
 //
-// An immutable value that is cheap to copy. A *tablet* is a range of slots with its partition. A together bucket has
-// one. By default each slot is a tablet in the partition of its own number, and then stored keys need no tag.
+// An immutable value that is cheap to copy. A *tablet* is a range of slots with its partition. A together bucket has a
+// single tablet. In the default *per-slot* map, slot n is a tablet in partition n, so stored keys need no tag.
 #pragma once
 
 #include <array>
@@ -30,13 +30,15 @@ struct Tablet {
   bool HasSlot(uint32_t slot) const { return slot >= first_slot && slot <= last_slot; }
 };
 
-// The keys of a tablet are being copied into two new partitions (docs/internals/design/0078-splits.md).
+// A split in progress, which copies the keys of a tablet into two new partitions
+// (docs/internals/design/0078-splits.md).
 struct TabletSplit {
   Tablet source;
-  PartitionId low;  // it names the split. Neither target is partition 0, with which a scan's cursor begins
+  // The lower target, which also names the split. Neither target is partition 0, where a scan's cursor begins.
+  PartitionId low;
   PartitionId high;
-  uint64_t pause = 0;   // as in BucketSwap, but only for this tablet
-  uint16_t middle = 0;  // the first slot of the upper target; 0 gives each target half of the slots
+  uint64_t pause = 0;   // Like BucketSwap::pause, but pauses only this tablet.
+  uint16_t middle = 0;  // The first slot of the upper target. 0 gives each target half of the slots.
   bool operator==(const TabletSplit&) const = default;
 
   bool HasTarget(PartitionId partition) const { return partition == low || partition == high; }
@@ -52,59 +54,61 @@ class TabletMap {
   static TabletMap Spread(std::span<const PartitionId> partitions);
 
   bool operator==(const TabletMap& other) const;
-  // Whether each slot has the same partition in both. Their splits don't count.
+  // Returns whether both maps put each slot into the same partition. Splits in progress are ignored.
   bool HasTabletsOf(const TabletMap& other) const;
 
-  // Exactly one of these three holds.
+  // Exactly one of these three predicates is true.
   bool is_together() const { return is_together_; }
   bool is_ranged() const { return !is_together_ && !is_per_slot(); }
   bool is_per_slot() const { return lists_ == nullptr; }
-  // The partition of a together bucket.
+  // Returns the partition of a together bucket, or nullopt for a spread one.
   std::optional<PartitionId> home() const;
 
-  // In the order of their slots. Empty if each slot is one.
+  // Returns the tablets in slot order. The result is empty for a per-slot map.
   std::span<const Tablet> listed() const { return is_per_slot() ? std::span<const Tablet>() : lists_->tablets; }
-  // These two also count the tablets that aren't listed.
+  // Unlike listed(), size() and operator[] also cover the tablets of a per-slot map.
   size_t size() const;
   Tablet operator[](size_t index) const;
 
   PartitionId PartitionOfSlot(uint32_t slot) const;
-  // `key` is the client's.
+  // Returns the partition of a client's key, which has no partition tag.
   PartitionId PartitionOfKey(std::string_view key) const;
   std::optional<Tablet> TabletIn(PartitionId partition) const;
   bool Uses(PartitionId partition) const;
-  // A scan takes the tablets in the order of their slots. It ends at kPartitionCount.
+  // Returns the partition that a scan visits after `listed_one`, in slot order, or kPartitionCount after the last one.
   int PartitionAfter(PartitionId listed_one) const;
-  // Where a scan goes on whose cursor names this partition. After a split that is the first of its successors.
+  // Returns where a scan continues if its cursor names `partition`. If that tablet has split, this is its first
+  // successor.
   int PartitionToResume(int partition) const;
 
-  // As --tablets takes it: a number, or "per-slot". Empty for a together bucket.
+  // Returns the tablet count as --tablets takes it: a number, or "per-slot". It is empty for a together bucket.
   std::string CountInWords() const;
 
-  // Null unless one is under way.
+  // Returns the split in progress, or null.
   const TabletSplit* split() const { return split_.has_value() ? &*split_ : nullptr; }
-  // The tablets that have split, and the targets of cancelled splits, the oldest first. None is used again (T59).
+  // Returns the tablets that have split and the targets of cancelled splits, oldest first. The bucket never uses their
+  // partitions again (T59).
   std::span<const Tablet> former() const { return is_per_slot() ? std::span<const Tablet>() : lists_->former; }
   bool IsFormer(PartitionId partition) const;
-  // Whether the tablet in this partition runs no commands for now.
+  // Returns whether a split has paused the tablet in `partition`, so that it runs no commands.
   bool IsPausedAt(PartitionId partition) const {
     return split_.has_value() && split_->pause != 0 && split_->source.partition == partition;
   }
-  // Others may know already that a pause has ended with the split.
+  // Returns whether the tablet has split or is paused. Other nodes may already know that a paused split has completed.
   bool MayHaveSplit(PartitionId partition) const { return IsFormer(partition) || IsPausedAt(partition); }
-  // Not 0: an operator has chosen the number of tablets for a cluster with so many shards in all.
+  // Returns the cluster's total number of shards when an operator chose the number of tablets, or 0 if nobody chose it.
   uint32_t chosen_for() const { return chosen_for_; }
 
-  // Whether the source is one of its tablets and can be divided there, and the targets are new to it.
+  // Returns whether the split's source is a tablet of this map that can be divided there, and its targets are unused.
   bool MaySplit(const TabletSplit& split) const;
   TabletMap WithSplit(const TabletSplit& split) const;
-  // These two end the split under way, if there is one.
+  // These two complete or cancel the split in progress. Without one, they return an unchanged map.
   TabletMap AfterSplit() const;
   TabletMap WithSplitCancelled() const;
-  // The same tablets for another bucket, which has had no splits.
+  // Returns the same tablets for another bucket, without any history of splits.
   TabletMap Renewed(uint32_t chosen_for = 0) const;
 
-  // docs/internals/FORMAT.md, "Cluster state".
+  // The format is in docs/internals/FORMAT.md, "Cluster state".
   void Write(ByteWriter* out) const;
   static TabletMap Read(ByteReader* in);
 
@@ -112,7 +116,7 @@ class TabletMap {
   struct Lists {
     std::vector<Tablet> tablets;
     std::vector<Tablet> former;
-    // The partitions of each list, ascending.
+    // The partitions of `tablets` and of `former`, each sorted for binary search.
     std::vector<PartitionId> used;
     std::vector<PartitionId> given_up;
   };

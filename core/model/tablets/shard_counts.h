@@ -1,4 +1,4 @@
-// The number of shards of each member, as far as one node knows them. The cluster state doesn't have them.
+// The number of shards of each member, as far as one node knows. The cluster state doesn't record these numbers.
 //
 // A pure value.
 #pragma once
@@ -11,7 +11,7 @@ namespace henge {
 
 class ShardCounts {
  public:
-  // Takes each member to have `usual` shards, until Set() says otherwise.
+  // Assumes that each member has `usual` shards, until Set() says otherwise.
   ShardCounts(int usual) : usual_(usual) {}  // NOLINT(google-explicit-constructor): most clusters have one number
 
   void Set(MemberId member, int shards) { known_[member] = shards; }

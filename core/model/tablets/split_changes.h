@@ -12,29 +12,30 @@
 
 namespace henge {
 
-// Null if that split is not under way.
+// Returns the split in progress if its lower target is `low`, or else null.
 const TabletSplit* FindSplit(const ClusterState& state, PartitionId low);
-// The first of the buckets that take part in the split under way; null if there is none.
+// Returns the first bucket that takes part in the split in progress, or null if there is none.
 const Bucket* FindSplittingBucket(const ClusterState& state);
 
-// Why this bucket's tablets can't split for now. Another split is no such reason.
+// Returns why this bucket's tablets can't split at present, or OK. It doesn't check for another split in progress.
 absl::Status CheckMaySplit(const ClusterState& state, const Bucket& bucket);
 
-// Chooses the targets for the bucket's tablet in `partition`. Stored buckets with the same tablets split together, so
-// that MOVE goes on working between them. A cache splits alone. `middle` is as in TabletSplit; before
-// kLevelOfUnevenSplits it is ignored.
+// Begins to split the bucket's tablet in `partition`, and chooses the targets. Stored buckets with the same tablets
+// split together, so that MOVE keeps working between them. A cache splits alone. `middle` becomes TabletSplit::middle,
+// but is ignored before kLevelOfUnevenSplits.
 absl::StatusOr<ClusterState> BeginSplit(const ClusterState& state, BucketId bucket, PartitionId partition,
                                         const ShardCounts& shards, SplitGoal goal = SplitGoal::kEvenLoad,
                                         uint16_t middle = 0);
 absl::StatusOr<ClusterState> CancelSplit(const ClusterState& state, PartitionId low);
 
-// As for a swap (T47): the last two end the pause if it is still that one.
+// A split pauses its tablet as a swap pauses its bucket (T47). ResumeTablet() and CompleteSplit() return ABORTED unless
+// `pause` is still the current pause.
 absl::StatusOr<ClusterState> PauseTablet(const ClusterState& state, PartitionId low, uint64_t pause);
 absl::StatusOr<ClusterState> ResumeTablet(const ClusterState& state, PartitionId low, uint64_t pause);
 absl::StatusOr<ClusterState> CompleteSplit(const ClusterState& state, PartitionId low, uint64_t pause);
 
-// An operator's order. To pause also cancels the split under way, which would hold up reaping. FAILED_PRECONDITION if
-// nothing would change.
+// Pauses or resumes all splitting, for an operator. Pausing also cancels the split in progress, which would hold up
+// reaping. Returns FAILED_PRECONDITION if nothing would change.
 absl::StatusOr<ClusterState> PauseSplits(const ClusterState& state, bool paused);
 
 }  // namespace henge

@@ -8,11 +8,12 @@
 namespace henge {
 namespace {
 
-// Of the share of a shard or a member.
+// A shard or a member is overloaded above this percentage of its fair share of the slots.
 constexpr uint64_t kTabletLoadPercentMax = 127;
-// Batches get too small if tablets with less than this part of a shard's share go on splitting.
+// A tablet stops splitting once this many of its size fit a shard's share. Smaller tablets make batches too small.
 constexpr uint32_t kEvenedTabletsOfShardMax = 4;
-// A plan can relieve a member, but only a split moves slots between its shards. So these go on to smaller tablets.
+// An overloaded shard's tablets split further: a plan can relieve a member, but only a split moves slots between
+// shards.
 constexpr uint32_t kEvenedTabletsOfBusyShardMax = 16;
 
 bool AwaitsPlan(const Member& member) {
@@ -40,7 +41,7 @@ std::optional<Tablet> SplitNeed::TooCoarse(const TabletMap& tablets) const {
   const auto shard_of = [this](MemberId member, const Tablet& tablet) {
     return std::pair(member, tablet.partition.value() % shards_.Of(member));
   };
-  // All three are on the scale of a member's copies.
+  // All three maps count slots, scaled so that each can be compared with a member's entry in `shares_`.
   std::map<MemberId, uint64_t> copies;
   std::map<MemberId, uint64_t> firsts;
   std::map<std::pair<MemberId, int>, uint64_t> firsts_of_shards;

@@ -11,24 +11,24 @@
 
 namespace henge {
 
-// Returns whether the cluster still has the size for which an operator has chosen the number of these tablets. The
-// member that took the order has counted the cluster's shards as if all members had as many as itself.
+// Returns whether the cluster still has the size for which an operator chose the number of these tablets. The member
+// that took the order assumed that all members had as many shards as itself, so each member's number is tried.
 bool IsChosenFor(const TabletMap& tablets, const ClusterState& state, const ShardCounts& shards);
 
 class SplitNeed {
  public:
-  // `state` outlives it.
+  // `state` must outlive this object.
   SplitNeed(const ClusterState& state, ShardCounts shards);
 
-  // Returns the tablet to split next: the largest one of a shard or a member that has too many slots. None while a plan
-  // is due, or while the cluster has the size for which an operator has chosen their number.
+  // Returns the tablet to split next: the largest one on a shard or member that has too many slots. Returns nullopt
+  // while a plan is due, or while IsChosenFor() holds.
   std::optional<Tablet> TooCoarse(const TabletMap& tablets) const;
 
  private:
   const ClusterState& state_;
   const ShardCounts shards_;
-  uint64_t shards_in_all_ = 0;           // of the members that may own partitions
-  std::map<MemberId, uint64_t> shares_;  // the partitions that each member owns
+  uint64_t shards_in_all_ = 0;           // The total over the members that may own partitions.
+  std::map<MemberId, uint64_t> shares_;  // The number of partitions that each member owns.
 };
 
 }  // namespace henge

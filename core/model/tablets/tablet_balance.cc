@@ -6,15 +6,16 @@
 #include <span>
 #include <tuple>
 
+#include "core/base/check.h"
 #include "core/model/ring/shares.h"
 
 namespace henge {
 namespace {
 
-// Divided by a member's share of the partitions, this is the price of a tablet there.
+// A member's price per tablet is this constant divided by the member's share of the partitions.
 constexpr uint64_t kTabletPriceScale = uint64_t{1} << 28;
 
-// Smaller tablets weigh as much as one with so many slots, which bounds the costs.
+// Smaller tablets weigh as much as a tablet with this many slots, which bounds the costs.
 constexpr uint32_t kSlotsOfLightestTablet = 16;
 
 using PartitionSet = std::bitset<kPartitionCount>;
@@ -27,27 +28,29 @@ int64_t WeightOfTablet(const Tablet& tablet, uint32_t smallest) {
 
 uint32_t SlotsOfSmallest(const TabletMap& map) { return std::ranges::min(map.listed(), {}, &Tablet::slots).slots(); }
 
-// A local search for the least sum of the members' squared loads, each divided by its share.
+// Assigns owners to tablets by local search. It minimises the sum of the members' squared loads, each divided by the
+// member's share.
 class TabletSeating {
  public:
   // One list of owners, and the partitions that have it.
   struct Offer {
     PreferenceList owners;
-    std::vector<size_t> members = {};  // their places in the cluster state
+    std::vector<size_t> members = {};  // The indexes of `owners` in ClusterState::members.
     std::vector<PartitionId> partitions = {};
     size_t taken = 0;
   };
-  // The partition of a tablet.
+  // A tablet's partition, for which the search picks an Offer.
   struct Seat {
-    std::vector<std::pair<size_t, int64_t>> maps = {};  // that have it, each with its weight there
+    // The index of each map that uses the partition, with the tablet's weight in that map.
+    std::vector<std::pair<size_t, int64_t>> maps = {};
     PreferenceList before = {};
     Offer* offer = nullptr;
   };
 
-  // The partitions in `reserved` are not on offer.
+  // The partitions in `reserved` are never offered.
   TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps, PartitionSet reserved = {});
 
-  // Counts a tablet of the first map that stays with its owners.
+  // Adds the load of a tablet of the first map that stays with its owners.
   void CountFixed(const PreferenceList& owners, int64_t weight);
 
   // Gives each seat an offer.
@@ -61,7 +64,7 @@ class TabletSeating {
 
   void Count(const Seat& seat, int64_t change);
   int64_t CostOf(const Seat& seat, const Offer& offer) const;
-  // Takes the cheapest offer that needs at most so many new copies. Returns whether that is another one.
+  // Moves `seat` to the cheapest offer that needs at most `new_copies_max` new copies. Returns whether the seat moved.
   bool Improve(Seat* seat, size_t new_copies_max);
 
   const size_t replicas_;
@@ -96,7 +99,7 @@ TabletSeating::TabletSeating(const ClusterState& state, const Assignment& owners
     const uint64_t share = std::max<uint64_t>(shares.exact[i].numerator / shares.exact[i].denominator, 1);
     prices_[place_of(able[i].id)] = static_cast<int64_t>(kTabletPriceScale / share);
   }
-  // The partition of a together bucket may be large, so it is not for trade.
+  // A together bucket may be large, so its partition never trades its owners.
   const PartitionSet with_tablets = PartitionsWithTablets(state);
   for (const Bucket& bucket : state.buckets) {
     const uint16_t first = bucket.tablets[0].partition.value();
@@ -127,7 +130,7 @@ void TabletSeating::CountFixed(const PreferenceList& owners, int64_t weight) {
   Count({.maps = {{0, weight}}, .offer = &apart}, 1);
 }
 
-// A member is the first owner of few of its tablets, so one too many of these counts for more.
+// A member is the first owner of only a few of its tablets, so an imbalance among first owners weighs more.
 int64_t TabletSeating::CostOf(const Seat& seat, const Offer& offer) const {
   const auto weight_of_first = static_cast<int64_t>(replicas_ * replicas_);
   int64_t cost = 0;
@@ -149,7 +152,7 @@ bool TabletSeating::Improve(Seat* seat, size_t new_copies_max) {
   for (auto& [list, offer] : offers_) {
     const size_t new_copies = CountNewCopies(seat->before, list);
     if (offer.taken == offer.partitions.size() || (new_copies > new_copies_max && &offer != former)) continue;
-    // A list lacks copies after the loss of a member. While N changes, it may also have more than it will.
+    // A list is shorter than N after the loss of a member. While N changes, it may also be longer than the wanted N.
     const std::tuple rank(replicas_ - std::min(replicas_, list.size()), CostOf(*seat, offer), new_copies,
                           &offer != former);
     if (rank >= best) continue;
@@ -160,7 +163,7 @@ bool TabletSeating::Improve(Seat* seat, size_t new_copies_max) {
   return seat->offer != former;
 }
 
-// Each step lowers the sum or the copies to move, so the search ends.
+// Each step lowers either the cost or the number of copies to move, so the search terminates.
 void TabletSeating::Assign(std::vector<Seat>* seats) {
   for (Seat& seat : *seats) {
     const auto same = offers_.find(seat.before);
@@ -190,8 +193,9 @@ class ShardSeating {
     }
   }
 
-  // Takes one of the partitions on offer, if possible none of the `avoided` ones.
+  // Takes the offer's partition whose shards have the least load. On a tie it prefers a partition outside `avoided`.
   PartitionId Take(TabletSeating::Offer* offer, int64_t weight, const PartitionSet& avoided) {
+    HENGE_CHECK(offer != nullptr);
     std::vector<std::span<const Load>> owners;
     owners.reserve(offer->owners.size());
     for (const MemberId owner : offer->owners) owners.emplace_back(LoadsOf(owner));
@@ -226,7 +230,7 @@ class ShardSeating {
   std::map<MemberId, std::vector<Load>> loads_;  // by member and shard
 };
 
-// As they will be once the present moves have ended.
+// Returns the owners of all partitions as they will be once the current moves have ended.
 Assignment FinalOwners(const ClusterState& state) {
   Assignment owners = state.owners;
   for (const auto& [partition, move] : state.moves) {
@@ -267,7 +271,7 @@ std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMa
                                        const ShardCounts& shards, SplitGoal goal) {
   const Tablet& source = split.source;
   PartitionSet reserved = PartitionsWithTablets(state).set(0);
-  PartitionSet avoided;  // they may hold records that wait to be erased
+  PartitionSet avoided;  // Former tablets of other buckets may hold records that await erasure.
   for (const Bucket& bucket : state.buckets) {
     PartitionSet& former = bucket.tablets.HasTabletsOf(map) ? reserved : avoided;
     for (const Tablet& tablet : bucket.tablets.former()) former.set(tablet.partition.value());
@@ -286,7 +290,7 @@ std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMa
     seating.CountFixed(owners[tablet.partition.value()], WeightOfTablet(tablet, smallest));
     by_shard.Count(owners[tablet.partition.value()], tablet.partition, WeightOfTablet(tablet, smallest));
   }
-  // The larger target chooses first, so that no shard ends with more slots than the source's has now.
+  // The larger target chooses first, so that no shard ends up with more slots than the source's shard has.
   std::array targets = {std::pair(WeightOfTablet(low, smallest), &split.low),
                         std::pair(WeightOfTablet(high, smallest), &split.high)};
   if (targets[0].first < targets[1].first) std::swap(targets[0], targets[1]);
@@ -313,7 +317,7 @@ void BalanceTablets(const ClusterState& state, Assignment* planned) {
   }
   TabletSeating seating(state, *planned, maps.size());
   seating.Assign(&seats);
-  // The lists that tablets give up go to other tablets, or else to the partitions whose lists these have taken.
+  // A list that one tablet gives up goes to another tablet, or else to a partition whose list a tablet has taken.
   std::vector<PreferenceList> given_up;
   given_up.reserve(seats.size());
   for (const auto& [partition, seat] : seat_of)
@@ -325,6 +329,7 @@ void BalanceTablets(const ClusterState& state, Assignment* planned) {
       continue;
     }
     std::vector<PartitionId>& others = seat.offer->partitions;
+    HENGE_CHECK(!others.empty());
     while (seat_of.contains(others.back())) others.pop_back();
     traded.push_back(others.back());
     others.pop_back();

@@ -1,7 +1,7 @@
-// Gives each member its share of each bucket's tablets, as their first owner and as an owner at all (T57).
+// Gives each member its fair share of each bucket's tablets, both as the first owner and as any owner (T57).
 //
-// Pure, and in integers only (P30). Tablets get only lists of owners that the assignment has anyway, so the rules for
-// zones hold for them, too.
+// Pure, and in integers only (P30). A tablet only gets a list of owners that the assignment already contains, so the
+// rules for zones hold for tablets too.
 #pragma once
 
 #include <optional>
@@ -13,10 +13,11 @@
 
 namespace henge {
 
-// Those with ranges, of the buckets and of their conversions' copies. A split under way counts as complete.
+// Returns the distinct ranged maps of all buckets and conversion copies. A split in progress counts as complete.
 std::vector<TabletMap> DistinctTabletMaps(const ClusterState& state);
 
-// The partitions of a new bucket's tablets, ascending. They also lie evenly on the `shards` of each member.
+// Chooses `count` partitions for a new bucket's tablets, in ascending order. It also spreads them evenly over the
+// `shards` of each member.
 std::vector<PartitionId> PlaceTablets(const ClusterState& state, size_t count, int shards);
 
 enum class SplitGoal : uint8_t {
@@ -25,8 +26,9 @@ enum class SplitGoal : uint8_t {
   kSmallerTablets,
 };
 
-// As PlaceTablets, for the targets of `split`, whose source is one of the tablets in `map`. No bucket uses their
-// partitions, and none with this map has used them (T59). None if too few such partitions are left.
+// Chooses the target partitions of `split`, whose source is a tablet of `map`, and balances them like PlaceTablets().
+// No bucket uses the targets, and no bucket with this map has ever used them (T59). Returns nullopt if too few such
+// partitions are left.
 std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMap& map, TabletSplit split,
                                        const ShardCounts& shards, SplitGoal goal);
 

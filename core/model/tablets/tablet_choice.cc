@@ -10,18 +10,18 @@
 namespace henge {
 namespace {
 
-// With more, batches get smaller (docs/internals/design/0077-tablets.md).
+// The default number of tablets per shard. More would make batches smaller (docs/internals/design/0077-tablets.md).
 constexpr size_t kTabletsOfShard = 2;
 constexpr std::string_view kAutomaticPrefix = "auto:";
 
-// The bucket whose tablets a new one takes over; null if there is none.
-const Bucket* FindTabletPeer(const ClusterState& state, const TabletWish& wish, size_t count, bool is_database) {
+// Returns the bucket whose tablets a new bucket should share, or null if there is none.
+const Bucket* FindTabletPeer(const ClusterState& state, const TabletWish& options, size_t count, bool is_database) {
   const Bucket* peer = nullptr;
   for (const Bucket& other : state.buckets) {
     if (!other.tablets.is_ranged()) continue;
     const bool has_count = other.tablets.size() == count;
     const bool are_databases = is_database && other.redis_db.has_value() && !other.cache.has_value();
-    if (are_databases && (has_count || wish.kind == TabletWish::Kind::kUnsaid)) return &other;
+    if (are_databases && (has_count || options.kind == TabletWish::Kind::kUnsaid)) return &other;
     if (has_count && peer == nullptr) peer = &other;
   }
   return peer;
@@ -65,18 +65,18 @@ size_t CountTablets(const ClusterState& state) {
   return count;
 }
 
-absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletWish& wish, bool is_database) {
-  if (wish.kind == TabletWish::Kind::kPerSlot) return TabletMap();
-  if (wish.kind == TabletWish::Kind::kUnsaid && state.level < kLevelOfTablets) return TabletMap();
+absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletWish& options, bool is_database) {
+  if (options.kind == TabletWish::Kind::kPerSlot) return TabletMap();
+  if (options.kind == TabletWish::Kind::kUnsaid && state.level < kLevelOfTablets) return TabletMap();
   HENGE_RETURN_IF_ERROR(CheckFeature("a bucket with tablets", kLevelOfTablets, state.level));
-  const bool is_counted = wish.kind == TabletWish::Kind::kCount;
-  const uint32_t shards = CountShards(state, wish.shards);
+  const bool is_counted = options.kind == TabletWish::Kind::kCount;
+  const uint32_t shards = CountShards(state, options.shards);
   const size_t automatic = std::clamp<size_t>(kTabletsOfShard * shards, 1, kTabletsOfBucketMax);
-  const size_t count = is_counted ? wish.count : std::max(wish.count, automatic);
-  const Bucket* const peer = FindTabletPeer(state, wish, count, is_database);
+  const size_t count = is_counted ? options.count : std::max(options.count, automatic);
+  const Bucket* const peer = FindTabletPeer(state, options, count, is_database);
   const size_t in_all = CountTablets(state) + (peer != nullptr ? peer->tablets.size() : count);
   if (in_all > kTabletsOfClusterMax) {
-    if (wish.kind == TabletWish::Kind::kUnsaid) return TabletMap();
+    if (options.kind == TabletWish::Kind::kUnsaid) return TabletMap();
     return absl::ResourceExhaustedError(absl::StrCat("all buckets together would have ", in_all,
                                                      " tablets, the limit is ", kTabletsOfClusterMax,
                                                      ": give fewer, or drop a bucket"));
@@ -85,7 +85,7 @@ absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletW
   if (peer != nullptr) {
     const TabletMap same =
         peer->tablets.Renewed(peer->tablets.size() == count ? chosen_for : peer->tablets.chosen_for());
-    // It has no records yet, so a split that is under way has missed none.
+    // The new bucket has no records yet, so it can join a split in progress without any being missed.
     const bool joins_split = is_database && !peer->cache.has_value() && peer->tablets.split() != nullptr;
     return joins_split ? same.WithSplit(*peer->tablets.split()) : same;
   }
@@ -93,7 +93,7 @@ absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletW
     if (swap.copy.has_value() && swap.copy->tablets.is_ranged() && swap.copy->tablets.size() == count)
       return swap.copy->tablets.Renewed(chosen_for);
   }
-  return TabletMap::Spread(PlaceTablets(state, count, wish.shards)).Renewed(chosen_for);
+  return TabletMap::Spread(PlaceTablets(state, count, options.shards)).Renewed(chosen_for);
 }
 
 ClusterState WithoutTablets(ClusterState state) {

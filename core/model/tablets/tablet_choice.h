@@ -1,4 +1,4 @@
-// Turns an operator's wish for tablets into those of a spread bucket. Pure.
+// Chooses the tablets of a spread bucket from an operator's options. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,41 +10,42 @@
 
 namespace henge {
 
-// Of all buckets together, since each member copies the cluster state at each change.
+// Bounds the tablets of all buckets together, because each member copies the cluster state at every change.
 inline constexpr size_t kTabletsOfClusterMax = 65'536;
 
 struct TabletWish {
   enum class Kind : uint8_t {
-    kUnsaid,  // as kAuto, but Redis databases share their tablets, and before cluster version 0.5 it is kPerSlot
-    kAuto,    // two for each shard of the cluster, and at least `count`
+    kUnsaid,  // like kAuto, but Redis databases share their tablets; kPerSlot before cluster version 0.5
+    kAuto,    // two tablets for each shard of the cluster, and at least `count`
     kCount,
     kPerSlot,
   };
   Kind kind = Kind::kUnsaid;
   size_t count = 0;
-  int shards = 1;  // of each member, as far as the asked one can tell
+  int shards = 1;  // The shards per member, as estimated by the member that takes the request.
 };
 
-// Of all members that may own partitions.
+// Returns the total number of shards of the members that may own partitions.
 uint32_t CountShards(const ClusterState& state, int shards_of_member);
-// Of all buckets that list theirs.
+// Returns the total number of tablets of the buckets that list their tablets.
 size_t CountTablets(const ClusterState& state);
 
-// `word` is empty, "auto", "auto:" with the least number, "per-slot" or a number.
+// Parses the option --tablets. `word` is empty, "auto", "auto:" followed by a minimum, "per-slot" or a number.
 absl::StatusOr<TabletWish> ParseTabletWish(std::string_view word, int shards);
 
-// Returns whether the number of these tablets follows the cluster, as far as `state` alone shows that.
+// Returns whether the number of these tablets follows the cluster's size, as far as `state` alone can tell.
 bool HasAutomaticTablets(const TabletMap& tablets, const ClusterState& state);
-// Returns the word for a new bucket that begins with at least `count` tablets, and whose number follows the cluster.
+// Returns the --tablets word for a bucket that begins with at least `count` tablets, and then follows the cluster's
+// size.
 std::string AutomaticTabletsWord(size_t count);
-// Returns the number in such a word, and any other word as it is.
+// Strips the prefix "auto:" from `word`, if it has that prefix.
 std::string_view WithoutAutomaticPrefix(std::string_view word);
 
-// Buckets with equally many tablets get the same ones. They then share their batches, and MOVE works between them.
-// `is_database` holds for a stored bucket with a Redis number.
-absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletWish& wish, bool is_database);
+// Chooses a new bucket's tablets. Buckets with equally many tablets get the same ones, so that they share their batches
+// and MOVE works between them. `is_database` is true for a stored bucket with a Redis number.
+absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletWish& options, bool is_database);
 
-// For clients of release 0.4. They take such a bucket for one with a partition for each slot, which costs only a hop.
+// Returns the state for clients of release 0.4. They see a ranged bucket as a per-slot one, which costs only a hop.
 ClusterState WithoutTablets(ClusterState state);
 
 }  // namespace henge

@@ -9,9 +9,9 @@ namespace henge {
 namespace {
 
 constexpr int kSlotsOfTtlLog2 = 4;
-// About a second.
+// The narrowest interval of expiry is 2^10 ms, about a second.
 constexpr int kWidthLog2Min = 10;
-// No clock gets there, and the end of a slot needs some bits less than a time.
+// No clock reaches this time, and it leaves free the bits that the code needs for the interval's width.
 constexpr int64_t kExpiryMaxMs = int64_t{1} << 56;
 
 }  // namespace
@@ -24,7 +24,7 @@ KeyKind KeyKind::Expiring(int64_t stamped_ms, int64_t expires_at_ms) {
   return KeyKind(static_cast<uint64_t>(end) << kWidthBits | static_cast<uint64_t>(width_log2));
 }
 
-// Of several values the one that lives longest counts.
+// Among several siblings, the value that lives longest decides the kind.
 KeyKind KeyKind::Of(const Object& object) {
   if (object.empty()) return KeyKind();
   const Sibling* last = nullptr;

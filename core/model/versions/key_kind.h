@@ -1,5 +1,5 @@
-// The part of a record in the key counts: nothing, a kept record, or one with a live value until some time. A pure
-// value.
+// How a record counts in the key counts: as absent, as dead but still stored, as live forever, or as live until some
+// time. A pure value.
 #pragma once
 
 #include <compare>
@@ -14,14 +14,14 @@ class KeyKind {
   constexpr KeyKind() = default;  // there is no record
   static constexpr KeyKind Dead() { return KeyKind(1); }
   static constexpr KeyKind Lasting() { return KeyKind(2); }
-  // A live value that was written at `stamped_ms` and expires.
+  // Returns the kind of a live value that was written at `stamped_ms` and expires at `expires_at_ms`.
   static KeyKind Expiring(int64_t stamped_ms, int64_t expires_at_ms);
   static KeyKind Of(const Object& object);
 
   constexpr bool exists() const { return code_ != 0; }
   constexpr bool lasting() const { return code_ == 2; }
   constexpr bool expiring() const { return code_ > 2; }
-  // Of an expiring one: the slot of its expiry.
+  // These two return the end and the width of the time interval that contains the expiry. The kind must be expiring().
   constexpr int64_t slot_end_ms() const { return static_cast<int64_t>(code_ >> kWidthBits); }
   constexpr int64_t slot_width_ms() const { return int64_t{1} << (code_ & ((1U << kWidthBits) - 1)); }
 
@@ -33,7 +33,7 @@ class KeyKind {
   static constexpr int kWidthBits = 6;
   constexpr explicit KeyKind(uint64_t code) : code_(code) {}
 
-  uint64_t code_ = 0;  // (end of the slot << 6) | log2 of its width
+  uint64_t code_ = 0;  // For an expiring kind, (end of the interval << 6) | log2 of its width.
 };
 
 }  // namespace henge

@@ -9,27 +9,27 @@
 
 namespace henge {
 
-// The default stands for a key without a record.
+// A default-constructed summary stands for a key without a record.
 struct RecordSummary {
-  uint64_t hash = 0;  // its RecordHash
+  uint64_t hash = 0;  // The record's RecordHash.
   KeyKind kind;
-  uint32_t bytes = 0;  // of its canonical encoding
+  uint32_t bytes = 0;  // The size of the record's canonical encoding.
 
   bool operator==(const RecordSummary&) const = default;
 };
 
-// The record from which the sender of a new one has started. The new one includes it.
+// Describes the old record on which a sender has based a new one. The new record includes the old one.
 struct RecordBase {
-  uint64_t root = 0;  // of the partition's Merkle tree at the sender, with its writes in flight
+  uint64_t root = 0;  // The partition's Merkle root at the sender, including its writes in flight.
   RecordSummary record;
 
   bool operator==(const RecordBase&) const = default;
 };
 
-// What a replica needs of a new record besides its bytes, if it doesn't decode them.
+// What a replica must know about a new record that it stores without decoding.
 struct RecordTraits {
   KeyKind kind;
-  std::optional<int64_t> reap_at_ms;  // when reaping should look at it; 0 = at once
+  std::optional<int64_t> reap_at_ms;  // When reaping should check the record. 0 means at once.
 
   bool operator==(const RecordTraits&) const = default;
 };

@@ -11,9 +11,9 @@ namespace {
 
 static_assert(kKeyBytesMax <= UINT16_MAX);
 
-// A number and a pointer, in a node that is two thirds full.
+// The index's overhead per entry: a number and a pointer, in a B-tree node that is two thirds full.
 constexpr size_t kCacheIndexBytes = 26;
-// A new key outlasts those that nobody has used for minutes.
+// A new key starts at this frequency, so that it outlasts keys that have been unused for minutes.
 constexpr uint8_t kFirstFrequency = 5;
 constexpr uint64_t kFrequencyFactor = 10;
 constexpr CacheTick kFrequencyDecayTicks = 60 * kCacheTicksPerSecond;

@@ -1,5 +1,5 @@
-// An entry: one key of a cache in memory, with its item, in one allocation. A large collection also has pages.
-// Owned by its CacheTable.
+// One key of a cache in memory, with its item, in a single allocation. A large collection also has pages. Owned by its
+// CacheTable.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 
 namespace henge {
 
-// Monotonic time. It wraps after 497 days; only differences count.
+// Monotonic time in hundredths of a second. It wraps after 497 days, so only differences are meaningful.
 using CacheTick = uint32_t;
 inline constexpr CacheTick kCacheTicksPerSecond = 100;
 
@@ -23,10 +23,11 @@ class CacheEntry {
   };
   using Ptr = std::unique_ptr<CacheEntry, Deleter>;
 
-  // `base` has the pages of the copy that the change's patch builds on, or is null.
+  // Allocates an entry for `change`. `base` is null, or holds the pages of the copy on which the change's patch builds.
   static Ptr Make(const CacheChange& change, uint64_t new_ballot, CacheTick now,
                   std::unique_ptr<CachePages> base = nullptr);
-  // The memory of an entry with so many bytes of key and item: the allocator's size class, and its place in the index.
+  // Returns the memory of an entry whose key and item have `bytes`: the allocator's size class plus the index's
+  // overhead.
   static size_t MemoryFor(size_t bytes);
 
   CacheEntry(const CacheEntry&) = delete;
@@ -35,28 +36,28 @@ class CacheEntry {
   std::string_view key() const { return {tail(), key_bytes_}; }
   std::string_view item() const { return {tail() + key_bytes_, item_bytes_}; }
   size_t memory() const;
-  // Null if the item is whole.
+  // Returns the collection's pages, or null if the item holds the whole value.
   const CachePages* pages() const {
     return has_pages_ != 0 ? reinterpret_cast<const PagesPtr*>(this + 1)->get() : nullptr;
   }
-  // For the entry that replaces this one.
+  // Moves the pages out, for the entry that replaces this one.
   std::unique_ptr<CachePages> TakePages();
 
-  // As in Redis: a counter that grows ever more slowly, and falls by one for each minute without a use.
+  // Returns the LFU counter. As in Redis, it grows logarithmically, and falls by one for each minute without a use.
   uint8_t FrequencyAt(CacheTick now) const;
-  // Returns whether the frequency has grown.
+  // Counts a use. Returns whether the frequency has grown.
   bool Use(CacheTick now, uint64_t random);
-  // The sequencer has told of a use.
+  // Records a use that the sequencer has reported, and raises the frequency to `at_least`.
   void Touch(CacheTick now, uint8_t at_least);
 
   uint64_t ballot = 0;
   int64_t expires_at_ms = 0;  // 0 = never
   CacheTick used = 0;
-  CacheTick shared = 0;  // the last use that all holders were told of
+  CacheTick shared = 0;  // The last use that was reported to all holders.
   bool was_read = false;
 
  private:
-  // It lies before the key, and only in the entries that need it.
+  // Only an entry with pages has this pointer, which lies just before the key.
   using PagesPtr = std::unique_ptr<CachePages>;
 
   CacheEntry() = default;

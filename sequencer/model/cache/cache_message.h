@@ -1,4 +1,4 @@
-// The messages about the keys of caches, as plain values. docs/internals/FORMAT.md, "Caches", has the bytes.
+// The messages about the keys of caches, as plain values. docs/internals/FORMAT.md, "Caches", describes the encoding.
 #pragma once
 
 #include <cstddef>
@@ -23,10 +23,10 @@ struct CachePage {
   static auto Fields(auto& m) { return std::tie(m.number, m.members); }
 };
 
-// Some pages of a collection whose item has no members (T64).
+// Some pages of a large collection, whose members lie in pages instead of in its item (T64).
 struct CachePatch {
-  uint64_t base = 0;   // the ballot of the copy that has the other pages; 0 = none
-  uint32_t count = 0;  // of all pages; 0: the item is whole
+  uint64_t base = 0;   // The ballot of the copy that has the other pages, or 0 if there is none.
+  uint32_t count = 0;  // The collection's total number of pages. 0 means that the item holds the whole value.
   std::vector<CachePage> pages = {};
 
   size_t bytes() const;
@@ -36,7 +36,7 @@ struct CachePatch {
   static absl::StatusOr<CachePatch> Decode(std::string_view bytes);
 };
 
-// The body of a kFetchPages. The answer is a CachePatch, which is empty unless the callee is `holder` and has the copy.
+// The body of a kFetchPages. The reply is a CachePatch, which is empty unless the callee is `holder` and has the copy.
 struct CachePageQuestion {
   MemberId holder;
   RecordKey key;
@@ -48,31 +48,34 @@ struct CachePageQuestion {
   static absl::StatusOr<CachePageQuestion> Decode(std::string_view bytes);
 };
 
-// A holder that lacks pages answers a batch with this text, and then those CacheKeys with the batch's ballot.
+// A holder that lacks pages answers a batch with this text, followed by a CacheKeys of those keys and the batch's
+// ballot.
 inline constexpr std::string_view kLacksPages = "pages";
 
 struct CacheChange {
   std::string key;
-  std::string item = {};  // empty: a delete
+  std::string item = {};  // An empty item deletes the key.
   int64_t expires_at_ms = 0;
   uint8_t frequency = 0;
-  bool is_new = true;  // false: the same value under a new ballot
+  bool is_new = true;  // If false, the change only rewrites the same value under a new ballot.
   CachePatch patch = {};
 };
 
 // The changes to one cache.
 struct CacheWrites {
   BucketId bucket;
-  bool flushes = false;  // all keys of the partition go first
+  bool flushes = false;  // If true, all keys of the partition are deleted before `changes` apply.
   std::vector<CacheChange> changes = {};
-  // From kLevelOfCacheGaps on: the ballot of the last batch of this cache, partition and term; 0 if there was none.
+  // The ballot of the previous batch for this cache, partition and term, or 0 if there was none. Set from
+  // kLevelOfCacheGaps on.
   std::optional<uint64_t> previous = {};
 };
 
-// The part of a batch that is about caches.
+// The part of a batch that changes caches.
 struct CacheBatch {
   uint64_t ballot = 0;
-  // The holders' processes, as the sequencer knew them when it made the batch. No other may create a key from it (T26).
+  // The holders' process ids, as the sequencer knew them when it made the batch. No other process may create a key from
+  // this batch (T26).
   std::vector<uint64_t> processes = {};
   std::vector<CacheWrites> writes = {};
 
@@ -80,7 +83,7 @@ struct CacheBatch {
   static CacheBatch Read(PartitionId partition, ByteReader* in);
 };
 
-// A number for each of some keys. In a kFetch it is the ballot of the caller's own copy, in a kTouch the frequency.
+// A list of keys, each with a number: the ballot of the caller's own copy in a kFetch, or the frequency in a kTouch.
 struct CacheKeys {
   struct Key {
     RecordKey name;
@@ -93,15 +96,15 @@ struct CacheKeys {
 };
 
 struct CacheCopy {
-  uint64_t ballot = 0;  // 0: the holder lacks the key
+  uint64_t ballot = 0;  // 0 if the holder lacks the key.
   int64_t expires_at_ms = 0;
-  std::string item = {};   // empty unless it is newer than the caller's
-  bool has_older = false;  // the holder has keys of this cache and partition from earlier terms
+  std::string item = {};   // Empty unless the holder's copy is newer than the caller's.
+  bool has_older = false;  // True if the holder has keys of this cache and partition from earlier terms.
 
   static auto Fields(auto& m) { return std::tie(m.ballot, m.expires_at_ms, m.item, m.has_older); }
 };
 
-// The answer to a kFetch, for its first keys; at least one.
+// The reply to a kFetch. It covers the request's first keys, at least one.
 struct CacheCopies {
   std::vector<CacheCopy> copies = {};
 
@@ -111,15 +114,15 @@ struct CacheCopies {
   bool IsWellFormed() const { return !copies.empty(); }
 };
 
-// ControlKind::kCaches: asks a member what it holds of a cache.
+// The body of ControlKind::kCaches, which asks a member what it holds of a cache.
 struct CacheQuestion {
   static constexpr uint32_t kKeysMax = 1024;
 
   BucketId bucket;
-  uint32_t from = 0;  // a segment of the ring
-  uint32_t keys = 0;  // about so many are listed
+  uint32_t from = 0;  // The segment of the ring at which the listing of keys begins.
+  uint32_t keys = 0;  // The approximate number of keys to list.
   bool asks_partitions = false;
-  // From kLevelOfCacheGaps on. If it is not 0, the answer has the partitions with a batch in so many last seconds.
+  // If not 0, the reply lists the partitions that had a batch within this many seconds. Used from kLevelOfCacheGaps on.
   uint32_t recent_s = 0;
 
   std::string Encode() const;
@@ -132,22 +135,23 @@ struct CacheQuestion {
 // How far a holder has followed the batches of one partition.
 struct CacheProgress {
   PartitionId partition;
-  uint64_t ballot = 0;  // the greatest that it has taken
-  uint64_t gaps = 0;    // grows with each batch that it has not stored, or before which it may have missed one
+  uint64_t ballot = 0;  // The greatest ballot that the holder has taken.
+  uint64_t gaps = 0;    // Counts the batches that the holder didn't store, or before which it may have missed one.
 
   static auto Fields(auto& m) { return std::tie(m.partition, m.ballot, m.gaps); }
 };
 
 struct CacheContents {
-  uint64_t count = 0;                  // of all its keys
-  uint32_t end = UINT32_MAX;           // `keys` has all from the question's segment to before this one
-  std::vector<std::string> keys = {};  // as stored
-  // Since its last flush, the member has held or fetched keys in these partitions only.
+  uint64_t count = 0;                  // The number of all keys that the member holds.
+  uint32_t end = UINT32_MAX;           // `keys` is complete for the segments in [CacheQuestion::from, end).
+  std::vector<std::string> keys = {};  // The keys in their stored form.
+  // The only partitions in which the member has held or fetched keys since the cache was last flushed.
   std::vector<PartitionId> partitions = {};
-  StateVersion version = {};               // of its cluster state; none if the parts of a sum differ
-  std::vector<CacheProgress> recent = {};  // it follows the other fields unless it is empty
+  // The version of the member's cluster state, or 0 if Add() has combined different versions.
+  StateVersion version = {};
+  std::vector<CacheProgress> recent = {};  // Encoded after the other fields, and only if it isn't empty.
 
-  // Of another shard or member.
+  // Adds the contents of another shard or member.
   void Add(CacheContents other);
   std::string Encode() const;
   static absl::StatusOr<CacheContents> Decode(std::string_view bytes);

@@ -22,7 +22,7 @@ void CachePages::Apply(const CachePatch& patch, uint64_t ballot) {
     const auto [at, is_new] = pages_.try_emplace(changed.number);
     Page& page = at->second;
     if (!is_new) memory_ -= page.memory();
-    // An assignment would keep the capacity of a larger page.
+    // A plain assignment would keep the capacity of a larger earlier page.
     std::string(changed.members).swap(page.members);
     page.ballot = ballot;
     memory_ += page.memory();

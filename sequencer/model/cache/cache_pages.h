@@ -1,4 +1,4 @@
-// The pages that a holder has of one large collection in a cache (T64). It may lack some, but none is outdated.
+// The pages that a holder has of one large collection in a cache (T64). Some may be missing, but none is outdated.
 //
 // A pure value, owned by its CacheEntry.
 #pragma once
@@ -14,17 +14,17 @@ namespace henge {
 
 class CachePages {
  public:
-  // The memory of a page beside its members: its place in a node that is two thirds full.
+  // A page's overhead beyond its members: its place in a B-tree node that is two thirds full.
   static constexpr size_t kPageBytes = 72;
 
   uint32_t count() const { return count_; }
   bool complete() const { return pages_.size() == count_; }
   size_t memory() const { return memory_; }
 
-  // These are the pages of the patch's base, or there are none.
+  // Stores the patch's pages under `ballot`. This object must hold the pages of the patch's base, or be empty.
   void Apply(const CachePatch& patch, uint64_t ballot);
-  // The pages from `next` on that were stored after the ballot `since`, up to the one that passes `bytes_max`. Moves
-  // `next` behind them, which is count() at the end.
+  // Returns the pages from `next` on that were stored after the ballot `since`. Stops after the page that exceeds
+  // `bytes_max`. Advances `next` past these pages, to count() at the end.
   CachePatch Read(uint64_t since, uint32_t* next, size_t bytes_max) const;
 
  private:
@@ -40,7 +40,7 @@ class CachePages {
   size_t memory_ = sizeof(CachePages);
 };
 
-// The memory that the allocator takes for so many bytes.
+// Returns the memory that the allocator really uses for a request of `bytes`.
 size_t AllocatedBytes(size_t bytes);
 
 }  // namespace henge

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/ring/slot.h"
@@ -9,19 +10,20 @@
 namespace henge {
 namespace {
 
-// A number has 14 bits of the partition, 8 of the segment, and the rest of a hash.
+// An entry's number consists of 14 bits of partition, 8 bits of segment, and 42 bits of the key's hash.
 constexpr int kCacheSegmentShift = 42;
 constexpr int kCachePartitionShift = 50;
 constexpr size_t kEvictionSample = 12;
-// In one call of Tidy.
+// These two bound the entries that one call of Tidy() visits.
 constexpr int kCacheTidySteps = 512;
 constexpr int kCacheFlushSteps = 16'384;
-// Several sequencers may each have promised the last room. A holder that can't evict takes so much more, or an eighth.
+// Several sequencers may each have promised the last free capacity. A holder that can't evict therefore exceeds its
+// bound by this much, or by an eighth if that is more.
 constexpr size_t kCacheSlackBytes = size_t{4} << 20;
-// The other holders know the last use of a key to within this share of a key's life.
+// The sequencer reports uses about this many times per lifetime of a key, which bounds the error at the other holders.
 constexpr CacheTick kTouchesOfLife = 8;
 constexpr CacheTick kTouchPauseMax = 30 * kCacheTicksPerSecond;
-// A step holds up a loop for a few milliseconds, and takes little memory beside that of its cache.
+// A step of this size holds up a loop for a few milliseconds, and needs little memory compared with its cache.
 constexpr size_t kCacheStepBytesMax = size_t{128} << 10;
 constexpr size_t kStepsOfCacheMin = 16;
 
@@ -33,7 +35,7 @@ bool IsExpiredEntry(const CacheEntry& entry, CacheTime now) {
   return entry.expires_at_ms != 0 && entry.expires_at_ms <= now.wall_ms;
 }
 
-// Whether no tree and no count has to change.
+// Returns whether `change` can replace `old` in place, without any change to the trees or the counts.
 bool TakesPlaceOf(const CacheChange& change, uint64_t ballot, const CacheEntry& old) {
   return change.patch.count == 0 && old.pages() == nullptr &&
          CacheEntry::MemoryFor(change.key.size() + change.item.size()) == old.memory() &&
@@ -81,7 +83,7 @@ bool CacheTable::HasOlderThan(PartitionId partition, Term term) const {
 bool CacheTable::Use(CacheEntry& entry, CacheTick now) {
   const bool grown = entry.Use(now, Hash64("use", ++draws_));
   CacheTick pause = std::min(std::min(victim_age_, now - born_) / kTouchesOfLife, kTouchPauseMax);
-  // While the cache fills its first share, the order of its keys makes no greater difference than that.
+  // While the cache is less than an eighth full, the order of uses matters little for eviction, so reports are rare.
   if (usage_->bytes() < settings_.bytes_max / kTouchesOfLife) pause = kTouchPauseMax;
   const bool tells = now - entry.shared > pause || (grown && settings_.eviction == EvictionPolicy::kAllKeysLfu);
   if (tells) entry.shared = now;
@@ -104,7 +106,7 @@ void CacheTable::Take(PartitionId partition, uint64_t ballot, const CacheWrites&
                       CacheTime now) {
   Partition& known = partitions_[partition];
   const bool is_newest = ballot > known.top;
-  // The first batch of a term doesn't say how the one before has ended.
+  // A term's first batch counts as a gap, because it doesn't say how the previous term ended.
   const bool follows = !writes.previous.has_value() || (known.top != 0 && writes.previous == known.top);
   if (ballot != known.top && !(may_store && is_newest && follows)) ++known.gaps;
   known.taken_at = now.tick;
@@ -136,7 +138,7 @@ void CacheTable::Store(uint64_t number, Place old, const CacheChange& change, ui
     held = CacheEntry::Make(change, ballot, now.tick);
     return held->Touch(now.tick, frequency);
   }
-  // T64: any page of another copy may be outdated.
+  // The old pages are reused only if they are the patch's base, because any page of another copy may be outdated (T64).
   const bool is_base = held->ballot == change.patch.base && !IsVoid(*old.at);
   const size_t before = bytes_;
   std::unique_ptr<CachePages> pages;
@@ -146,7 +148,7 @@ void CacheTable::Store(uint64_t number, Place old, const CacheChange& change, ui
   Put(number, std::move(entry), before - bytes_, now);
 }
 
-// It evicts only its own size. After a bound was lowered, Tidy frees the rest.
+// Inserts `entry`, and evicts at most its own size. After the bound was lowered, Tidy() frees the rest.
 void CacheTable::Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, CacheTime now) {
   const size_t size = entry->memory();
   const size_t before = bytes_ + freed;
@@ -166,8 +168,10 @@ void CacheTable::Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, Cache
 }
 
 CacheTable::Entries::iterator CacheTable::Erase(Place place, std::unique_ptr<CachePages>* pages) {
+  HENGE_CHECK(place.tree != nullptr);
   CacheEntry& entry = *place.at->second;
   Partition& known = partitions_.at(PartitionOfEntry(place.at->first));
+  HENGE_CHECK(known.entries > 0);
   --known.entries;
   if (TermOf(entry.ballot) < TermOf(known.top)) --known.older;
   Count(known, entry.expires_at_ms != 0, -size_t{1}, -entry.memory());
@@ -244,7 +248,7 @@ void CacheTable::FreeFlushed() {
   }
 }
 
-// As Redis, it goes on while more than a tenth of a sample has expired.
+// Frees the expired entries of one sample. As in Redis, it asks to continue if more than a tenth of them had expired.
 bool CacheTable::FreeExpired(CacheTime now) {
   Entries& entries = trees_[1].entries;
   auto at = entries.lower_bound(expiry_hand_);
@@ -271,7 +275,7 @@ bool CacheTable::Tidy(CacheTime now) {
   return steps == kCacheTidySteps;
 }
 
-// A shard below its share leaves it to the others, unless they may have nothing to evict.
+// A shard below its share of the bound leaves eviction to the other shards, unless they may have nothing evictable.
 bool CacheTable::MustEvict(size_t more) const {
   return usage_->bytes() + more > settings_.bytes_max &&
          (bytes_ + more > settings_.bytes_max / shards_ || !MayEvict(/*expires=*/false));

@@ -1,8 +1,8 @@
 // One shard's copy of one cache: its entries, the order of their batches (T26), and their eviction
 // (docs/internals/design/0080-caches.md).
 //
-// A value of the shard's loop, without a clock. Entries lie in the order of partition, segment and hash. So a flush and
-// a listing are ranges, and neighbours are a random sample.
+// A value on the shard's loop, without a clock. Entries are sorted by partition, segment and hash. A flush or a listing
+// thus covers a range, and neighbouring entries form a random sample.
 #pragma once
 
 #include <array>
@@ -26,9 +26,9 @@ namespace henge {
 
 // The memory of one cache on all shards of a node. Thread-safe.
 struct CacheUsage {
-  std::atomic<size_t> lasting = 0;   // of the keys without an expiry
-  std::atomic<size_t> expiring = 0;  // of the others
-  std::atomic<size_t> reserved = 0;  // for writes on their way
+  std::atomic<size_t> lasting = 0;   // The bytes of the keys without an expiry.
+  std::atomic<size_t> expiring = 0;  // The bytes of the keys with an expiry.
+  std::atomic<size_t> reserved = 0;  // The bytes reserved for writes in flight.
 
   size_t bytes() const { return lasting + expiring; }
 };
@@ -40,98 +40,99 @@ struct CacheTime {
 
 class CacheTable {
  public:
-  // kPagesFreed is told of each collection in pages that goes, for one of the other reasons or any else.
+  // kPagesFreed is reported for each paged collection that leaves the table, for whatever reason.
   enum class Loss : uint8_t { kEvicted, kExpired, kPagesFreed };
   using LossFn = std::function<void(Loss, PartitionId, std::string_view key)>;
 
   CacheTable(BucketId bucket, std::shared_ptr<CacheUsage> usage, size_t shards, CacheTick now, LossFn on_loss)
       : bucket_(bucket), usage_(std::move(usage)), shards_(shards), born_(now), on_loss_(std::move(on_loss)) {}
 
-  // The bound is that of the node.
+  // Sets the eviction policy and the memory bound. The bound covers all shards of the node.
   void Configure(CacheSettings settings) { settings_ = settings; }
   const CacheSettings& settings() const { return settings_; }
   const std::shared_ptr<CacheUsage>& usage() const { return usage_; }
   size_t size() const { return trees_[0].entries.size() + trees_[1].entries.size(); }
-  // These two leave out the tablets that the cache doesn't list.
+  // listed_size() and bytes() leave out the tablets that the cache doesn't list.
   size_t listed_size() const { return size() - unlisted_size_; }
   size_t bytes() const { return bytes_; }
 
-  // A large collection is loaded, sent again and copied in steps of about this size.
+  // Returns the approximate size of the steps in which a large collection is loaded, resent or copied.
   size_t step_bytes() const;
 
-  // Valid until the next change. It may have expired. A copy that lacks pages is not found (T64).
+  // Returns the key's entry, which may have expired, or null. A copy that lacks pages counts as absent (T64). The
+  // pointer is valid until the next change.
   CacheEntry* Find(PartitionId partition, std::string_view key);
   bool HasOlderThan(PartitionId partition, Term term) const;
-  // Counts a use at the sequencer. Returns whether the other holders should hear of it, so that all evict alike.
+  // Counts a use at the sequencer. Returns whether to report it to the other holders, so that all evict the same keys.
   bool Use(CacheEntry& entry, CacheTick now);
-  // Whether the policy may evict such a key.
+  // Returns whether the policy may evict a key with, or without, an expiry.
   bool MayEvict(bool expires) const;
-  // Whether eviction can make room for `bytes` more.
+  // Returns whether `bytes` more would fit after evicting all that the policy allows.
   bool HasRoomFor(size_t bytes) const;
 
-  // Afterwards it has no older copy of these keys. It stores the new ones only if `may_store`, if the batch is above
-  // all earlier ones, and if there is room.
+  // Applies a batch, after which the table has no older copy of its keys. Stores the new values only if `may_store` is
+  // true, the batch's ballot exceeds all earlier ones, and the values fit.
   void Take(PartitionId partition, uint64_t ballot, const CacheWrites& writes, bool may_store, CacheTime now);
   void Empty(PartitionId partition);
-  // Empties the former tablets. The copies in the targets of a split evict nothing, and are not evicted, until they
-  // count.
+  // Empties the former tablets. Until a split completes, the copies in its targets neither evict other keys nor get
+  // evicted.
   void FollowTablets(const TabletMap& tablets);
-  // Stores such copies under a ballot below all terms. False, without a change, if a sequencer has written there.
-  // A patch with any base builds on the copy that is there.
+  // Stores copies in a split's target, under a ballot below all terms. Returns false and changes nothing if a sequencer
+  // has already written there. A patch with any base builds on the copy in the table.
   bool TakeCopies(PartitionId target, CacheWrites writes, CacheTime now);
-  // The sequencer may write keys there that only others hold now.
+  // Marks the partition as in use, because the sequencer may write keys there that only other holders have so far.
   void NoteFetch(PartitionId partition) { partitions_[partition].in_use = true; }
-  // Frees some of the memory that is flushed, expired or above the bound. Returns whether more is due at once.
+  // Frees some entries that are flushed, expired or above the bound. Returns whether more work is due at once.
   bool Tidy(CacheTime now);
 
   CacheContents Answer(const CacheQuestion& question) const;
-  // Returns the partitions that have had a batch in the last `seconds`, ascending.
+  // Returns the progress of the partitions that have had a batch in the last `seconds`, in ascending order.
   std::vector<CacheProgress> RecentProgress(uint32_t seconds, CacheTick now) const;
-  // Takes the time that is left from a sample of the keys.
+  // Counts the keys with an expiry, and estimates their average TTL from a sample.
   ExpiringKeys CountExpiring(CacheTime now) const;
 
  private:
   using Entries = absl::btree_multimap<uint64_t, CacheEntry::Ptr>;
   struct Tree {
     Entries entries;
-    uint64_t hand = 0;  // the next sample begins here
+    uint64_t hand = 0;  // The next eviction sample begins here.
   };
   struct Place {
-    Tree* tree = nullptr;  // null: there is no entry
+    Tree* tree = nullptr;  // Null if there is no entry.
     Entries::iterator at;
   };
   struct Partition {
-    uint64_t top = 0;        // the greatest ballot that was taken
-    uint64_t gaps = 0;       // as in CacheProgress
-    CacheTick taken_at = 0;  // of the last batch
+    uint64_t top = 0;        // The greatest ballot taken so far.
+    uint64_t gaps = 0;       // See CacheProgress::gaps.
+    CacheTick taken_at = 0;  // When the last batch was taken.
     uint32_t entries = 0;
-    uint32_t older = 0;  // than the term of `top`
+    uint32_t older = 0;  // The number of entries from terms before that of `top`.
     bool in_use = false;
     bool is_listed = true;
-    std::array<size_t, 2> bytes = {};  // in each tree
+    std::array<size_t, 2> bytes = {};  // The bytes in each of the two trees.
   };
-  // Entries below the ballot are void. They are freed in steps.
+  // A flush in progress. The partition's entries below `ballot` count as deleted, and are freed in steps.
   struct Flush {
     uint64_t ballot = 0;
-    std::array<uint64_t, 2> next = {};  // in each tree
+    std::array<uint64_t, 2> next = {};  // Where freeing continues in each of the two trees.
   };
 
   uint64_t NumberOf(PartitionId partition, std::string_view key) const;
   Place Locate(uint64_t number, std::string_view key);
   bool IsVoid(const Entries::value_type& entry) const;
   void Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, CacheTime now);
-  // Replaces the entry at `old`, if there is one.
+  // Stores `change`, and replaces the entry at `old` if there is one.
   void Store(uint64_t number, Place old, const CacheChange& change, uint64_t ballot, CacheTime now);
-  // With `pages`, those of the entry go there.
+  // Erases the entry at `place`. If `pages` is not null, the entry's pages move there.
   Entries::iterator Erase(Place place, std::unique_ptr<CachePages>* pages = nullptr);
-  // Adds to the sums that the partition is part of. The numbers may be negative, modulo 2^64.
+  // Adds to the totals that include the partition. To subtract, pass numbers that are negative modulo 2^64.
   void Count(const Partition& partition, bool expiring, size_t entries, size_t bytes);
   void SetListed(PartitionId partition, bool is_listed);
   void BeginFlush(PartitionId partition, uint64_t ballot);
   void FreeFlushed();
   bool FreeExpired(CacheTime now);
   bool MustEvict(size_t more) const;
-  // The greatest goes first.
+  // Returns the entry's rank for eviction. The greatest rank is evicted first.
   uint64_t RankOf(const Entries::value_type& entry, CacheTime now) const;
   bool EvictOne(CacheTime now);
 
@@ -141,13 +142,13 @@ class CacheTable {
   const CacheTick born_;
   const LossFn on_loss_;
   CacheSettings settings_;
-  std::array<Tree, 2> trees_;  // without an expiry, and with one
+  std::array<Tree, 2> trees_;  // Index 0 holds the entries without an expiry, and index 1 the others.
   absl::flat_hash_map<PartitionId, Partition> partitions_;
   std::map<PartitionId, Flush> flushes_;
   size_t bytes_ = 0;
   size_t unlisted_size_ = 0;
   uint64_t expiry_hand_ = 0;
-  CacheTick victim_age_ = UINT32_MAX;  // of the last one
+  CacheTick victim_age_ = UINT32_MAX;  // The idle time of the last evicted entry.
   uint64_t draws_ = 0;
 };
 

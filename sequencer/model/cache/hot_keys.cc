@@ -10,7 +10,7 @@
 namespace henge {
 namespace {
 
-// Fewer uses in a window are chance.
+// A key with fewer uses in a window is noise, and isn't reported.
 constexpr uint32_t kHotUsesMin = 4;
 
 }  // namespace

@@ -18,28 +18,28 @@ namespace henge {
 struct HotKey {
   std::string bucket;
   std::string key;
-  double per_second = 0;  // at least
+  double per_second = 0;  // A lower bound of the key's uses per second.
 };
 
-// A report names so many.
+// The number of hot keys in a report.
 inline constexpr size_t kHotKeysShown = 16;
 
-// Adds up the rates of equal keys, and keeps the `most` hottest, in that order.
+// Adds up the rates of equal keys, and keeps the `most` hottest, hottest first.
 void KeepHottest(size_t most, std::vector<HotKey>* keys);
 
 class HotKeys {
  public:
-  // A key with more than one in so many uses is never missed.
+  // A key that gets more than one in kCounters of all uses is never missed.
   static constexpr size_t kCounters = 64;
   static constexpr Duration kWindow = std::chrono::seconds(2);
 
   void Note(std::string_view bucket, std::string_view key, MonotonicTime now);
-  // Of the last window that has ended.
+  // Returns the hot keys of the last complete window.
   const std::vector<HotKey>& Read(MonotonicTime now);
 
  private:
   std::array<uint64_t, kCounters> hashes_ = {};
-  std::array<uint32_t, kCounters> counts_ = {};  // with those of the keys that had the counter before
+  std::array<uint32_t, kCounters> counts_ = {};  // Includes the uses of the keys that had the counter before.
   std::array<uint32_t, kCounters> own_counts_ = {};
   std::array<HotKey, kCounters> names_;
   MonotonicTime ends_;

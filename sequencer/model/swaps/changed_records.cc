@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+
 namespace henge {
 namespace {
 
@@ -24,6 +26,7 @@ absl::StatusOr<SwapAnswer> ChangedRecords::Name(uint64_t attempt, uint64_t taken
   if (attempt != attempt_) return absl::FailedPreconditionError("another attempt has begun");
   if (has_overflowed_) return absl::FailedPreconditionError("keys are written faster than they can be copied");
   for (; forgotten_ < taken && named_ > 0; ++forgotten_, --named_) {
+    HENGE_CHECK(!changes_.empty());
     bytes_ -= MemoryOfChange(changes_.front());
     changes_.pop_front();
   }

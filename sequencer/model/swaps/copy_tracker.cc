@@ -11,9 +11,9 @@ namespace {
 constexpr Duration kSlowdownTime = std::chrono::seconds(5);
 constexpr Duration kChangeDelayMin = std::chrono::microseconds(50);
 constexpr Duration kChangeDelayMax = std::chrono::seconds(2);
-// From here on the delay grows slowly, since it hits clients that write single keys, too.
+// Above this value the delay grows slowly, because it also hurts clients that write single keys.
 constexpr Duration kNoticedChangeDelay = std::chrono::milliseconds(4);
-// A backlog above its bound has to fall by so much from one call to the next.
+// A backlog above its bound must fall by this much between two calls, or else the delay grows.
 constexpr size_t kBacklogFallMin = 256;
 
 absl::Status CopyUnknownError() { return absl::FailedPreconditionError("it has restarted, so the copy begins again"); }

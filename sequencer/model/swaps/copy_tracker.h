@@ -1,5 +1,5 @@
-// Tracks the conversions and the split that copy the keys of one shard: their changes, and whether writes have to
-// slow down for them (T48, T61).
+// Tracks the conversions and the split that are copying one shard's keys. It records their changed keys, and decides
+// whether writes must slow down for them (T48, T61).
 //
 // A pure value of the shard's loop.
 #pragma once
@@ -17,25 +17,26 @@ class CopyTracker {
  public:
   // Forgets the copies that have ended.
   void UpdateState(const ClusterState& state);
-  // The key has changed durably. In a cache, an empty one stands for a flush.
+  // Notes that `key` has changed durably. In a cache, an empty key stands for a flush.
   void Note(const ClusterState& state, const RecordKey& key);
-  // How long a client has to wait for each record that it changes in this bucket and partition.
+  // Returns how long a client must wait for each record that it changes in the bucket and partition of `route`.
   Duration DelayOf(const ClusterState& state, const RecordKey& route, MonotonicTime now);
   bool empty() const { return conversions_.empty() && split_.empty(); }
 
-  // SwapStep::kTrack. False if it has had that call before.
+  // Serves SwapStep::kTrack. Returns false if this attempt is already tracked.
   bool Begin(const SwapCall& call);
-  // SwapStep::kChanges. FAILED_PRECONDITION, here and below, if the call's attempt has to end.
+  // Serves SwapStep::kChanges. Like AdmitItems(), it returns FAILED_PRECONDITION if the call's attempt must end.
   absl::StatusOr<SwapAnswer> NameChanges(const SwapCall& call, MonotonicTime now);
-  // SwapStep::kStore of items. These don't merge, so none may come after a later one (T62).
+  // Checks a SwapStep::kStore of cache items. Items don't merge, so a call that a later one has overtaken is refused
+  // (T62).
   absl::Status AdmitItems(const SwapCall& call);
 
  private:
   struct Copy {
     ChangedRecords changes;
-    size_t backlog = 0;  // at the leader's last call
+    size_t backlog = 0;  // The number of changes at the leader's last call.
     Duration delay{0};
-    MonotonicTime slows_until = {};  // so that no writes wait for a leader that is gone
+    MonotonicTime slows_until = {};  // The delay expires then, so that writes don't wait for a leader that is gone.
     uint64_t last_store = 0;
     bool was_flushed = false;
   };
@@ -44,7 +45,7 @@ class CopyTracker {
   Copy* FindSource(const ClusterState& state, const RecordKey& key);
 
   std::map<BucketId, Copy> conversions_;
-  std::map<PartitionId, Copy> split_;  // of its source, and of a cache's targets
+  std::map<PartitionId, Copy> split_;  // Tracks the split's source and, for a cache, its targets.
   PartitionId split_name_;
 };
 

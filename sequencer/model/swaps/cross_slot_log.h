@@ -1,6 +1,6 @@
-// The commands that have lately used keys of several slots in together buckets.
+// Records the commands that have recently used keys of several slots in together buckets.
 //
-// A pure value of one sequencer. It is bounded by the names of the commands, and by the buckets that exist.
+// A pure value of one sequencer. It holds at most one entry per command name and existing bucket.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@ inline constexpr Duration kCrossSlotMemory = std::chrono::hours(7 * 24);
 
 class CrossSlotLog {
  public:
-  // `command` is a constant.
+  // Counts one such call. `command` must refer to a string constant.
   void Note(const Bucket& bucket, std::string_view command, MonotonicTime now) {
     Uses& uses = uses_[bucket.lasting_id()][command];
     ++uses.calls;

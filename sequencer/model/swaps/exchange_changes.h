@@ -22,19 +22,19 @@ struct ExchangeSide {
 };
 using NumberExchange = std::array<ExchangeSide, 2>;
 
-// FAILED_PRECONDITION: one of them has to keep its number.
+// Pauses both buckets. Returns FAILED_PRECONDITION if one of them must keep its number.
 absl::StatusOr<ClusterState> PauseForExchange(const ClusterState& state, const NumberExchange& sides);
-// Both end the two pauses, if these still stand.
+// Each of these two ends both pauses, if they are still in force. Only CompleteExchange() swaps the numbers.
 absl::StatusOr<ClusterState> CancelExchange(const ClusterState& state, const NumberExchange& sides);
 absl::StatusOr<ClusterState> CompleteExchange(const ClusterState& state, const NumberExchange& sides);
 
-// The Bucket::exchange that both have afterwards.
+// Returns the Bucket::exchange that both buckets have after the exchange.
 uint64_t NextExchange(const NumberExchange& sides);
-// Whether a `state` that follows the pause shows that the attempt has had no effect, and never will.
+// Returns whether the attempt has had no effect, and never will. `state` must be later than the pause.
 bool HasExchangeFailed(const ClusterState& state, const NumberExchange& sides);
-// Whether an exchange lies between `state` and the one by which a job has chosen this bucket.
+// Returns whether an exchange has given the job's bucket another number since the job chose it.
 bool IsRenumbered(const ClusterState& state, const JobDatabase& database);
-// Lets a job go on in its bucket, whatever number that has by now.
+// Sets `database` to its bucket's current number, so that the job can continue in the same bucket.
 void RenewNumber(const ClusterState& state, JobDatabase* database);
 
 }  // namespace henge

@@ -10,7 +10,7 @@ constexpr uint8_t kSwapFormat = 1;
 constexpr uint8_t kSwapFormatOfTablets = 2;
 constexpr char kSwapMessageName[] = "a message about a bucket's swap";
 
-// The second format has all fields. `Message` is a reference while it is written.
+// Encodes a SwapCall in the second format, which has all fields. `Message` is a reference type during encoding.
 template <class Message>
 struct WholeSwapCall {
   Message call;

@@ -1,6 +1,6 @@
 // The messages between members about a swap or a split (ControlKind::kSwaps).
 //
-// Pure values. docs/internals/FORMAT.md, "Swaps", has the bytes.
+// Pure values. docs/internals/FORMAT.md, "Swaps", describes the encoding.
 #pragma once
 
 #include <cstdint>
@@ -18,18 +18,18 @@
 namespace henge {
 
 enum class SwapStep : uint8_t {
-  kTrack = 1,        // note which of its records change here, under `number`
-  kChanges = 2,      // name those that have changed, and forget the first `taken`
-  kLastChanges = 3,  // the same, once all batches that are pending here are applied
-  kQuiet = 4,        // answer once no job runs on it here, because of the pause `number`
-  kHints = 5,        // answer if no hint is kept here for its partition
-  kSwapped = 6,      // answer once it has given way here or, with a `number`, has had that exchange
-  kProgress = 7,     // tell how far its conversion is, and which commands have lately crossed slots here
+  kTrack = 1,        // start to track which records of the source change here, for the attempt `number`
+  kChanges = 2,      // list the changed records, and forget the first `taken`
+  kLastChanges = 3,  // like kChanges, once all batches that are pending here are applied
+  kQuiet = 4,        // answer once the pause `number` has stopped all jobs on the source here
+  kHints = 5,        // answer if no hint is kept here for the source's partition
+  kSwapped = 6,      // answer once the source is replaced here or, with a `number`, has had that exchange
+  kProgress = 7,     // report the conversion's progress, and the commands that have recently crossed slots here
   // From cluster version 0.5 on:
   kStore = 8,    // store `copies` in `partition`; `taken` numbers these calls
-  kItems = 9,    // give a cache's items for the first keys of `copies`; at least one
-  kSettle = 10,  // as kQuiet, but win the term first, which settles what earlier ones have left in doubt
-  kRoom = 11,    // answer if no backup is beginning here, and the disk has room for `taken` more bytes
+  kItems = 9,    // return a cache's items for the first keys of `copies`, at least one
+  kSettle = 10,  // like kQuiet, but win the term first, which settles what earlier terms have left in doubt
+  kRoom = 11,    // answer if no backup is beginning here, and the disk has `taken` bytes free
   // From cluster version 0.6 on:
   kShards = 12,  // tell the number of this member's shards
 };
@@ -37,14 +37,15 @@ enum class SwapStep : uint8_t {
 // A record, or the item of a cache, on its way into another partition.
 struct CopiedKey {
   RecordKey key;
-  std::string bytes = {};  // empty: the cache has no such item
-  // Only for an item:
+  std::string bytes = {};  // Empty if the cache has no such item.
+  // The next four fields are set only for a cache's item.
   uint64_t ballot = 0;
   int64_t expires_at_ms = 0;
   uint32_t idle_ticks = 0;
   uint8_t frequency = 0;
-  // Only for a collection in pages. A kItems asks for those from `next_page` on that have changed since the patch's
-  // base, and its answer says where to go on. In a kStore, a patch with a base adds to the earlier ones.
+  // The last two fields are set only for a paged collection. A kItems asks for the pages from `next_page` on that have
+  // changed since `patch.base`, and its reply says where to continue. In a kStore, a patch with a base adds to the
+  // earlier patches.
   CachePatch patch = {};
   uint32_t next_page = 0;
 
@@ -55,15 +56,15 @@ struct CopiedKey {
 
 struct SwapCall {
   SwapStep step = SwapStep::kProgress;
-  BucketId source;  // none in the split of stored buckets
+  BucketId source;  // 0 in a split of stored buckets.
   uint64_t number = 0;
   uint64_t taken = 0;
-  // Release 0.4 knows none of the following.
-  std::optional<uint16_t> shard = {};         // each one notes the changes of a spread bucket for itself
-  std::optional<PartitionId> split = {};      // its name
-  std::optional<PartitionId> partition = {};  // only its shard answers
-  std::optional<uint64_t> backlog_max = {};   // with more changes left to copy, writes are slowed down (T61)
-  LayoutEpoch epoch = {};                     // of `partition`, for kStore
+  // Release 0.4 doesn't know the fields below.
+  std::optional<uint16_t> shard = {};         // The shard to ask. Each shard tracks its own changes of a spread bucket.
+  std::optional<PartitionId> split = {};      // The split's name, which is its lower target.
+  std::optional<PartitionId> partition = {};  // If set, only this partition's shard answers.
+  std::optional<uint64_t> backlog_max = {};   // Writes slow down while more changes than this are left to copy (T61).
+  LayoutEpoch epoch = {};                     // The layout epoch of `partition`, for a kStore.
   Era era = {};
   std::vector<CopiedKey> copies = {};
 
@@ -79,17 +80,17 @@ struct SwapCall {
 struct CrossSlotUse {
   std::string command;
   uint64_t calls = 0;
-  uint64_t seconds_ago = 0;  // of the last one
+  uint64_t seconds_ago = 0;  // The age of the last call.
 
   bool operator==(const CrossSlotUse&) const = default;
   static auto Fields(auto& m) { return std::tie(m.command, m.calls, m.seconds_ago); }
 };
 
-// Of the present attempt.
+// The progress of a conversion's current attempt.
 struct ConversionProgress {
-  uint32_t segments = 0;  // of the source's 256, that have been copied
-  uint64_t records = 0;   // that have been copied, including changed ones
-  uint64_t behind = 0;    // changed records that wait
+  uint32_t segments = 0;  // How many of the source's 256 segments have been copied.
+  uint64_t records = 0;   // The records copied so far, including changed ones.
+  uint64_t behind = 0;    // The changed records that wait to be copied.
   std::string waits_for = {};
 
   bool operator==(const ConversionProgress&) const = default;
@@ -97,13 +98,13 @@ struct ConversionProgress {
 };
 
 struct SwapAnswer {
-  std::vector<RecordKey> changed = {};  // the oldest first
-  // Further ones. For kTrack with a shard: the member's further shards. For kRoom: the bytes of `partition`.
-  // For kShards: all of the member's shards.
+  std::vector<RecordKey> changed = {};  // The changed records, oldest first.
+  // The number of further changes. Three steps reuse the field: for kTrack with a shard it counts the member's further
+  // shards, for kRoom the bytes of `partition`, and for kShards all of the member's shards.
   uint64_t left = 0;
   ConversionProgress progress = {};
   std::vector<CrossSlotUse> crossed = {};
-  std::vector<CopiedKey> items = {};  // of kItems. Not one of Fields, since release 0.4 knows none
+  std::vector<CopiedKey> items = {};  // The reply to a kItems. Fields() omits it, because release 0.4 doesn't know it.
 
   std::string Encode() const;
   static absl::StatusOr<SwapAnswer> Decode(std::string_view bytes);
