@@ -1,4 +1,4 @@
-// Typed calls to another site, and to another member of this one. Each runs on the caller's loop.
+// Helpers for typed calls to another site, and to another member of this site. Each runs on the caller's loop.
 #pragma once
 
 #include <optional>
@@ -24,14 +24,14 @@ AnswerTo<Call> ParseAnswer(const absl::StatusOr<std::string>& bytes) {
   return *std::move(reply);
 }
 
-// The further time that a site gets to store so many bytes at its members. It suffices for links of 100 Mbit/s.
+// Returns the extra time that a site gets to store `bytes` at its members. It suffices for links of 100 Mbit/s.
 constexpr Duration TimeToStore(size_t bytes) {
   return std::chrono::milliseconds(500) * static_cast<int64_t>(bytes >> 20);
 }
 
-// One end of the links, on one loop.
+// This node's end of the links, for use on one loop.
 struct LinkEnd {
-  SiteLinks* links;  // null: this node has no link port
+  SiteLinks* links;  // Null if this node has no link port.
   Executor& loop;
 
   template <class Call>
@@ -44,7 +44,8 @@ struct LinkEnd {
     }
     links->Call(target, EncodeLinkCall({state.level, state.sites.self, site}, call), deadline, loop,
                 [answer](const absl::StatusOr<std::string>& bytes) mutable {
-                  // Only the site's own word may say that this one was removed.
+                  // A transport error becomes UNAVAILABLE. Only the other site's own reply may say that this site was
+                  // removed.
                   if (!bytes.ok()) return void(answer.Set(absl::UnavailableError(bytes.status().message())));
                   answer.Set(ParseAnswer<Call>(DecodeLinkAnswer(*bytes)));
                 });
@@ -64,7 +65,7 @@ AnswerTo<Call> ParseMemberAnswer(absl::StatusOr<PeerReply> reply) {
   return ParseAnswer<Call>(control == nullptr ? std::string() : std::move(control->body));
 }
 
-// What the control loop knows of the link to one site, for the shards.
+// The control loop's view of the link to one site, which it copies to the shards.
 struct LinkView {
   SiteId site;
   LinkTarget target;
@@ -73,7 +74,8 @@ struct LinkView {
   bool same_map = false;
   Duration round_trip{0};
   int64_t recovery_point_ms = 0;
-  // The other site has received this site's writes up to this time. All its writes from before that receipt are here.
+  // The other site has received this site's writes up to this time, and this site has all writes that the other site
+  // made before it received them.
   int64_t exchanged_until_ms = 0;
 };
 

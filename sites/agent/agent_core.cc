@@ -53,7 +53,7 @@ Completion<absl::Status> AgentCore::Edit(SiteEdit edit, Duration budget) {
 
 Completion<absl::Status> AgentCore::JoinMap(SiteMap map) {
   return Edit([map = std::move(map)](ClusterState* state) {
-    // This cluster may have left meanwhile, and even have joined others.
+    // This cluster may meanwhile have left these sites, and even have joined others. The map then doesn't apply.
     if (map.Find(state->sites.self) != nullptr) state->sites.JoinMap(map);
     return absl::OkStatus();
   });

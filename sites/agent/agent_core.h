@@ -19,7 +19,8 @@ inline constexpr Duration kMemberCallTime = std::chrono::seconds(2);
 inline constexpr Duration kSiteCallTime = std::chrono::seconds(4);
 inline constexpr Duration kSiteChangeTime = std::chrono::seconds(3);
 
-// A recovery point only rises. But one that lies in the future has come from a wrong clock, and gives way.
+// Returns the recovery point to keep. A recovery point only rises, unless the held point lies in the future: it then
+// came from a wrong clock, and is replaced.
 inline int64_t LaterPoint(int64_t held_ms, int64_t told_ms, int64_t now_ms) {
   return held_ms > now_ms ? told_ms : std::max(held_ms, told_ms);
 }
@@ -31,24 +32,26 @@ inline absl::Status LeftClusterError() {
 // What this member knows of one other site.
 struct Link {
   LinkView view = {};
-  size_t address = 0;           // counts the changes to the next one
-  MonotonicTime heard_at = {};  // or the time at which the link began
+  size_t address = 0;           // Selects one of the site's addresses, modulo their number. It rises at each switch.
+  MonotonicTime heard_at = {};  // When the site last answered, or else when the link was created.
   std::string error = {};
-  // Of an address that has refused a heartbeat lately. The link may work through another one.
+  // The error from an address that has recently refused a heartbeat. The link may work through another address.
   std::string refusal = {};
   MonotonicTime refusal_shown_until = {};
   int64_t clock_offset_ms = 0;
-  RecoveryPoint theirs = {};      // as it has last said
-  bool is_point_trusted = false;  // a point has come that was found after this member's start was checked (S40)
-  RecoveryPoint ours = {};        // as this member tells it
-  // The other site had this one's writes up to `shipped_ms` when its clock showed `by_ms`.
+  RecoveryPoint theirs = {};  // This site's recovery point, as the other site last reported it.
+  // True once a recovery point has arrived that was computed after this member's start was checked. Earlier points may
+  // ignore a start from old disks (S40).
+  bool is_point_trusted = false;
+  RecoveryPoint ours = {};  // The other site's recovery point, which this member reports to it.
+  // Says that the other site had this site's writes up to `shipped_ms` when its own clock showed `by_ms`.
   struct Exchange {
     int64_t shipped_ms = 0;
     int64_t by_ms = 0;
   };
-  std::optional<Exchange> exchange = {};  // waits for a recovery point after `by_ms`
+  std::optional<Exchange> exchange = {};  // Pending until this site's recovery point has passed `by_ms`.
 
-  void NoteFlushed(const RecoveryPoint& point, int64_t now_ms) {
+  void NoteBarrier(const RecoveryPoint& point, int64_t now_ms) {
     ours = {point.site, LaterPoint(ours.at_ms, point.at_ms, now_ms), point.map};
   }
 };
@@ -59,14 +62,16 @@ struct AgentCore : SiteAgentParts {
   MonotonicTime now() const { return env.clock.Now(); }
   int64_t WallMs() const { return std::max<int64_t>(env.clock.WallNow().time_since_epoch().count(), 0); }
   int ShardOf(PartitionId partition) const { return partition.value() % shards; }
-  // The first living member does what a site needs to do once. Two that do it are harmless.
+  // Returns true if this is the first live member, which does the site's periodic duties. Two leaders at once do no
+  // harm.
   bool Leads() const;
-  // Those that are not removed.
+  // Returns the members that are not removed.
   std::vector<MemberId> Members() const;
-  // Whether records are exchanged with it, unless its link is paused or down.
+  // Returns true if this site exchanges records with `site`, even if the link is paused or down at the moment.
   bool IsLinked(SiteId site) const;
 
-  // For an order that makes `heir` the home. Nobody would pop while the present one waits for a site that is away.
+  // Returns OK if this site may hand a bucket's home over to `heir`. All links must be up: the handover waits for every
+  // site, and no site could pop from a queue meanwhile.
   absl::Status CheckMayHandOver(SiteId heir) const;
 
   template <class Call>
@@ -87,7 +92,7 @@ struct AgentCore : SiteAgentParts {
     return answer;
   }
 
-  // The answers are in the order of `members`.
+  // Sends `call` to each of `members`, and returns their answers in the same order.
   template <class Call>
   Task<std::vector<AnswerTo<Call>>> AskMembers(std::vector<MemberId> members, Call call,
                                                Duration time = kMemberCallTime) {
@@ -120,23 +125,24 @@ struct AgentCore : SiteAgentParts {
     co_return results;
   }
 
-  // OK also if there was nothing to change.
+  // Proposes `edit` as a change of the cluster state. The result is also OK if the edit changes nothing.
   Completion<absl::Status> Edit(SiteEdit edit, Duration budget = kSiteChangeTime);
-  // Joins the map of another site into this one's.
+  // Merges another site's map into this site's map.
   Completion<absl::Status> JoinMap(SiteMap map);
   Completion<absl::StatusOr<RecordCount>> Count(BucketId bucket);
-  // OK if the shares of `map` would displace no data here (S3).
+  // Returns OK if the shared buckets of `map` would displace no data at this site (S3).
   Task<absl::Status> CheckCapacityFor(SiteMap map);
-  // This member's own.
+  // Returns this member's backlog, summed over its shards.
   Task<MemberBacklog> Report();
 
   const LinkEnd end;
-  std::map<SiteId, Link> links_to;  // each other site that is not removed
+  std::map<SiteId, Link> links_to;  // Has an entry for each other site that is not removed.
   bool stopped = false;
-  // Another member has run since before this one's start, or the map tells of a cold start since then (S40).
+  // True once it is known that another member has run since before this member's start, or the map records a cold start
+  // since then (S40).
   bool is_start_checked = false;
   RepeatGuard said;
-  // Of the present map.
+  // The digest of the current site map.
   uint64_t map_digest = 0;
 };
 

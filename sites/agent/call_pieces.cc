@@ -6,12 +6,12 @@
 namespace henge {
 namespace {
 
-// Beyond these, no further call begins to arrive.
+// While either limit is reached, the first piece of a new call is refused.
 constexpr size_t kHeldPieceBytesMax = size_t{128} << 20;
 constexpr size_t kCallsInPiecesMax = 8192;
-// A sender waits for two minutes if the link is cut.
+// How long the pieces of an idle call are kept. It exceeds the two minutes for which a sender waits out a broken link.
 constexpr Duration kIdlePiecesKeptFor = std::chrono::seconds(150);
-// The same for an answer, and while memory is short.
+// The shorter time that applies once a call has begun to run, and while memory is short.
 constexpr Duration kIdlePiecesKeptAtLeast = std::chrono::seconds(15);
 constexpr Duration kPieceAnswerWait = std::chrono::seconds(2);
 

@@ -1,4 +1,5 @@
-// Puts the pieces of other sites' large calls together, and keeps each answer until its caller has asked for it (S35).
+// CallPieces reassembles the large calls that other sites send in pieces, and keeps each answer until its caller
+// fetches it (S35).
 //
 // Owned by the LinkService; control loop only.
 #pragma once
@@ -13,19 +14,19 @@ namespace henge {
 
 class CallPieces {
  public:
-  // `core` outlives it.
+  // `core` must outlive this object.
   explicit CallPieces(AgentCore& core) : core_(core) {}
 
-  // `run` gets the whole call, once.
+  // Take() passes the complete call to `run`, exactly once.
   using Run = std::function<void(const std::string&, ControlService::ReplyFn)>;
   Task<AnswerTo<CallPiece>> Take(SiteId from, CallPiece piece, Run run);
-  // To be called now and then.
+  // Drops the calls that have been idle for too long. Call it periodically.
   void DropAbandoned();
 
  private:
   struct Call {
-    std::map<uint64_t, std::string> pieces;  // by their offsets
-    size_t bytes = 0;                        // of these
+    std::map<uint64_t, std::string> pieces;  // Keyed by offset.
+    size_t bytes = 0;                        // The total size of `pieces`.
     bool has_begun = false;
     std::string answer;
     Completion<bool> answered;

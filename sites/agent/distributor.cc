@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/versions/object.h"
 #include "core/runtime/timer_await.h"
@@ -28,7 +29,7 @@ struct Distributor::Tally {
     PartitionId partition;
     bool typed = false;
     std::vector<MemberId> done = {};
-    std::vector<std::vector<uint32_t>> wanted = {};  // by each of these
+    std::vector<std::vector<uint32_t>> wanted = {};  // The records that each member of `done` wants, in the same order.
     JointEra floor = {};
   };
 
@@ -36,7 +37,7 @@ struct Distributor::Tally {
     return IsQuorum(*ring, parcel.partition, members, members);
   }
 
-  // A record is wanted unless a majority has it.
+  // Combines the holders' answers for one parcel. An offered record is wanted unless a majority has it.
   ParcelEnd EndOf(const OfParcel& parcel) const {
     ParcelEnd end{.done = HasQuorum(parcel, parcel.done), .floor = parcel.floor};
     std::set<uint32_t> named;
@@ -51,7 +52,7 @@ struct Distributor::Tally {
     return end;
   }
 
-  // Early if further answers could make it no better.
+  // Replies to the sender once all holders have answered, or earlier if further answers could not improve the result.
   void AnswerIfDecided() {
     if (done == nullptr) return;
     Shipment::Reply reply{.ends = {}, .why = why};
@@ -91,7 +92,8 @@ bool Distributor::Sift(const ClusterState& state, RoutedParcel* routed) {
 }
 
 Completion<CutPart::End> Distributor::Take(SiteId from, CutPart part) {
-  // The sequencer checks a part with patches. If a record is wrong, it comes here again in full.
+  // A part with patches can't be checked here, so the sequencer checks it. If a record is wrong, it is sent again in
+  // full.
   if (!part.is_outline && std::ranges::none_of(part.parcel.records, IsPatch)) {
     RoutedParcel sifted{.parcel = std::move(part.parcel), .epoch = {}, .era = {}};
     Sift(core_.ring()->state(), &sifted);
@@ -117,7 +119,7 @@ void Distributor::Take(SiteId from, Shipment shipment, Done done) {
         all.parcels.emplace_back(RoutedParcel{std::move(parcel), ring.Epoch(partition), core_.eras(partition).era});
     tally->parcels.push_back({partition, !shipment.is_offer && Sift(ring.state(), &routed)});
     for (const MemberId holder : HoldersOf(ring, partition)) {
-      // A sequencer that misses records has to load its keys again, so a suspect gets them, too.
+      // Records also go to suspected members, because a sequencer that misses records has to load its keys again.
       if (shipment.is_offer ? core_.is_alive(holder) : !core_.is_dead(holder))
         of_holders[holder].push_back(all.parcels.size() - 1);
     }
@@ -146,11 +148,13 @@ Task<void> Distributor::Deliver(TallyPtr tally, MemberId holder, std::vector<siz
   }
   if (reply.ok() && !reply->why.empty())
     tally->why = absl::StrCat(tally->ring->state().NameOf(holder), ": ", reply->why);
+  HENGE_CHECK(tally->unanswered > 0);
   if (--tally->unanswered == 0) NoteMissed(*tally);
   tally->AnswerIfDecided();
 }
 
-// The sender repeats a parcel that no majority has.
+// Notifies the owners that have missed a typed parcel. A parcel that no majority has is skipped, since the sender will
+// ship it again.
 void Distributor::NoteMissed(const Tally& tally) {
   for (const Tally::OfParcel& parcel : tally.parcels) {
     if (!parcel.typed || !tally.HasQuorum(parcel, parcel.done)) continue;

@@ -1,7 +1,8 @@
-// Passes a shipment that this node has got to the holders of its partitions, and answers for a majority of each (S9).
+// Distributor passes a shipment that this node has received to the holders of its partitions. It answers once a
+// majority of each partition has stored it (S9).
 //
-// Owned by the SiteAgent; control loop only. A holder that has missed typed records hears of that, because it may be
-// their sequencer, which would go on without them (S24).
+// Owned by the SiteAgent; control loop only. It notifies a holder that has missed typed records, because that holder
+// may be their sequencer and would otherwise continue without them (S24).
 #pragma once
 
 #include <map>
@@ -22,12 +23,12 @@ class Distributor {
  public:
   using Done = absl::AnyInvocable<void(Shipment::Reply)>;
 
-  // `core` outlives it.
+  // `core` must outlive the distributor.
   explicit Distributor(AgentCore& core) : core_(core) {}
 
-  // `done` runs once, perhaps inside the call.
+  // Delivers `shipment` to the holders. `done` runs exactly once, perhaps inside the call.
   void Take(SiteId from, Shipment shipment, Done done);
-  // This goes to the partition's sequencer instead (S31).
+  // Delivers the part of a cut. It goes to the partition's sequencer rather than to each holder (S31).
   Completion<CutPart::End> Take(SiteId from, CutPart part);
   const DistributorMetrics& metrics() const { return metrics_; }
 
@@ -35,7 +36,8 @@ class Distributor {
   struct Tally;
   using TallyPtr = std::shared_ptr<Tally>;
 
-  // Leaves out the records that no holder could merge (S6). Returns whether any of the rest is typed.
+  // Removes the records that no holder could merge, so that they can't stop the link (S6). Returns true if any
+  // remaining record is typed.
   bool Sift(const ClusterState& state, RoutedParcel* routed);
   Task<void> Deliver(TallyPtr tally, MemberId holder, std::vector<size_t> parcels,
                      Completion<AnswerTo<Delivery>> answer);
@@ -44,7 +46,8 @@ class Distributor {
 
   AgentCore& core_;
   DistributorMetrics metrics_;
-  std::map<MemberId, std::set<PartitionId>> missed_;  // each has a task
+  // The partitions that each holder has yet to be told of. Each entry has a running TellMissed().
+  std::map<MemberId, std::set<PartitionId>> missed_;
   TaskScope tasks_;
 };
 

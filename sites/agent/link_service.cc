@@ -8,7 +8,7 @@
 namespace henge {
 namespace {
 
-// Of the calls of all sites that this node works on.
+// Maximum total size of the calls, from all sites, that this node works on at once.
 constexpr size_t kLinkBytesInProgressMax = size_t{64} << 20;
 constexpr size_t kLinkCallOverheadBytes = 4096;
 
@@ -21,7 +21,8 @@ void LinkService::Serve(const std::optional<std::string>& caller, const std::str
     return reply(absl::InvalidArgumentError("the bytes are no message of a link between sites"));
   absl::Status may = CheckCaller(caller, *message);
   const bool is_heartbeat = std::holds_alternative<Heartbeat>(message->call);
-  // Pieces have a bound of their own, and their bytes have crossed already when their call runs.
+  // Pieces are exempt because they have their own limit. A reassembled call is exempt because its bytes have already
+  // crossed the link.
   const bool counts = !is_heartbeat && !std::holds_alternative<CallPiece>(message->call) && !was_in_pieces;
   if (may.ok() && bytes_in_progress_ > kLinkBytesInProgressMax && counts) {
     may = absl::UnavailableError("the node there has too many shipments to store");
@@ -43,7 +44,7 @@ Task<void> LinkService::NoteLevel(LinkHeader header) {
     if (is_news(*state)) state->sites.upgraded.push_back(header.from);
     return absl::OkStatus();
   });
-  [[maybe_unused]] const absl::Status noted = co_await noting;  // the next call repeats it
+  [[maybe_unused]] const absl::Status noted = co_await noting;  // The site's next call retries a failure.
   notes_level_ = false;
 }
 
@@ -94,7 +95,7 @@ Task<void> LinkService::Reply(Caller from, LinkMessage message, size_t bytes, Re
   Task<Bytes> answering = std::visit([&](auto& call) { return Answer(&from, std::move(call)); }, message.call);
   const Bytes answered = co_await answering;
   bytes_in_progress_ -= bytes;
-  // That code would tell the caller that its site was removed.
+  // PERMISSION_DENIED is replaced, because on a link it tells the caller that its site was removed.
   reply(EncodeLinkAnswer(
       absl::IsPermissionDenied(answered.status()) ? absl::UnavailableError(answered.status().message()) : answered));
 }
@@ -150,8 +151,8 @@ Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, JointCall c
 }
 
 Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, ShareCheck check) {
-  const absl::Status room = co_await core_.CheckCapacityFor(std::move(check.map));
-  if (!room.ok()) co_return room;
+  const absl::Status capacity = co_await core_.CheckCapacityFor(std::move(check.map));
+  if (!capacity.ok()) co_return capacity;
   co_return EncodeFields(NoFields());
 }
 

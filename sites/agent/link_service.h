@@ -1,4 +1,4 @@
-// Serves the calls of other sites. They reach nothing but the map and the shared buckets (S5).
+// LinkService serves the calls of other sites. These calls can reach only the site map and the shared buckets (S5).
 //
 // Owned by the SiteAgent; control loop only.
 #pragma once
@@ -18,11 +18,11 @@ class LinkService {
  public:
   using ReplyFn = ControlService::ReplyFn;
 
-  // All outlive it.
+  // All arguments must outlive the service.
   LinkService(AgentCore& core, LinkWatch& watch, Distributor& distributor)
       : core_(core), watch_(watch), distributor_(distributor) {}
 
-  // Node::ServeLink.
+  // Serves one call from the link port. Implements Node::ServeLink.
   void Serve(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply,
              bool was_in_pieces = false);
 
@@ -30,7 +30,7 @@ class LinkService {
   using Bytes = absl::StatusOr<std::string>;
   struct Caller {
     SiteId site;
-    std::optional<std::string> certificate;  // the name in it
+    std::optional<std::string> certificate;  // The site name in the caller's certificate.
   };
 
   absl::Status CheckCaller(const std::optional<std::string>& caller, const LinkMessage& message) const;
@@ -44,7 +44,7 @@ class LinkService {
   Task<Bytes> Answer(const Caller* from, HomeChange change);
   Task<Bytes> Answer(const Caller* from, CutShipment shipment);
   Task<Bytes> Answer(const Caller* from, CallPiece piece);
-  // Notes in the cluster state that the caller's site is upgraded, unless that is known (S6).
+  // Records in the cluster state that the caller's site is upgraded, unless the state already says so (S6).
   Task<void> NoteLevel(LinkHeader header);
 
   AgentCore& core_;

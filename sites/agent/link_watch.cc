@@ -8,11 +8,11 @@ namespace henge {
 namespace {
 
 constexpr Duration kHeartbeatTime = std::chrono::seconds(2);
-// After a failure while the link still counts as up.
+// Pause before the retry of a failed heartbeat, while the link still counts as up.
 constexpr Duration kHeartbeatRetryPause = std::chrono::milliseconds(200);
 constexpr int kSilentHeartbeatsMax = 3;
 constexpr Duration kRefusalShownFor = std::chrono::minutes(1);
-// The other members leave a map that differs to the leading one for so many heartbeats.
+// The leading member exchanges a differing map at once. The other members wait for this many heartbeats before they do.
 constexpr int kMapTimeout = 3;
 constexpr size_t kFloorsOfHeartbeat = 64;
 constexpr Duration kPointsStorePause = std::chrono::seconds(30);
@@ -39,7 +39,8 @@ struct BehindMetric : FigureSet {
 void NoteExchange(Link::Exchange now, Link* link) {
   const bool has_ended = link->exchange.has_value() && link->view.recovery_point_ms > link->exchange->by_ms;
   if (has_ended) link->view.exchanged_until_ms = link->exchange->shipped_ms;
-  // A clock that has gone back would not reach the awaited time for long.
+  // The exchange also restarts if the other site's clock has gone back, since that clock would take long to reach
+  // `by_ms`.
   if (has_ended || !link->exchange.has_value() || now.by_ms < link->exchange->by_ms) link->exchange = now;
 }
 
@@ -109,7 +110,7 @@ void LinkWatch::NoteAnswer(Link& link, const Heartbeat::Reply& reply, Duration r
     view.round_trip = round_trip;
     core_.env.tracer.Event(Severity::kInfo, "SiteConnected", {{"site", view.target.site}});
   }
-  // A heartbeat that has stood in a queue says little about the way, and nothing about the clock.
+  // A heartbeat that was delayed in a queue says little about the round trip, and nothing about the clock offset.
   const bool is_prompt = round_trip <= view.round_trip * 3 / 2;
   view.round_trip = round_trip < view.round_trip ? round_trip : view.round_trip + (round_trip - view.round_trip) / 8;
   const int64_t half_ms = std::chrono::duration_cast<std::chrono::milliseconds>(round_trip).count() / 2;
@@ -118,7 +119,8 @@ void LinkWatch::NoteAnswer(Link& link, const Heartbeat::Reply& reply, Duration r
   link.error.clear();
   view.same_map = reply.map == core_.map_digest;
   link.theirs = reply.point;
-  // S40: after a cold start, only a point that was found under the map with that start has waited for the comparison.
+  // After a cold start, a point is trusted only if it was computed under the map that records this start. Only then has
+  // it waited for the comparison of all records (S40).
   if (!link.is_point_trusted && core_.is_start_checked)
     link.is_point_trusted = reply.point.map == core_.ring()->state().sites.map.Digest();
   if (link.is_point_trusted)
@@ -139,7 +141,7 @@ void LinkWatch::NoteFailure(Link& link, const absl::Status& why) {
   link.view.is_up = false;
   link.view.same_map = false;
   core_.env.tracer.Event(Severity::kWarning, "SiteAway", {{"site", link.view.target.site}, {"why", link.error}});
-  // The site may be lost, and its recovery point is then all that tells what is missing.
+  // The site may be lost for good, and its recovery point is then the only evidence of which writes are missing.
   StorePoints();
 }
 
@@ -161,7 +163,7 @@ void LinkWatch::StorePoints() {
   stored_at_ = core_.now();
   stored_.clear();
   for (const auto& [site, link] : core_.links_to) stored_.push_back({site, link.view.recovery_point_ms});
-  // After an error the store has failed, and the node stops (P36).
+  // An error can be ignored: it means that the store has failed, and the node then stops (P36).
   core_.store.CommitMeta(kRecoveryPointsNote, EncodeFields(stored_), core_.env.executor, [](const absl::Status&) {});
 }
 
@@ -170,7 +172,7 @@ Heartbeat::Reply LinkWatch::Answer(SiteId caller) {
   if (const auto link = core_.links_to.find(caller); link != core_.links_to.end()) reply.point = link->second.ours;
   const uint32_t added = core_.ring()->state().sites.own().generation;
   uint32_t& next = next_floor_[caller];
-  for (int looked = 0; looked < kPartitionCount && reply.floors.size() < kFloorsOfHeartbeat; ++looked) {
+  for (int checked = 0; checked < kPartitionCount && reply.floors.size() < kFloorsOfHeartbeat; ++checked) {
     const PartitionId partition(static_cast<uint16_t>(next++ % kPartitionCount));
     if (const JointEra floor = ShipmentFloor(core_.eras(partition), added); floor != JointEra())
       reply.floors.push_back({partition, floor});
@@ -194,7 +196,7 @@ Task<void> LinkWatch::ExchangeMaps(SiteId site) {
       {{"site", core_.ring()->state().sites.map.NameOf(site)}, {"why", std::string(status.message())}});
 }
 
-// The next heartbeat repeats it after a failure.
+// Marks this site as removed in its own map. If that fails, the next heartbeat retries.
 Task<void> LinkWatch::Leave() {
   const Completion<absl::Status> leaving = core_.Edit([self = core_.ring()->state().sites.self](ClusterState* state) {
     if (state->sites.is_site() && state->sites.self == self) state->sites.map.Find(self)->phase = SitePhase::kRemoved;
@@ -213,8 +215,9 @@ void LinkWatch::CheckBehind(const FloorOfPartition& floor) {
     tasks_.Spawn(AskForStamps(floor));
 }
 
-// Each member had raised its joint era before any site stored that floor. One that still has it shows that only some
-// disks are old, and these catch up (P24).
+// Marks this site as behind if the stamps of all members lie below `floor`. Every member had raised its joint era
+// before any site stored that floor. A member that still has this era proves that only some disks are old, and those
+// disks catch up (P24).
 Task<void> LinkWatch::AskForStamps(FloorOfPartition floor) {
   asks_for_stamps_ = true;
   const SiteId self = core_.ring()->state().sites.self;
@@ -226,7 +229,7 @@ Task<void> LinkWatch::AskForStamps(FloorOfPartition floor) {
       if (state->sites.is_site() && state->sites.self == self) state->sites.map.Find(self)->behind = true;
       return absl::OkStatus();
     });
-    [[maybe_unused]] const absl::Status noted = co_await noting;  // the next heartbeat repeats it
+    [[maybe_unused]] const absl::Status noted = co_await noting;  // The next heartbeat retries a failure.
   }
   co_await SleepUntil(core_.env.executor, core_.now() + core_.options.heartbeat);
   asks_for_stamps_ = false;

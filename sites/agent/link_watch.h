@@ -1,7 +1,9 @@
-// Sends this member's heartbeats to the other sites, and acts on their answers: the state of each link, the recovery
-// points, a map that differs, and floors that show this site to be old (S2, S15, S19).
+// LinkWatch sends this member's heartbeats to the other sites, and acts on their answers. It tracks the state of each
+// link and the recovery points (S15), exchanges maps that differ (S2), and detects from the joint floors that this site
+// has started from old disks (S19).
 //
-// Owned by the SiteAgent; control loop only. Each member asks for itself, so it needs no other to know its links.
+// Owned by the SiteAgent; control loop only. Each member sends its own heartbeats, so it knows its links without asking
+// another member.
 #pragma once
 
 #include <vector>
@@ -11,18 +13,18 @@
 
 namespace henge {
 
-// The metadata note with the recovery points that this member has heard.
+// The name of the metadata note that stores the recovery points which this member has received.
 inline constexpr char kRecoveryPointsNote[] = "site-points";
 
 class LinkWatch {
  public:
-  // `core` outlives it.
+  // `core` must outlive the watch.
   LinkWatch(AgentCore& core, std::vector<RecoveryPoint> stored) : core_(core), stored_(std::move(stored)) {}
 
-  // Follows the site map.
+  // Starts and stops heartbeats to match the current site map.
   void Poll();
   Heartbeat::Reply Answer(SiteId caller);
-  // SiteAgent::CheckBehind.
+  // Implements SiteAgent::CheckBehind.
   void CheckBehind(const FloorOfPartition& floor);
   void LeaveAddress(SiteId site, const std::string& address);
   void StorePoints();
@@ -41,7 +43,8 @@ class LinkWatch {
   AgentCore& core_;
   std::vector<RecoveryPoint> stored_;
   MonotonicTime stored_at_ = core_.now();
-  std::map<SiteId, uint32_t> next_floor_;  // the partition whose floor each caller hears next
+  // The partition whose floor the next heartbeat reply reports, for each calling site.
+  std::map<SiteId, uint32_t> next_floor_;
   bool asks_for_stamps_ = false;
   TaskScope tasks_;
 };

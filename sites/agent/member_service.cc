@@ -10,7 +10,7 @@ void MemberService::Serve(MemberId from, const std::string& body, ControlService
   std::optional<MemberMessage> message = DecodeFields<MemberMessage>(body);
   if (!message.has_value())
     return reply(absl::InvalidArgumentError("a message about sites that is truncated or corrupt"));
-  // One that has yet to learn of its site knows no stamp.
+  // A member that doesn't yet know that its cluster is a site has no stamp to report.
   if (std::holds_alternative<StampCall>(*message) && !core_.ring()->state().sites.is_site()) {
     return reply(absl::UnavailableError("it has another cluster state"));
   }
@@ -91,7 +91,7 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, BarrierOpening /*open
 }
 
 Task<std::string> MemberService::Answer(MemberId /*from*/, BarrierCall call) {
-  // A member that has restarted may have another number of shards. Their tickets are void then.
+  // A member that has restarted may have a different number of shards. The old tickets are void then anyway.
   call.tickets.resize(static_cast<size_t>(core_.shards));
   std::vector<Completion<BarrierCall::Reply>> asked;
   asked.reserve(call.tickets.size());
@@ -108,7 +108,7 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, BarrierCall call) {
 
 Task<std::string> MemberService::Answer(MemberId /*from*/, PointNews news) {
   if (const auto link = core_.links_to.find(news.point.site); link != core_.links_to.end())
-    link->second.NoteFlushed(news.point, core_.WallMs());
+    link->second.NoteBarrier(news.point, core_.WallMs());
   co_return EncodeFields(NoFields());
 }
 
@@ -117,7 +117,8 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, ReportCall /*call*/) 
   co_return EncodeFields(report);
 }
 
-// A report that is asked for after this answer shows the marks, since it takes the same way to the shards.
+// The reply doesn't wait for the shards. A later request for a report still sees the marks, because it takes the same
+// path to the shards.
 Task<std::string> MemberService::Answer(MemberId /*from*/, CheckCall call) {
   for (int i = 0; i < core_.shards; ++i) core_.on_shard(i, [call](SiteShard& there) { there.Take(call); });
   co_return EncodeFields(NoFields());

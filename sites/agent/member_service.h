@@ -1,4 +1,4 @@
-// Answers the calls of this site's members (ControlKind::kSites), mostly by asking the shards.
+// MemberService answers the calls of this site's members (ControlKind::kSites), mostly by asking the shards.
 //
 // Owned by the SiteAgent; control loop only.
 #pragma once
@@ -12,7 +12,7 @@ namespace henge {
 
 class MemberService {
  public:
-  // `core` outlives it.
+  // `core` must outlive the service.
   explicit MemberService(AgentCore& core) : core_(core) {}
 
   void Serve(MemberId from, const std::string& body, ControlService::ReplyFn reply);

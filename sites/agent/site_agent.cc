@@ -15,7 +15,7 @@ struct SiteAgent::Parts {
   Parts(SiteAgentParts parts, std::vector<RecoveryPoint> points)
       : core(std::move(parts)), watch(core, std::move(points)) {}
 
-  // Tells operators what has happened to this site.
+  // Logs an event for operators when this site is removed or falls behind.
   void LogChanges(const SiteState& now);
 
   AgentCore core;

@@ -1,7 +1,7 @@
-// A node's part in the links between sites, beyond that of its shards: heartbeats, the site map, flushes, the calls of
-// other sites, and the orders of operators (docs/internals/design/0090-sites.md).
+// SiteAgent does the node-wide work of the links between sites: heartbeats, the site map, barriers, the calls of other
+// sites, and the orders of operators (docs/internals/design/0090-sites.md). SiteShard does the work of each shard.
 //
-// Owned by the node; control loop only. It does nothing in a cluster that is no site.
+// Owned by the node; control loop only. It does nothing in a cluster that is not a site.
 #pragma once
 
 #include <functional>
@@ -27,10 +27,10 @@ struct FloorOfPartition;
 
 struct RecordCount {
   uint64_t keys = 0;
-  uint64_t records = 0;  // with the deleted and expired ones
+  uint64_t records = 0;  // Includes deleted and expired keys.
 };
 
-// The other parts of the node. They outlive it, and answer on the control loop.
+// The agent's dependencies within the node. They outlive the agent, and answer on the control loop.
 struct SiteAgentParts {
   using Change = std::function<absl::StatusOr<ClusterState>(const ClusterState&)>;
 
@@ -43,11 +43,12 @@ struct SiteAgentParts {
   std::function<void(int, absl::AnyInvocable<void(SiteShard&)>)> on_shard;
   std::function<RingPtr()> ring;
   std::function<bool(MemberId)> is_alive;
-  std::function<bool(MemberId)> is_dead;  // a suspect is neither
-  // The newest state under whose predecessors no request of this node runs any more (P25).
+  std::function<bool(MemberId)> is_dead;  // A suspected member is neither alive nor dead.
+  // Returns the newest state version such that all requests of this node that began under earlier versions have ended
+  // (P25).
   std::function<StateVersion()> settled;
   std::function<const PartitionEras&(PartitionId)> eras;
-  // The member may be this one.
+  // Sends a request to a member, which may be this node.
   std::function<void(MemberId, PeerRequest, MonotonicTime, Transport::Callback)> call_member;
   std::function<void(Change, Duration, absl::AnyInvocable<void(absl::Status)>)> propose;
   std::function<void(BucketId, absl::AnyInvocable<void(absl::StatusOr<RecordCount>)>)> count;
@@ -55,25 +56,26 @@ struct SiteAgentParts {
 
 class SiteAgent : public ControlService {
  public:
-  // Blocks while it reads the recovery points; for the start of the process.
+  // Creates the agent at the start of the process. Blocks while it reads the stored recovery points.
   static absl::StatusOr<std::unique_ptr<SiteAgent>> Make(SiteAgentParts parts);
   ~SiteAgent() override;
 
-  // To be called at the start, and for each new cluster state.
+  // Adapts the agent to the cluster state. Call it at the start, and for each new state.
   void Look();
   void Stop();
 
-  // The calls of members.
+  // Serves the calls of this site's members.
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
-  // node/shards/node.h describes these.
+  // The next four functions implement methods of Node, which node/shards/node.h describes.
   void ServeLink(const std::optional<std::string>& caller, const std::string& request, ReplyFn reply);
   void Take(SiteOrder order, Duration budget, absl::AnyInvocable<void(absl::StatusOr<SiteReport>)> done);
   void ReportLocally(absl::AnyInvocable<void(SiteReport)> done);
   void Wait(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done);
 
-  // Finds out whether all disks of this site are older than that floor of another one (S19).
+  // Checks whether all disks of this site are older than `floor`, which another site has reported. If so, marks this
+  // site as behind (S19).
   void CheckBehind(const FloorOfPartition& floor);
-  // Shipments make no progress there, so this member calls the site's next address (S35).
+  // Switches to the next address of `site`, because shipments to `address` make no progress (S35).
   void LeaveAddress(SiteId site, const std::string& address);
 
   void AddMetrics(FigureList* list);

@@ -3,30 +3,31 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
 namespace {
 
-// For each site. Further clients wait for the next one.
+// Maximum number of concurrent barriers to one site. Further clients wait for the next barrier.
 constexpr int kBarriersMax = 48;
 constexpr Duration kBarrierSpacing = std::chrono::milliseconds(5);
 constexpr size_t kSiteWaitersMax = 65'536;
 constexpr Duration kBarrierRetryPause = std::chrono::milliseconds(100);
-// A member that is slower to open a flush is left out, if one may be.
+// A member that takes longer to open a barrier is excluded, provided that the barrier can succeed without it.
 constexpr Duration kOpeningTimeout = std::chrono::milliseconds(100);
 
 }  // namespace
 
 // ---- Clients ----
 
-uint32_t SiteBarriers::CountFlushed(MonotonicTime since) const {
-  const auto has_it = [&](const auto& one) { return one.second.flushed >= since && core_.IsLinked(one.first); };
+uint32_t SiteBarriers::CountPassed(MonotonicTime since) const {
+  const auto has_it = [&](const auto& one) { return one.second.passed >= since && core_.IsLinked(one.first); };
   return static_cast<uint32_t>(std::ranges::count_if(sites_, has_it));
 }
 
 Task<void> SiteBarriers::Await(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done) {
-  if (CountFlushed(wait.since) < wait.sites && !core_.stopped && waiters_.size() < kSiteWaitersMax) {
+  if (CountPassed(wait.since) < wait.sites && !core_.stopped && waiters_.size() < kSiteWaitersMax) {
     const auto place = waiters_.insert(waiters_.end(), {wait, {}});
     const Completion<bool> end = place->end;
     const CompleteAt<bool> late(core_.env.executor, end, wait.until, false);
@@ -34,7 +35,7 @@ Task<void> SiteBarriers::Await(SiteWait wait, absl::AnyInvocable<void(uint32_t)>
     co_await end;
     waiters_.erase(place);
   }
-  done(CountFlushed(wait.since));
+  done(CountPassed(wait.since));
 }
 
 Task<void> SiteBarriers::ServeWaiters() {
@@ -58,7 +59,7 @@ void SiteBarriers::Stop() {
   for (Completion<bool>& end : ends) end.Set(false);
 }
 
-// ---- Flushes ----
+// ---- Barriers ----
 
 void SiteBarriers::AdvancePoints() {
   for (const auto& [site, link] : core_.links_to) {
@@ -72,43 +73,46 @@ Task<void> SiteBarriers::Run(SiteId site, bool tells_members) {
   barriers.advances = barriers.advances || tells_members;
   MonotonicTime begun;
   RecoveryPoint point;
-  bool flushed = false;
-  // A later attempt covers all that an earlier one would have.
-  while (!flushed && !core_.stopped && core_.IsLinked(site)) {
+  bool passed = false;
+  // Each retry starts from the current time, and so covers all writes that the failed attempt would have covered.
+  while (!passed && !core_.stopped && core_.IsLinked(site)) {
     barriers.begun = begun = core_.now();
     point = {site, std::max<int64_t>(core_.WallMs() - 1, 0), core_.map_digest};
-    flushed = co_await Flush(site, /*by_all=*/false);
-    if (!flushed) co_await SleepUntil(core_.env.executor, core_.now() + kBarrierRetryPause * barriers.running);
+    passed = co_await RunBarrier(site, /*by_all=*/false);
+    if (!passed) co_await SleepUntil(core_.env.executor, core_.now() + kBarrierRetryPause * barriers.running);
   }
+  HENGE_CHECK(barriers.running > 0);
   --barriers.running;
   barriers.advances = barriers.advances && !tells_members;
-  if (!flushed || !core_.links_to.contains(site)) co_return;
-  barriers.flushed = std::max(barriers.flushed.value_or(begun), begun);
-  core_.links_to.at(site).NoteFlushed(point, core_.WallMs());
+  if (!passed || !core_.links_to.contains(site)) co_return;
+  barriers.passed = std::max(barriers.passed.value_or(begun), begun);
+  core_.links_to.at(site).NoteBarrier(point, core_.WallMs());
   for (const MemberId member : tells_members ? core_.Members() : std::vector<MemberId>()) {
     if (member != core_.self && core_.is_alive(member)) core_.AskMember(member, PointNews{point});
   }
   std::vector<Completion<bool>> served;
   for (const Waiter& waiter : waiters_) {
-    if (CountFlushed(waiter.wait.since) >= waiter.wait.sites) served.push_back(waiter.end);
+    if (CountPassed(waiter.wait.since) >= waiter.wait.sites) served.push_back(waiter.end);
   }
   for (Completion<bool>& end : served) end.Set(true);
 }
 
-Task<bool> SiteBarriers::Flush(SiteId site, bool by_all) {
+Task<bool> SiteBarriers::RunBarrier(SiteId site, bool by_all) {
   const RingPtr ring = core_.ring();
   const auto attempt = std::make_shared<Attempt>(Attempt{ring, site, by_all, BarrierTally(ring->state(), by_all)});
   for (const MemberId member : attempt->tally.open()) {
     if (!core_.is_alive(member)) attempt->tally.Exclude(member);
   }
-  // Without fallbacks no hint counts for an acknowledgement.
+  // The opening finds the targets of hints. It is skipped without fallbacks, since no hint then counts for an
+  // acknowledgement.
   if (!attempt->tally.IsHopeless() && (by_all || attempt->tally.has_fallbacks())) co_await Open(attempt.get());
   if (attempt->tally.IsHopeless()) co_return false;
   for (const MemberId member : attempt->tally.open()) tasks_.Spawn(Poll(attempt, member));
   co_return co_await attempt->end;
 }
 
-// A hint that is gone by now has made an entry at its target, before that takes its ticket.
+// Only hints that still exist matter. A delivered hint has made a journal entry at its target before the target takes
+// its ticket.
 Task<void> SiteBarriers::Open(Attempt* attempt) {
   const std::vector<MemberId> members = attempt->tally.open();
   BarrierTally tally = attempt->tally;
@@ -128,13 +132,14 @@ Task<void> SiteBarriers::Open(Attempt* attempt) {
 
 Task<void> SiteBarriers::Poll(std::shared_ptr<Attempt> attempt, MemberId member) {
   const StateVersion version = attempt->ring->version();
-  // A site that stops may be the last one with the writes of a lost site (S13).
+  // A final barrier also waits for relayed writes: this site may be the last one that has the writes of a lost site
+  // (S13).
   BarrierCall call{attempt->site, attempt->by_all ? MarkKind::kRelay : MarkKind::kOwn};
   BarrierTally& tally = attempt->tally;
   while (!attempt->end.is_set()) {
     const auto asking = core_.AskMember(member, call);
     AnswerTo<BarrierCall> reply = co_await asking;
-    // Only the tickets of one state are those of one set of owners.
+    // All tickets must come from one cluster state, because only then do they refer to the same owners.
     const auto is_of_state = [version](const BarrierTicket& ticket) { return ticket.state == version; };
     const bool fits = reply.ok() && std::ranges::all_of(reply->tickets, is_of_state);
     if (fits && reply->done) {

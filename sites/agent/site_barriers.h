@@ -1,7 +1,7 @@
-// Finds out when another site has all writes that this one had acknowledged by some instant (S14, S15).
+// SiteBarriers finds out when another site has all writes that this site had acknowledged by some instant (S14, S15).
 //
-// Owned by the SiteAgent; control loop only. Clients that wait share flushes. The leading member also begins one with
-// each heartbeat, whose result is the other site's recovery point.
+// Owned by the SiteAgent; control loop only. Waiting clients share barriers. The leading member also starts barriers
+// periodically, and their results become the other sites' recovery points.
 #pragma once
 
 #include <list>
@@ -17,24 +17,25 @@ namespace henge {
 
 class SiteBarriers {
  public:
-  // `core` outlives it.
+  // `core` must outlive this object.
   explicit SiteBarriers(AgentCore& core) : core_(core) {}
 
+  // Waits for other sites to have this site's writes, and passes `done` the number that do. Implements
   // Node::WaitForSites.
   void Wait(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done) { tasks_.Spawn(Await(wait, std::move(done))); }
-  // Begins a flush to each site that has none under way.
+  // Starts a barrier for the recovery point of each site that has no such barrier in flight.
   void AdvancePoints();
-  // For a site that has stopped writing in the present cluster state: all members take part, and it covers all requests
-  // that began under earlier states. False if it has to be tried again.
-  Task<bool> RunFinalBarrier(SiteId site) { return Flush(site, /*by_all=*/true); }
+  // Runs a barrier to `site` after this site has stopped writing in the current cluster state. All members take part,
+  // and it covers all requests that began under earlier states. Returns false if it has to be retried.
+  Task<bool> RunFinalBarrier(SiteId site) { return RunBarrier(site, /*by_all=*/true); }
   void Stop();
 
  private:
   struct OfSite {
     int running = 0;
-    bool advances = false;                      // one of them is for the recovery point
-    std::optional<MonotonicTime> begun = {};    // the newest flush that has begun
-    std::optional<MonotonicTime> flushed = {};  // the newest that has succeeded
+    bool advances = false;                     // True while one of the running barriers is for the recovery point.
+    std::optional<MonotonicTime> begun = {};   // When the newest barrier began.
+    std::optional<MonotonicTime> passed = {};  // When the newest successful barrier began.
   };
   struct Waiter {
     SiteWait wait;
@@ -49,11 +50,11 @@ class SiteBarriers {
   };
 
   Task<void> Await(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done);
-  uint32_t CountFlushed(MonotonicTime since) const;
+  uint32_t CountPassed(MonotonicTime since) const;
   Task<void> ServeWaiters();
   Task<void> Run(SiteId site, bool tells_members);
-  Task<bool> Flush(SiteId site, bool by_all);
-  // Leaves out the members that can't vouch for a write.
+  Task<bool> RunBarrier(SiteId site, bool by_all);
+  // Excludes from the attempt's tally the members that can't vouch for a write: silent members and targets of hints.
   Task<void> Open(Attempt* attempt);
   Task<void> Poll(std::shared_ptr<Attempt> attempt, MemberId member);
 

@@ -8,10 +8,10 @@
 namespace henge {
 namespace {
 
-// For the requests that were on their way into a bucket when it gave way.
+// Lets writes in flight reach a displaced bucket before its keys are counted.
 constexpr Duration kDisplacedPause = std::chrono::seconds(10);
 
-// An edit that does nothing once the cluster is no longer the site that it was.
+// Wraps `edit` so that it does nothing once the cluster is no longer the site `self`.
 SiteEdit AsSite(SiteId self, std::function<void(ClusterState*)> edit) {
   return [self, edit = std::move(edit)](ClusterState* state) {
     if (state->sites.self == self) edit(state);
@@ -52,18 +52,19 @@ Task<void> SiteDuties::Finish(Duty duty, Task<absl::Status> work) {
   under_way_.erase(duty);
 }
 
-// A flush by a map with the bucket and this site has waited for the marks of both.
+// A bucket is loaded once each source site has passed a barrier under the current site map. That map lists the bucket
+// and this site, so the barrier has waited for the marks of both.
 Task<absl::Status> SiteDuties::EndLoading() {
   const RingPtr ring = core_.ring();
   const SiteState& sites = ring->state().sites;
-  const auto has_flushed = [this](SiteId site) {
+  const auto has_passed = [this](SiteId site) {
     const auto link = core_.links_to.find(site);
     return link != core_.links_to.end() && link->second.theirs.at_ms > 0 && link->second.theirs.map == core_.map_digest;
   };
   std::set<BucketId> complete;
   for (const Bucket& bucket : ring->state().buckets) {
     if (bucket.role != SiteRole::kLoading) continue;
-    if (std::ranges::all_of(SourcesOf(sites, *sites.map.Find(bucket.share)), has_flushed)) complete.insert(bucket.id);
+    if (std::ranges::all_of(SourcesOf(sites, *sites.map.Find(bucket.share)), has_passed)) complete.insert(bucket.id);
   }
   if (complete.empty()) co_return absl::OkStatus();
   const Completion<absl::Status> ending = core_.Edit(AsSite(sites.self, [complete](ClusterState* state) {
@@ -74,7 +75,8 @@ Task<absl::Status> SiteDuties::EndLoading() {
   co_return co_await ending;
 }
 
-// A site doesn't remove itself while there is another, which would never hear of that.
+// Removes a site that has drained. A site removes itself only if it is the last one, since other sites would never hear
+// of the removal.
 Task<absl::Status> SiteDuties::RemoveDrained() {
   const RingPtr ring = core_.ring();
   const SiteState& sites = ring->state().sites;
@@ -96,7 +98,7 @@ Task<absl::Status> SiteDuties::RemoveAway() {
   const SiteId site = away->first;
   const std::string name = away->second.view.target.site;
   const SiteId self = core_.ring()->state().sites.self;
-  // Perhaps only this member has no way there.
+  // The other members are asked first, because this member may be the only one that can't reach the site.
   Task<std::vector<AnswerTo<ReportCall>>> asking = core_.AskMembers(core_.Members(), ReportCall());
   std::vector<AnswerTo<ReportCall>> reports = co_await asking;
   for (AnswerTo<ReportCall>& report : reports) {
@@ -122,13 +124,13 @@ Task<absl::Status> SiteDuties::HandOver() {
     heirs.insert(home.next);
   }
   if (!leaves && moving.empty()) co_return absl::OkStatus();
-  // Not only the heirs: one of them may pass the home on, and it ships only its own pops.
+  // The barrier goes to all sites, not only to the heirs: an heir may pass the home on, and ships only its own pops.
   for (const Site* const other : sites.Others()) {
     if (!other->is_linked() && !heirs.contains(other->id)) continue;
-    // A home that has taken writes again meanwhile must begin anew.
+    // If the map has changed, this site may have accepted writes again meanwhile, so the handover must restart.
     if (core_.ring()->state().sites.map != sites.map) co_return absl::AbortedError("the map has changed");
-    const bool flushed = co_await barriers_.RunFinalBarrier(other->id);
-    if (!flushed) co_return absl::UnavailableError("a member has yet to ship all that it has");
+    const bool passed = co_await barriers_.RunFinalBarrier(other->id);
+    if (!passed) co_return absl::UnavailableError("a member has yet to ship all that it has");
   }
   const Completion<absl::Status> handing = core_.Edit(AsSite(sites.self, [moving, leaves](ClusterState* state) {
     SiteState& present = state->sites;
@@ -147,7 +149,7 @@ Task<absl::Status> SiteDuties::DropDisplaced() {
   std::erase_if(displaced_at_, [&](const auto& one) { return std::ranges::count(sites.displaced, one.first) == 0; });
   for (const BucketId id : sites.displaced) {
     MonotonicTime& checked_at = displaced_at_.try_emplace(id, core_.now()).first->second;
-    // Otherwise the count is an estimate.
+    // The count is exact only while all members are up and no partition moves.
     const bool are_all_there = ring->state().moves.empty() && std::ranges::all_of(core_.Members(), core_.is_alive);
     if (core_.now() < checked_at + kDisplacedPause || !are_all_there) continue;
     checked_at = core_.now();

@@ -1,7 +1,8 @@
-// What the leading member does for its site with each heartbeat: it advances the recovery points, and ends what waits
-// for a flush, such as a copy, the move of a home, or a removal (S4, S15, S20, S21).
+// SiteDuties does the periodic work of a site's leading member. It advances the recovery points, and completes the
+// changes that wait for a barrier: the loading of a bucket, the move of a home, and the removal of a site (S4, S15,
+// S20, S21).
 //
-// Owned by the SiteAgent; control loop only. Whatever fails is tried again.
+// Owned by the SiteAgent; control loop only. A duty that fails is retried in the next period.
 #pragma once
 
 #include <map>
@@ -15,24 +16,24 @@ namespace henge {
 
 class SiteDuties {
  public:
-  // Both outlive it.
+  // `core` and `barriers` must outlive this object.
   SiteDuties(AgentCore& core, SiteBarriers& barriers) : core_(core), barriers_(barriers) {}
 
-  // Follows the cluster state.
+  // Starts the duties once the cluster is a site. Call it for each new cluster state.
   void Poll();
 
  private:
   enum class Duty : uint8_t { kEndLoading, kRemoveDrained, kRemoveAway, kHandOver, kDropDisplaced };
 
   Task<void> Run();
-  // Unless the last run of that duty is still under way.
+  // Starts `work`, unless the previous run of `duty` is still in progress.
   void Begin(Duty duty, Task<absl::Status> work);
   Task<void> Finish(Duty duty, Task<absl::Status> work);
 
   Task<absl::Status> EndLoading();
   Task<absl::Status> RemoveDrained();
   Task<absl::Status> RemoveAway();
-  // Gives up the homes that move, or everything if the site leaves.
+  // Hands over the homes that are moving. If this site is leaving, also marks it as drained.
   Task<absl::Status> HandOver();
   Task<absl::Status> DropDisplaced();
 

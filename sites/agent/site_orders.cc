@@ -82,7 +82,7 @@ Task<absl::Status> SiteOrders::Dispatch(Work* work) {
   return Edit(work, [](ClusterState*) { return absl::InvalidArgumentError("the order names no known action"); });
 }
 
-// An edit that is refused at once needs no majority.
+// The edit is first tried on the local state, so that a refusal needs no majority.
 Task<absl::Status> SiteOrders::Edit(const Work* work, SiteEdit edit) {
   const absl::Status tried = ApplySiteEdit(core_.ring()->state(), edit).status();
   if (!tried.ok() && !SaysUnchanged(tried)) co_return tried;
@@ -137,8 +137,8 @@ Task<absl::Status> SiteOrders::Share(Work* work) {
   const SiteEdit edit = std::bind_front(&ShareBucket, order, id);
   const absl::StatusOr<ClusterState> next = ApplySiteEdit(ring->state(), edit);
   if (!next.ok()) co_return next.status();
-  const absl::Status room = co_await CheckCapacityElsewhere(*next->sites.map.Find(id));
-  if (!room.ok()) co_return room;
+  const absl::Status capacity = co_await CheckCapacityElsewhere(*next->sites.map.Find(id));
+  if (!capacity.ok()) co_return capacity;
   co_return co_await Edit(work, edit);
 }
 
@@ -150,10 +150,10 @@ Task<absl::Status> SiteOrders::Renumber(Work* work) {
   const absl::StatusOr<ClusterState> next = ApplySiteEdit(core_.ring()->state(), edit);
   if (!next.ok()) co_return SaysUnchanged(next.status()) ? absl::OkStatus() : next.status();
   const Bucket* const bucket = next->FindBucket(work->order.bucket);
-  absl::Status room;
+  absl::Status capacity;
   if (bucket != nullptr && bucket->shared())
-    room = co_await CheckCapacityElsewhere(*next->sites.map.Find(bucket->share));
-  if (!room.ok()) co_return room;
+    capacity = co_await CheckCapacityElsewhere(*next->sites.map.Find(bucket->share));
+  if (!capacity.ok()) co_return capacity;
   co_return co_await Edit(work, edit);
 }
 
@@ -195,7 +195,8 @@ Task<absl::Status> SiteOrders::MoveHome(Work* work) {
   co_return co_await Edit(work, force);
 }
 
-// If any site could make the change, two could believe at once that the home has handed over to them.
+// Only the home makes this change. If any site could, two sites might both believe that the home has been handed over
+// to them.
 Task<absl::Status> SiteOrders::ChangeAtHome(const Work* work, ShareId share, SiteId home, bool only_writer) {
   const RingPtr ring = core_.ring();
   const SiteState& sites = ring->state().sites;

@@ -1,6 +1,6 @@
-// Carries out the orders of operators about sites and shared buckets (sites/model/site_order.h).
+// SiteOrders carries out the orders of operators about sites and shared buckets (sites/model/site_order.h).
 //
-// Owned by the SiteAgent; control loop only. An order makes all its checks before its one change.
+// Owned by the SiteAgent; control loop only. An order runs all its checks first, and then makes a single change.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ class SiteOrders {
  public:
   using Done = absl::AnyInvocable<void(absl::StatusOr<SiteReport>)>;
 
-  // `core` outlives it.
+  // `core` must outlive this object.
   explicit SiteOrders(AgentCore& core) : core_(core) {}
 
   void Take(SiteOrder order, Duration budget, Done done);
@@ -25,7 +25,7 @@ class SiteOrders {
   struct Work {
     SiteOrder order;
     MonotonicTime deadline;
-    std::string ticket = {};  // for the report
+    std::string ticket = {};  // The ticket to return in the report.
   };
 
   Task<void> Run(Work work, Done done);
@@ -35,26 +35,26 @@ class SiteOrders {
   Site NewSite(const SiteOrder& order);
   uint64_t NewId() { return core_.env.random.Next64() | 1; }
 
-  // ---- Sites that join, in site_orders_join.cc.
+  // ---- Orders that add a site, in site_orders_join.cc.
   Task<absl::Status> Init(Work* work);
   Task<absl::Status> Invite(Work* work);
   Task<absl::Status> Apply(Work* work);
   Task<absl::Status> Add(Work* work);
   Task<absl::Status> Join(Work* work);
   Task<absl::Status> CheckLinkPorts();
-  // All addresses must answer, and see a certificate for `own_name`.
+  // Probes each of `addresses`. Fails unless all answer, and all see a certificate for `own_name`.
   Task<absl::StatusOr<std::vector<Probe::Reply>>> ProbeAll(std::string site, std::vector<std::string> addresses,
                                                            std::string own_name);
 
-  // ---- The others.
+  // ---- All other orders.
   Task<absl::Status> SetAddress(Work* work);
   Task<absl::Status> Verify(Work* work);
   Task<absl::Status> Share(Work* work);
   Task<absl::Status> Renumber(Work* work);
-  // OK if the share would displace no data at any other site (S3).
+  // Returns OK if `share` would displace no data at any other site (S3).
   Task<absl::Status> CheckCapacityElsewhere(henge::Share share);
   Task<absl::Status> MoveHome(Work* work);
-  // `home` is 0 if that stays.
+  // Has the bucket's current home change its home or its writers. A `home` of 0 keeps the current home.
   Task<absl::Status> ChangeAtHome(const Work* work, ShareId share, SiteId home, bool only_writer);
 
   AgentCore& core_;

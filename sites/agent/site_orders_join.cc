@@ -8,10 +8,10 @@
 namespace henge {
 namespace {
 
-// The ticket of a new cluster. The other tickets are maps.
+// The ticket that a joining cluster issues. The tickets of the other steps are site maps.
 struct Application {
   uint64_t identity = 0;
-  SiteId site;  // not 0: it has joined already
+  SiteId site;  // Nonzero if the cluster has already joined.
   uint32_t former_generation = 0;
   static auto Fields(auto& m) { return std::tie(m.identity, m.site, m.former_generation); }
 };
@@ -126,7 +126,7 @@ Task<absl::Status> SiteOrders::Apply(Work* work) {
         fits.code(), absl::StrCat("the new cluster", past, past.empty() ? "" : ",", " can't join: ", fits.message()));
   }
   for (const Site& site : map->sites) {
-    // AddSite judges an entry with the wanted name.
+    // An entry with the requested name is not probed: AddSite decides whether the new cluster may take its place.
     if (!site.is_linked() || site.name == work->order.site) continue;
     const absl::StatusOr<std::vector<Probe::Reply>> replies =
         co_await ProbeAll(site.name, site.addresses.value, work->order.site);

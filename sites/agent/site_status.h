@@ -1,11 +1,11 @@
-// Puts together what operators see of the sites. Control loop only; the core outlives the task.
+// Builds the report that operators see of the sites. Control loop only; the core must outlive the task.
 #pragma once
 
 #include "sites/agent/agent_core.h"
 
 namespace henge {
 
-// Without `asks_members` it shows only what this member knows, and counts no keys.
+// Returns the report. Unless `asks_members` is set, it shows only what this member knows, and counts no keys.
 Task<SiteReport> ReportOnSites(AgentCore* core, bool asks_members);
 
 }  // namespace henge

@@ -8,7 +8,8 @@
 namespace henge {
 namespace {
 
-// A running member needs a moment to connect to one that has just started.
+// The question is asked several times, because a running member needs a moment to connect to a member that has just
+// started.
 constexpr int kStartQuestionsMin = 3;
 constexpr Duration kStartQuestionPause = std::chrono::milliseconds(300);
 
@@ -21,7 +22,7 @@ void StartCheck::Poll() {
   if (has_level && unchecked_start_ms_.has_value())
     tasks_.Spawn(NoteEarlyStart(*std::exchange(unchecked_start_ms_, std::nullopt)));
   if (std::exchange(has_begun_, true)) return;
-  // A site that is added later compares all records anyway.
+  // A site without peers needs no check: any site that is added later compares all records anyway.
   core_.is_start_checked = sites.Others().empty() || !has_level;
   if (!sites.Others().empty() && !has_level) unchecked_start_ms_ = static_cast<uint64_t>(core_.WallMs());
   if (!core_.is_start_checked) tasks_.Spawn(Run());

@@ -1,7 +1,8 @@
-// Decides when a site has flushed to another one (S14).
+// BarrierTally decides when this site has passed a barrier to another site (S14).
 //
-// A pure value. Each acknowledged write lies on W members, or is kept as a hint for one of them. So the other site has
-// it once all members but W-1 have flushed, if the targets of hints count among these.
+// It is a pure value. Each acknowledged write is stored on W members, or kept as a hint for one of them. The other site
+// therefore has the write once all members but W-1 have passed the barrier, if each target of hints counts among the
+// missing members.
 #pragma once
 
 #include <algorithm>
@@ -14,12 +15,13 @@ namespace henge {
 
 class BarrierTally {
  public:
-  // With `by_all`, no member may be missing.
+  // If `by_all` is set, no member may be missing.
   BarrierTally(const ClusterState& state, bool by_all) {
     for (const Member& member : state.members) {
       if (member.status == MemberStatus::kMember || member.status == MemberStatus::kLeaving) open_.insert(member.id);
     }
-    // The lists differ while the cluster grows to N members, and after it has lost one.
+    // The shortest list of owners counts. Lists differ in length while the cluster grows to N members, and after it has
+    // lost a member.
     size_t owners = SIZE_MAX;
     for (const auto& list : state.owners) owners = std::min(owners, list.size());
     has_fallbacks_ = open_.size() > owners;
@@ -31,7 +33,7 @@ class BarrierTally {
   }
 
   bool has_fallbacks() const { return has_fallbacks_; }
-  // The members that may still count.
+  // Returns the members that have neither passed nor been excluded.
   std::vector<MemberId> open() const { return {open_.begin(), open_.end()}; }
 
   void Exclude(MemberId member) {
@@ -45,7 +47,8 @@ class BarrierTally {
 
  private:
   std::set<MemberId> open_;
-  std::set<MemberId> excluded_;  // a target of hints may be no member any more
+  std::set<MemberId> excluded_;  // May hold former members, since hints can outlast their target.
+  // The number of members that may be missing.
   size_t spare_ = 0;
   bool has_fallbacks_ = false;
 };

@@ -1,5 +1,5 @@
-// The bytes of the messages and notes of sites (docs/internals/FORMAT.md, "Sites"), which list their fields as
-// core/base/fields.h describes. Pure.
+// Encodes and decodes the messages and notes of sites (docs/internals/FORMAT.md, "Sites"). Each type lists its fields
+// as core/base/fields.h describes. The functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct FieldCodec<SiteMap> {
   static void Read(ByteReader* in, SiteMap& map) { map = SiteMap::Read(in); }
 };
 
-// Each message and note begins with it.
+// The format version, which is the first byte of each message and note.
 inline constexpr uint8_t kSiteFormat = 1;
 
 template <class... T>
@@ -28,7 +28,7 @@ std::string EncodeFields(const T&... values) {
   return EncodeMessage(kSiteFormat, values...);
 }
 
-// None unless `bytes` are exactly one.
+// Decodes a T. Returns nullopt unless `bytes` hold exactly one.
 template <class T>
 std::optional<T> DecodeFields(std::string_view bytes) {
   ByteReader in(bytes);

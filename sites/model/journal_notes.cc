@@ -16,7 +16,7 @@ uint64_t CauseId(const char* what, uint64_t id, uint64_t count = 0) {
   return Hash64(absl::StrCat(what, " ", count), id);
 }
 
-// One entry for each record, with the size of its largest form.
+// Keeps one entry for each record: the entry with the largest size.
 void KeepLargest(std::vector<JournalRow::Entry>* entries) {
   const auto name = [](const JournalRow::Entry& entry) { return std::tie(entry.bucket, entry.key); };
   std::ranges::sort(*entries, std::greater(),
@@ -59,7 +59,7 @@ MarkedSegments UnpackSegments(std::string_view packed) {
 std::vector<StoredJournal> DivideJournal(const std::vector<std::pair<std::string, std::string>>& notes,
                                          uint32_t shards) {
   std::vector<StoredJournal> divided(shards);
-  std::vector<uint64_t> heeded;  // by all
+  std::vector<uint64_t> heeded;  // The causes that every ledger lists.
   uint32_t ledgers = 0;
   uint32_t expected = 0;
   bool damaged = false;
@@ -99,7 +99,7 @@ std::vector<MarkCause> MarkCausesOf(const SiteState& sites) {
       causes.push_back({CauseId("start", site.id.value(), site.cold_start_ms), site.id, MarkKind::kOwn});
   }
   for (const Share& share : sites.map.shares) {
-    // S39: the last writes of the former home may have reached only some of the other sites.
+    // After a forced move, the last writes of the former home may have reached only some of the other sites (S39).
     if (!share.dropped && share.forced_moves() > 0 && sites.map.sites.size() > 2) {
       causes.push_back({CauseId("force", share.id.value(), share.forced_moves()), SiteId(), MarkKind::kOwn, share.id});
     }

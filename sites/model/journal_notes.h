@@ -1,7 +1,8 @@
-// The journal and the marks on disk: metadata notes of the store (docs/internals/FORMAT.md, "Sites").
+// The stored form of the journal and the marks: metadata notes of the store (docs/internals/FORMAT.md, "Sites").
 //
-// Pure. A *row* has the entries of one commit, and is written with it. Each shard's *ledger* has its marks, and says
-// which causes of marks it has heeded. So a start finds the ones that a crash has left out.
+// The functions are pure. A *row* holds the entries of one commit, and is written with that commit. Each shard's
+// *ledger* holds its marks, and lists the causes of marks that the shard has handled. After a crash, a start can
+// therefore find the causes whose marks were not stored.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@
 
 namespace henge {
 
-// Begins the names of all.
+// The common prefix of the names of all rows and ledgers.
 inline constexpr char kJournalNotes[] = "journal-";
 
 struct JournalRow {
@@ -34,45 +35,46 @@ struct JournalLedger {
     SiteId site;
     MarkKind kind = MarkKind::kOwn;
     PartitionId partition;
-    std::string segments = {};  // PackSegments
+    std::string segments = {};  // Encoded by PackSegments().
     static auto Fields(auto& m) { return std::tie(m.site, m.kind, m.partition, m.segments); }
   };
-  uint32_t shards = 0;                  // of the process that has written it
-  std::vector<PartitionId> owned = {};  // the journal has all changes of these
-  std::vector<uint64_t> causes = {};    // MarkCause::id, ascending
-  int64_t checked_at_ms = 0;            // when the last check began
+  uint32_t shards = 0;                  // The number of shards of the process that wrote the ledger.
+  std::vector<PartitionId> owned = {};  // The partitions of which the journal has all changes.
+  std::vector<uint64_t> causes = {};    // The MarkCause::id of each handled cause, ascending.
+  int64_t checked_at_ms = 0;            // When the last check of all records began.
   std::vector<Mark> marks = {};
   static auto Fields(auto& m) { return std::tie(m.shards, m.owned, m.causes, m.checked_at_ms, m.marks); }
 };
 
-// A row is named by the number of its last entry.
+// Returns the note name of a row. `number` is that of the row's last entry.
 std::string RowName(uint32_t shard, uint64_t number);
 std::string LedgerName(uint32_t shard);
 
-// Empty for all segments.
+// Encodes `segments` as a bitmap, or as an empty string if all segments are marked.
 std::string PackSegments(const MarkedSegments& segments);
 MarkedSegments UnpackSegments(std::string_view packed);
 
-// What a shard begins with.
+// The journal entries and the ledger with which a shard starts.
 struct StoredJournal {
   JournalRow row;
   JournalLedger ledger;
 };
 
-// Divides the notes of the last process among `shards` shards. If one of them is missing or damaged, no cause counts as
-// heeded. Then all is marked.
+// Divides the notes of the previous process among `shards` shards. If a note is missing or damaged, no cause counts as
+// handled, so the shards mark everything again.
 std::vector<StoredJournal> DivideJournal(const std::vector<std::pair<std::string, std::string>>& notes,
                                          uint32_t shards);
 
-// A fact of the cluster state for which each owner marks all its records once (S13, S21, S39, S40).
+// A fact in the cluster state that makes each owner mark all its records once: for example a new site, a loss, a forced
+// move or a cold start (S13, S21, S39, S40).
 struct MarkCause {
   uint64_t id = 0;
-  SiteId site;  // that may lack records; 0: each one
+  SiteId site;  // The site that may lack records, or 0 for every site.
   MarkKind kind = MarkKind::kOwn;
-  ShareId share = {};  // not 0: only of this bucket
+  ShareId share = {};  // If nonzero, only this bucket's records are marked.
 };
 
-// Ascending by id.
+// Returns all causes that `sites` implies, sorted by id.
 std::vector<MarkCause> MarkCausesOf(const SiteState& sites);
 
 }  // namespace henge

@@ -7,7 +7,7 @@ constexpr size_t kRefusalBytesMax = 1024;
 
 struct LinkAnswer {
   uint8_t code = 0;
-  std::string bytes;  // the reply, or the text of the refusal
+  std::string bytes;  // The reply if `code` is 0, or else the text of the refusal.
   static auto Fields(auto& m) { return std::tie(m.code, m.bytes); }
 };
 

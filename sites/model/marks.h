@@ -1,6 +1,7 @@
-// Marks: segments whose records another site may lack. A walk ends them (S12).
+// A mark names the segments of a partition whose records another site may lack. A walk compares these segments, and
+// clears the mark (S12).
 //
-// A pure value.
+// The types are pure values.
 #pragma once
 
 #include <bitset>
@@ -16,40 +17,42 @@
 
 namespace henge {
 
-// The more urgent ones come first. The numbers are those on disk.
+// The reason for a mark, most urgent first. The numbers are stored on disk.
 enum class MarkKind : uint8_t {
-  kOwn = 0,    // it may lack writes that this site has acknowledged
-  kRelay = 1,  // it may lack those of another site (S13). Clients don't wait for these
-  kCheck = 2,  // it should lack nothing
+  kOwn = 0,    // The other site may lack writes that this site has acknowledged.
+  kRelay = 1,  // The other site may lack writes of a third site (S13). Clients don't wait for these.
+  kCheck = 2,  // The other site should lack nothing; the walk verifies that.
   kLast = kCheck
 };
 inline constexpr size_t kMarkKinds = 3;
 
 using MarkedSegments = std::bitset<kTreeLeaves>;
 
-// Those of one kind, for one site.
+// The marks of one kind, for one site. Each mark either waits, or belongs to a walk in progress.
 class Marks {
  public:
   struct Mark {
     MarkedSegments segments;
-    // Of the oldest cause:
-    uint64_t number = 0;  // its place in the journal
+    // The journal position and the time of the mark's oldest cause.
+    uint64_t number = 0;
     MonotonicTime at = {};
   };
 
-  // A walk that has begun doesn't end it.
+  // Adds a waiting mark. A walk that has already begun doesn't clear it.
   void Add(PartitionId partition, const Mark& mark);
   void Drop(PartitionId partition);
 
-  // Gives a walk up to `count` partitions that are `ready`. Each call goes on where the last one has stopped.
+  // BeginWalk() starts a walk over up to `count` partitions that are `ready`. Each call resumes where the last one
+  // stopped.
   using Ready = absl::FunctionRef<bool(PartitionId, const Mark&)>;
   std::vector<PartitionId> BeginWalk(size_t count, Ready ready);
-  // Those that the walk has yet to end.
+  // Returns the segments of `partition` that the current walk has yet to clear.
   MarkedSegments Walked(PartitionId partition) const;
   void End(PartitionId partition, const MarkedSegments& segments);
-  // What it has not ended waits again.
+  // Ends the walk. The marks that it has not cleared wait again.
   void EndWalk();
-  // For walks of one partition each. Null if it has no mark that waits.
+  // The next three functions serve walks of a single partition. Waiting() returns the partition's waiting mark, or
+  // null.
   const Mark* Waiting(PartitionId partition) const;
   void BeginWalk(PartitionId partition) { walked_.insert(waiting_.extract(partition)); }
   void EndWalk(PartitionId partition);

@@ -1,5 +1,5 @@
-// What the members of one site ask each other about the others (ControlKind::kSites; docs/internals/FORMAT.md,
-// "Sites"). Plain values; each call names the type of its reply.
+// The messages that the members of one site exchange about other sites (ControlKind::kSites; docs/internals/FORMAT.md,
+// "Sites"). All are plain values, and each call names the type of its reply.
 #pragma once
 
 #include <variant>
@@ -10,12 +10,12 @@
 
 namespace henge {
 
-// A parcel on its way from the node that has got it to one of the holders.
+// A parcel on its way from the node that received it to one of the partition's holders.
 struct RoutedParcel {
   Parcel parcel;
   LayoutEpoch epoch;
-  Era era;              // of that node: a holder that doesn't know it has an old disk (P24)
-  bool stores = false;  // it has a value, so the disk needs room
+  Era era;              // The receiving node's era. A holder that doesn't know this era has an old disk (P24).
+  bool stores = false;  // True if the parcel has a value, and so needs disk space.
   static auto Fields(auto& m) { return std::tie(m.parcel, m.epoch, m.era, m.stores); }
 };
 
@@ -27,59 +27,62 @@ struct Delivery {
   static auto Fields(auto& m) { return std::tie(m.from, m.is_offer, m.parcels); }
 };
 
-// The callee lacks typed records of these partitions that a majority has taken from another site (S24).
+// Tells the callee that it lacks typed records of these partitions, which a majority has received from another site
+// (S24).
 struct MissedParcels {
   using Reply = NoFields;
   std::vector<PartitionId> partitions;
   static auto Fields(auto& m) { return std::tie(m.partitions); }
 };
 
-// An owner tells another what it has shipped, and how far it is (S11).
+// Tells another owner which records the sender has shipped, and how far it lags (S11).
 struct Receipt {
   using Reply = NoFields;
   struct Record {
     PartitionId partition;
-    uint64_t hash = 0;  // RecordHash
+    uint64_t hash = 0;  // The RecordHash of the shipped record.
     static auto Fields(auto& m) { return std::tie(m.partition, m.hash); }
   };
   SiteId site;
-  uint32_t lag_ms = 0;  // the age of its oldest entry that has yet to get a first answer
+  uint32_t lag_ms = 0;  // The age of the sender's oldest entry whose first shipment is unanswered.
   bool walks = false;
   std::vector<Record> records = {};
   static auto Fields(auto& m) { return std::tie(m.site, m.lag_ms, m.walks, m.records); }
 };
 
-// The first step of a flush (S14).
+// The first step of a barrier (S14).
 struct BarrierOpening : NoFields {
   struct Reply {
-    StateVersion settled;  // all requests that began under earlier states have ended
+    StateVersion settled;  // All requests that began under earlier states have ended.
     std::vector<MemberId> hint_targets;
     static auto Fields(auto& m) { return std::tie(m.settled, m.hint_targets); }
   };
 };
 
-// Stands for all that one shard held at an instant.
+// Stands for all journal entries and marks that one shard held at an instant.
 struct BarrierTicket {
-  uint64_t life = 0;  // it is void once the shard has another; 0 = none
+  // The life of the shard's journal, or 0 for no ticket. The ticket is void once the life has changed.
+  uint64_t life = 0;
   uint64_t number = 0;
   StateVersion state = {};
   static auto Fields(auto& m) { return std::tie(m.life, m.number, m.state); }
 };
 
-// The second step. The callee answers within a second, and is then asked again with its tickets.
+// The second step of a barrier. The callee answers within a second. Unless it is done, it is asked again with its
+// tickets.
 struct BarrierCall {
   struct Reply {
     bool done = false;
-    std::vector<BarrierTicket> tickets = {};  // of each shard
+    std::vector<BarrierTicket> tickets = {};  // Has one ticket for each shard.
     static auto Fields(auto& m) { return std::tie(m.done, m.tickets); }
   };
   SiteId site;
-  MarkKind marks = MarkKind::kOwn;  // it waits for those of this kind and of the kinds before it
+  MarkKind marks = MarkKind::kOwn;  // The barrier waits for the marks of this kind and of all more urgent kinds.
   std::vector<BarrierTicket> tickets = {};
   static auto Fields(auto& m) { return std::tie(m.site, m.marks, m.tickets); }
 };
 
-// The result of a flush, which each member then tells the site's heartbeats.
+// Tells a member the result of a barrier. The member reports it in its replies to the other site's heartbeats.
 struct PointNews {
   using Reply = NoFields;
   RecoveryPoint point;
@@ -98,13 +101,13 @@ struct FeedReport {
   bool connected = false;
   int64_t recovery_point_ms = 0;
   int64_t shipped_until_ms = 0;
-  std::string failure = {};  // why its last shipment has failed, if that was lately
+  std::string failure = {};  // Why the last shipment failed, if it failed recently.
   static auto Fields(auto& m) {
     return std::tie(m.site, m.lag_ms, m.entries, m.marked_segments, m.shipped_records, m.shipped_bytes,
                     m.walked_records, m.check_shipped, m.connected, m.recovery_point_ms, m.shipped_until_ms, m.failure);
   }
 
-  // Adds that of another shard or member.
+  // Adds the report of another shard or member.
   void Add(const FeedReport& other);
 };
 
@@ -113,12 +116,12 @@ struct MemberBacklog {
   uint64_t journal_bytes = 0;
   uint64_t journal_bytes_max = 0;
   std::vector<FeedReport> feeds = {};
-  std::string reaping_waits_for = {};  // what has ended its last joint round early, if that was lately
+  std::string reaping_waits_for = {};  // Why the last joint round ended early, if it did so recently.
   static auto Fields(auto& m) {
     return std::tie(m.has_link_port, m.journal_bytes, m.journal_bytes_max, m.feeds, m.reaping_waits_for);
   }
 
-  // Makes one if there is none.
+  // Returns the report for `site`, and adds an empty one if there is none.
   FeedReport& Of(SiteId site);
 };
 
@@ -126,15 +129,15 @@ struct ReportCall : NoFields {
   using Reply = MemberBacklog;
 };
 
-// Begins a check of all records.
+// Starts a check that compares all records with another site.
 struct CheckCall {
   using Reply = NoFields;
-  SiteId site;  // 0: all
+  SiteId site;  // 0 means all sites.
   static auto Fields(auto& m) { return std::tie(m.site); }
 };
 
 struct StampCall {
-  using Reply = JointEra;  // that the callee would put on a shipment
+  using Reply = JointEra;  // The stamp that the callee would put on a shipment.
   PartitionId partition;
   static auto Fields(auto& m) { return std::tie(m.partition); }
 };
@@ -146,12 +149,13 @@ struct RootCall {
     uint64_t hash = 0;
     static auto Fields(auto& m) { return std::tie(m.partition, m.hash); }
   };
-  using Reply = std::vector<Root>;  // of those that the callee owns, and has lost nothing of
+  using Reply = std::vector<Root>;  // Covers the partitions that the callee owns and of which it has lost nothing.
   std::vector<PartitionId> partitions;
   static auto Fields(auto& m) { return std::tie(m.partitions); }
 };
 
-// The caller is sending parts of a staged cut. Other owners hold those of younger cuts back (S37).
+// Announces that the caller is sending the parts of a staged cut. Other owners hold back the parts of younger cuts
+// (S37).
 struct StagingNews {
   using Reply = NoFields;
   SiteId site;
@@ -164,7 +168,7 @@ struct StagingNews {
 struct StartCall : NoFields {
   struct Reply {
     bool is_checked = false;
-    uint64_t cold_start_ms = 0;  // that its map has for the site
+    uint64_t cold_start_ms = 0;  // The site's last cold start, according to the callee's map.
     static auto Fields(auto& m) { return std::tie(m.is_checked, m.cold_start_ms); }
   };
 };
@@ -172,7 +176,7 @@ struct StartCall : NoFields {
 using MemberMessage = std::variant<Delivery, MissedParcels, Receipt, BarrierOpening, BarrierCall, PointNews, ReportCall,
                                    CheckCall, StampCall, JointCall, RootCall, StagingNews, StartCall>;
 
-// With it, the next two give the bytes of a message without a copy of its call.
+// Returns the index of `Call` in `Variant`. The two encoders below use it to encode a message without copying its call.
 template <class Variant, class Call, size_t kIndex = 0>
 constexpr size_t IndexOfCall() {
   if constexpr (std::is_same_v<std::variant_alternative_t<kIndex, Variant>, Call>) {

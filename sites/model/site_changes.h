@@ -1,6 +1,7 @@
 // The changes of sites and shared buckets, as edits of a cluster state (S2 to S4, S20, S21).
 //
-// Pure. An edit may run several times, each on the newest state. After an error the state must not be used.
+// The functions are pure. An edit may run several times, each time on the newest state. After an error the edited state
+// must not be used.
 #pragma once
 
 #include <functional>
@@ -15,41 +16,46 @@ namespace henge {
 
 using SiteEdit = std::function<absl::Status(ClusterState*)>;
 
-// The edited state, in which the buckets follow the map. ALREADY_EXISTS if that is `state` itself.
+// Returns `state` after `edit`, with its buckets updated to match the site map. Returns ALREADY_EXISTS if nothing has
+// changed.
 absl::StatusOr<ClusterState> ApplySiteEdit(const ClusterState& state, const SiteEdit& edit);
 bool SaysUnchanged(const absl::Status& status);
 
-// Tells two clusters apart, even if they were made from the same settings.
+// Returns a number that tells two clusters apart, even if they were created from the same settings.
 uint64_t ClusterIdentity(const ClusterState& state);
 
 absl::Status CheckIsSite(const ClusterState& state);
-// Of the sites that are not removed.
+// Looks `name` up among the sites that are not removed.
 absl::StatusOr<const Site*> FindSiteNamed(const ClusterState& state, const std::string& name);
 absl::Status CheckSiteName(const std::string& name);
 absl::Status CheckSiteAddresses(const std::vector<std::string>& addresses);
 
-// These take the id, the name and the addresses of `site`. A new site has its former generation there.
+// InitSite() and AddSite() use the id, the name and the addresses of `site`. For AddSite(), `site.generation` is the
+// generation that the new cluster had as a former site.
 absl::Status InitSite(Site site, ClusterState* state);
 absl::Status AddSite(Site site, ClusterState* state);
 
-// Whether this cluster can become the site `name` of `map`, or is that already. Its buckets are not looked at.
+// Returns OK if this cluster can become the site `name` of `map`, or already is that site. It doesn't check the
+// cluster's buckets.
 absl::Status CheckMayJoin(const ClusterState& state, const std::string& name, const SiteMap& map);
 absl::Status JoinAsSite(const std::string& name, const SiteMap& map, ClusterState* state);
 
-// The buckets that would give way to `share`, and so must be empty. An error for one that can't.
+// Returns the local buckets that `share` would displace, and that must therefore be empty. Fails if such a bucket can't
+// be displaced.
 absl::StatusOr<std::vector<Bucket>> RivalsOf(const ClusterState& state, const Share& share);
 
 absl::Status RemoveSite(const std::string& name, bool force, ClusterState* state);
 absl::Status PauseSite(const std::string& name, bool paused, ClusterState* state);
 
-// The entry with which this site would share a local bucket.
+// Returns the map entry with which this site would share the local bucket of `order`.
 absl::StatusOr<Share> ShareOf(const ClusterState& state, const SiteOrder& order, ShareId id);
 absl::Status ShareBucket(const SiteOrder& order, ShareId id, ClusterState* state);
 
-// Only at the bucket's home, unless it is forced. `home` is 0 if that stays.
+// Changes the home or the writers of a shared bucket. Only the current home may do so, unless `force` is set. A `home`
+// of 0 keeps the current home.
 absl::Status ChangeHome(ShareId share, SiteId home, bool only_writer, bool force, ClusterState* state);
 
-// The other sites from which a bucket that is loading awaits a flush (S21).
+// Returns the other sites that must pass a barrier before this site's copy of `share` counts as loaded (S21).
 std::vector<SiteId> SourcesOf(const SiteState& sites, const Share& share);
 
 }  // namespace henge

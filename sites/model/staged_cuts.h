@@ -1,7 +1,9 @@
-// The cuts of several parts that a partition has on its disks (S32; docs/internals/FORMAT.md, "Sites").
+// A staged cut is a cut of several parts that a partition keeps on its disks until it is complete and applied (S32;
+// docs/internals/FORMAT.md, "Sites").
 //
-// Pure values. Their list and their parts are records of the partition, of which the one with the greater ballot wins.
-// So repairs and moves carry them as they carry entries. A part is freed by an empty value.
+// The types are pure values. The list of staged cuts and their parts are records of the partition, and the version with
+// the greater ballot wins. Repairs and moves therefore carry them as they carry entries. Writing an empty value frees a
+// part.
 #pragma once
 
 #include <string>
@@ -13,18 +15,19 @@
 
 namespace henge {
 
-// Each sender has two places, so that a new cut can use what its unfinished one has left (S37).
+// One entry in the list of staged cuts. Each sender has two entries, so that a new cut can reuse the parts of its
+// unfinished cut (S37).
 struct StagedCut {
   SiteId site;
   MemberId sender;
   uint64_t cut = 0;
-  uint32_t parts = 0;    // that have come
-  uint32_t applied = 0;  // of these
-  uint32_t stored = 0;   // no later part has a value, also of former cuts
+  uint32_t parts = 0;    // The number of parts received.
+  uint32_t applied = 0;  // The number of parts applied.
+  uint32_t stored = 0;   // No part from this index on has a value, not even from an earlier cut.
   bool is_complete = false;
   int64_t changed_at_ms = 0;
-  std::vector<BucketId> buckets = {};  // whose commands wait while it is applied
-  bool is_second = false;              // of the two places
+  std::vector<BucketId> buckets = {};  // The buckets whose commands wait while the cut is applied.
+  bool is_second = false;              // True if this is the second of the sender's two entries.
 
   bool is_due() const { return is_complete && applied < parts; }
   static auto Fields(auto& m) {
@@ -33,7 +36,7 @@ struct StagedCut {
   }
 };
 
-// `list` is the record under StagedListKey.
+// Decodes the staged cuts from `list`, which is the record under StagedListKey().
 inline std::vector<StagedCut> StagedCutsIn(const Object& list) {
   if (list.siblings().empty()) return {};
   return DecodeFields<std::vector<StagedCut>>(list.siblings().front().value).value_or(std::vector<StagedCut>());
@@ -49,7 +52,8 @@ inline RecordKey StagedPartKey(PartitionId partition, const StagedCut& cut, uint
   return key;
 }
 
-// Promises and slots have shorter names.
+// Returns true for the list and the parts of staged cuts. The other records of that bucket, promises and entry records,
+// have shorter keys.
 inline bool IsStaged(const RecordKey& key) {
   return key.bucket == kPromiseBucket && key.key.size() > kPartitionTagBytes + 1;
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/stored_key.h"
 #include "replica/replica.h"
@@ -12,10 +13,10 @@ namespace {
 constexpr Duration kCutJobTime = std::chrono::seconds(3);
 constexpr size_t kTurnRecordsMax = 256;
 constexpr size_t kWaitingRecordsMax = 32'768;
-// Lets the loop look at its sockets in between.
+// Pause between two turns of merges, in which the loop can poll its sockets.
 constexpr Duration kLinePause = std::chrono::milliseconds(1);
 
-// Answers when all parcels have ended.
+// Collects the results of a delivery's parcels, and replies once all have ended.
 struct DeliveryEnd {
   void End(size_t parcel, const absl::Status& status) {
     reply.ends[parcel].done = status.ok();
@@ -23,6 +24,7 @@ struct DeliveryEnd {
     Release();
   }
   void Release() {
+    HENGE_CHECK(open > 0);
     if (--open == 0) done(std::move(reply));
   }
 
@@ -34,7 +36,7 @@ using DeliveryEndPtr = std::shared_ptr<DeliveryEnd>;
 
 absl::Status CheckMayTake(const ShardCore& core, SiteId from, PartitionId partition) {
   if (core.FeedOf(from) == nullptr) return absl::UnavailableError("a member there exchanges no records with this site");
-  // Its joint floor may be an old one (P24).
+  // A member that has just started may have an old disk, and so an outdated joint floor (P24).
   if (core.books.doubts.Has(partition)) return absl::UnavailableError("a member there has just started");
   return absl::OkStatus();
 }
@@ -68,6 +70,7 @@ void ServeLine(ShardCore& core) {
   for (size_t taken = 0; taken < kTurnRecordsMax && !line.waiting.empty();) {
     ArrivalLine::Waiting next = std::move(line.waiting.front());
     line.waiting.pop_front();
+    HENGE_CHECK(line.records >= next.records);
     line.records -= next.records;
     taken += next.records;
     next.merge();
@@ -77,7 +80,7 @@ void ServeLine(ShardCore& core) {
 
 void CompareOffer(ShardCore& core, const RoutedParcel& routed, size_t index, const DeliveryEndPtr& end) {
   std::vector<RecordKey> names;
-  std::vector<std::pair<uint32_t, uint64_t>> offered;  // the places and the digests of these
+  std::vector<std::pair<uint32_t, uint64_t>> offered;  // The index in the parcel, and the digest, of each of `names`.
   for (size_t i = 0; i < routed.parcel.records.size(); ++i) {
     const SharedRecord& record = routed.parcel.records[i];
     std::optional<RecordKey> name = LocalName(core.ring->state(), routed.parcel.partition, record);
@@ -125,7 +128,8 @@ void TakeDelivery(ShardCore& core, Delivery delivery, SiteShard::Done<Shipment::
   end->Release();
 }
 
-// It may run twice, so it is a query. As a long job it has its whole time, and no owner counts as silent meanwhile.
+// The job is a query, because it may safely run twice. It is a long job, so it gets its whole time and no owner counts
+// as silent meanwhile.
 Task<void> TakeCutPart(ShardCore* core, CutPart part, SiteShard::Done<CutPart::End> done) {
   const PartitionId partition = part.parcel.partition;
   const Bucket* const bucket = FindTypedShareIn(core->ring->state(), partition);

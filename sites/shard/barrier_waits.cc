@@ -25,7 +25,8 @@ Task<void> BarrierWaits::Serve(BarrierCall call, SiteShard::Done<BarrierCall::Re
   const MonotonicTime until = core_.now() + kBarrierAnswerTimeout;
   Waiter waiter{call.site, call.marks, call.tickets.empty() ? BarrierTicket() : call.tickets.front(), {}};
   if (waiter.ticket.life != keeper_.life()) {
-    // An acknowledged batch makes its entries only when it is applied (T41).
+    // The ticket waits for the pending batches: an acknowledged batch makes its journal entries only when it is applied
+    // (T41).
     Completion<std::vector<PartitionId>> applying;
     core_.await_applied(until,
                         [applying](std::vector<PartitionId> pending) mutable { applying.Set(std::move(pending)); });
@@ -33,19 +34,19 @@ Task<void> BarrierWaits::Serve(BarrierCall call, SiteShard::Done<BarrierCall::Re
     if (!pending.empty()) co_return done({.done = false, .tickets = std::vector(1, BarrierTicket())});
     waiter.ticket = NewTicket();
   }
-  bool flushed = IsDone(waiter);
-  if (!flushed) {
-    // A client may be waiting.
+  bool passed = IsDone(waiter);
+  if (!passed) {
+    // A client may be waiting, so the next shipment leaves without gathering more entries.
     if (const FeedPtr feed = core_.FeedOf(call.site); feed != nullptr) feed->fresh_from = feed->cuts_from = {};
     const auto place = waiters_.insert(waiters_.end(), waiter);
     const CompleteAt<bool> late(core_.env.executor, waiter.done, until, false);
-    flushed = co_await waiter.done;
+    passed = co_await waiter.done;
     waiters_.erase(place);
   }
-  done({.done = flushed, .tickets = std::vector(1, waiter.ticket)});
+  done({.done = passed, .tickets = std::vector(1, waiter.ticket)});
 }
 
-// A waiter leaves the list inside Set().
+// The completions are collected first, because Set() resumes a waiter, which then removes itself from the list.
 void BarrierWaits::Poll() {
   std::vector<Completion<bool>> ended;
   for (const Waiter& waiter : waiters_) {
@@ -54,7 +55,7 @@ void BarrierWaits::Poll() {
   for (Completion<bool>& done : ended) done.Set(true);
 }
 
-bool BarrierWaits::HasFlushed(PartitionId partition, Era round) {
+bool BarrierWaits::HasPassed(PartitionId partition, Era round) {
   if (core_.feeds.size() != core_.sites().Others().size()) return false;
   auto& [its_round, ticket] = rounds_[partition];
   if (std::exchange(its_round, round) != round || ticket.life != keeper_.life()) ticket = NewTicket();

@@ -1,6 +1,6 @@
-// Tells when another site has all that this shard held at an instant (S14).
+// BarrierWaits tells when another site has all the writes that this shard held at an instant (S14).
 //
-// Owned by the SiteShard, on its loop.
+// Owned by the SiteShard; runs on its loop.
 #pragma once
 
 #include <list>
@@ -15,16 +15,17 @@ namespace henge {
 
 class BarrierWaits {
  public:
-  // Both outlive it.
+  // `core` and `keeper` must outlive this object.
   BarrierWaits(ShardCore& core, JournalKeeper& keeper) : core_(core), keeper_(keeper) {}
 
-  // SiteShard::Take.
+  // Serves this shard's part of a barrier. Implements SiteShard::Take.
   void Take(BarrierCall call, SiteShard::Done<BarrierCall::Reply> done) {
     tasks_.Spawn(Serve(std::move(call), std::move(done)));
   }
-  // ReapMember::FlushWith.
-  bool HasFlushed(PartitionId partition, Era round);
-  // Entries or marks have ended.
+  // Returns true once all other sites have what this shard held of `partition` at the first call for `round`. The fence
+  // of a joint round polls it.
+  bool HasPassed(PartitionId partition, Era round);
+  // Resumes the waiters that are done. Call it after journal entries or marks have ended.
   void Poll();
 
  private:
@@ -42,7 +43,8 @@ class BarrierWaits {
   ShardCore& core_;
   JournalKeeper& keeper_;
   std::list<Waiter> waiters_;
-  std::map<PartitionId, std::pair<Era, BarrierTicket>> rounds_;  // that wait
+  // The joint rounds that wait for a barrier, with their tickets.
+  std::map<PartitionId, std::pair<Era, BarrierTicket>> rounds_;
   TaskScope tasks_;
 };
 

@@ -6,7 +6,7 @@
 namespace henge {
 namespace {
 
-// The reads of cuts that have begun together end within this time.
+// How long a batch gathers. Cuts that began together finish their reads within this time.
 constexpr Duration kCutGatherTime = std::chrono::milliseconds(1);
 
 }  // namespace
@@ -31,7 +31,7 @@ Completion<CutPart::End> CutCalls::Send(CutPart part) {
   return end;
 }
 
-// It overtakes the parts that wait for the link, so that its own part is ready when those have left.
+// The question overtakes the parts that wait for the link, so that its own part is ready by the time they have left.
 Task<CutPart::End> CutCalls::AskAboutOutline(CutPart part) {
   const std::string address = feed_.link.target.address;
   CutShipment shipment;

@@ -1,6 +1,6 @@
-// Gathers the offers and the parts of many partitions' cuts into few calls to one site.
+// CutCalls batches the offers and the parts of many partitions' cuts into few calls to one site.
 //
-// Owned by a CutSender, on the shard's loop.
+// Owned by a CutSender; runs on the shard's loop.
 #pragma once
 
 #include <vector>
@@ -12,18 +12,18 @@ namespace henge {
 
 class CutCalls {
  public:
-  // Both outlive it.
+  // `core` and `feed` must outlive this object.
   CutCalls(ShardCore& core, Feed& feed) : core_(core), feed_(feed) {}
 
-  // Offers the digests of these records.
+  // Offers the digests of the records in `parcel`. The result names the records that the site wants.
   Completion<ParcelEnd> Offer(const Parcel& parcel);
   Completion<CutPart::End> Send(CutPart part);
-  // The part has the outlines of its records (S36).
+  // Asks which chunks the site has. `part` must hold the outlines of its records (S36).
   Task<CutPart::End> AskAboutOutline(CutPart part);
   bool is_idle() const { return tasks_.running() == 0; }
 
  private:
-  // `bytes` were added.
+  // Schedules a call after `bytes` were added to the batch. A full batch leaves at once.
   void SendSoon(size_t bytes);
   Task<void> SendAfterPause();
   Task<void> SendOffers();

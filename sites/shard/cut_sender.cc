@@ -10,18 +10,20 @@ namespace henge {
 namespace {
 
 constexpr size_t kCutsOfPartitionMax = 8;
-// Each is a job at the other site, and may need an election there.
+// Maximum number of cuts in flight. Each is a job at the other site, and may need an election there.
 constexpr size_t kCutsUnderWayMax = 1024;
-// A cut with offers or of several parts counts with its size, but with one part at most.
+// Limits the cuts in flight that have offers or several parts, in units of a full part. Each counts with its size, but
+// at most as one part.
 constexpr size_t kLargeCutsMax = 4;
-// Beside new changes, so many bytes go without an offer although the site may have them.
+// A cut with new changes may also carry this many bytes that the site may already have, without offering them first.
 constexpr size_t kUnofferedBytesMax = size_t{64} << 10;
-// Each further owner waits so much longer, and so hears that an earlier one has taken over.
+// Each further owner waits this much longer before it takes over, so that it hears if an earlier owner has done so.
 constexpr Duration kCutTakeOverPause = std::chrono::milliseconds(750);
-// After so many failures in a row the other owners may try.
+// After this many consecutive failures, this owner stops holding the other owners back.
 constexpr int kCutFailuresExcused = 3;
-// The rounds of a catch-up get shorter. If they go on, the journal overflows during each, and the other owners must
-// end their marks in between, or the recovery point would stand still.
+// The other owners hold their marks back for at most this many rounds of a catch-up. Rounds normally get shorter. If
+// they don't end, the journal overflows in each round, and the recovery point advances only if the other owners end
+// their marks in between.
 constexpr int kCatchUpRoundsMax = 3;
 
 void TellIncluded(std::vector<Completion<bool>> waiting, bool is_applied, Executor& loop) {
@@ -34,9 +36,10 @@ void TellIncluded(std::vector<Completion<bool>> waiting, bool is_applied, Execut
 }  // namespace
 
 Completion<bool> CutSender::Include(std::vector<RecordKey> keys) {
+  HENGE_CHECK(!keys.empty());
   Backlog& backlog = partitions_[keys.front().partition].backlog;
   for (RecordKey& key : keys) {
-    // A page goes with its head (S8).
+    // A page is always shipped with its head, which counts the pages (S8).
     if (const std::optional<PageName> name = ParsePageKey(key); name.has_value() && name->page != 0)
       backlog.included.push_back(name->head);
     backlog.included.push_back(std::move(key));
@@ -136,8 +139,9 @@ void CutSender::Send() {
   if (!cuts.empty()) tasks_.Spawn(Start(std::move(cuts)));
 }
 
-// The journal doesn't say which writes of a third site the receiver lacks. Even the home may lack some, since it may
-// have been forced. So a standby passes on all of them, or none (S39).
+// Returns true if this site is a standby that would pass on another site's writes. The cut must then compare the whole
+// partition, because the journal doesn't say which of these writes the receiver lacks. Even the home may lack some,
+// since its move may have been forced (S39).
 bool CutSender::RelaysAsStandby(PartitionId id, const Backlog& backlog) const {
   const SiteMap& map = core_.sites().map;
   return std::ranges::any_of(core_.ring->state().buckets, [&](const Bucket& bucket) {
@@ -172,10 +176,11 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
   for (const uint64_t number : entries) {
     const Journal::Entry* const entry = core_.journal.Find(number);
     if (entry == nullptr || (entry->open & feed_->bit()) == 0) continue;
-    // A shipment from before the cuts has it. If that has only offered it, it may be waiting for this very cut.
+    // A shipment from before the sites used cuts has this entry, so the cut waits for it. It doesn't wait if an
+    // Include() is pending, since that shipment may be waiting for this very cut.
     if ((entry->busy & feed_->bit()) != 0 && partition.backlog.waiting.empty()) return std::nullopt;
     if (entry->is_large_merge) cut.plan.offers = true;
-    // A hot key is read once.
+    // A key with an earlier open entry is in the cut already, so a hot key is read only once.
     const Journal::Entry* const previous = core_.journal.Find(entry->previous);
     if (previous != nullptr && (previous->open & ~previous->busy & feed_->bit()) != 0) continue;
     const size_t bytes = kRecordOverheadBytes + entry->key.key.size() + entry->bytes;
@@ -193,7 +198,7 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
 }
 
 void CutSender::Begin(Partition& partition, Cut& cut) {
-  // S30: a cut that leaves before the last one is answered names that one.
+  // A cut that leaves before the previous cut is answered must name it, so that the site applies them in order (S30).
   HENGE_CHECK(partition.running.empty() || (cut.is_small && partition.last_cut != 0));
   CutPart& header = cut.plan.header;
   header.cut = core_.env.random.Next64() | 1;
@@ -211,7 +216,8 @@ void CutSender::Begin(Partition& partition, Cut& cut) {
   (cut.is_small ? small_bytes_ : other_bytes_) += cut.bytes;
 }
 
-// The journal has an entry or a mark for each batch that the store has got, and the snapshot shows just these.
+// Takes one snapshot for all `cuts`. The journal has an entry or a mark for each batch that the store has received, and
+// the snapshot shows exactly these batches.
 Task<void> CutSender::Start(std::vector<Cut> cuts) {
   Completion<StoreEngine::Snapshot> taking;
   core_.engine.TakeSnapshot(core_.env.executor,
@@ -226,6 +232,7 @@ Task<void> CutSender::Run(StoreEngine::Snapshot snapshot, Cut cut) {
   Task<bool> transferring =
       TransferCut(&core_, feed_.get(), &calls_, &parts_, std::move(snapshot), std::move(cut.plan));
   const bool is_applied = co_await transferring;
+  HENGE_CHECK(running_ > 0);
   --running_;
   (cut.is_small ? small_bytes_ : other_bytes_) -= cut.bytes;
   TellIncluded(std::move(cut.backlog.waiting), is_applied, core_.env.executor);
@@ -234,7 +241,7 @@ Task<void> CutSender::Run(StoreEngine::Snapshot snapshot, Cut cut) {
   partition.running.erase(std::ranges::find(partition.running, cut.oldest));
   if (is_applied && !cut.is_small) partition.failures = 0;
   if (!is_applied) {
-    // The cuts that have followed it fail with it.
+    // The small cuts that followed a failed cut fail too, so the whole chain counts as one failure.
     if (std::exchange(partition.last_cut, 0) != 0 || !cut.is_small) ++partition.failures;
     partition.retry_at = core_.now() + kPauseAfterFailure;
   }
@@ -264,7 +271,8 @@ void CutSender::EndEntries(PartitionId id, const std::vector<uint64_t>& entries,
   backlog.first_open = 0;
 }
 
-// One answer ends the cuts of many partitions.
+// Sends the receipts after a yield to the loop. One answer ends the cuts of many partitions, which thus share their
+// receipts.
 Task<void> CutSender::TellSoon() {
   co_await SleepUntil(core_.env.executor, core_.now() + Duration{1});
   tells_ = false;

@@ -20,16 +20,18 @@ namespace henge {
 namespace {
 
 constexpr size_t kCutPartRecordsMax = 4096;
-// With its outline a part takes two round trips.
+// Maximum number of parts in flight. It allows for the two round trips that a part with an outline takes.
 constexpr size_t kCutStepsUnderWay = 10;
-// A read is smaller than a part, so that the offers run ahead of the parts.
+// The number of reads that fill one part. Reads are smaller than parts, so that the offers run ahead of the parts.
 constexpr size_t kReadsOfPart = 2;
-// The parts of a staged cut follow the link's window, so that a failure loses only a few seconds of a slow link.
+// Minimum size of a staged part. Above it, the size follows the link's window, so that a failure loses only a few
+// seconds on a slow link.
 constexpr size_t kStagedPartBytesMin = size_t{16} << 10;
-// Of large records, at most two parts are under way.
+// Maximum bytes in flight. With large records, this leaves at most two parts in flight.
 constexpr size_t kCutBytesUnderWayMax = size_t{16} << 20;
 
-// In this order the other site finds the records that an unfinished cut has left there (S37).
+// Returns the keys outside the `marked` segments, in storage order and without duplicates. In that order the other site
+// can find the records that an unfinished cut has left there (S37).
 std::vector<RecordKey> UnmarkedInStorageOrder(std::vector<RecordKey> keys, const MarkedSegments& marked) {
   std::vector<std::pair<uint8_t, RecordKey>> placed;
   for (RecordKey& key : keys) {
@@ -75,14 +77,14 @@ class CutTransfer {
 
   PartitionId partition() const { return open_.parcel.partition; }
   bool has_read_all() const { return next_key_ == plan_.keys.size() && plan_.segments.none(); }
-  // Otherwise the store may drop the records of the snapshot.
+  // Returns true while this node is a full owner of the partition. Otherwise the store may drop the snapshot's records.
   bool OwnsCopy() const {
     return !feed_.is_gone && core_.ring->IsOwner(partition(), core_.self) && !core_.recovery.IsRecovering(partition());
   }
   Completion<absl::StatusOr<StoreEngine::Page>> ReadSnapshot(StoreEngine::SnapshotRead read);
   Task<bool> IsSnapshotWhole();
   Task<std::optional<Parcel>> Read();
-  // Each is false if the cut has failed.
+  // Each of the tasks below returns false if the cut has failed.
   Task<bool> TakeOldestOffer();
   Task<bool> Add(std::vector<SharedRecord> records);
   size_t StagedPartBytes() const;
@@ -90,7 +92,8 @@ class CutTransfer {
   Task<bool> SendOpen(bool is_last);
   Task<bool> AwaitParts(size_t left_max);
   Task<bool> AwaitOldestPart();
-  // After a failure. Only a cut with staged parts is worth it.
+  // Waits after a failure until the link is open again. Returns false at once unless the cut has staged parts, since
+  // only those make a retry worthwhile.
   Task<bool> AwaitRetry();
 
   ShardCore& core_;
@@ -99,23 +102,24 @@ class CutTransfer {
   PartSender& parts_;
   const PartSender::CutPtr cut_ = std::make_shared<PartSender::Cut>();
   StoreEngine::Snapshot snapshot_;
-  CutPlan plan_;  // its segments are those that are left
+  CutPlan plan_;  // Its `segments` are those not yet read.
   size_t next_key_ = 0;
   std::string cursor_;
   std::list<Offer> offers_;
   size_t offered_bytes_ = 0;
-  CutPart open_;  // the header of the next part
+  CutPart open_;  // The header of the next part.
   std::deque<SharedRecord> open_records_;
   size_t open_bytes_ = 0;
   std::list<Sent> sent_;
   size_t sent_bytes_ = 0;
-  bool may_have_gap_ = false;  // the site may lack one of the parts under way
+  bool may_have_gap_ = false;  // True if the site may lack one of the parts in flight.
   std::optional<MonotonicTime> failing_since_;
 };
 
 Task<bool> CutTransfer::Run() {
   bool goes_on = snapshot_ != nullptr;
-  // A comparison passes the records of one site on to a third, and so does a home (S39).
+  // A cut with offers, or from a home, can pass one site's records on to a third site. Its snapshot must then hold no
+  // half-applied cut (S39).
   const bool is_home = std::ranges::any_of(core_.ring->state().buckets, [this](const Bucket& bucket) {
     return bucket.role == SiteRole::kOnlyWriter && SharesTypedKeysIn(bucket, partition());
   });
@@ -135,7 +139,7 @@ Task<bool> CutTransfer::Run() {
   }
   snapshot_.reset();
   while (goes_on && !offers_.empty()) goes_on = co_await TakeOldestOffer();
-  // Without offers, the next cut may be waiting for this one at the site.
+  // A cut without offers is sent even if it is empty, because the next cut may be waiting for it at the site.
   if (!goes_on || (plan_.offers && open_records_.empty())) co_return goes_on;
   co_return co_await SendOpen(/*is_last=*/true);
 }
@@ -148,7 +152,8 @@ Completion<absl::StatusOr<StoreEngine::Page>> CutTransfer::ReadSnapshot(StoreEng
   return reading;
 }
 
-// Amid a staged cut this site has a state that the only writer never had. Only that cut's sender has the rest (S32).
+// Returns false if the snapshot shows a staged cut that is half applied. That is a state that the bucket's only writer
+// never had, and only that cut's sender has the rest (S32).
 Task<bool> CutTransfer::IsSnapshotWhole() {
   StoreEngine::SnapshotRead read{snapshot_, partition(), core_.options.cut_part_bytes};
   read.keys.push_back(StagedListKey(partition()));
@@ -170,7 +175,7 @@ Task<bool> CutTransfer::IsSnapshotWhole() {
   const std::vector<StagedCut> staged = StagedCutsIn(*list);
   const auto half = std::ranges::find_if(staged, tears);
   if (half == staged.end()) co_return true;
-  // If its sequencer has died, only a job makes another one go on with it.
+  // The question is a job. If the cut's sequencer has died, only a job makes another sequencer continue the cut.
   CutPart question{.site = half->site, .sender = half->sender, .cut = half->cut, .parcel = plan_.header.parcel};
   question.only_asks = true;
   Task<void> asking = TakeCutPart(&core_, std::move(question), [](const CutPart::End& /*end*/) {});
@@ -178,9 +183,10 @@ Task<bool> CutTransfer::IsSnapshotWhole() {
   co_return false;
 }
 
-// A record that is absent was erased, and so each site had it.
+// Reads the next records from the snapshot. An absent record is skipped: it was erased, which means that every site had
+// it.
 Task<std::optional<Parcel>> CutTransfer::Read() {
-  HENGE_CHECK(snapshot_ != nullptr);  // S30: all of a cut is read from one snapshot
+  HENGE_CHECK(snapshot_ != nullptr);  // A whole cut is read from one snapshot (S30).
   StoreEngine::SnapshotRead read{snapshot_, partition(),
                                  core_.options.cut_part_bytes / (plan_.offers ? kReadsOfPart : 1)};
   size_t marked = plan_.segments.any() ? 0 : plan_.segments.size();
@@ -224,6 +230,7 @@ Task<bool> CutTransfer::AwaitRetry() {
 }
 
 Task<bool> CutTransfer::TakeOldestOffer() {
+  HENGE_CHECK(!offers_.empty());
   Offer offer = std::move(offers_.front());
   offers_.pop_front();
   offered_bytes_ -= offer.parcel.bytes();
@@ -242,7 +249,7 @@ Task<bool> CutTransfer::TakeOldestOffer() {
   co_return co_await Add(std::move(wanted));
 }
 
-// A part leaves only once a record follows it, so the last one is never empty.
+// A part leaves only once another record follows it, so the last part is never empty.
 Task<bool> CutTransfer::Add(std::vector<SharedRecord> records) {
   for (SharedRecord& record : records) {
     while (open_bytes_ >= (open_.index == 0 ? core_.options.cut_part_bytes : StagedPartBytes()) ||
@@ -275,6 +282,7 @@ CutPart CutTransfer::TakePart(bool is_last) {
     const std::optional<RecordKey> name = LocalName(core_.ring->state(), partition(), record);
     return name.has_value() ? StorageKey(*name) : std::string();
   };
+  HENGE_CHECK(!part.parcel.records.empty());
   part.range = {place_of(part.parcel.records.front()), place_of(part.parcel.records.back())};
   return part;
 }
@@ -282,7 +290,7 @@ CutPart CutTransfer::TakePart(bool is_last) {
 Task<bool> CutTransfer::SendOpen(bool is_last) {
   const bool goes_on = co_await AwaitParts(kCutStepsUnderWay);
   if (!goes_on) co_return false;
-  // S32: a cut has one last part, and that follows all its records.
+  // A cut has exactly one last part, which is sent after all its records have been read and offered (S32).
   HENGE_CHECK(!open_.is_last && (!is_last || (has_read_all() && offers_.empty())));
   CutPart part = TakePart(is_last);
   Sent& sent = sent_.emplace_back(Sent{part.is_whole() ? CutPart{.is_last = true} : part, {}});
@@ -291,7 +299,8 @@ Task<bool> CutTransfer::SendOpen(bool is_last) {
   co_return co_await AwaitParts(is_last ? 0 : kCutStepsUnderWay);
 }
 
-// The site drops a part that comes behind a gap. So no new one leaves until all earlier ones have arrived.
+// Waits until at most `left_max` parts are in flight. After a failure it waits for all of them, because the site drops
+// a part that arrives after a gap.
 Task<bool> CutTransfer::AwaitParts(size_t left_max) {
   while (sent_.size() > (may_have_gap_ ? 0 : left_max) || (sent_.size() > 1 && sent_bytes_ > kCutBytesUnderWayMax)) {
     const bool is_done = co_await AwaitOldestPart();
@@ -301,8 +310,10 @@ Task<bool> CutTransfer::AwaitParts(size_t left_max) {
   co_return true;
 }
 
-// After a failure it asks first, since the part may have arrived.
+// After a failure the site is first asked about the part, which may have arrived. The part is resent only if it is
+// missing.
 Task<bool> CutTransfer::AwaitOldestPart() {
+  HENGE_CHECK(!sent_.empty());
   Sent sent = std::move(sent_.front());
   sent_.pop_front();
   sent_bytes_ -= sent.part.parcel.bytes();

@@ -1,6 +1,6 @@
-// Brings one cut to another site: it reads the records from a snapshot, and sends those that the site lacks (S30, S32).
+// Transfers one cut to another site: reads its records from a snapshot, and sends those that the site lacks (S30, S32).
 //
-// On the shard's loop. The pointers outlive the task. A few reads, offers and parts are under way at once.
+// Runs on the shard's loop. The pointers must outlive the task. A few reads, offers and parts are in flight at once.
 #pragma once
 
 #include <vector>
@@ -11,14 +11,14 @@
 namespace henge {
 
 struct CutPlan {
-  CutPart header;  // of the first part, without records
-  // The records that the site may lack.
+  CutPart header;  // The header of the first part, without records.
+  // The records that the site may lack: single keys, and whole segments.
   std::vector<RecordKey> keys = {};
   MarkedSegments segments = {};
-  bool offers = false;  // it may well have them, so their digests go first
+  bool offers = false;  // True if the site probably has many of the records, so their digests are offered first.
 };
 
-// Returns whether the site has applied the cut, or has had all of it.
+// Returns true if the site has applied the cut, or already had all its records.
 Task<bool> TransferCut(ShardCore* core, Feed* feed, CutCalls* calls, PartSender* parts, StoreEngine::Snapshot snapshot,
                        CutPlan plan);
 

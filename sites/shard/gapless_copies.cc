@@ -21,7 +21,8 @@ bool GaplessCopies::IsTrusted(PartitionId partition) const {
          !core_.books.doubts.Has(partition);
 }
 
-// Owners that serve alone make no chain of batches, and their writes must leave all the same.
+// Returns true if there is only one owner, or if no majority is alive and no bucket here is written by this site alone.
+// Owners that serve alone form no chain of batches, but their writes must still be shipped.
 bool GaplessCopies::NeedsNoMajority(PartitionId partition) const {
   const std::span<const MemberId> owners = core_.ring->Owners(partition);
   if (owners.size() == 1) return true;
@@ -64,7 +65,7 @@ void GaplessCopies::OnCommit(std::span<const CommitItem> items) {
   if (!changed.empty()) tasks_.Spawn(CompareSoon(std::move(changed)));
 }
 
-// The roots show a batch once the store has got it.
+// Yields to the loop first, because the roots show a batch only once the store has received it.
 Task<void> GaplessCopies::CompareSoon(std::set<PartitionId> partitions) {
   co_await SleepUntil(core_.env.executor, core_.now() + Duration{1});
   for (const PartitionId partition : partitions) Compare(partition);
@@ -120,7 +121,8 @@ void GaplessCopies::Compare(PartitionId partition) {
   if (comparison.applies) tasks_.Spawn(Conclude(partition, comparison.version));
 }
 
-// Repairs may have brought the same half of a pending batch to all of them.
+// Equal roots don't suffice until the pending batches are applied: repairs may have brought the same half of a pending
+// batch to all owners.
 Task<void> GaplessCopies::Conclude(PartitionId partition, Version version) {
   Completion<bool> applying;
   core_.await_partition(partition, core_.now() + kCompareTime,

@@ -1,8 +1,9 @@
-// Knows in which partitions this owner's typed records are as one of the batches has left them (S30).
+// GaplessCopies tracks the partitions in which this owner's typed records are exactly as some batch has left them. Only
+// such a copy may be cut (S30).
 //
-// Owned by the SiteShard, on its loop. An owner may miss a batch and apply the next, and repairs bring single records.
-// A copy has no such gap once it has had the Merkle root of a majority, and has applied what was pending then. It stays
-// so until it misses a batch or takes a repair.
+// Owned by the SiteShard; runs on its loop. A copy can have gaps, because an owner may miss a batch and apply the next,
+// and because repairs bring single records. A copy is gapless once it has had the Merkle root of a majority, and has
+// applied the batches that were pending then. It stays gapless until it misses a batch or takes a repair.
 #pragma once
 
 #include <map>
@@ -16,27 +17,29 @@ namespace henge {
 
 class GaplessCopies {
  public:
-  // `core` outlives it.
+  // `core` must outlive this object.
   explicit GaplessCopies(ShardCore& core) : core_(core) {}
 
-  // If not, it compares with the other owners for as long as somebody keeps asking.
+  // Returns true if this node's copy of `partition` may be cut. Otherwise it compares the copy with the other owners,
+  // for as long as the calls continue.
   bool MayCut(PartitionId partition);
-  // The store is committing a batch.
+  // Notes that the store is committing `items`, which may change the roots being compared.
   void OnCommit(std::span<const CommitItem> items);
   RootCall::Reply Answer(const RootCall& call) const;
 
  private:
-  using Version = std::pair<LayoutEpoch, uint64_t>;  // with the count of gaps
-  // Under steady writes the owners pass through the same roots at different times.
+  using Version = std::pair<LayoutEpoch, uint64_t>;  // A partition's layout epoch, and its count of gaps.
+  // One comparison of roots. It keeps several of this owner's roots, because under steady writes the owners pass
+  // through the same roots at different times.
   struct Comparison {
     Version version;
     MonotonicTime begun_at = {};
     MonotonicTime wanted_at = {};
     MonotonicTime next_at = {};
-    std::vector<uint64_t> own = {};  // the last ones
+    std::vector<uint64_t> own = {};  // This owner's most recent roots.
     std::map<MemberId, uint64_t> theirs = {};
     std::set<MemberId> equal = {};
-    bool applies = false;  // it waits for the pending batches
+    bool applies = false;  // True once a majority agrees, while Conclude() waits for the pending batches.
   };
 
   Version VersionOf(PartitionId partition) const { return {core_.ring->Epoch(partition), core_.count_gaps(partition)}; }

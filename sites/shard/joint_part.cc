@@ -13,14 +13,15 @@ namespace {
 using JointAnswer = JointCall::Reply::Answer;
 
 constexpr Duration kJointAnswerTime = std::chrono::seconds(1);
-// The leader may wait for a slow step of another site meanwhile.
+// How long a round keeps its partition locked without a call from the leader. The leader may be waiting for a slow step
+// at another site.
 constexpr Duration kJointHoldTime = std::chrono::seconds(30);
 constexpr size_t kProofReadsMax = 256;
 
 constexpr ReapPhase kFencePhases[] = {ReapPhase::kRaise, ReapPhase::kDrain, ReapPhase::kClose, ReapPhase::kFloor,
                                       ReapPhase::kFlush};
-// A member that loses its disk after the second kJointFloor learns the floor from any other one. If it does before
-// that, it ends the round.
+// kJointFloor runs twice. A member that loses its disk after the second run learns the floor from any other member. A
+// member that loses it earlier makes the round fail.
 constexpr ReapPhase kErasePhases[] = {ReapPhase::kJointFloor, ReapPhase::kJointFloor, ReapPhase::kErase,
                                       ReapPhase::kForget};
 
@@ -50,7 +51,7 @@ absl::Status JointPart::CheckCall(const JointCall& call) const {
     return absl::UnavailableError("the sites have different maps");
   if (core_.ring->Owners(call.partition).front() != core_.self) return absl::UnavailableError("a partition has moved");
   if (core_.StampOf(call.partition) >= call.floor) return absl::OkStatus();
-  // Its old values would get a new stamp.
+  // This member's stamp lies below the floor, so it has an old disk. A round would give its old values a new stamp.
   core_.behind({call.partition, call.floor});
   return absl::UnavailableError("a member has started from an old disk");
 }
@@ -91,7 +92,7 @@ std::variant<JointPart::RoundPtr, JointPart::Reply> JointPart::Begin(JointCall c
 }
 
 Task<void> JointPart::RunStep(RoundPtr round, JointCall call) {
-  HENGE_CHECK(round->step == call.step && !round->result.has_value());  // S16: a round runs one step at a time
+  HENGE_CHECK(round->step == call.step && !round->result.has_value());  // A round runs one step at a time (S16).
   std::vector<ReapRecord> erased;
   for (size_t i = 0; call.step == JointStep::kErase && i < call.chosen.size(); ++i) {
     if (auto proved = round->records.extract(call.chosen[i])) erased.push_back(std::move(proved.mapped()));
@@ -136,13 +137,13 @@ Task<JointPart::Reply> JointPart::Prove(Round* round, const JointCall* call) {
   if (!core_.sites().is_site()) co_return JointRefusal("the site was removed");
   Reply reply{.answer = JointAnswer::kDone, .known = phases.NewestRound(partition), .floor = core_.FloorOf(partition)};
   if (!end.done) {
-    // A member knows a later round than this one did.
+    // kAgain means that another member knows a later round than this member did.
     reply.answer =
         reply.known >= call->round && end.wait.why == ReapHold::kNothing ? JointAnswer::kAgain : JointAnswer::kRefused;
     reply.why = TextOf(end.wait, core_.ring->state());
     co_return reply;
   }
-  HENGE_CHECK(end.votes.size() == round->records.size());  // S16: each record has its own proof
+  HENGE_CHECK(end.votes.size() == round->records.size());  // Each record has its own proof (S16).
   size_t index = 0;
   std::erase_if(round->records,
                 [&](const auto&) { return end.votes[index++] != core_.ring->Owners(partition).size(); });

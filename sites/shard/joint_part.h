@@ -1,7 +1,7 @@
-// This site's part in the joint rounds of the partitions whose first owner is this node (S16, S19).
+// JointPart runs this site's part of the joint rounds, in the partitions whose first owner is this node (S16, S19).
 //
-// Owned by the SiteShard, on its loop. Each step is some phases of a local round. No other round runs in the partition
-// from the proof to the erasure, or until the leader has been silent for a while.
+// Owned by the SiteShard; runs on its loop. Each step consists of some phases of a local round. A joint round locks its
+// partition against other rounds from the proof to the erasure, or until its leader has been silent for a while.
 #pragma once
 
 #include <map>
@@ -21,27 +21,28 @@ class JointPart {
  public:
   using Reply = JointCall::Reply;
 
-  // `core` outlives it.
+  // `core` must outlive this object.
   explicit JointPart(ShardCore& core) : core_(core) {}
 
-  // Answers within a second. A repeated call waits for the same step.
+  // Runs the call's step, and answers within a second. A repeated call waits for the same run of the step.
   void Take(JointCall call, SiteShard::Done<Reply> done) { tasks_.Spawn(Serve(std::move(call), std::move(done))); }
 
  private:
   struct Round {
-    ReapRequest request;  // without a phase and records
-    std::map<uint32_t, ReapRecord> records =
-        {};             // that this site holds in the leader's form, by their places in its call
-    uint64_t list = 0;  // as in the call
+    ReapRequest request;  // The template for each phase's request. It has no phase and no records.
+    // The records that this site holds in the same form as the leader, by their index in the leader's call.
+    std::map<uint32_t, ReapRecord> records = {};
+    uint64_t list = 0;  // The JointCall::list of the round.
     JointStep step = JointStep::kProve;
-    std::optional<Reply> result = {};  // none while the step runs
+    std::optional<Reply> result = {};  // Unset while the step runs.
     std::vector<Completion<bool>> waiting = {};
     MonotonicTime held_until = {};
   };
   using RoundPtr = std::shared_ptr<Round>;
 
   Task<void> Serve(JointCall call, SiteShard::Done<Reply> done);
-  // The round in which the call's step runs or has run, or else the answer.
+  // Starts the call's step unless it has already started, and returns its round. Returns a Reply instead if the call
+  // can be answered at once.
   std::variant<RoundPtr, Reply> Begin(JointCall call);
   absl::Status CheckCall(const JointCall& call) const;
   Task<void> RunStep(RoundPtr round, JointCall call);
@@ -51,7 +52,7 @@ class JointPart {
   void Release(const RoundPtr& round);
 
   ShardCore& core_;
-  std::map<PartitionId, RoundPtr> rounds_;  // each holds its partition
+  std::map<PartitionId, RoundPtr> rounds_;  // Each round locks its partition.
   TaskScope tasks_;
 };
 

@@ -17,7 +17,7 @@ constexpr int kProofAttemptsMax = 4;
 constexpr Duration kProofPause = std::chrono::milliseconds(200);
 constexpr int kJointCallAttemptsMax = 2;
 constexpr Duration kJointCallTime = std::chrono::seconds(5);
-constexpr size_t kJointRecordsOfSecond = 2048;  // a call with more gets more time
+constexpr size_t kJointRecordsOfSecond = 2048;  // A call gets one more second for this many records.
 constexpr Duration kFailureShownFor = std::chrono::minutes(1);
 
 }  // namespace
@@ -72,14 +72,16 @@ Task<JointEnd> JointRounds::Lead(PartitionId partition, std::vector<ReapRecord> 
   co_return end;
 }
 
-// A proof raises no era, so all sites can do it at once. Each compares its era with all floors before the fence (S19).
+// A proof raises no era, so all sites can run it at once. It also collects their floors, with which each site compares
+// its era before the fence (S19).
 Task<std::optional<std::vector<uint32_t>>> JointRounds::Prove(std::vector<SiteId> sites, JointCall* call) {
   for (int attempt = 0; attempt < kProofAttemptsMax; ++attempt) {
     if (attempt > 1) co_await SleepUntil(core_.env.executor, core_.now() + kProofPause);
     call->round = Era(std::max(call->round, core_.reaper.phases().NewestRound(call->partition)).value() + 1);
     const std::vector<Reply> replies = co_await Step(sites, *call);
     for (const Reply& reply : replies) call->floor = std::max(call->floor, reply.floor);
-    // The dead records of old disks may all fail the proof, and then no fence would show it.
+    // Old disks are detected here too: their dead records may all fail the proof, and then no fence would follow to
+    // detect them.
     if (core_.sites().is_site() && core_.StampOf(call->partition) < call->floor) {
       core_.behind({call->partition, call->floor});
       break;

@@ -1,6 +1,7 @@
-// Leads the joint rounds of reaping, in the partitions whose first owner at the first site is this node (S16, S18).
+// JointRounds leads the joint rounds of reaping. This node leads in the partitions of which it is the first owner, if
+// its site is the oldest (S16, S18).
 //
-// Owned by the SiteShard, on its loop. A step begins when all sites have ended the one before.
+// Owned by the SiteShard; runs on its loop. A step begins when all sites have finished the previous step.
 #pragma once
 
 #include <string>
@@ -15,7 +16,7 @@ namespace henge {
 
 class JointRounds final : public JointLeader {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   JointRounds(ShardCore& core, JournalKeeper& keeper, JointPart& own) : core_(core), keeper_(keeper), own_(own) {}
 
   bool ReachesAllSites() const override;
@@ -23,15 +24,16 @@ class JointRounds final : public JointLeader {
   Task<JointEnd> Lead(PartitionId partition, std::vector<ReapRecord> records) override;
   void ShipAgain(const RecordKey& key, size_t bytes) override { keeper_.OfferAgain(key, bytes); }
 
-  // What has ended a round early, if that was lately.
+  // Returns why a round has recently ended early, or an empty string.
   std::string WaitsFor() const;
 
  private:
   using Reply = JointCall::Reply;
 
-  // Raises the call's round until all sites take it. Returns the records that all have proved; none after a failure.
+  // Runs the proof, raising the call's round until all sites accept it. Returns the indexes of the records that all
+  // sites have proved, or nullopt after a failure.
   Task<std::optional<std::vector<uint32_t>>> Prove(std::vector<SiteId> sites, JointCall* call);
-  // The sites work at the same time. Their answers are in the same order.
+  // Runs one step at all `sites` concurrently, and returns their replies in the same order.
   Task<std::vector<Reply>> Step(std::vector<SiteId> sites, JointCall call);
   Task<void> StepAt(SiteId site, JointCall call, Completion<Reply> end);
   Task<Reply> Ask(SiteId site, const JointCall* call);

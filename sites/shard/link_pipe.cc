@@ -2,25 +2,26 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/runtime/timer_await.h"
 #include "sites/shard/shard_core.h"
 
 namespace henge {
 namespace {
 
-// Each shard of each member has a window of its own, and all share the link.
+// The minimum is small, because each shard of each member has its own window and all share the link.
 constexpr size_t kLinkWindowBytesMin = size_t{8} << 10;
 constexpr size_t kLinkWindowBytesFirst = size_t{32} << 10;
 constexpr size_t kLinkWindowBytesMax = size_t{16} << 20;
 constexpr size_t kLinkPieceBytesMax = size_t{256} << 10;
 constexpr size_t kWholeCallBytesMax = size_t{2} << 20;
-// An answer that takes so much longer than two round trips has stood in a queue.
+// An answer that takes this much longer than two round trips has waited in a queue.
 constexpr Duration kLinkQueueTimeMax = std::chrono::milliseconds(300);
 constexpr Duration kLinkCallTime = std::chrono::seconds(4);
-// A call gets a further second for so many bytes.
+// A call's timeout grows by one second for this many bytes.
 constexpr size_t kSlowLinkBytesOfSecond = size_t{100} << 10;
 constexpr Duration kPieceRetryPause = std::chrono::milliseconds(200);
-// A node that takes no piece for so long, while the link is up, is given up.
+// A node is given up if it accepts no piece for this long while the link is up.
 constexpr Duration kPieceFailureTimeMax = std::chrono::seconds(5);
 
 }  // namespace
@@ -35,7 +36,7 @@ Task<LinkPipe::Bytes> LinkPipe::Exchange(std::string request) {
   Turn call(&last_call_);
   const size_t size = request.size();
   co_await upload.before;
-  // A site of release 0.4 knows no pieces.
+  // Small calls are sent whole. So are all calls while a site has release 0.4, which doesn't support pieces.
   if (size <= std::min(window_bytes_, kWholeCallBytesMax) || !core_.sites().uses_cuts()) {
     core_.env.executor.Post([next = upload.own]() mutable { next.Set(true); });
     co_await call.before;
@@ -52,6 +53,7 @@ Task<LinkPipe::Bytes> LinkPipe::Exchange(std::string request) {
   Bytes reply = std::string();
   if (uploaded.ok()) reply = co_await RunUploaded(&transfer, &call);
   core_.env.executor.Post([next = call.own]() mutable { next.Set(true); });
+  HENGE_CHECK(passed_bytes_ >= size);
   passed_bytes_ -= size;
   if (!uploaded.ok()) co_return uploaded;
   co_return reply;
@@ -70,8 +72,8 @@ Task<LinkPipe::Bytes> LinkPipe::ExchangeAhead(std::string request) {
 
 Task<void> LinkPipe::AwaitCapacity(size_t bytes) {
   while (bytes > 0 && bytes_in_flight_ >= window_bytes_) {
-    const Completion<bool> room = awaiting_room_.emplace_back();
-    co_await room;
+    const Completion<bool> capacity = awaiting_capacity_.emplace_back();
+    co_await capacity;
   }
 }
 
@@ -88,9 +90,10 @@ Completion<LinkPipe::Bytes> LinkPipe::Send(const LinkTarget& target, std::string
   auto done = [this, alive = feed_.weak_from_this(), answer, bytes, sent](Bytes reply) mutable {
     const FeedPtr feed = alive.lock();
     if (feed == nullptr) return;
+    HENGE_CHECK(bytes_in_flight_ >= bytes);
     bytes_in_flight_ -= bytes;
     if (reply.ok() || absl::IsDeadlineExceeded(reply.status())) AdjustWindow(bytes, core_.now() - sent);
-    for (Completion<bool>& waiter : std::exchange(awaiting_room_, {})) waiter.Set(true);
+    for (Completion<bool>& waiter : std::exchange(awaiting_capacity_, {})) waiter.Set(true);
     answer.Set(std::move(reply));
   };
   core_.end.links->Call(target, std::move(request), sent + time + std::chrono::seconds(bytes / kSlowLinkBytesOfSecond),
@@ -161,7 +164,7 @@ Task<absl::Status> LinkPipe::Upload(Transfer* transfer, Turn* turn) {
   co_return status;
 }
 
-// The node holds each question for a while, so this loop needs no pause.
+// Polls for the call's answer. The other node holds each poll for a while, so the loop needs no pause.
 Task<LinkPipe::Bytes> LinkPipe::RunUploaded(Transfer* transfer, Turn* turn) {
   core_.env.executor.Post([next = turn->own]() mutable { next.Set(true); });
   for (;;) {

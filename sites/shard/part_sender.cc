@@ -2,18 +2,21 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/model/messages/ballots.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
 namespace {
 
-// A record that takes this share of a part is worth a round trip for its outline.
+// A record counts as large from the part size divided by this number. It is then worth a round trip for its outline.
 constexpr size_t kLargeRecordsOfPart = 32;
-// For a smaller record, an outline and a patch cost about as much as its compressed bytes.
+// Minimum size of a patched record. For a smaller record, an outline and a patch cost about as much as its compressed
+// bytes.
 constexpr size_t kPatchedRecordBytesMin = 256;
 constexpr size_t kChunksOfPart = 256;
-// If the other site keeps changing the same bytes, each patch would fail, and hold up the cuts behind it.
+// How long a record is sent whole after its patch has failed. If the other site keeps changing the same bytes, each
+// patch would fail and hold up the later cuts.
 constexpr Duration kPauseAfterFailedPatch = std::chrono::seconds(5);
 constexpr Duration kStagingNewsPause = std::chrono::milliseconds(250);
 constexpr Duration kStagingNewsHolds = std::chrono::seconds(1);
@@ -61,7 +64,7 @@ Task<void> PartSender::SendInTurn(CutPtr cut, CutPart part, Completion<CutPart::
   Comparison comparison;
   CutPart::End end = co_await Compare(cut.get(), &part, &comparison);
   const bool former_has_left = co_await turn;
-  // The site would drop it behind the gap.
+  // If the previous part has not left, the site would drop this part because of the gap.
   if (!former_has_left && (part.index > 0 || part.after != 0)) end.answer = CutPart::Answer::kFailed;
   if (cut->has_ended) end.answer = CutPart::Answer::kLost;
   const bool leaves = end.answer == CutPart::Answer::kDone;
@@ -69,6 +72,7 @@ Task<void> PartSender::SendInTurn(CutPtr cut, CutPart part, Completion<CutPart::
   if (leaves) end = co_await SendPatched(&part, &comparison);
   if (is_staged) --partition.staging_parts;
   std::erase_if(partition.ahead, [number](const auto& record) { return record.second.cut == number; });
+  HENGE_CHECK(partition.parts > 0);
   if (--partition.parts == 0) partitions_.erase(id);
   done.Set(std::move(end));
 }
@@ -134,7 +138,8 @@ void PartSender::Take(MemberId from, const StagingNews& news) {
   others_[{news.partition, from}] = {now - std::chrono::milliseconds(news.age_ms), now};
 }
 
-// A cut that waits isn't announced, so no two wait for each other.
+// Returns true if another owner is sending an older cut of the partition. A waiting cut isn't announced, so two cuts
+// never wait for each other.
 bool PartSender::FollowsOtherOwner(PartitionId id, const Cut& cut) const {
   return core_.IsOpen(feed_) && std::ranges::any_of(others_, [&](const auto& entry) {
            const auto& [name, other] = entry;
@@ -145,7 +150,7 @@ bool PartSender::FollowsOtherOwner(PartitionId id, const Cut& cut) const {
 Task<void> PartSender::TellOtherOwners() {
   while (!partitions_.empty()) {
     for (const auto& [id, partition] : partitions_) {
-      // Another owner may get through where this one fails.
+      // A failing sender announces nothing, because another owner may be able to reach the site.
       if (partition.staging_parts == 0 || !core_.IsOpen(feed_) || feed_.failing_since.has_value()) continue;
       const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(core_.now() - partition.staging_began);
       const StagingNews news{feed_.site, id, static_cast<uint32_t>(std::min<int64_t>(age.count(), INT32_MAX))};

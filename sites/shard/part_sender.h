@@ -1,6 +1,7 @@
-// Sends the parts of a shard's cuts to one site, without the bytes that it has or is about to get (S36, S37).
+// PartSender sends the parts of a shard's cuts to one site, omitting the bytes that the site has or is about to get
+// (S36, S37).
 //
-// Owned by a CutSender, on the shard's loop. The parts of a partition leave in the order in which they come.
+// Owned by a CutSender; runs on the shard's loop. The parts of a partition leave in the order in which they arrive.
 #pragma once
 
 #include <map>
@@ -19,34 +20,35 @@ class PartSender {
   struct Cut {
     MonotonicTime began;
     bool has_ended = false;
-    bool meets_leftovers = true;  // until the site says otherwise
-    bool has_waited = false;      // for another owner's cut, so the site may have any of its records
+    bool meets_leftovers = true;  // True until the site reports that no unfinished cut has left records there.
+    // True if the cut has waited for another owner's cut. The site may then have any of its records.
+    bool has_waited = false;
   };
   using CutPtr = std::shared_ptr<Cut>;
 
-  // All three outlive it.
+  // All arguments must outlive the sender.
   PartSender(ShardCore& core, Feed& feed, CutCalls& calls) : core_(core), feed_(feed), calls_(calls) {}
 
-  // The answer is never kUnpatched.
+  // Sends `part`. The answer is never kUnpatched: a part whose patches fail is resent with whole records.
   Completion<CutPart::End> Send(CutPtr cut, CutPart part);
   void Take(MemberId from, const StagingNews& news);
   bool is_idle() const { return tasks_.running() == 0; }
 
  private:
-  // A large record in a whole cut under way. The site will have it when it takes the next cut.
+  // A large record in a single-part cut in flight. The site will have the record by the time it takes the next cut.
   struct Ahead {
     uint64_t cut = 0;
     std::vector<uint64_t> chunks;
   };
   struct Partition {
-    int parts = 0;                    // under way
-    Completion<bool> last_has_left;   // false: it has failed before that
-    std::map<uint64_t, Ahead> ahead;  // by HashOfName
-    int staging_parts = 0;            // those on the link that belong to a staged cut
+    int parts = 0;                   // The number of parts in flight.
+    Completion<bool> last_has_left;  // Set to true when the newest part has left, or to false if it failed before that.
+    std::map<uint64_t, Ahead> ahead;  // Keyed by HashOfName().
+    int staging_parts = 0;            // The number of parts on the link that belong to a staged cut.
     MonotonicTime staging_began;
   };
   struct Comparison {
-    std::vector<std::vector<RecordChunk>> chunks;  // of each record; none if it isn't compared
+    std::vector<std::vector<RecordChunk>> chunks;  // The chunks of each record. Empty for a record that isn't compared.
     std::unordered_set<uint64_t> at_site;
   };
   struct OtherCut {
@@ -64,9 +66,10 @@ class PartSender {
   ShardCore& core_;
   Feed& feed_;
   CutCalls& calls_;
-  std::map<PartitionId, Partition> partitions_;  // with parts under way
+  std::map<PartitionId, Partition> partitions_;  // The partitions with parts in flight.
   std::map<std::pair<PartitionId, MemberId>, OtherCut> others_;
-  std::map<uint64_t, MonotonicTime> unpatched_until_;  // by HashOfName
+  // Until when each record is sent whole after a failed patch, by HashOfName().
+  std::map<uint64_t, MonotonicTime> unpatched_until_;
   bool tells_ = false;
   TaskScope tasks_;
 };

@@ -7,7 +7,8 @@
 
 namespace henge {
 
-// A node may answer heartbeats and yet reach none of its members. Trying another one costs nothing.
+// Reports an address as stalled if its shipments keep failing. A node may answer heartbeats and yet reach none of its
+// members, and trying another node costs nothing.
 void ShardCore::NoteEnd(Feed& feed, const std::string& address, const std::string& failure) const {
   constexpr Duration kStalledAfter = std::chrono::seconds(2);
   if (failure.empty()) return feed.failing_since.reset();

@@ -1,4 +1,4 @@
-// The state that the parts of one SiteShard share. Internal to sites/shard; on the shard's loop.
+// The state that the parts of one SiteShard share. Internal to sites/shard; used only on the shard's loop.
 #pragma once
 
 #include <algorithm>
@@ -21,19 +21,20 @@
 
 namespace henge {
 
-// Of a feed's shipments in memory, beyond its window.
+// Maximum size of the shipments that a feed keeps in memory in addition to its window.
 inline constexpr size_t kPassedBytesMax = size_t{32} << 20;
-// A large shipment or cut goes on where it was if the link is back within this time.
+// A large shipment or cut resumes where it stopped if the link is back within this time.
 inline constexpr Duration kOutageBridgedMax = std::chrono::minutes(2);
 
-// All that this shard has for one other site. Its tasks share it, and go on for a moment after the site is gone.
+// This shard's state for one other site. The shard's tasks share its ownership, and may run briefly after the site is
+// gone.
 struct Feed : std::enable_shared_from_this<Feed> {
   Feed(ShardCore& core, const Site& other, size_t its_lane)
       : site(other.id), lane(its_lane), metrics(other.name), pipe(core, *this) {}
 
   Journal::Lanes bit() const { return Journal::BitOf(lane); }
   Marks& MarksOf(MarkKind kind) { return marks[static_cast<size_t>(kind)]; }
-  // Whether a further shipment would keep the link busy, and not only wait.
+  // Returns true if a further shipment would use the link rather than just wait for it.
   bool HasCapacity() const {
     return bytes_in_flight < pipe.window_bytes() + std::min(pipe.passed_bytes(), kPassedBytesMax);
   }
@@ -43,32 +44,35 @@ struct Feed : std::enable_shared_from_this<Feed> {
   bool is_gone = false;
   LinkView link = {};
   std::array<Marks, kMarkKinds> marks = {};
-  // Once the sites use cuts, the marks of kOwn stand only for versioned records, and these for the typed ones.
+  // The marks of typed records, once the sites use cuts. The kOwn element of `marks` then covers only versioned
+  // records.
   Marks cut_marks = {};
-  std::set<PartitionId> newly_marked = {};  // there, since the CutSender has looked
+  std::set<PartitionId> newly_marked = {};  // The partitions added to `cut_marks` since the CutSender last polled.
   FeedMetrics metrics;
 
   // ---- Shipments.
   LinkPipe pipe;
   size_t bytes_in_flight = 0;
-  std::map<uint64_t, MonotonicTime> first_attempts = {};  // under way, by their oldest entries
-  uint64_t next_fresh = 0;                                // the entries before it had their first attempt
-  MonotonicTime fresh_from = {};                          // until then new entries gather, unless the link is idle
-  MonotonicTime cuts_from = {};                           // likewise
+  // The first attempts in flight: the number and the time of each one's oldest entry.
+  std::map<uint64_t, MonotonicTime> first_attempts = {};
+  uint64_t next_fresh = 0;        // All entries before this one have had their first attempt.
+  MonotonicTime fresh_from = {};  // New entries gather until this time, unless the link is idle.
+  MonotonicTime cuts_from = {};   // The same as `fresh_from`, for cuts.
   uint64_t next_overdue = 0;
-  MonotonicTime overdue_from = {};  // the next pass over the open entries begins no sooner
-  MonotonicTime told_at = {};       // the other owners heard how far this one is
+  MonotonicTime overdue_from = {};  // The next pass over the open entries starts no sooner than this.
+  MonotonicTime told_at = {};       // When the other owners were last told this owner's progress.
   std::string failure = {};
   MonotonicTime failed_at = {};
-  std::optional<MonotonicTime> failing_since = {};  // without a success
-  MonotonicTime cuts_since = MonotonicTime::max();  // of the oldest change that this owner is about to bring in a cut
+  std::optional<MonotonicTime> failing_since = {};  // When the current series of failures began.
+  // The time of the oldest change that this owner is about to ship in a cut.
+  MonotonicTime cuts_since = MonotonicTime::max();
 
   // ---- Walks.
   std::array<bool, kMarkKinds> walks = {};
   std::array<MonotonicTime, kMarkKinds> walk_from = {};
-  MonotonicTime walked_until = {};  // a walk that others wait for counts as under way until then
+  MonotonicTime walked_until = {};  // A walk that other owners wait for counts as running until this time.
 
-  // What each other owner has said of itself lately (S11).
+  // The progress that another owner has recently reported in its receipts (S11).
   struct Progress {
     Duration lag{0};
     MonotonicTime lags_until = {};
@@ -78,7 +82,8 @@ struct Feed : std::enable_shared_from_this<Feed> {
 };
 using FeedPtr = std::shared_ptr<Feed>;
 
-// The parcels that wait for their merge. A turn takes only a few, or a burst would hold up clients and gossip.
+// The queue of parcels that wait to be merged. Each turn merges only a few, since a burst would hold up clients and
+// gossip.
 struct ArrivalLine {
   struct Waiting {
     size_t records = 0;
@@ -86,7 +91,7 @@ struct ArrivalLine {
   };
 
   std::deque<Waiting> waiting;
-  size_t records = 0;  // of these
+  size_t records = 0;  // The number of records in `waiting`.
   std::optional<TimerId> timer;
 };
 
@@ -102,17 +107,17 @@ struct ShardCore : SiteShardParts {
   const SiteState& sites() const { return ring->state().sites; }
   MonotonicTime now() const { return env.clock.Now(); }
   bool IsAlive(MemberId member) const { return member == self || liveness->Of(member) == Liveness::kAlive; }
-  // The first living owner (S11).
+  // Returns the owner that ships the partition's changes: its first live owner (S11).
   MemberId ShipperOf(PartitionId partition) const {
     const std::span<const MemberId> owners = ring->Owners(partition);
     const auto first = std::ranges::find_if(owners, [this](MemberId owner) { return IsAlive(owner); });
     return first == owners.end() ? MemberId() : *first;
   }
-  // Whether records may go to the site now.
+  // Returns true if records may be sent to the feed's site now.
   bool IsOpen(const Feed& feed) const {
     return !stopped && !feed.is_gone && feed.link.is_up && !sites().IsPaused(feed.site);
   }
-  // Null unless records are exchanged with it.
+  // Returns the feed for `site`, or null if no records are exchanged with that site.
   FeedPtr FeedOf(SiteId site) const {
     const auto found = feeds.find(site);
     return found == feeds.end() ? nullptr : found->second;
@@ -122,9 +127,11 @@ struct ShardCore : SiteShardParts {
   }
   LinkHeader HeaderFor(const Feed& feed) const { return {ring->state().level, sites().self, feed.site}; }
   bool TravelsInCuts(BucketId bucket) const { return sites().uses_cuts() && IsTypedShare(ring->state(), bucket); }
-  // To be called for each shipment; `failure` is empty if all of it has arrived.
+  // Records the outcome of a shipment to `address`. Call it for each shipment; `failure` is empty if all of it has
+  // arrived.
   void NoteEnd(Feed& feed, const std::string& address, const std::string& failure) const;
-  // These need a site (S17).
+  // StampOf() returns the joint era for outgoing shipments, and FloorOf() the oldest that arrivals may have (S17). The
+  // cluster must be a site.
   JointEra StampOf(PartitionId partition) const {
     return ShipmentStamp(books.eras.Of(partition), sites().own().generation);
   }
@@ -136,23 +143,24 @@ struct ShardCore : SiteShardParts {
   const LinkEnd end;
   const std::function<void(FloorOfPartition)> behind;
   const std::function<void(SiteId, std::string)> stalled;
-  RingPtr ring;  // read again after every wait
+  RingPtr ring;  // May change during any wait, so coroutines must read it again afterwards.
   LivenessPtr liveness = std::make_shared<const LivenessSnapshot>();
   bool stopped = false;
   Journal journal;
   ArrivalLine arrivals;
   std::map<SiteId, FeedPtr> feeds;
   SiteShardMetrics metrics;
-  std::function<void()> on_work = [] {};      // there are new entries or marks
-  std::function<void()> on_progress = [] {};  // some have ended
-  // CutSender::Include.
+  std::function<void()> on_work = [] {};      // Runs when there are new entries or marks.
+  std::function<void()> on_progress = [] {};  // Runs when entries or marks have ended.
+  // Calls CutSender::Include for the feed.
   std::function<Completion<bool>(const FeedPtr&, std::vector<RecordKey>)> include_in_cut;
 };
 
-// Waits for `pause`, and then until the feed is open. False if that takes too long, or will never be.
+// Waits for `pause`, and then until the feed is open. Returns false after kOutageBridgedMax, or if the site is gone or
+// the shard has stopped.
 Task<bool> AwaitOpenLink(ShardCore* core, const Feed* feed, Duration pause);
 
-// As BatchReplica::ReadAll.
+// Reads `keys` from this node's replica, as BatchReplica::ReadAll does.
 Completion<absl::StatusOr<std::vector<std::string>>> ReadRecords(ShardCore& core, PartitionId partition,
                                                                  std::vector<RecordKey> keys);
 

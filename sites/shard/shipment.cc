@@ -9,14 +9,14 @@
 namespace henge {
 namespace {
 
-// Records may have grown since their entries were made.
+// A shipment above this size is split in half. Its records may have grown since their journal entries were made.
 constexpr size_t kGrownBytesMax = size_t{16} << 20;
 constexpr Duration kCheckPause = std::chrono::seconds(3);
 
 using Failures = std::set<PartitionId>;
 using KeysByPartition = std::map<PartitionId, std::vector<RecordKey>>;
 
-// The parcels of a shipment, with the names that their records have here.
+// The parcels of a shipment, with the local keys of their records.
 struct Cargo {
   Shipment shipment;
   std::vector<std::vector<RecordKey>> names = {};
@@ -32,7 +32,7 @@ KeysByPartition Divide(std::vector<RecordKey> keys) {
   return divided;
 }
 
-// A record that is absent was erased, and so each site had it.
+// Reads `keys` into `cargo`. An absent record is skipped: it was erased, which means that every site had it.
 Task<void> AddToCargo(ShardCore* core, std::vector<RecordKey> keys, std::map<PartitionId, size_t>* places, Cargo* cargo,
                       Failures* failed) {
   KeysByPartition divided = Divide(std::move(keys));
@@ -61,14 +61,15 @@ Task<void> AddToCargo(ShardCore* core, std::vector<RecordKey> keys, std::map<Par
   }
 }
 
-// A page goes with its head, which is read after it. So the head counts the page, and has seen its writes.
+// Each page is shipped with its head, and the head is read after the page. The head therefore counts the page, and has
+// seen its writes.
 Task<Cargo> LoadCargo(ShardCore* core, std::vector<RecordKey> keys, bool is_offer, Failures* failed) {
   Cargo cargo{{.is_offer = is_offer}};
   std::map<PartitionId, size_t> places;
   std::vector<RecordKey> pages;
   std::vector<RecordKey> heads;
   for (RecordKey& key : keys) {
-    // An old copy may hold what was erased since (P24).
+    // A copy that may come from an old disk is not shipped: it may hold records that were erased since (P24).
     if (core->books.doubts.Has(key.partition)) failed->insert(key.partition);
     if (failed->contains(key.partition)) continue;
     if (places.try_emplace(key.partition, places.size()).second) {
@@ -117,7 +118,7 @@ Task<std::map<RecordKey, uint64_t>> SendCargo(ShardCore* core, Feed* feed, Cargo
         wanted.emplace(std::move(cargo.names[i][index]), parcels[i].records[index].digest);
     }
   }
-  // A node may compare offers, and fail to store the records.
+  // A successful offer doesn't count as progress: a node may compare offers and still fail to store records.
   if (!failure.empty() || !cargo.shipment.is_offer) core->NoteEnd(*feed, address, failure);
   co_return wanted;
 }

@@ -1,6 +1,6 @@
-// Brings some records to another site (S8). The journal's shipper and the walks both use this.
+// Ships a set of records to another site (S8). The journal's shipper and the walks both use this.
 //
-// On the shard's loop. The core outlives the tasks.
+// Runs on the shard's loop. The core must outlive the tasks.
 #pragma once
 
 #include <set>
@@ -11,17 +11,18 @@
 
 namespace henge {
 
-// Of one shipment. A larger record goes alone.
+// Limits on one shipment. A record above the byte limit is shipped alone.
 inline constexpr size_t kShipmentRecordsMax = 1024;
 inline constexpr size_t kShipmentBytesMax = size_t{1} << 20;
 
 enum class ShipWay : uint8_t {
   kAtOnce,
-  kOfferFirst,  // only the records go that differ there
-  kCheck,       // likewise, but it gives the writes of the other site time to come, and counts what differs then
+  kOfferFirst,  // Offers digests first, and ships only the records that differ at the site.
+  kCheck,  // Like kOfferFirst, but gives the site's writes time to arrive, and counts the records that still differ.
 };
 
-// Reads the records after the call. Returns the partitions in which the site may still lack one of them.
+// Ships the records `keys`, as read after this call begins. Returns the partitions in which the site may still lack one
+// of them.
 Task<std::set<PartitionId>> ShipRecords(ShardCore* core, FeedPtr feed, std::vector<RecordKey> keys, ShipWay way);
 
 }  // namespace henge

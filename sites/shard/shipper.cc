@@ -2,15 +2,16 @@
 
 #include <map>
 #include <utility>
+#include "core/base/check.h"
 
 namespace henge {
 namespace {
 
-// The other owners leave an entry to the shipper for three round trips, and at least so long.
+// The other owners leave an entry to the shipper for three round trips, and at least for this time.
 constexpr Duration kShipperTimeMin = std::chrono::milliseconds(500);
-// From this lag on it tells them that it is at work.
+// A shipper that lags by this much tells the other owners that it is still at work.
 constexpr Duration kToldLagMin = kShipperTimeMin / 2;
-// The link of the shipper may come up so many heartbeats later.
+// The shipper's link may come up this many heartbeats later than that of another owner.
 constexpr int kLateHeartbeatsMax = 3;
 constexpr Duration kProgressPause = std::chrono::milliseconds(500);
 constexpr Duration kProgressHolds = std::chrono::seconds(2);
@@ -38,17 +39,18 @@ void Shipper::ShipFresh(const FeedPtr& feed) {
 
 MonotonicTime Shipper::OverdueBefore(const Feed& feed) const {
   const MonotonicTime now = core_.now();
-  const Duration patience = std::max(kShipperTimeMin, 3 * feed.link.round_trip);
-  if (now < feed.link.up_since + kLateHeartbeatsMax * core_.options.heartbeat + patience) return MonotonicTime::min();
+  const Duration timeout = std::max(kShipperTimeMin, 3 * feed.link.round_trip);
+  if (now < feed.link.up_since + kLateHeartbeatsMax * core_.options.heartbeat + timeout) return MonotonicTime::min();
   Duration lag{0};
   for (const auto& [member, progress] : feed.others) {
     if (now >= progress.lags_until) continue;
-    // A long shipment is still under way, or else its receipt has ended the entries.
+    // The lag of a slow shipper keeps growing: its long shipment is still in flight, or else its receipt has ended the
+    // entries.
     const Duration since_told =
         progress.lag >= kToldLagMin ? now - (progress.lags_until - kProgressHolds) : Duration{0};
     lag = std::max(lag, progress.lag + since_told);
   }
-  return now - patience - lag;
+  return now - timeout - lag;
 }
 
 void Shipper::OfferOverdue(const FeedPtr& feed) {
@@ -79,7 +81,7 @@ Shipper::Load Shipper::TakeLoad(const Feed& feed, uint64_t* next, MonotonicTime 
     if ((entry.open & ~entry.busy & feed.bit()) == 0 || !wants(entry)) continue;
     entry.busy |= feed.bit();
     if (load.numbers.empty()) load.oldest = entry.at;
-    // A hot key is read once.
+    // A key whose previous entry is in the load is not added again, so a hot key is read only once.
     if (!std::ranges::binary_search(load.numbers, entry.previous)) {
       load.keys.push_back(entry.key);
       load.bytes += kRecordOverheadBytes + entry.key.key.size() + entry.bytes;
@@ -94,6 +96,7 @@ Task<void> Shipper::Send(FeedPtr feed, Load load, ShipWay way) {
   feed->bytes_in_flight += load.bytes;
   if (way == ShipWay::kAtOnce) feed->first_attempts.emplace(load.numbers.front(), load.oldest);
   const std::set<PartitionId> failed = co_await ShipRecords(&core_, feed, std::move(load.keys), way);
+  HENGE_CHECK(feed->bytes_in_flight >= load.bytes);
   feed->bytes_in_flight -= load.bytes;
   if (way == ShipWay::kAtOnce) feed->first_attempts.erase(load.numbers.front());
   if (feed->is_gone) co_return;
@@ -142,7 +145,7 @@ void Shipper::TellProgress(Feed& feed) {
   }
 }
 
-// An owner that misses a receipt offers the records itself.
+// A lost receipt needs no retry: an owner that misses it offers the records itself.
 void Shipper::Tell(MemberId member, const Receipt& receipt) {
   if (!core_.IsAlive(member)) return;
   core_.env.transport.Call(member, MemberRequest(receipt), core_.now() + kProgressHolds,
@@ -152,7 +155,7 @@ void Shipper::Tell(MemberId member, const Receipt& receipt) {
 void Shipper::Take(MemberId from, const Receipt& receipt) {
   const FeedPtr feed = core_.FeedOf(receipt.site);
   if (feed == nullptr) return;
-  // Each shard of the member speaks for itself, and the slowest one counts.
+  // Each shard of the member sends its own receipts, and the largest lag counts.
   const MonotonicTime now = core_.now();
   const Duration lag = std::chrono::milliseconds(receipt.lag_ms);
   Feed::Progress& progress = feed->others[from];

@@ -1,7 +1,7 @@
-// Ships the entries of a shard's journal (S8, S11).
+// Shipper sends the records of a shard's journal entries to other sites (S8, S11).
 //
-// Owned by the SiteShard, on its loop. The first living owner ships an entry at once, and tells the other owners. An
-// entry that is still open after that should have happened is offered by whoever has it.
+// Owned by the SiteShard; runs on its loop. The first live owner ships an entry at once, and tells the other owners.
+// Any owner whose entry is still open when it is overdue offers the record itself.
 #pragma once
 
 #include <vector>
@@ -13,22 +13,22 @@
 
 namespace henge {
 
-// A call costs as much as a hundred small records. So while one is under way, the next one waits for a quarter of the
-// round trip, but no longer than this.
+// While a call is in flight, the next one gathers entries for a quarter of the round trip, but no longer than this.
+// Gathering pays because a call costs as much as a hundred small records.
 inline constexpr Duration kBusyPauseMax = std::chrono::milliseconds(40);
 inline constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(300);
 inline constexpr size_t kRecordOverheadBytes = 32;
 
 class Shipper {
  public:
-  // `core` outlives it.
+  // `core` must outlive the shipper.
   explicit Shipper(ShardCore& core) : core_(core) {}
 
-  // Begins the shipments that are due, as far as the window allows. The feed is open.
+  // Starts the shipments that are due, as far as the window allows. The feed must be open.
   void Ship(const FeedPtr& feed);
   void Take(MemberId from, const Receipt& receipt);
 
-  // The entries from before it are overdue.
+  // Returns the time before which open entries are overdue.
   MonotonicTime OverdueBefore(const Feed& feed) const;
   void TellOwners(Feed& feed, const std::vector<Receipt::Record>& shipped);
 
@@ -44,12 +44,13 @@ class Shipper {
 
   void ShipFresh(const FeedPtr& feed);
   void OfferOverdue(const FeedPtr& feed);
-  // Takes the open entries from `*next` on that `wants`, until the load is full or an entry is newer than `until`.
+  // Takes the open entries from `*next` on for which `wants` is true, until the load is full or an entry is newer than
+  // `until`. Advances `*next`.
   Load TakeLoad(const Feed& feed, uint64_t* next, MonotonicTime until,
                 absl::FunctionRef<bool(const Journal::Entry&)> wants);
   Task<void> Send(FeedPtr feed, Load load, ShipWay way);
 
-  // Says how far this owner is.
+  // Returns a receipt with this owner's progress, and without records.
   Receipt ReceiptFor(Feed& feed);
   void TellProgress(Feed& feed);
   void Tell(MemberId member, const Receipt& receipt);

@@ -1,4 +1,4 @@
-// The metrics of a shard's work for other sites. Plain values.
+// The metrics of a shard's work for other sites. All are plain values.
 #pragma once
 
 #include <string>

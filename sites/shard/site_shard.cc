@@ -33,7 +33,7 @@ struct SiteShard::Parts {
   Parts(const Parts&) = delete;
   Parts& operator=(const Parts&) = delete;
 
-  // An idle shard has no timer.
+  // Schedules a tick. Ticks run only while there is work, so an idle shard has no timer.
   void TickSoon() {
     if (ticks_soon) return;
     TickAt(core.now() + core.options.ship_pause);
@@ -103,7 +103,8 @@ void SiteShard::Parts::FollowLinks() {
   core.books.sites_exchanged_until_ms = exchanged_until_ms;
 }
 
-// Its own replica may have missed a shipment that a majority has taken (S24).
+// Ends the tenures in buckets that have finished loading, or whose home this site has become. A sequencer's own replica
+// may have missed a shipment that a majority has stored (S24).
 void SiteShard::Parts::EndTenuresOfNewHomes(const ClusterState& before) {
   for (const Bucket& bucket : core.ring->state().buckets) {
     const Bucket* const former = bucket.typed && bucket.shared() ? before.FindBucket(bucket.id) : nullptr;
@@ -126,7 +127,7 @@ SiteShard::SiteShard(SiteShardParts parts, SiteShardStart start, RingPtr ring)
     return parts_->CutsFor(feed).Include(std::move(keys));
   };
   parts.reaper.ReapSharedWith(&parts_->joint_rounds);
-  parts.reap_member.FlushWith(std::bind_front(&BarrierWaits::HasFlushed, &parts_->barriers));
+  parts.reap_member.FlushWith(std::bind_front(&BarrierWaits::HasPassed, &parts_->barriers));
   parts_->core.on_work = [this] { parts_->TickSoon(); };
   parts_->core.on_progress = [this] { parts_->barriers.Poll(); };
 }
@@ -135,7 +136,7 @@ SiteShard::~SiteShard() = default;
 
 void SiteShard::Start() {
   parts_->keeper.FollowRing();
-  // The last process may have ended between the note of a loss and its marks.
+  // The previous process may have ended after it recorded a loss and before it stored the marks for that loss.
   std::vector<PartitionId> recovering = parts_->core.recovery.Partitions();
   std::erase_if(recovering, [this](PartitionId partition) { return !parts_->core.recovery.IsRecovering(partition); });
   parts_->keeper.NoteRecovering(recovering);

@@ -14,7 +14,7 @@ constexpr size_t kPassPartitionsMax = 2048;
 constexpr size_t kChunksUnderWayMax = 8;
 constexpr size_t kWalkPageBytes = size_t{128} << 10;
 constexpr Duration kWalkPause = std::chrono::milliseconds(250);
-// For the shipper to begin its walk, and to say so.
+// How long other owners wait for the shipper to start its walk and announce it.
 constexpr Duration kWalkHeadStart = std::chrono::milliseconds(1500);
 
 MarkedSegments SegmentsBelow(size_t segment) { return ~(MarkedSegments().set() << segment); }
@@ -49,7 +49,8 @@ bool Walker::IsReady(const Feed& feed, MarkKind kind, PartitionId partition, con
 Task<void> Walker::Run(FeedPtr feed, MarkKind kind, std::vector<PartitionId> partitions) {
   const auto index = static_cast<size_t>(kind);
   feed->walks[index] = true;
-  // A scan sees only durable records, and the writes behind the marks may still be on their way.
+  // An empty commit waits for earlier writes. A scan sees only durable records, and the writes that caused the marks
+  // may still be in flight.
   Completion<absl::Status> behind_writes;
   core_.engine.CommitNotes({}, Sync::kLater, core_.env.executor,
                            [behind_writes](absl::Status status) mutable { behind_writes.Set(std::move(status)); });
@@ -69,7 +70,7 @@ Task<void> Walker::Scan(Pass* pass, PartitionId partition) {
   const PartitionTree tree = core_.engine.ReadTree(partition);
   for (size_t segment = 0; segment < left.size(); ++segment)
     empty[segment] = tree.leaf(static_cast<uint8_t>(segment)) == 0;
-  // Typed records have marks of their own for this, which a cut ends.
+  // Typed records are skipped because they have separate marks, `cut_marks`, which cuts clear.
   const bool skips_typed = pass->kind == MarkKind::kOwn && core_.sites().uses_cuts();
   const auto is_versioned = [](const Bucket& bucket) { return bucket.shared() && !bucket.typed; };
   if (skips_typed && std::ranges::none_of(core_.ring->state().buckets, is_versioned)) empty.set();
@@ -107,7 +108,7 @@ Task<void> Walker::Scan(Pass* pass, PartitionId partition) {
   }
 }
 
-// A segment may span several chunks, so they end in order.
+// Chunks are finished in the order of their sending, because a segment may span several chunks.
 Task<void> Walker::SendOpen(Pass* pass, size_t under_way) {
   Chunk& chunk = pass->sent.emplace_back(std::exchange(pass->open, {}));
   tasks_.Spawn(Offer(pass->feed, pass->kind, std::move(chunk.keys), chunk.failed));

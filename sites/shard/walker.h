@@ -1,7 +1,8 @@
-// Ends the marks of a shard: it offers the shared records of each marked segment, and ships those that differ (S12).
+// Walker clears the marks of a shard: it offers the shared records of each marked segment, and ships those that differ
+// (S12).
 //
-// Owned by the SiteShard, on its loop. Each owner walks its own marks, since it may have records that the others lack.
-// But it lets the shipper go first, so that the records cross once.
+// Owned by the SiteShard; runs on its loop. Each owner walks its own marks, since it may have records that the other
+// owners lack. It lets the shipper walk first, so that records cross the link only once.
 #pragma once
 
 #include <deque>
@@ -18,10 +19,10 @@ namespace henge {
 
 class Walker {
  public:
-  // Both outlive it.
+  // `core` and `keeper` must outlive the walker.
   Walker(ShardCore& core, JournalKeeper& keeper) : core_(core), keeper_(keeper) {}
 
-  // Begins a walk for each kind of marks that has none. The feed is open.
+  // Starts a walk for each kind of marks that has none running. The feed must be open.
   void Walk(const FeedPtr& feed);
 
  private:
@@ -29,7 +30,7 @@ class Walker {
   struct Chunk {
     std::vector<RecordKey> keys;
     size_t bytes = 0;
-    std::vector<std::pair<PartitionId, MarkedSegments>> finished;  // have no records in later chunks
+    std::vector<std::pair<PartitionId, MarkedSegments>> finished;  // The segments that have no records in later chunks.
     Completion<std::set<PartitionId>> failed;
   };
   struct Pass {
@@ -43,7 +44,7 @@ class Walker {
   bool IsReady(const Feed& feed, MarkKind kind, PartitionId partition, const Marks::Mark& mark) const;
   Task<void> Run(FeedPtr feed, MarkKind kind, std::vector<PartitionId> partitions);
   Task<void> Scan(Pass* pass, PartitionId partition);
-  // Sends the open chunk, and waits until no more than `under_way` are.
+  // Sends the open chunk, and waits until at most `under_way` chunks are in flight.
   Task<void> SendOpen(Pass* pass, size_t under_way);
   Task<void> Offer(FeedPtr feed, MarkKind kind, std::vector<RecordKey> keys, Completion<std::set<PartitionId>> failed);
 
