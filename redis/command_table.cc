@@ -65,12 +65,14 @@ const CommandIndex& IndexOfCommands() {
 }
 
 std::string UnknownCommand(const CommandWords& words) {
-  const auto cut = [](const std::string& word, size_t most) { return word.substr(0, std::min(most, word.find('\0'))); };
+  const auto truncated = [](const std::string& word, size_t most) {
+    return word.substr(0, std::min(most, word.find('\0')));
+  };
   std::string arguments;
   for (size_t at = 1; at < words.size() && arguments.size() < kQuotedWordBytes; ++at) {
-    absl::StrAppend(&arguments, "'", cut(words[at], kQuotedWordBytes - arguments.size()), "' ");
+    absl::StrAppend(&arguments, "'", truncated(words[at], kQuotedWordBytes - arguments.size()), "' ");
   }
-  return absl::StrCat("ERR unknown command '", words.empty() ? "" : cut(words[0], kQuotedWordBytes),
+  return absl::StrCat("ERR unknown command '", words.empty() ? "" : truncated(words[0], kQuotedWordBytes),
                       "', with args beginning with: ", arguments);
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/text.h"
 #include "redis/member_access.h"
 #include "redis/model/types/double_text.h"
@@ -20,7 +21,7 @@ namespace {
 
 double ZeroIfNan(double score) { return std::isnan(score) ? 0 : score; }
 
-// One command. A function that returns false has replied.
+// Runs one union, intersection or difference. A method that returns false has written the error reply.
 class SetCombination {
  public:
   SetCombination(CommandCall& call, KeyType type, SetOperation operation, SetResult result)
@@ -65,7 +66,7 @@ class SetCombination {
   }
 
   void Run() {
-    // A union too: Redis adds scores in this order, and the order decides how a sum is rounded.
+    // Sort a union's inputs by size too: Redis adds scores in this order, and the order decides how a sum is rounded.
     if (operation_ != SetOperation::kDifference) {
       std::ranges::stable_sort(inputs_, {}, [](const Input& input) { return input.index->size(); });
     }
@@ -120,8 +121,9 @@ class SetCombination {
     }
   }
 
-  // Keeps the members that all other inputs have, or that none has.
+  // Keeps each member of the first input that all other inputs have (intersection), or that none has (difference).
   void FilterFirstInput() {
+    HENGE_CHECK(!inputs_.empty());
     inputs_[0].index->Walk(0, /*backwards=*/false, [this](const Element& member) {
       if (!call_.Spend(kStepsOfElement)) return false;
       double score = ZeroIfNan(ScoreOf(inputs_[0], member));
@@ -155,11 +157,11 @@ class SetCombination {
   SetResult result_;
   std::vector<Input> inputs_;
   Aggregate aggregate_ = Aggregate::kSum;
-  bool counts_ = false;  // each score is taken for 1
+  bool counts_ = false;  // AGGREGATE COUNT: each score counts as 1.
   bool with_scores_ = false;
   size_t limit_ = SIZE_MAX;
 
-  // The result, as found and with its new scores.
+  // The result: `members_` as found in the inputs, and `scored_` with the combined scores, in the same order.
   ElementList members_;
   std::vector<ScoredName> scored_;
   size_t name_bytes_ = 0;

@@ -1,4 +1,4 @@
-// Sets. A member has an empty value.
+// The commands on sets. A set's member has an empty value.
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -11,7 +11,7 @@
 namespace henge {
 namespace {
 
-// Adds the words from `first` on, with the events. Returns how many were new.
+// Adds the words from `first` on as members, and publishes the events. Returns how many were new.
 int64_t AddWordsToSet(CommandCall& call, std::string_view key, size_t first) {
   if (call.keys.TypeOf(key) == KeyType::kNone) call.Notify('n', "new", key);
   int64_t added = 0;
@@ -36,7 +36,7 @@ void RunSMembers(CommandCall& call) {
 
 void RunSMove(CommandCall& call) {
   const std::string_view destination = call.words[2];
-  call.keys.TypeOf(destination);  // both keys load together
+  call.keys.TypeOf(destination);  // Touch the destination early, so that both keys are loaded together.
   const MemberIndex* source = MembersToWrite(call, call.key(), KeyType::kSet);
   if (source == nullptr || (!source->empty() && !call.FindToWrite(destination, KeyType::kSet))) return;
   const Element* member = source->Find(call.words[3]);

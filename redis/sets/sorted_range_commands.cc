@@ -1,4 +1,5 @@
-// Ranges of sorted sets. A range by scores or names is turned into one of ranks, so counts and offsets walk nothing.
+// The commands on ranges of sorted sets. A range of scores or names is first converted into ranks, so that counts and
+// offsets need no walk.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -16,12 +17,12 @@ namespace {
 enum class RangeBy : uint8_t { kRank, kScore, kName };
 enum class RangeOrder : uint8_t { kAscending, kDescending };
 
-// One end of a range: a cut just before or just after a rank, a score or a name.
+// One end of a range: the point just before or just after a rank, a score or a name.
 struct RangeBound {
   bool after = false;
-  int64_t rank = 0;  // a negative one counts from the end
+  int64_t rank = 0;  // A negative rank counts from the end.
   double score = 0;
-  std::optional<std::string_view> name = {};  // nothing: before or after all names
+  std::optional<std::string_view> name = {};  // Nullopt means before or after all names.
 };
 
 std::optional<RangeBound> ReadRangeBound(CommandCall& call, size_t at, RangeBy by, bool upper) {
@@ -42,19 +43,19 @@ std::optional<RangeBound> ReadRangeBound(CommandCall& call, size_t at, RangeBy b
   return std::nullopt;
 }
 
-size_t MembersBeforeBound(CommandCall& call, const MemberIndex& index, RangeBy by, const RangeBound& cut) {
+size_t MembersBeforeBound(CommandCall& call, const MemberIndex& index, RangeBy by, const RangeBound& bound) {
   if (by == RangeBy::kRank) {
-    const int64_t rank = cut.rank < 0 ? cut.rank + std::ssize(index) : cut.rank;
-    return rank < 0 ? 0 : std::min(static_cast<size_t>(rank) + (cut.after ? 1 : 0), index.size());
+    const int64_t rank = bound.rank < 0 ? bound.rank + std::ssize(index) : bound.rank;
+    return rank < 0 ? 0 : std::min(static_cast<size_t>(rank) + (bound.after ? 1 : 0), index.size());
   }
-  if (by == RangeBy::kScore) return cut.after ? index.CountUpTo(cut.score) : index.CountBelow(cut.score, "");
-  if (!cut.name) return cut.after ? index.size() : 0;
-  // As in Redis, the result has a meaning only if the names ascend with the ranks.
+  if (by == RangeBy::kScore) return bound.after ? index.CountUpTo(bound.score) : index.CountBelow(bound.score, "");
+  if (!bound.name) return bound.after ? index.size() : 0;
+  // Search the ranks by name. As in Redis, the result is meaningful only if the names ascend with the ranks.
   RankSpan open{0, index.size()};
-  while (!open.empty() && call.Spend(kStepsOfMemberSearch + StepsToCopy(cut.name->size()))) {
+  while (!open.empty() && call.Spend(kStepsOfMemberSearch + StepsToCopy(bound.name->size()))) {
     const size_t middle = open.begin + open.size() / 2;
     const std::string_view name = index.At(middle).name();
-    const bool before = cut.after ? name <= *cut.name : name < *cut.name;
+    const bool before = bound.after ? name <= *bound.name : name < *bound.name;
     open = before ? RankSpan{middle + 1, open.end} : RankSpan{open.begin, middle};
   }
   return open.begin;
@@ -65,7 +66,8 @@ struct SortedRange {
   RankSpan ranks;
 };
 
-// Reads the key at `key_at` and the two ends after it. `find` is MembersToRead or MembersToWrite.
+// Parses the key at `key_at` and the two bounds after it, and finds their ranks. `find` is MembersToRead or
+// MembersToWrite.
 std::optional<SortedRange> FindSortedRange(CommandCall& call, size_t key_at, RangeBy by, bool backwards,
                                            decltype(&MembersToRead) find) {
   const bool swapped = backwards && by != RangeBy::kRank;
@@ -80,13 +82,13 @@ std::optional<SortedRange> FindSortedRange(CommandCall& call, size_t key_at, Ran
 }
 
 struct RangeQuery {
-  // The options may choose what the command's name leaves open.
+  // The command's name may fix `by` and `order`. Otherwise they are nullopt, and the options choose them.
   std::optional<RangeBy> by = {};
   std::optional<RangeOrder> order = {};
   bool stores = false;
   bool with_scores = false;
-  int64_t offset = 0;  // a negative one skips all
-  int64_t count = -1;  // a negative one takes all
+  int64_t offset = 0;  // A negative offset skips all members.
+  int64_t count = -1;  // A negative count takes all members.
 };
 
 bool ReadRangeOptions(CommandCall& call, size_t at, RangeQuery* query) {

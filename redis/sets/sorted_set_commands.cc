@@ -1,4 +1,4 @@
-// Sorted sets: single members, pops and combinations. sorted_range_commands.cc has the ranges.
+// The commands on sorted sets for single members, pops and combinations. sorted_range_commands.cc has those for ranges.
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -75,14 +75,14 @@ void RunZPop(CommandCall& call, ScoreEnd end) {
                    counted ? MemberReply::kPairs : MemberReply::kFlatPairs);
 }
 
-// Pops from the first of the keys that exists. Without a `count`, the member and its score stand beside the key.
+// Pops from the first of the keys that exists. Without a `count`, the reply is a flat array of key, member and score.
 void PopFirstSortedSet(CommandCall& call, std::span<const std::string> keys, ScoreEnd end, std::optional<int64_t> count,
                        std::optional<int64_t> timeout_ms) {
   for (const std::string& key : keys) {
     if (!call.has_waited && !call.FindToWrite(key, KeyType::kSortedSet)) return;
     if (call.keys.TypeOf(key) != KeyType::kSortedSet) continue;
     const ElementList members = PopByScore(call, key, end, count.value_or(1));
-    if (members.empty()) return;  // aborted
+    if (members.empty()) return;  // The run was aborted.
     call.reply.Array(count ? 2 : 3);
     call.reply.Bulk(key);
     if (count) return ReplyWithMembers(call, members, MemberReply::kNestedPairs);
@@ -99,7 +99,7 @@ void RunBZPop(CommandCall& call, ScoreEnd end) {
     PopFirstSortedSet(call, std::span(call.words).subspan(1, call.words.size() - 2), end, std::nullopt, timeout_ms);
 }
 
-// BZMPOP has a timeout before the number of its keys.
+// Runs ZMPOP and BZMPOP. BZMPOP has a timeout before its number of keys.
 void RunZMPop(CommandCall& call) {
   const std::optional<MultiPop> pop = ReadMultiPop(call, call.spec.keys.counted_at, "min", "max");
   if (!pop) return;

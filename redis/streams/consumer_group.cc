@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/byte_codec.h"
+#include "core/base/check.h"
 #include "core/base/text.h"
 #include "redis/member_access.h"
 #include "redis/ranked_members.h"
@@ -14,7 +15,7 @@ namespace {
 
 constexpr size_t kMendedMembersMax = 256;
 
-// At random, so that repeated commands reach all without a stored cursor.
+// Picks a random block of `ranks`, so that repeated commands reach all members without a stored cursor.
 std::vector<const Element*> MembersToMend(const StreamKey& stream, RankSpan ranks) {
   if (ranks.empty()) return {};
   ranks.begin += stream.call().keys.Random() % ranks.size() / kMendedMembersMax * kMendedMembersMax;
@@ -97,6 +98,7 @@ size_t ConsumerGroup::DeleteConsumer(std::string_view consumer) const {
 
 StreamIdRange ConsumerGroup::PendingIds() const {
   const RankSpan ranks = stream_.Ranks(pending_prefix_);
+  HENGE_CHECK(!ranks.empty());
   return {PendingOf(stream_.members().At(ranks.begin)).id, PendingOf(stream_.members().At(ranks.end - 1)).id};
 }
 
@@ -120,7 +122,7 @@ std::optional<PendingEntry> ConsumerGroup::FindPending(StreamId id) const {
   return PendingEntry::Decode(id, stored->value());
 }
 
-// The clock of an earlier sequencer may have been ahead.
+// The result is never negative, although an earlier sequencer's clock may have been ahead.
 int64_t ConsumerGroup::IdleMs(int64_t since_ms) const {
   return std::max<int64_t>(stream_.call().keys.now_ms() - since_ms, 0);
 }
@@ -128,7 +130,7 @@ int64_t ConsumerGroup::IdleMs(int64_t since_ms) const {
 bool ConsumerGroup::SetPending(const PendingEntry& entry) const {
   const std::optional<PendingEntry> before = FindPending(entry.id);
   if (before && before->consumer != entry.consumer) stream_.Erase(NameOfOwned(*before));
-  // Always both, so that both survive a concurrent XACK.
+  // Always write both members, so that both survive a concurrent XACK.
   return stream_.Write(WithStreamId(pending_prefix_, entry.id), entry.Encode()) &&
          stream_.Write(NameOfOwned(entry), "");
 }

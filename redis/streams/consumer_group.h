@@ -1,8 +1,9 @@
 // A consumer group of a stream, as one command sees it. Lives on a handler's stack; views last until the command ends.
 //
-// A *pending* member says which consumer has an entry. An *owned* member only finds it by that consumer. If both sides
-// of a network partition deliver one entry, the merge has one pending member and two owned ones. While the two kinds
-// differ in number, reads go through the pending members alone, and Mend brings them together again.
+// Each unacknowledged entry has two members in the stream. Its *pending* member says which consumer has it. Its *owned*
+// member is only an index by consumer. If both sides of a network partition deliver the same entry, the merge has one
+// pending member and two owned ones. While the two kinds differ in number, reads use only the pending members, and Mend
+// repairs the index.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +18,7 @@
 
 namespace henge {
 
-// A consumer that polls and gets nothing is written at most once in this time.
+// A consumer that polls and gets nothing has its seen time written at most once in this interval.
 inline constexpr int64_t kIdleConsumerWriteMs = 50;
 
 struct PendingQuery {
@@ -41,26 +42,26 @@ class ConsumerGroup {
 
   bool Exists() const { return stream_.Find(NameOfCursor()) != nullptr; }
   GroupCursor Cursor() const;
-  // Creates the group.
+  // Sets the cursor, which also creates the group.
   void SetCursor(const GroupCursor& cursor) const;
-  // Also removes what a merge has left of a group that doesn't exist. Creates the stream.
+  // Removes the group, or what a merge has left of a group that doesn't exist. Creates the stream if it is absent.
   void Destroy() const;
 
   size_t CountConsumers() const { return ConsumerRanks().size(); }
-  // With those that only a pending entry names.
+  // Returns all consumers, including those that exist only as the owner of a pending entry.
   std::map<std::string_view, ConsumerFacts> Consumers() const;
-  // A page of those that were created, by their names.
+  // Returns one page of the stored consumers, in the order of their names.
   std::map<std::string_view, ConsumerFacts> ConsumersFrom(uint64_t offset, uint64_t count) const;
   bool HasConsumer(std::string_view consumer) const { return stream_.Find(NameOfConsumer(consumer)) != nullptr; }
-  // Notes the time at which the consumer has asked for entries. With `is_active`, some have become pending for it.
-  // Creates it, with the event, if it is new.
+  // Notes that the consumer has just asked for entries. `is_active` says that some have become pending for it. Creates
+  // a new consumer, and publishes the event for that.
   void SeeConsumer(std::string_view consumer, bool is_active) const;
   void SetConsumer(std::string_view consumer, ConsumerTimes times) const;
-  // Returns the number of its pending entries, which go with it.
+  // Deletes the consumer and its pending entries. Returns the number of those entries.
   size_t DeleteConsumer(std::string_view consumer) const;
 
   size_t CountPending() const { return stream_.Ranks(pending_prefix_).size(); }
-  // The first and the last id; there is a pending entry.
+  // Returns the first and the last pending id. The group must have a pending entry.
   StreamIdRange PendingIds() const;
   std::vector<PendingEntry> Pending(const PendingQuery& query) const;
   std::optional<PendingEntry> FindPending(StreamId id) const;
@@ -69,7 +70,8 @@ class ConsumerGroup {
   bool SetPending(const PendingEntry& entry) const;
   bool ErasePending(const PendingEntry& entry) const;
 
-  // A bounded part of the repair after a merge, for each command that may write. Otherwise it writes nothing.
+  // Repairs a bounded part of the owned members after a merge, and writes nothing if they are in order. Commands that
+  // may write call this.
   void Mend() const;
 
  private:
@@ -88,7 +90,7 @@ class ConsumerGroup {
   bool IsIndexed() const { return OwnedRanks().size() == CountPending(); }
 
   PendingEntry PendingOf(const Element& pending) const;
-  // Nothing if the entry is acknowledged, or another consumer has it.
+  // Returns the pending entry that `owned` points to, or nullopt if it was acknowledged or another consumer has it.
   std::optional<PendingEntry> PendingOfOwned(const Element& owned) const;
 
   StreamKey stream_;
@@ -98,7 +100,7 @@ class ConsumerGroup {
 
 std::vector<ConsumerGroup> GroupsOfStream(const StreamKey& stream);
 
-// The errors of commands on pending entries, and of XGROUP and XINFO.
+// Return the NOGROUP errors: the first for commands on pending entries, the second for XGROUP and XINFO.
 std::string NoSuchStreamOrGroup(const ConsumerGroup& group);
 std::string NoSuchGroup(const ConsumerGroup& group);
 

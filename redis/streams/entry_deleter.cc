@@ -15,7 +15,7 @@ std::optional<ReferencePolicy> ParseReferencePolicy(std::string_view word) {
 
 EntryDeleter::EntryDeleter(const StreamKey& stream, ReferencePolicy policy)
     : stream_(stream), policy_(policy), facts_(stream.Facts()) {
-  // After a merge the facts may be missing, and the key would then end with its last entry.
+  // Store the facts first. After a merge they may be missing, and the key would then vanish with its last entry.
   stream_.SetFacts(facts_);
   if (policy != ReferencePolicy::kKeepRef) groups_ = GroupsOfStream(stream_);
 }
@@ -42,11 +42,11 @@ void EntryDeleter::Finish() const {
 
 size_t EntryDeleter::Trim(size_t among, size_t most) {
   StreamId last = kGreatestStreamId;
-  // Otherwise each XADD would walk through the whole backlog of a slow group.
+  // Stop at the slowest group's cursor. Otherwise each XADD would walk through that group's whole backlog.
   if (policy_ == ReferencePolicy::kAcked) {
     for (const ConsumerGroup& group : groups_) last = std::min(last, ShownCursor(group).last);
   }
-  // Pending members and marks sort behind the entries, so their removal leaves this rank as it is.
+  // Pending members and marks sort after the entries, so removing them doesn't change this rank.
   const size_t begin = stream_.EntryRanks().begin;
   size_t deleted = 0;
   for (size_t seen = 0; seen < among && deleted < most && stream_.call().Spend(kStepsOfElement); ++seen) {

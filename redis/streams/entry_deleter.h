@@ -1,6 +1,6 @@
-// Deletes single entries of a stream, with regard to the consumer groups that refer to them.
+// Deletes single entries of a stream, and handles the consumer groups that still refer to them.
 //
-// Lives on a handler's stack, on the sequencer's loop, and counts its work.
+// Lives on a handler's stack, on the sequencer's loop, and charges its work.
 #pragma once
 
 #include <cstddef>
@@ -14,33 +14,33 @@
 namespace henge {
 
 enum class ReferencePolicy : uint8_t {
-  kKeepRef,  // the entry stays pending
-  kDelRef,   // it is no longer pending in any group
-  kAcked,    // it is deleted only if each group has got it, and has acknowledged it
+  kKeepRef,  // The deleted entry stays pending in its groups.
+  kDelRef,   // The entry is also removed from all groups' pending entries.
+  kAcked,    // The entry is deleted only if every group has read and acknowledged it.
 };
 
 std::optional<ReferencePolicy> ParseReferencePolicy(std::string_view word);
 
-// The numbers are those in the replies of XDELEX and XACKDEL.
+// The numbers are the codes in the replies of XDELEX and XACKDEL.
 enum class EntryFate : int8_t { kAbsent = -1, kDeleted = 1, kReferenced = 2 };
 
 class EntryDeleter {
  public:
-  // The stream exists.
+  // The stream must exist.
   EntryDeleter(const StreamKey& stream, ReferencePolicy policy);
 
-  // As in Redis, the groups are asked first, so an absent entry may be referenced, too.
+  // Deletes one entry. As in Redis, the groups are checked first, so even an absent entry may be kReferenced.
   EntryFate Delete(StreamId id);
-  // Stores the greatest deleted id, and publishes the event. A trim does neither.
+  // Stores the greatest deleted id, and publishes the event "xdel". Call it after Delete, but not after Trim.
   void Finish() const;
 
-  // Deletes up to `most` of the first `among` entries, the oldest first. Returns their number.
+  // Deletes up to `most` of the first `among` entries, oldest first. Returns how many it deleted.
   size_t Trim(size_t among, size_t most);
 
  private:
   StreamKey stream_;
   ReferencePolicy policy_;
-  std::vector<ConsumerGroup> groups_;  // none with kKeepRef
+  std::vector<ConsumerGroup> groups_;  // Empty with kKeepRef, which ignores the groups.
   StreamFacts facts_;
   bool has_deleted_ = false;
 };

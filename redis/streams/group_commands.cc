@@ -15,7 +15,7 @@ constexpr int64_t kDefaultItemsOfFullInfo = 10;
 
 struct StreamSubcommand {
   const char* name;
-  int arity;  // as in CommandSpec
+  int arity;  // The number of words; -N means at least N.
   void (*handler)(CommandCall&);
   const char* arguments;
 };
@@ -55,7 +55,7 @@ bool CheckGroupExists(CommandCall& call, const ConsumerGroup& group) {
   return CheckStreamOfGroup(call) && (group.Exists() || call.Refuse(NoSuchGroup(group)));
 }
 
-// `makes_stream` is null if MKSTREAM is no option.
+// Parses ENTRIESREAD and MKSTREAM. Pass a null `makes_stream` if the command has no MKSTREAM option.
 bool ReadCursorOptions(CommandCall& call, std::optional<int64_t>* read, bool* makes_stream) {
   for (size_t at = 5; at < call.words.size(); ++at) {
     if (makes_stream != nullptr && IsWord(call.words[at], "mkstream")) {
@@ -154,14 +154,14 @@ void DescribeCursor(CommandCall& call, const ConsumerGroup& group) {
   InfoNumber(call, "lag", ShownLag(group));
 }
 
-// Redis has no such option, and no bound on a reply either.
+// The LIMIT option of XINFO, an extension. Redis doesn't need it, because it has no limit on the size of a reply.
 struct InfoLimit {
   bool given = false;
   int64_t offset = 0;
   int64_t count = INT64_MAX;
 };
 
-// Nothing after an error reply. Other words from `at` on get the error of Redis.
+// Parses the optional LIMIT at word `at`. Any other words there get Redis's arity error, and the result is nullopt.
 std::optional<InfoLimit> ReadInfoLimit(CommandCall& call, size_t at) {
   InfoLimit limit{.given = call.words.size() > at};
   if (!limit.given) return limit;
@@ -249,7 +249,7 @@ void DescribeGroupInFull(CommandCall& call, const ConsumerGroup& group, size_t m
 
 void DescribeExtent(CommandCall& call, const StreamExtent& extent) {
   InfoNumber(call, "length", extent.length);
-  // There is no radix tree, but clients expect its figures.
+  // Henge has no radix tree, but clients expect these two fields.
   const size_t blocks = (extent.length + kEntriesOfStreamBlock - 1) / kEntriesOfStreamBlock;
   InfoNumber(call, "radix-tree-keys", blocks);
   InfoNumber(call, "radix-tree-nodes", blocks + 1);

@@ -1,4 +1,4 @@
-// The pending entries of a consumer group: acknowledging, listing and claiming them.
+// The commands that acknowledge, list and claim the pending entries of a consumer group.
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
@@ -9,12 +9,13 @@
 namespace henge {
 namespace {
 
-// All as in Redis.
+// The limits of XAUTOCLAIM, all the same as in Redis.
 constexpr int64_t kDefaultAutoClaims = 100;
 constexpr int64_t kAutoClaimsMax = INT64_MAX / 16;
-constexpr size_t kLooksForEachAutoClaim = 10;
+constexpr size_t kChecksForEachAutoClaim = 10;
 
-// That of words 1 and 2. Nothing after an error reply. The caller tells of a miss, at the point where Redis does.
+// Returns the group that words 1 and 2 name, or nullopt after an error reply. The caller publishes "keymiss", at the
+// point where Redis does.
 std::optional<ConsumerGroup> FindNamedGroup(CommandCall& call) {
   if (!call.FindToWrite(call.key(), KeyType::kStream)) return std::nullopt;
   ConsumerGroup group({call, call.key()}, call.words[2]);
@@ -96,20 +97,20 @@ void RunXPending(CommandCall& call) {
   }
 }
 
-// One XCLAIM or XAUTOCLAIM, for the consumer in word 3.
+// The options and results of one XCLAIM or XAUTOCLAIM. Word 3 names the claiming consumer.
 struct EntryClaim {
   int64_t idle_ms_min = 0;
   int64_t delivered_at_ms = 0;
-  int64_t deliveries = -1;  // negative: they count on
+  int64_t deliveries = -1;  // The count of deliveries to set. If negative, the old count continues.
   bool force = false;
   bool just_ids = false;
   StreamId cursor_min = {};
 
   std::vector<StreamEntry> claimed = {};
-  std::vector<StreamEntry> deleted = {};  // they were pending, and are no longer in the stream
+  std::vector<StreamEntry> deleted = {};  // Entries that were pending, but are gone from the stream.
 };
 
-// False after an abort.
+// Claims one entry if it qualifies, and records the outcome in `claim`. Returns false after an abort.
 bool ClaimEntry(CommandCall& call, const ConsumerGroup& group, StreamId id, EntryClaim* claim) {
   const StreamEntry entry = group.stream().Entry(id);
   const std::optional<PendingEntry> pending = group.FindPending(id);
@@ -210,10 +211,10 @@ void RunXAutoClaim(CommandCall& call) {
   }
   const std::optional<ConsumerGroup> group = FindNamedGroup(call);
   if (!group) return;
-  const size_t looks = kLooksForEachAutoClaim * count;
-  const std::vector<PendingEntry> pending = group->Pending({*range, looks + 1});
+  const size_t checks_max = kChecksForEachAutoClaim * count;
+  const std::vector<PendingEntry> pending = group->Pending({*range, checks_max + 1});
   size_t next = 0;
-  while (next < std::min(pending.size(), looks) && std::ssize(claim.claimed) + std::ssize(claim.deleted) < count) {
+  while (next < std::min(pending.size(), checks_max) && std::ssize(claim.claimed) + std::ssize(claim.deleted) < count) {
     if (!ClaimEntry(call, *group, pending[next++].id, &claim)) return;
   }
   call.reply.Array(3);

@@ -1,4 +1,4 @@
-// The entries of a stream: adding, reading by range, deleting and trimming.
+// The commands that add, read by range, delete and trim the entries of a stream.
 #include <algorithm>
 
 #include "core/model/ring/site_map.h"
@@ -18,10 +18,10 @@ struct TrimOptions {
   std::optional<int64_t> length_max;
   std::optional<StreamId> id_min;
   bool approximate = false;
-  std::optional<int64_t> limit;  // 0 = none
+  std::optional<int64_t> limit;  // 0 means no limit.
   std::optional<ReferencePolicy> policy;
   bool creates = true;
-  size_t end = 2;  // the first word that is no option
+  size_t end = 2;  // The index of the first word after the options.
 
   bool trims() const { return length_max || id_min; }
 };
@@ -74,13 +74,13 @@ size_t TrimStream(const StreamKey& stream, const TrimOptions& options) {
   const size_t limit = has_limit ? static_cast<size_t>(options.limit.value_or(kDefaultTrimLimit)) : SIZE_MAX;
   const ReferencePolicy policy = options.policy.value_or(ReferencePolicy::kKeepRef);
   if (count > 0 && policy != ReferencePolicy::kKeepRef) {
-    // MAXLEN deletes later entries in place of those that have to stay.
+    // With MAXLEN, later entries are deleted in place of those that the policy keeps.
     count = EntryDeleter(stream, policy).Trim(options.id_min ? count : entries.size(), std::min(count, limit));
     if (count > 0) stream.call().Notify('t', "xtrim", stream.key());
     return count;
   }
   if (options.approximate) {
-    // Blocks count from the first entry ever, so those at both ends may be short.
+    // Blocks are counted from the first entry ever added, so the stream's first and last blocks may be short.
     const size_t of_kept_block = (stream.Facts().added - entries.size() + count) % kEntriesOfStreamBlock;
     if (count < entries.size() || count > limit) count = std::min(count - std::min(count, of_kept_block), limit);
   }
@@ -104,15 +104,16 @@ void RunXTrim(CommandCall& call) {
   call.reply.Integer(static_cast<int64_t>(TrimStream({call, call.key()}, options)));
 }
 
-// Returns a number that no other sequencer of the stream has at the same time, or nothing if there can be no other one.
-// It is 0 at the oldest site, which so makes the ids that Redis would.
+// Returns a number for new ids that no concurrent sequencer of the stream has, or nullopt if there can be no such
+// sequencer. The oldest site has 0, and so makes the same ids as Redis.
 std::optional<uint32_t> WriterOfIds(const Keyspace::Origin& origin) {
   const uint32_t member = origin.alone.value_or(MemberId()).value();
   if (origin.site.has_value()) return *origin.site + static_cast<uint32_t>(kSiteEntriesMax) * member;
   return origin.alone.has_value() ? std::optional(member) : std::nullopt;
 }
 
-// `word` is "*", "ms-*" or an id, and `given` is that with a zero for the star.
+// Returns the id for XADD, or nullopt after an error reply. `word` is "*", "ms-*" or a full id. `given` is that word
+// parsed, with 0 for the star.
 std::optional<StreamId> IdOfNewEntry(CommandCall& call, std::string_view word, StreamId given, StreamId last) {
   std::optional<StreamId> id = given;
   if (word.ends_with('*')) {
@@ -203,7 +204,8 @@ struct EntryDeletion {
   std::vector<StreamId> ids;
 };
 
-// False after a reply. As in Redis, the ids are checked only if the stream or the group `exists`.
+// Parses the policy and the ids from word `at` on. Returns false after a reply. As in Redis, the ids are checked only
+// if the stream or the group `exists`.
 bool ReadEntryDeletion(CommandCall& call, size_t at, bool exists, EntryDeletion* deletion) {
   const std::span<const std::string> words = call.words;
   std::optional<ReferencePolicy> policy;

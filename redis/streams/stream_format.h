@@ -17,7 +17,7 @@
 //   number := its size in one byte, then its bytes, big-endian and without leading zeros
 //
 // Numbers and ids thus compare as bytes, and the first 8 bytes of an entry's name hold its whole millisecond. The
-// readers take any bytes: what is missing counts as zero.
+// decoders accept any bytes: a missing part counts as zero.
 #pragma once
 
 #include <cstdint>
@@ -52,7 +52,7 @@ StreamId DecodeStreamId(std::string_view bytes);
 
 struct StreamFacts {
   StreamId last;
-  int64_t added = 0;  // entries, ever
+  int64_t added = 0;  // How many entries were ever added.
   StreamId greatest_deleted;
 
   std::string Encode() const;
@@ -61,13 +61,13 @@ struct StreamFacts {
 
 struct GroupCursor {
   StreamId last;
-  std::optional<int64_t> read;  // how many entries were ever added up to `last`, if that is known
+  std::optional<int64_t> read;  // How many entries were ever added up to `last`, if that is known.
 
   std::string Encode() const;
   static GroupCursor Decode(std::string_view bytes);
 };
 
-// An entry that a consumer has got, and not acknowledged.
+// An entry that was delivered to a consumer, and is not yet acknowledged.
 struct PendingEntry {
   StreamId id;
   int64_t delivered_at_ms = 0;
@@ -81,10 +81,10 @@ struct PendingEntry {
 struct ConsumerTimes {
   static constexpr int64_t kNever = -1;
 
-  int64_t seen_at_ms = 0;    // when it last asked for entries
-  int64_t active_at_ms = 0;  // when it last got one that became pending, or kNever
+  int64_t seen_at_ms = 0;    // When the consumer last asked for entries.
+  int64_t active_at_ms = 0;  // When the consumer last got an entry that became pending, or kNever.
 
-  // The second time is stored only if it differs.
+  // Encodes `active_at_ms` only if it differs from `seen_at_ms`.
   std::string Encode() const;
   static ConsumerTimes Decode(std::string_view bytes);
 };

@@ -1,4 +1,4 @@
-// The id of a stream's entry, and how commands spell it. A function that takes a call and fails has replied.
+// The id of a stream's entry, and its syntax in commands. A function that takes a CommandCall has replied if it fails.
 #pragma once
 
 #include <compare>
@@ -18,7 +18,7 @@ struct StreamId {
   uint64_t sequence = 0;
 
   auto operator<=>(const StreamId&) const = default;
-  // Nothing beyond the ends.
+  // Return the adjacent id, or nullopt after the greatest id or before the least.
   std::optional<StreamId> Next() const;
   std::optional<StreamId> Previous() const;
   std::string Text() const;
@@ -27,7 +27,7 @@ struct StreamId {
 inline constexpr StreamId kLeastStreamId{};
 inline constexpr StreamId kGreatestStreamId{UINT64_MAX, UINT64_MAX};
 
-// Both ends belong to it.
+// A range of ids that includes both ends.
 struct StreamIdRange {
   StreamId first = kLeastStreamId;
   StreamId last = kGreatestStreamId;
@@ -37,21 +37,21 @@ struct StreamIdRange {
   }
 };
 
-// The least id above `last` from the millisecond `ms` on, if there is one. With a `writer` it takes only
-// sequences with that number in their upper half, so two sequencers of one stream make different ids.
+// Returns the least id that is above `last` and not before the millisecond `ms`, or nullopt if there is none. With a
+// `writer`, the upper 32 bits of the sequence must equal it, so that two sequencers of one stream make different ids.
 std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<uint32_t> writer);
-// Returns the first number of `writer` that is not below that of `last`. It serves a client that insists on a
-// millisecond in which a former home has greater ids.
+// Returns the first of `writer`'s numbers that is not below the writer number in `last`. This serves a client that
+// insists on a millisecond in which a former home has made greater ids.
 uint32_t LaterWriterOfIds(uint32_t writer, StreamId last);
 
-// "ms-sequence", or "ms" with the given sequence.
+// These parse "ms-sequence", or a bare "ms", which gets the given `sequence`.
 std::optional<StreamId> ParseStreamId(std::string_view text, uint64_t sequence = 0);
 std::optional<StreamId> ReadStreamId(CommandCall& call, std::string_view text, uint64_t sequence = 0);
-// Also "-" and "+".
+// Like ReadStreamId, but also accepts "-" and "+" for the least and the greatest id.
 std::optional<StreamId> ReadStreamIdOrEnd(CommandCall& call, std::string_view text, uint64_t sequence = 0);
-// Also "(id", which leaves that id out.
+// Parses two bounds like ReadStreamIdOrEnd. A bound may also be "(id", which excludes that id.
 std::optional<StreamIdRange> ReadStreamIdRange(CommandCall& call, std::string_view first, std::string_view last);
-// The words from `at` on.
+// Parses all words from `at` on as ids.
 std::optional<std::vector<StreamId>> ReadStreamIds(CommandCall& call, size_t at);
 
 }  // namespace henge

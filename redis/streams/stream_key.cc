@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "redis/ranked_members.h"
 
 namespace henge {
@@ -14,7 +15,7 @@ bool HasGapFrom(const StreamExtent& extent, StreamId id) {
   return extent.length > 0 && extent.facts.greatest_deleted != kLeastStreamId && extent.facts.greatest_deleted >= id;
 }
 
-// How many entries were ever added up to `id`. Only the ends of the stream tell.
+// Returns how many entries were ever added up to `id`. That is known only for ids at either end of the stream.
 std::optional<int64_t> AddedUpTo(const StreamExtent& extent, StreamId id) {
   const StreamFacts& facts = extent.facts;
   if (id > facts.last) return std::nullopt;
@@ -87,7 +88,8 @@ size_t StreamKey::CountBelow(std::string_view name) const {
 
 RankSpan StreamKey::Ranks(std::string prefix) const {
   const size_t begin = CountBelow(prefix);
-  prefix.resize(prefix.find_last_not_of('\xff') + 1);  // the kind stays
+  prefix.resize(prefix.find_last_not_of('\xff') + 1);  // The first byte, the kind, is never 0xff and so stays.
+  HENGE_CHECK(!prefix.empty());
   prefix.back() = static_cast<char>(prefix.back() + 1);
   return {begin, CountBelow(prefix)};
 }

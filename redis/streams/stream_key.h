@@ -1,6 +1,7 @@
-// A key that is a stream or absent, as one command sees it. Lives on a handler's stack, and counts its work.
+// A key that is a stream or absent, as one command sees it. Lives on a handler's stack, and charges its work.
 //
-// Members merge one by one, so none relies on another: the facts may be missing, or older than the entries.
+// A stream's members merge independently, so none may rely on another: the facts may be missing, or older than the
+// entries.
 #pragma once
 
 #include <cstddef>
@@ -20,21 +21,21 @@ namespace henge {
 // Approximate trimming removes entries in blocks of this size, as Redis does by default.
 inline constexpr size_t kEntriesOfStreamBlock = 100;
 
-// Valid until the command ends.
+// One entry of a stream. It is valid until the command ends.
 struct StreamEntry {
   StreamId id;
-  const Element* member = nullptr;  // null if the entry is deleted
+  const Element* member = nullptr;  // Null if the entry was deleted.
 };
 
-// What the lag of a group follows from.
+// The facts about a stream from which a group's lag is computed.
 struct StreamExtent {
   StreamFacts facts;
   int64_t length = 0;
-  StreamId first;  // 0-0 without entries
+  StreamId first;  // The id of the first entry; 0-0 if there is none.
 
-  // Moves the cursor on to the entry that follows it.
+  // Moves the cursor to `id`, which is the next entry after it, and updates its count of entries read.
   void Advance(GroupCursor* cursor, StreamId id) const;
-  // The entries after the cursor. As in Redis, it is unknown if XDEL has left gaps among them.
+  // Returns how many entries follow the cursor. As in Redis, that is unknown if XDEL has left gaps among them.
   std::optional<int64_t> Lag(const GroupCursor& cursor) const;
 };
 
@@ -45,9 +46,9 @@ class StreamKey {
   CommandCall& call() const { return call_; }
   std::string_view key() const { return key_; }
 
-  // They cover all entries.
+  // Returns the stored facts, raised where needed to cover all present entries.
   StreamFacts Facts() const;
-  // Creates the stream. Writes nothing if they are stored already.
+  // Stores the facts, which also creates the stream. Writes nothing if they are unchanged.
   void SetFacts(const StreamFacts& facts) const;
   StreamExtent Extent() const;
 
@@ -56,7 +57,7 @@ class StreamKey {
   StreamEntry Entry(StreamId id) const { return {id, Find(NameOfEntry(id))}; }
   static std::string NameOfEntry(StreamId id) { return WithStreamId(StreamPrefix(StreamMember::kEntry), id); }
 
-  // Members of any kind. `prefix` comes from StreamPrefix.
+  // These access members of any kind. `prefix` comes from StreamPrefix.
   const MemberIndex& members() const { return call_.keys.Members(key_); }
   const Element* Find(std::string_view name) const;
   RankSpan Ranks(std::string prefix) const;
@@ -75,7 +76,7 @@ class StreamKey {
 void ReplyWithEntry(CommandCall& call, const StreamEntry& entry);
 void ReplyWithEntries(CommandCall& call, std::span<const StreamEntry> entries);
 
-// A client may have set a count to any number.
+// Adds 1 without overflow. A client may have set a count to any number.
 constexpr int64_t SaturatedIncrement(int64_t count) { return count == INT64_MAX ? count : count + 1; }
 
 }  // namespace henge

@@ -8,13 +8,13 @@
 namespace henge {
 namespace {
 
-// Of one command that adds or reads entries. A long outage leaves more than one command can change.
+// The most marks that one command settles in a step. A long outage leaves more than one command could change.
 constexpr size_t kSettledStraysMax = 1024;
 
-// The value of a given mark that only says where a new group begins on its side.
+// A given mark with this value stands for no delivery. It only records where a new group begins on its side.
 constexpr std::string_view kStartMark = "s";
 
-// The marks of one kind, and of one group unless they are strays.
+// Accesses either a stream's stray marks, or one group's marks of one kind.
 class EntryMarks {
  public:
   explicit EntryMarks(const StreamKey& stream) : stream_(stream), prefix_(StreamPrefix(StreamMember::kStray)) {}
@@ -55,7 +55,7 @@ bool HasMarks(const StreamKey& stream) {
   return !members.empty() && members.At(members.size() - 1).name() >= StreamPrefix(StreamMember::kStray);
 }
 
-// Whether the group's cursor doesn't tell which entries it has got.
+// Returns whether the group's cursor alone fails to tell which entries the group has got.
 bool HasGaps(const ConsumerGroup& group) {
   if (!HasMarks(group.stream())) return false;
   return EntryMarks(group.stream()).Count() > 0 || EntryMarks(group, StreamMember::kGiven).Count() > 0 ||
@@ -64,7 +64,7 @@ bool HasGaps(const ConsumerGroup& group) {
 
 bool ServesAlone(const StreamKey& stream) { return stream.call().keys.marks_streams(); }
 
-// Makes the first stray entries owed ones. Returns the first that is left.
+// Turns up to `most` stray entries into owed ones. Returns the first stray that is left, if any.
 std::optional<StreamId> SettleStrays(const StreamKey& stream, size_t most) {
   const EntryMarks strays(stream);
   if (ServesAlone(stream) || strays.Count() == 0) return std::nullopt;
@@ -91,8 +91,8 @@ void ForgetStart(const ConsumerGroup& group, StreamIdRange range = {}) {
   EntryMarks(group, StreamMember::kTaken).Erase(range);
 }
 
-// Returns the ids between the start of a new group and its cursor, or nothing if it isn't new. If both homes have
-// created the group, the earlier start counts.
+// Returns the ids between a new group's start and its cursor, or nullopt if there are none or the group isn't new. If
+// both homes have created the group, the earlier start counts.
 std::optional<StreamIdRange> PassedSinceStart(const ConsumerGroup& group) {
   const std::vector<StreamId> starts = EntryMarks(group, StreamMember::kStart).Ids({}, 1);
   if (starts.empty() || starts.front() >= group.Cursor().last) return std::nullopt;
@@ -111,7 +111,8 @@ bool HasTakenOrOwed(const ConsumerGroup& group, StreamId id) {
   return EntryMarks(group, StreamMember::kTaken).Has(id) || EntryMarks(group, StreamMember::kOwed).Has(id);
 }
 
-// Appends the first of those entries, until there are `most`. It halves the range, so it passes the others quickly.
+// Appends the first entries that CountMissed counts, until `missed` has `most`. It bisects the range, and so skips the
+// other entries quickly.
 void FindMissed(const ConsumerGroup& group, StreamIdRange range, size_t most, std::vector<StreamId>* missed) {
   if (missed->size() >= most || CountMissed(group, range) == 0) return;
   const std::string prefix = StreamPrefix(StreamMember::kEntry);
@@ -126,8 +127,8 @@ void FindMissed(const ConsumerGroup& group, StreamIdRange range, size_t most, st
   FindMissed(group, {StreamIdRange::After(middle).first, range.last}, most, missed);
 }
 
-// Owes a new group some of the entries that its cursor has passed before they came. Once no further one can come, it
-// checks the entries one by one, and forgets their marks.
+// Marks as owed some of the entries that arrived after a new group's cursor had passed them. Once no more can arrive,
+// it checks the entries one by one, and removes the start and taken marks.
 void SettleStart(const ConsumerGroup& group) {
   const StreamKey& stream = group.stream();
   const EntryMarks starts(group, StreamMember::kStart);
@@ -157,7 +158,7 @@ size_t CountMissed(const ConsumerGroup& group) {
   return passed.has_value() ? CountMissed(group, *passed) : 0;
 }
 
-// A mark stays until its entry has come.
+// Takes the owed entries that the cursor has passed. An owed mark stays until its entry has arrived.
 void TakeOwedEntries(const ConsumerGroup& group, size_t most, std::vector<StreamEntry>* taken) {
   const EntryMarks owed(group, StreamMember::kOwed);
   const StreamId last = ServesAlone(group.stream()) ? ShownCursor(group).last : group.Cursor().last;
@@ -172,7 +173,7 @@ void TakeOwedEntries(const ConsumerGroup& group, size_t most, std::vector<Stream
   }
 }
 
-// Takes the entries behind the cursor, and before `end`.
+// Takes the entries after the cursor and before `end`.
 void TakeLaterEntries(const ConsumerGroup& group, size_t most, std::optional<StreamId> end,
                       std::vector<StreamEntry>* taken) {
   const StreamKey& stream = group.stream();
@@ -202,7 +203,8 @@ size_t EntriesAfter(const StreamKey& stream, StreamId id) {
   return stream.Ranks(StreamPrefix(StreamMember::kEntry), StreamIdRange::After(id)).size();
 }
 
-// Each side has counted only its own entries. The lag follows from this count once the marks are gone.
+// Recomputes the group's count of entries read, because each side has counted only its own. The lag depends on this
+// count once the marks are gone.
 void RecountReadEntries(const ConsumerGroup& group) {
   const GroupCursor cursor = group.Cursor();
   const int64_t read = group.stream().Facts().added - static_cast<int64_t>(EntriesAfter(group.stream(), cursor.last));
@@ -228,7 +230,7 @@ void NoteAddedEntry(const StreamKey& stream, StreamId id) {
   if (HasMarks(stream)) SettleStrays(stream, kSettledStraysMax);
   if (!stream.call().keys.shares_streams()) return;
   for (const ConsumerGroup& group : GroupsOfStream(stream)) {
-    // As in Redis, a cursor that was set beyond the last entry skips the next ones.
+    // As in Redis, a cursor that was set beyond the last entry skips the new entries up to it.
     if (id > group.Cursor().last) {
       EntryMarks(group, StreamMember::kOwed).Add(id);
     } else if (EntryMarks(group, StreamMember::kStart).Count() > 0) {
@@ -334,7 +336,7 @@ void MoveCursor(const ConsumerGroup& group, const GroupCursor& cursor) {
       ForgetStart(group);
       NoteStart(group, cursor.last);
     }
-    // A step back among the given entries must not pass those of the other side.
+    // After a move back among the given entries, keep the stored cursor: it must not pass the other side's entries.
     if (goes_back && cursor.last > group.Cursor().last) return;
   }
   group.SetCursor(cursor);

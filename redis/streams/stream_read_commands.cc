@@ -1,6 +1,7 @@
 // XREAD and XREADGROUP, which read several streams and may wait.
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/text.h"
 #include "redis/command_table.h"
 #include "redis/streams/consumer_group.h"
@@ -9,18 +10,18 @@
 namespace henge {
 namespace {
 
-// For a command without COUNT that has waited, as in Redis.
+// As in Redis, a command without COUNT gets at most this many entries after it has blocked.
 constexpr size_t kEntriesAfterWaitMax = 1000;
 
 struct StreamRead {
-  size_t most = SIZE_MAX;  // entries of each stream
+  size_t most = SIZE_MAX;  // The most entries to read from each stream.
   std::optional<int64_t> timeout_ms;
   std::optional<std::string_view> group;
   std::string_view consumer;
   bool no_ack = false;
   std::span<const std::string> keys;
   std::span<const std::string> ids;
-  std::vector<std::optional<StreamId>> after;  // for each key; nothing for ">"
+  std::vector<std::optional<StreamId>> after;  // For each key, the id after which to read; nullopt for ">".
 };
 
 void FindStreamKeys(const CommandWords& words, std::vector<std::string_view>* keys) {
@@ -84,7 +85,7 @@ bool CheckStreamToRead(CommandCall& call, std::string_view key, const StreamRead
   return group.Exists() || call.Refuse(NoSuchStreamOrGroup(group) + " in XREADGROUP with GROUP option");
 }
 
-// The id before the last entry. Without one, only entries that come later count.
+// Resolves "+": returns the id just before the last entry. If the stream has no entry, only later entries will count.
 StreamId IdBeforeLastEntry(CommandCall& call, std::string_view key) {
   if (call.keys.TypeOf(key) != KeyType::kStream) return kLeastStreamId;
   const StreamKey stream(call, key);
@@ -117,7 +118,7 @@ bool ReadStreamStart(CommandCall& call, std::string_view key, std::string_view w
 
 std::vector<StreamEntry> DeliverNewEntries(const ConsumerGroup& group, const StreamRead& read) {
   std::vector<StreamEntry> entries = TakeNewEntries(group, read.most);
-  // The end of a wait is no new poll.
+  // A blocked command that wakes up to no entries is not a new poll, so the consumer's seen time stays.
   if (entries.empty() && group.stream().call().has_waited) return entries;
   group.SeeConsumer(read.consumer, /*is_active=*/!entries.empty() && !read.no_ack);
   const int64_t now_ms = group.stream().call().keys.now_ms();
@@ -141,6 +142,7 @@ std::vector<StreamEntry> DeliverEntriesAgain(const ConsumerGroup& group, StreamI
 }
 
 std::vector<StreamEntry> ReadOneStream(StreamKey stream, std::optional<StreamId> after, const StreamRead& read) {
+  HENGE_CHECK(read.group.has_value() || after.has_value());
   if (!read.group) return stream.Entries(StreamIdRange::After(*after), read.most);
   const ConsumerGroup group(stream, *read.group);
   return after ? DeliverEntriesAgain(group, *after, read) : DeliverNewEntries(group, read);
@@ -149,7 +151,7 @@ std::vector<StreamEntry> ReadOneStream(StreamKey stream, std::optional<StreamId>
 void WaitForEntries(CommandCall& call, const StreamRead& read) {
   BlockedCommand blocked{{read.keys.begin(), read.keys.end()}, *read.timeout_ms};
   if (!read.group) {
-    // "$" and "+" must keep the meaning that they have now.
+    // Replace "$" and "+" by their current ids, so that they mean the same when the command runs again.
     blocked.again.assign(call.words.begin(), call.words.end() - std::ssize(read.ids));
     for (const std::optional<StreamId>& after : read.after) blocked.again.push_back(after->Text());
   }
@@ -161,7 +163,7 @@ void RunXRead(CommandCall& call) {
   StreamRead read;
   if (!ReadStreamOptions(call, kGrouped, &read)) return;
   if (call.has_waited && read.most == SIZE_MAX) read.most = kEntriesAfterWaitMax;
-  for (const std::string& key : read.keys) call.keys.TypeOf(key);  // so that all load at once
+  for (const std::string& key : read.keys) call.keys.TypeOf(key);  // Touch all keys first, so that they load together.
   for (size_t i = 0; i < read.keys.size(); ++i) {
     if (!call.Spend(kStepsOfElement) || !CheckStreamToRead(call, read.keys[i], read)) return;
     if (!ReadStreamStart(call, read.keys[i], read.ids[i], &read)) return;
@@ -169,7 +171,7 @@ void RunXRead(CommandCall& call) {
   std::vector<std::pair<std::string_view, std::vector<StreamEntry>>> found;
   for (size_t i = 0; i < read.keys.size() && call.Spend(kStepsOfElement); ++i) {
     const std::string& key = read.keys[i];
-    // Redis tells of each miss twice.
+    // Peek publishes "keymiss" a second time, as Redis does.
     if ((call.has_waited ? call.keys.TypeOf(key) : call.Peek(key)) != KeyType::kStream) continue;
     std::vector<StreamEntry> entries = ReadOneStream({call, key}, read.after[i], read);
     if (!entries.empty() || (kGrouped && read.after[i])) found.emplace_back(key, std::move(entries));

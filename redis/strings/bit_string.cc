@@ -7,7 +7,8 @@
 namespace henge {
 namespace {
 
-// The 64 bits from `bit` on, in any order, if they are whole bytes and end by `last`.
+// Returns the 64 bits from `bit` on, in native byte order. Returns nullopt unless they start at a byte and end by
+// `last`.
 std::optional<uint64_t> WholeWordAt(std::string_view text, int64_t bit, int64_t last) {
   if (bit % 8 != 0 || bit + 63 > last) return std::nullopt;
   uint64_t word = 0;

@@ -1,4 +1,4 @@
-// Strings as bitmaps.
+// The commands that treat strings as bitmaps.
 #include <algorithm>
 #include <functional>
 #include <map>
@@ -13,10 +13,10 @@
 namespace henge {
 namespace {
 
-// As in Redis. A write must also fit into a string.
+// Bit offsets stay below this, as in Redis. A write must also fit the size limit of a string.
 constexpr int64_t kBitOffsetEnd = int64_t{1} << 32;
 
-// With a `width`, "#3" stands for three times that.
+// Parses word `at` as a bit offset. With a `width`, "#3" means three times that width.
 std::optional<int64_t> ReadBitOffset(CommandCall& call, size_t at, int width = 0) {
   const std::string_view word = call.words[at];
   const bool scaled = width > 0 && word.starts_with('#');
@@ -27,7 +27,7 @@ std::optional<int64_t> ReadBitOffset(CommandCall& call, size_t at, int width = 0
   return std::nullopt;
 }
 
-// The few bytes of a string that hold one field, and the field within them.
+// The few bytes of a string that hold one field. `field` is relative to those bytes.
 struct FieldBytes {
   FieldBytes(CommandCall& call, const BitField& whole)
       : offset(static_cast<size_t>(whole.offset / 8)),
@@ -41,7 +41,7 @@ struct FieldBytes {
   std::string bytes;
 };
 
-// Changes some bytes of the command's string, which it lengthens to `size`. Each piece is written once.
+// Collects changes to some bytes of the command's string, and lengthens it to `size`. Store writes each piece once.
 class BitmapEdit {
  public:
   BitmapEdit(CommandCall& call, bool existed, size_t size)
@@ -89,8 +89,8 @@ class BitmapEdit {
   bool cleared_ = false;
 };
 
-// Gives `visit` the bits of the range block by block, while it returns true: their bytes, their range within these,
-// and the number of the bits before.
+// Reads the range block by block, while `visit` returns true. `visit` gets the block's bytes, the range of bits within
+// the block, and the number of bits before the block.
 template <typename Visitor>
 void VisitBits(CommandCall& call, IndexRange bits, Visitor visit) {
   for (int64_t first = bits.first; first <= bits.last;) {
@@ -122,7 +122,7 @@ void RunGetBit(CommandCall& call) {
   call.reply.Integer(FieldBytes(call, {.offset = *offset}).Read());
 }
 
-// The bits in the unit that word `at` names: BYTE if there is none.
+// Returns the bits in the unit that word `at` names: 1 for BIT, and 8 for BYTE or if the word is missing.
 std::optional<int> ReadBitUnit(CommandCall& call, size_t at) {
   if (at >= call.words.size() || IsWord(call.words[at], "byte")) return 8;
   if (IsWord(call.words[at], "bit")) return 1;
@@ -176,7 +176,8 @@ void RunBitPos(CommandCall& call) {
   call.reply.Integer(position);
 }
 
-// `combine` gets a byte of a source, and one of the result so far. Only a `unary` one applies to the first source.
+// Runs BITOP. `combine` gets a byte of a source and a byte of the result so far. It applies to the first source only if
+// `unary` is set.
 template <typename Combine>
 void CombineBitmaps(CommandCall& call, Combine combine, bool unary = false) {
   const auto sources = std::span(call.words).subspan(3);
@@ -231,7 +232,7 @@ struct BitFieldStep {
   BitOverflow overflow = BitOverflow::kWrap;
 };
 
-// A type such as "i16" at `at`, and the offset after it.
+// Parses a type such as "i16" at word `at`, and the offset after it.
 std::optional<BitField> ReadBitField(CommandCall& call, size_t at) {
   const std::string_view type = call.words[at];
   const bool is_signed = type.starts_with('i');
@@ -278,7 +279,7 @@ bool ReadBitFieldSteps(CommandCall& call, std::vector<BitFieldStep>* steps) {
   return true;
 }
 
-// Returns the step's reply.
+// Applies one step of BITFIELD. Returns its reply, which is nullopt if OVERFLOW FAIL refuses the step.
 std::optional<int64_t> TakeBitFieldStep(const BitFieldStep& step, BitmapEdit& edit) {
   const int64_t old = edit.Read(step.field);
   if (step.kind == BitFieldStep::Kind::kGet) return old;

@@ -6,7 +6,7 @@ namespace henge {
 
 std::vector<CommonRun> LongestCommonRuns(std::string_view a, std::string_view b) {
   std::vector<bool> skips_a(a.size() * b.size());
-  std::vector<uint32_t> lengths(b.size());  // for each prefix of b, with the bytes of a so far
+  std::vector<uint32_t> lengths(b.size());  // The LCS length of each prefix of `b` with the bytes of `a` so far.
   size_t cell = 0;
   for (const char byte : a) {
     uint32_t without_both = 0;

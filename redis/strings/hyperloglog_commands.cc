@@ -1,4 +1,5 @@
-// HyperLogLogs, which are strings. PFCOUNT doesn't store its result as Redis does: that would make each read a write.
+// The commands on HyperLogLogs, which are strings. Unlike in Redis, PFCOUNT doesn't cache its result in the string,
+// because that would make each read a write.
 #include <optional>
 #include <span>
 #include <string>
@@ -13,7 +14,7 @@ namespace {
 
 constexpr std::string_view kNoHyperLogLog = "WRONGTYPE Key is not a valid HyperLogLog string value.";
 constexpr std::string_view kCorruptHyperLogLog = "INVALIDOBJ Corrupted HLL object detected";
-// Of one pass over the registers.
+// The cost in work steps of one pass over the registers.
 constexpr size_t kStepsOfRegisters = HyperLogLog::kRegisters / 4;
 
 void RunPfAdd(CommandCall& call) {

@@ -1,6 +1,6 @@
-// A string that a command builds or copies, and that may be a long bitmap with few bits. It keeps no blocks of zeros.
+// A string that a command builds or copies. It may be a long, sparse bitmap, so pieces of zeros are not kept.
 //
-// A value within one command.
+// A value that lives within one command.
 #pragma once
 
 #include <cstddef>
@@ -18,17 +18,18 @@ inline constexpr size_t kTextBlockBytes = size_t{64} << 10;
 
 class SparseText {
  public:
-  // `key` is a string. Incomplete after an abort.
+  // Copies the string at `key`. The copy is incomplete after an abort.
   static SparseText CopyOf(CommandCall& call, std::string_view key);
 
-  // Aborts once the blocks are more than a command may write.
+  // Appends `block`. Aborts the run once the kept bytes exceed what one command may write.
   void Append(CommandCall& call, std::string_view block);
   size_t size() const { return size_; }
-  // `key` is absent.
+  // Writes the string to `key`, which must be absent.
   void Store(CommandCall& call, std::string_view key) const;
 
  private:
-  std::vector<std::pair<size_t, std::string>> runs_;  // by their offsets
+  // The pieces that aren't all zeros, with their offsets, ascending.
+  std::vector<std::pair<size_t, std::string>> runs_;
   size_t kept_bytes_ = 0;
   size_t size_ = 0;
 };

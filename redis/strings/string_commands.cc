@@ -1,4 +1,4 @@
-// Strings and counters.
+// The commands on strings and counters.
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +9,7 @@
 namespace henge {
 namespace {
 
-// Replies as GET does, and says whether the key exists.
+// Replies as GET does. Returns whether the key exists, or nullopt after WRONGTYPE.
 std::optional<bool> ReplyWithText(CommandCall& call) {
   const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kString);
   if (exists) *exists ? call.reply.Bulk(call.keys.Text(call.key())) : call.reply.Null();
@@ -43,7 +43,7 @@ struct StringOptions {
   std::optional<std::string_view> if_equal = {};
 };
 
-// Those of SET and of GETEX. An option may be repeated.
+// Parses the options of SET and GETEX. An option may be repeated. Returns nullopt on a syntax error.
 std::optional<StringOptions> ParseStringOptions(const CommandWords& words, size_t at) {
   StringOptions options;
   for (; at < words.size(); ++at) {
@@ -116,7 +116,7 @@ void RunGetEx(CommandCall& call) {
   const std::optional<bool> exists = call.FindToRead(call.key(), KeyType::kString);
   if (!exists) return;
   if (!*exists) {
-    // Redis doesn't look at the time then, so a bad one is no error.
+    // Redis doesn't parse the time if the key is absent, so a bad time is no error here.
     const int64_t time =
         options->form && options->form->absolute ? ParseRedisInteger(call.words[options->time_at]).value_or(0) : 0;
     if (time > 0 && time <= call.keys.now_ms() / options->form->unit_ms) call.keys.DeleteUnseen(call.key());
@@ -175,7 +175,7 @@ void RunStrLen(CommandCall& call) {
   if (call.FindToRead(call.key(), KeyType::kString)) call.reply.Integer(SizeOfString(call));
 }
 
-// Writes the last word at `offset`, after zeros if the string is shorter.
+// Writes the command's last word at `offset`. A shorter string is first padded with zeros.
 void WriteIntoString(CommandCall& call, bool existed, uint64_t offset) {
   const std::string& part = call.words.back();
   if (!call.Fits(part.size()) || !call.MayGrowTo(offset + part.size())) return;

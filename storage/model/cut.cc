@@ -9,8 +9,8 @@ namespace {
 
 // Returns the index before which the merge of `copies` has all batches. `copies` must be sorted by `needs`.
 uint64_t ReachOfCopies(std::span<const BatchSpan> copies, size_t needed) {
-  // A batch is applied only once a majority has applied all earlier ones (T41).
   HENGE_CHECK(needed >= 1 && needed <= copies.size());
+  // A batch is applied only once a majority has applied all earlier ones (T41).
   std::vector<uint64_t> ends(copies.size());
   std::ranges::transform(copies, ends.begin(), &BatchSpan::has);
   std::ranges::sort(ends, std::greater());
