@@ -13,12 +13,12 @@ namespace {
 
 using End = KeyOperation::End;
 
-// A correct history takes about as many steps as it has operations.
+// Bounds the search. A correct history takes about as many steps as it has operations.
 constexpr size_t kLinearizationStepsMax = 1'000'000;
 
 struct ModelKey {
   std::optional<int64_t> value;
-  uint64_t version = 0;  // 0: no reply has shown it yet
+  uint64_t version = 0;  // 0 until a reply has shown the version.
   uint64_t floor = 0;    // the greatest version so far
   SimTime may_end = SimTime::max();
 
@@ -33,7 +33,7 @@ bool MakesVersion(const KeyOperation& operation) {
   return operation.end == End::kDone && operation.op != ClientOp::kGet && operation.op != ClientOp::kTouch;
 }
 
-// Whether the key's value may have `version`, which it then has.
+// Returns whether the key's value may have `version`. If its version was unknown, assigns `version` to it.
 bool HasVersion(uint64_t version, ModelKey* key) {
   if (!key->value.has_value()) return version == 0;
   if (key->version != 0) return key->version == version;
@@ -56,7 +56,7 @@ bool ConditionHolds(const KeyOperation& operation, ModelKey* key) {
   return operation.op != ClientOp::kTouch || key->value.has_value();
 }
 
-// The key after `operation`; none if its reply rules out that it ran on `key`.
+// Returns the key's state after `operation`, or nullopt if the reply rules out that the operation ran on `key`.
 std::optional<ModelKey> Step(ModelKey key, const KeyOperation& operation) {
   if (operation.op == ClientOp::kGet || operation.end == End::kHindered) {
     const bool shown = HasVersion(operation.version, &key) && key.value.value_or(0) == operation.value;
@@ -91,7 +91,8 @@ class KeyModel {
     std::ranges::sort(made_);
   }
 
-  // Versions grow, so no order can come back to a write whose version it has passed.
+  // Applies a call, and prunes states that skip an acknowledged write. Versions grow, so no order can return to a write
+  // whose version it has passed.
   std::optional<ModelKey> Apply(const ModelKey& key, size_t call) const {
     const std::optional<ModelKey> next = Step(key, operations_[call]);
     const auto due = std::ranges::upper_bound(made_, key.floor);

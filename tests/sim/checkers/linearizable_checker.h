@@ -1,7 +1,8 @@
-// I27: each key of a linearizable bucket behaves as one copy, and its versions grow.
+// Checks that each key of a linearizable bucket behaves as one copy, and that its versions grow (I27).
 //
-// Some order of the operations must explain all replies, and agree with virtual time. An operation of unknown outcome
-// may take effect at any later time, or never. It relies only on what clients sent and saw. Pure.
+// Some order of the operations must explain all replies and agree with virtual time. An operation with an unknown
+// outcome may take effect at any later time, or never. The checker is pure, and relies only on what clients sent and
+// saw.
 #pragma once
 
 #include <cstdint>
@@ -20,21 +21,23 @@ struct KeyOperation {
   int client = 0;
   ClientOp op = ClientOp::kGet;  // kGet, kSet, kDeleteIf, kIncrement or kTouch
   KeyCondition condition = KeyCondition::kNone;
-  int64_t operand = 0;               // the value of a set; the delta of an increment
-  int64_t expected = 0;              // a version or a value, as the condition says
-  SimTime may_end = SimTime::max();  // of a set or a touch: the earliest end of the value
+  int64_t operand = 0;               // The value of a set, or the delta of an increment.
+  int64_t expected = 0;              // The version or value that `condition` compares with.
+  SimTime may_end = SimTime::max();  // For a set or a touch, the earliest time at which the value may expire.
   SimTime begun{};
 
   enum class End : uint8_t { kUnknown, kDone, kHindered } end = End::kUnknown;
   SimTime ended = SimTime::max();
-  // Of the reply. A get, and an operation that was hindered, show the key.
+  // The key's version and value according to the reply. A get shows them, and so does an operation whose condition
+  // failed (kHindered).
   uint64_t version = 0;
   int64_t value = 0;
 
   std::string Describe() const;
 };
 
-// Leave out operations that surely did nothing and showed nothing.
+// Appends a violation to `out` unless `operations` are linearizable. The caller must leave out operations that surely
+// did nothing and showed nothing.
 void CheckLinearizable(const std::string& key, const std::vector<KeyOperation>& operations, Violations* out);
 
 }  // namespace henge::sim

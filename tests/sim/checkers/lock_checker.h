@@ -1,4 +1,5 @@
-// I28: a lock has one holder at a time, and its tokens grow. Relies only on what clients sent and saw. Pure.
+// Checks that a lock has one holder at a time, and that its tokens grow (I28). The checker is pure, and relies only on
+// what clients sent and saw.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +15,13 @@ namespace henge::sim {
 struct LockTenure {
   int client = 0;
   uint64_t token = 0;
-  SimTime granted{};    // when the client heard of it
-  SimTime confirmed{};  // when it sent the last request that found it the holder
-  SimTime trusted{};    // until then it relied on the lock: to its release, or for a TTL after `confirmed`
+  SimTime granted{};    // When the client learned of the grant.
+  SimTime confirmed{};  // When the client sent the last request that confirmed it as the holder.
+  SimTime trusted{};    // The client relied on the lock until then: until its release, or for a TTL after `confirmed`.
 };
 
-// `timely`: no clock has jumped, so each lock has lasted its whole TTL.
+// Appends a violation to `out` if the tenures conflict. `timely` says that no clock jumped, so that each lock lasted
+// its whole TTL.
 void CheckTenures(const std::string& lock, std::vector<LockTenure> tenures, bool timely, Violations* out);
 
 }  // namespace henge::sim

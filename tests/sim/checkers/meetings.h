@@ -1,4 +1,4 @@
-// Counts which tasks and faults of a run have been under way at the same time. A plain value.
+// Counts which pairs of tasks and faults overlapped in time during a run. A plain value.
 #pragma once
 
 #include <array>
@@ -42,7 +42,7 @@ class Meetings {
     }
   }
 
-  // "flush+move"
+  // Returns the pairs that never overlapped, each in the form "flush+move".
   std::vector<std::string> NeverMet() const {
     std::vector<std::string> pairs;
     for (size_t one = 0; one < kKinds; ++one) {

@@ -1,4 +1,5 @@
-// A MonitoredEngine reports tables and dropped partitions to the monitor here, and plants its bugs in both.
+// The parts of MonitoredEngine that report ingested tables and dropped partitions to the monitor, and plant bugs in
+// both.
 #include <utility>
 
 #include "core/model/trees/merkle.h"
@@ -30,13 +31,14 @@ void MonitoredEngine::Ingest(std::vector<TableRecord> records, int64_t now_ms, E
 void MonitoredEngine::DropPartition(WholePartition whole, Executor& loop, DropDone done) {
   const PartitionId partition = whole.partition;
   if (bug_ == EngineBug::kLateDrops) late_drops_.insert(partition);
-  // No write of the partition is under way, so the drop takes place unless the process ends.
+  // No write to the partition is in flight, so the drop will happen unless the process ends.
   monitor_.OnDrop(node_, monitor_.KeysOf(node_, partition), *ring_());
   for (const RecordKey& key : monitor_.KeysOf(node_, partition)) unread_writes_.Forget(key);
   engine_->DropPartition(std::move(whole), loop, std::move(done));
 }
 
-// As if a page had waited through the round of reaping, and no check had refused it.
+// Plants a bug that turns `erasure` into a write of the ingested record, as if a copied page had waited through the
+// round of reaping and no check had refused it.
 void MonitoredEngine::ReviveFromTable(CommitItem* erasure) {
   const RecordKey& key = erasure->key;
   if (!of_tables_.contains(key) || !ring_()->Holds(key.partition, MemberId(static_cast<uint32_t>(node_)))) return;
@@ -45,7 +47,8 @@ void MonitoredEngine::ReviveFromTable(CommitItem* erasure) {
   erasure->leaf_delta ^= RecordHash(engine_->tree_key(), key.bucket, key.key, erasure->record.object);
 }
 
-// As if the range were removed in the background: the first batch after the partition's return goes with it.
+// Plants a bug that drops a partition again just after its return, as if its key range were removed in the background.
+// The first new batch is lost with it.
 void MonitoredEngine::DropAgain(const std::vector<CommitItem>& items, Executor& loop) {
   for (const CommitItem& item : items) {
     if (item.erase || late_drops_.erase(item.key.partition) == 0) continue;

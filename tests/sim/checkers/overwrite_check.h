@@ -1,8 +1,8 @@
-// Checks each write that a replica has made without a read against the record that a read would have found.
+// Checks each write that a replica makes without reading first, against the record that a read would have found. The
+// commit item must describe the replaced record correctly, and the new record must be what a merge would have produced
+// (P44).
 //
-// P44 The item describes the replaced record correctly, and the new record is what a merge would have made.
-//
-// Owned by the MonitoredEngine of one process.
+// The MonitoredEngine of one process owns the check.
 #pragma once
 
 #include <map>
@@ -16,17 +16,17 @@ namespace henge::sim {
 
 class OverwriteCheck {
  public:
-  // To be called for each item before `engine` gets it. Returns what is wrong with it.
+  // Returns what is wrong with `item`, or nullopt. Call it for each item before `engine` gets the item.
   std::optional<std::string> OnCommit(const CommitItem& item, StoreEngine& engine, const Ring& ring);
 
-  // The key has changed by other means than a commit.
+  // Forgets `key` after it has changed by other means than a commit.
   void Forget(const RecordKey& key) { written_.erase(key); }
 
  private:
-  // The newest record of `key`, empty if there is none. Nothing if only the disk could tell.
+  // Returns the newest record of `key`, or "" if the key has none. Returns nullopt if only a disk read could tell.
   std::optional<std::string> Newest(const RecordKey& key, StoreEngine& engine) const;
 
-  std::map<RecordKey, std::string> written_;  // by this process; empty: erased
+  std::map<RecordKey, std::string> written_;  // The last record that this process wrote for each key. "" means erased.
 };
 
 }  // namespace henge::sim

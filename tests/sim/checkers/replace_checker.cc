@@ -20,7 +20,7 @@ bool MustReplace(const JudgedKey& key, const JudgedWrite& later, const JudgedWri
 
 bool MayReplace(const JudgedKey& key, const JudgedWrite& other, const JudgedWrite& write) {
   if (other.id == write.id || other.outcome == MutationOutcome::kNotApplied) return false;
-  // An earlier write may have the greater timestamp.
+  // Under last-writer-wins even an earlier write may win, because its timestamp may be greater.
   if (key.last_writer_wins) return !MustReplace(key, write, other);
   return other.replaces_all ? other.over > write.begun : other.follows == write.id;
 }

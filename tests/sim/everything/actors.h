@@ -1,5 +1,5 @@
-// The clients, operators and faults of the profile `everything`. Each is a coroutine that goes on in events of the
-// scheduler, and checks what it sees. The stage outlives them.
+// The clients, operators and faults of the profile `everything`. Each actor is a coroutine that runs in events of the
+// scheduler and checks what it sees. The stage outlives the actors.
 #pragma once
 
 #include <string>
@@ -12,9 +12,9 @@ namespace henge::sim {
 Task<void> FillBuckets(Stage* stage);
 void StartClients(Stage* stage);
 Task<void> WriteLargeValue(Stage* stage, int node);
-// Each bank in the bucket has all its accounts, and their right sum. It reads until it has seen that.
+// Checks that each bank in `bucket` has all its accounts and the right sum. Retries each read until it is answered.
 Task<void> AuditBanks(Stage* stage, std::string bucket);
-// After all faults and tasks.
+// Checks the final content of all buckets. Run it after all faults and tasks have ended.
 Task<void> JudgeBuckets(Stage* stage);
 
 // ---- waiting_clients.cc
@@ -24,9 +24,9 @@ Task<void> JudgeWaitingClients(Stage* stage);
 // ---- operators.cc. An operator repeats a task until it has succeeded.
 Task<void> CreateBuckets(Stage* stage);
 Task<void> RunTask(Stage* stage, Happening what, int node);
-// One after the other, while the clients work.
+// Splits tablets one after the other while the clients work.
 Task<void> SplitTablets(Stage* stage);
-// After all faults the split under way ends (T61), and former tablets are erased (T58).
+// Waits, after all faults, until the running split has ended (T61) and the former tablets are erased (T58).
 Task<void> AwaitEndOfSplits(Stage* stage);
 Task<void> RestoreRemainingBackups(Stage* stage);
 

@@ -7,10 +7,10 @@ namespace {
 
 constexpr int kBankAccounts = 10;
 constexpr int64_t kOpeningBalance = 1000;
-constexpr int kGrowthOfPipeline = 20;  // so that a list soon has pages
-// An attempt that a node has forwarded before its client left may begin for so long (T8).
+constexpr int kGrowthOfPipeline = 20;  // The items that each pipeline appends, enough that a list soon has pages.
+// An attempt that a node forwarded before its client left may still begin for this long (T8).
 constexpr Duration kAttemptLifeMax = std::chrono::seconds(5);
-constexpr Duration kVersionedPatience = std::chrono::seconds(5);
+constexpr Duration kVersionedTimeout = std::chrono::seconds(5);
 
 int64_t NumberIn(const RespValue& value) {
   int64_t number = 0;
@@ -21,7 +21,8 @@ Task<void> Think(Stage* stage, int mean_ms) {
   return stage->Sleep(stage->random.Exponential(std::chrono::milliseconds(mean_ms)));
 }
 
-// The last account gets no transfers, so only a copy can bring it to a replica.
+// Returns `command` followed by all account keys of `tag`. The last account gets no transfers, so only a copy can bring
+// it to a replica.
 std::string OnAllAccounts(const char* command, const std::string& tag, const std::string& suffix = "") {
   std::string words = command;
   for (int account = 0; account <= kBankAccounts; ++account)
@@ -38,7 +39,7 @@ void CheckBank(Stage* stage, const std::string& name, const RespValue& accounts)
   if (sum != 0) stage->Report("I36", absl::StrCat("the sum of ", name, " is off by ", sum));
 }
 
-// Some transfers add, and some write what they have computed under WATCH.
+// Runs transfers and audits. Some transfers use increments, and others write a value computed under WATCH.
 Task<void> UseBank(Stage* stage, std::string bucket) {
   PortClient client{std::move(bucket), stage->AnyNode()};
   while (stage->clients_work()) {
@@ -59,7 +60,7 @@ Task<void> UseBank(Stage* stage, std::string bucket) {
   }
 }
 
-// The writes of the only client of a key, which are numbered from 1.
+// Tracks the writes of a key's only client. The writes are numbered from 1.
 struct OwnWrites {
   void Check(Stage* stage, const std::string& name, int64_t seen) const {
     if (seen >= acked && seen <= sent) return;
@@ -72,7 +73,7 @@ struct OwnWrites {
   int64_t sent = 0;
   int64_t acked = 0;
   SimTime acked_sent_at;
-  std::map<int64_t, SimTime> may_begin_until;  // of those without an answer
+  std::map<int64_t, SimTime> may_begin_until;  // Maps each unanswered write to the last time at which it may begin.
 };
 
 Task<void> UseOwnKey(Stage* stage, std::string bucket, std::string key) {
@@ -93,13 +94,13 @@ Task<void> UseOwnKey(Stage* stage, std::string bucket, std::string key) {
       writes.acked = writes.sent;
       writes.acked_sent_at = sent_at;
     } else {
-      // A node that has stood still all the time has forwarded nothing.
+      // A node that was frozen the whole time has forwarded nothing.
       writes.may_begin_until[writes.sent] = was_frozen && node.paused() ? sent_at : stage->now() + kAttemptLifeMax;
     }
   }
 }
 
-// For each tag it adds to a counter and to a list. Then it reads all counters in one command.
+// Returns a pipeline that adds to a counter and a list for each tag, and then reads all counters in one command.
 std::string GrowingPipeline(const std::vector<std::string>& tags) {
   std::string commands;
   std::string read = "mget";
@@ -112,7 +113,7 @@ std::string GrowingPipeline(const std::vector<std::string>& tags) {
   return commands + read;
 }
 
-// I30: no command of a pipeline is lost or runs twice, also if a conversion divides its job anew.
+// Checks that no command of a pipeline is lost or runs twice, even if a conversion splits its job differently (I30).
 Task<void> UsePipelines(Stage* stage) {
   PortClient client{.bucket = kBankBucket, .node = stage->AnyNode(), .pipelines = true};
   const std::string commands = GrowingPipeline(stage->tags);
@@ -147,12 +148,12 @@ Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientRequest reques
 
 Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientOp op, const std::string& key) {
   return AskVersioned(
-      stage, stage->scene.RequestOf(op, key, op == ClientOp::kPut ? key : "", {.patience = kVersionedPatience}));
+      stage, stage->scene.RequestOf(op, key, op == ClientOp::kPut ? key : "", {.patience = kVersionedTimeout}));
 }
 
-// I20: a strict read shows the last strict put that was acknowledged, whichever N each of them had.
+// Checks that a strict read shows the last acknowledged strict put, even if N changed between them (I20).
 Task<void> UseOwnVersionedKey(Stage* stage, std::string key) {
-  Ask ask{.strict = true, .patience = kVersionedPatience};
+  Ask ask{.strict = true, .patience = kVersionedTimeout};
   int64_t acked = 0;
   for (int64_t number = 1; stage->clients_work(); ++number) {
     ClientRequest put = stage->scene.RequestOf(ClientOp::kPut, key, absl::StrCat(number), ask);
@@ -161,7 +162,7 @@ Task<void> UseOwnVersionedKey(Stage* stage, std::string key) {
     co_await Think(stage, 100);
     if (acked == 0) continue;
     ClientRequest get =
-        stage->scene.RequestOf(ClientOp::kGet, key, "", {.strict = true, .patience = kVersionedPatience});
+        stage->scene.RequestOf(ClientOp::kGet, key, "", {.strict = true, .patience = kVersionedTimeout});
     const std::optional<ClientReply> read = co_await AskVersioned(stage, std::move(get));
     if (!read.has_value()) continue;
     ask.context = read->context;

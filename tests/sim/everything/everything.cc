@@ -13,9 +13,9 @@ using std::chrono::seconds;
 
 constexpr uint64_t kHundredMegabits = 12'500'000;
 constexpr size_t kDrawnTabletsMax = 8;
-// For the clients and tasks that are under way when the last fault ends.
+// How long the clients and tasks that are still running may take after the last fault ends.
 constexpr Duration kTimeToEnd = seconds(180);
-// A change of N takes about so long without faults.
+// A change of N takes about this long without faults.
 constexpr Duration kReplicaChangeTime = seconds(2);
 
 bool IsFault(Happening what) { return what >= Happening::kCrash; }
@@ -41,10 +41,12 @@ Task<void> SetUp(Stage* stage) {
   co_await FillBuckets(stage);
   if (!stage->plan.Has(Happening::kRestore)) co_return;
   co_await RunTask(stage, Happening::kBackup, /*node=*/0);
-  stage->restored.insert(stage->backups.back());  // no client has written beside it
+  // No client wrote during this backup, so the final checks need not restore it.
+  stage->restored.insert(stage->backups.back());
 }
 
-// Most runs with five nodes go from three copies to five and back. The others go through any numbers.
+// Adds changes of N to `plan`. Most runs with five nodes go from three copies to five and back. Other runs use random
+// numbers.
 void AddReplicaChanges(SimRandom random, EverythingPlan* plan) {
   if (!random.OneIn(3)) plan->nodes = 5;
   if (plan->nodes == 5 && !random.OneIn(3)) {
@@ -59,7 +61,7 @@ void AddReplicaChanges(SimRandom random, EverythingPlan* plan) {
   for (EverythingPlan::ReplicaChange& change : plan->replica_changes) {
     if (random.OneIn(5)) change.aborts_after = random.Between(milliseconds(100), kReplicaChangeTime);
   }
-  // The second change begins after most faults have ended, so each comes once more.
+  // The second change begins after most faults have ended, so each fault is scheduled a second time.
   for (EverythingPlan::Event event : std::vector(plan->events)) {
     event.at += random.Between(kReplicaChangeTime, 3 * kReplicaChangeTime);
     event.node = static_cast<int>(1 + random.Below(plan->nodes));
@@ -101,7 +103,7 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
                              static_cast<int>(1 + random.Below(plan.nodes))});
     }
   }
-  // By chance a link seldom breaks between the parts of a backup.
+  // A link seldom breaks between the parts of a backup by chance, so some plans arrange it.
   const auto backup = std::ranges::find(plan.events, Happening::kBackup, &Event::what);
   if (!is_calm && backup != plan.events.end() && random.OneIn(2)) {
     plan.events.push_back({Happening::kBadLink, backup->at + milliseconds(30), milliseconds(300), backup->node});
@@ -113,7 +115,7 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
     plan.other_tablets = 1 + (plan.tablets + placing.Below(kDrawnTabletsMax - 1)) % kDrawnTabletsMax;
     plan.tablet_splits = placing.OneIn(8) ? 0 : 3 + placing.Below(5);
   }
-  // Such a run moves all partitions twice, which takes several times as long as the rest of it.
+  // Few runs change N. Such a run moves all partitions twice, which takes several times as long as the rest of the run.
   SimRandom copying = random.Split("replicas");
   if (bug == PlantedBug::kUngatheredCopies || (bug == PlantedBug::kNone && copying.OneIn(8))) {
     AddReplicaChanges(copying.Split("changes"), &plan);

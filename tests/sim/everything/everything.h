@@ -1,5 +1,6 @@
-// The profile `everything`: all kinds of bucket in the same partitions, while operators' tasks and faults are drawn
-// independently, so that any two meet. Links, disks and loops take time for each byte (docs/internals/TESTING.md).
+// The profile `everything`: all kinds of bucket share the same partitions. Operator tasks and faults are drawn
+// independently, so that any two can overlap. Links, disks and loops take time for each byte
+// (docs/internals/TESTING.md).
 #pragma once
 
 #include <functional>
@@ -14,7 +15,7 @@ struct EverythingPlan {
   struct Event {
     Happening what = Happening::kFlush;
     Duration at{0};
-    Duration lasts{0};  // of a fault
+    Duration lasts{0};  // How long the event lasts, if it is a fault.
     int node = 1;
   };
 
@@ -26,20 +27,23 @@ struct EverythingPlan {
   NodeSpeeds speeds = {};
   size_t large_bytes = 0;
   int flush_deletes_max = 0;
-  Duration duration{0};  // within which the events begin
+  Duration duration{0};  // All events begin within this time.
   Duration client_timeout{0};
   std::vector<Event> events = {};
-  // Of the spread buckets. 0: they have a partition for each slot, and the bank is converted only once.
+  // The number of tablets of each spread bucket. With 0 they have one partition for each slot, and the bank is
+  // converted only once.
   size_t tablets = 0;
-  size_t other_tablets = 0;    // the bank goes from together to `tablets`, to these, and back to together
-  uint64_t tablet_splits = 0;  // the most that an operator orders
+  // Conversions take the bank from together to `tablets`, then to `other_tablets`, and back to together.
+  size_t other_tablets = 0;
+  uint64_t tablet_splits = 0;  // The most tablet splits that an operator orders.
 
   struct ReplicaChange {
     uint32_t replicas = 0;
-    Duration aborts_after{0};  // the operator aborts the plan then, and goes on to the next change; 0: never
+    // The operator aborts the plan after this time and goes on to the next change. 0 means never.
+    Duration aborts_after{0};
   };
-  uint32_t replicas = kReplicasDefault;             // at the start
-  std::vector<ReplicaChange> replica_changes = {};  // one after the other, by the event kReplicaChange
+  uint32_t replicas = kReplicasDefault;             // N at the start of the run.
+  std::vector<ReplicaChange> replica_changes = {};  // The event kReplicaChange applies these in order.
 
   static EverythingPlan FromSeed(uint64_t seed, PlantedBug bug = PlantedBug::kNone);
   bool Has(Happening what) const;
@@ -47,7 +51,7 @@ struct EverythingPlan {
   std::string Describe() const;
 };
 
-// `show` gets each line of the logs, if set.
+// Runs `plan`. If `show` is set, it receives each log line.
 RunResult RunEverything(const EverythingPlan& plan, std::function<void(const std::string&)> show = nullptr);
 
 }  // namespace henge::sim

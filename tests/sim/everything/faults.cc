@@ -1,11 +1,12 @@
-// The faults of the profile `everything`. Each ends by itself.
+// The faults of the profile `everything`. Each fault ends by itself.
 #include "tests/sim/everything/actors.h"
 
 namespace henge::sim {
 namespace {
 
-// A connection that has lost messages doesn't go on, so it breaks when the cut ends at the latest.
-void ChangeCut(Stage* stage, int node, int change, bool breaks) {
+// Adds `change` to the number of faults that block each link of `node`. A connection that has lost messages can't
+// continue, so the caller `breaks` it when the isolation ends.
+void ChangeIsolation(Stage* stage, int node, int change, bool breaks) {
   SimNetwork& network = stage->scene.network();
   for (int other = stage->NodeAfter(node); other != node; other = stage->NodeAfter(other)) {
     for (const auto& [from, to] : {std::pair(node, other), std::pair(other, node)}) {
@@ -18,9 +19,9 @@ void ChangeCut(Stage* stage, int node, int change, bool breaks) {
 }
 
 Task<void> Isolate(Stage* stage, int node, Duration time) {
-  ChangeCut(stage, node, 1, /*breaks=*/false);
+  ChangeIsolation(stage, node, 1, /*breaks=*/false);
   co_await stage->Sleep(time);
-  ChangeCut(stage, node, -1, /*breaks=*/true);
+  ChangeIsolation(stage, node, -1, /*breaks=*/true);
 }
 
 Task<void> SpoilLinks(Stage* stage, int node, Duration time) {
@@ -55,7 +56,7 @@ Task<void> RunFault(Stage* stage, EverythingPlan::Event event) {
   co_await stage->Sleep(event.lasts);
   if (node.paused()) node.Resume();
   node.set_paused(false);
-  // On a full disk this fails, and the node starts after the faults.
+  // A start on a full disk fails. The node is then started after the faults.
   if (!node.running()) stage->Log("Started", node.Start().ToString());
 }
 

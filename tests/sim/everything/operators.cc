@@ -19,10 +19,10 @@ namespace {
 
 constexpr Duration kOrderTimeout = std::chrono::seconds(5);
 constexpr Duration kOperatorPause = std::chrono::milliseconds(100);
-// One node gets the orders of a backup so much later than the others.
+// One node gets the orders of a backup this much later than the other nodes.
 constexpr Duration kLateOrder = std::chrono::milliseconds(300);
 
-// Whether it is known to be decided.
+// Proposes `change` at a random node. Returns whether the change is known to be decided.
 Task<bool> ProposeChange(Stage* stage, StateChange change) {
   const auto asking =
       stage->AskNode<absl::Status>(stage->AnyNode(), kOrderTimeout / 2, [&change](SimNode& node, auto answer) {
@@ -56,7 +56,7 @@ absl::StatusOr<ClusterState> WithAllBuckets(const ClusterState& state, size_t ta
   return CreateBucket(next, kControlBucket, ConflictPolicy::kNone, {});
 }
 
-// I40: a key whose only write was acknowledged before the flush is gone after it.
+// Checks that a flush removes a key whose only write was acknowledged before the flush (I40).
 Task<void> FlushScratch(Stage* stage, int node) {
   PortClient client{kScratchBucket, node, std::chrono::seconds(3)};
   std::string key;
@@ -71,7 +71,7 @@ Task<void> FlushScratch(Stage* stage, int node) {
   if (read.kind != RespValue::Kind::kNull) stage->Report("I40", key + " has outlasted a flush");
 }
 
-// It follows from the present placement alone, so two operators agree.
+// Returns the bucket's next conversion. It depends only on the current placement, so two operators agree on it.
 ConversionOrder NextConversion(const EverythingPlan& plan, const Bucket& bucket) {
   const TabletMap& present = bucket.tablets;
   ConversionOrder order{ConversionOrder::Action::kBegin, bucket.name};
@@ -85,19 +85,20 @@ ConversionOrder NextConversion(const EverythingPlan& plan, const Bucket& bucket)
   return order;
 }
 
-// A bank with a partition for each slot stays so, since its conversion would read them all.
+// Converts the bucket `name` to its next layout. Skips a bank with one partition for each slot, since its conversion
+// would read all those partitions.
 Task<void> ConvertOnce(Stage* stage, int node, const char* name) {
   const Bucket bucket = *stage->ring()->state().FindBucket(name);
   if (bucket.tablets.is_per_slot() && !bucket.cache.has_value()) co_return;
-  for (int looks = 0; !stage->ring()->state().IsDropped(bucket.id); ++looks) {
-    if (looks % 10 == 0 && stage->scene.node(node).running()) {
+  for (int polls = 0; !stage->ring()->state().IsDropped(bucket.id); ++polls) {
+    if (polls % 10 == 0 && stage->scene.node(node).running()) {
       // A split may have changed the tablets since the last order.
       const ConversionOrder order = NextConversion(stage->plan, *stage->ring()->state().FindBucket(name));
       stage->scene.node(node).node().OrderConversion(order, [stage](const absl::StatusOr<ConversionReport>& report) {
         stage->Log("Conversion", report.ok() ? report->progress.waits_for : report.status().ToString());
       });
     }
-    if (looks % 10 == 0) node = stage->NodeAfter(node);
+    if (polls % 10 == 0) node = stage->NodeAfter(node);
     co_await stage->Sleep(kOperatorPause);
   }
 }
@@ -131,9 +132,10 @@ Task<void> MovePartitions(Stage* stage, int node) {
   }
 }
 
-// The clients work until it has ended. An abort leaves the partitions with different numbers of copies.
+// Changes N, and keeps the clients working until the change has ended. An abort leaves the partitions with different
+// numbers of copies.
 Task<void> ChangeReplicas(Stage* stage, EverythingPlan::ReplicaChange change) {
-  const StateChange wish = SetReplicas(change.replicas);
+  const StateChange set_replicas = SetReplicas(change.replicas);
   const StateChange abort = TurnMovesBack();
   std::optional<SimTime> aborts_at;
   for (bool is_aborted = false;;) {
@@ -141,7 +143,7 @@ Task<void> ChangeReplicas(Stage* stage, EverythingPlan::ReplicaChange change) {
     const RingPtr ring = stage->ring();
     const ClusterState& state = ring->state();
     if (state.WantedReplicas() != change.replicas) {
-      co_await ProposeChange(stage, wish);
+      co_await ProposeChange(stage, set_replicas);
     } else if (!state.moves.empty()) {
       if (!aborts_at.has_value()) aborts_at = stage->now() + change.aborts_after;
       if (!is_aborted && change.aborts_after > Duration{0} && stage->now() >= *aborts_at) {
@@ -172,7 +174,8 @@ Completion<std::optional<absl::Status>> SendOrder(Stage* stage, int node, const 
                                       [&order](SimNode& at, auto answer) { at.backups().Serve(order, answer); });
 }
 
-// Leaves those of `nodes` that have done it. False if one has refused.
+// Sends `order` to `nodes`, and removes from `nodes` each node that did not carry it out. Returns false if a node
+// refused.
 Task<bool> OrderAll(Stage* stage, BackupOrder order, int late, std::vector<int>* nodes) {
   std::map<int, Completion<std::optional<absl::Status>>> answers;
   for (const int node : *nodes) {
@@ -195,10 +198,10 @@ Task<bool> OrderAll(Stage* stage, BackupOrder order, int late, std::vector<int>*
 
 Task<bool> AwaitWork(Stage* stage, int node, std::string name) {
   for (;;) {
-    const auto looking = stage->AskNode<std::optional<BackupWork>>(node, kOrderTimeout, [](SimNode& at, auto answer) {
+    const auto polling = stage->AskNode<std::optional<BackupWork>>(node, kOrderTimeout, [](SimNode& at, auto answer) {
       at.backups().Look(std::nullopt, [answer](const auto& view) { answer(view.ok() ? view->work : std::nullopt); });
     });
-    const std::optional<std::optional<BackupWork>> seen = co_await looking;
+    const std::optional<std::optional<BackupWork>> seen = co_await polling;
     const BackupWork work = seen.value_or(std::nullopt).value_or(BackupWork());
     if (work.name != name) co_return false;
     if (!work.running) co_return work.status.ok() && work.refused == 0;
@@ -230,7 +233,8 @@ Task<void> TakeBackup(Stage* stage, int late) {
   }
 }
 
-// I25, I36: both banks come back whole, into new buckets. In a run with tablets these may have any placement.
+// Restores both banks into new buckets, and checks that they are whole (I25, I36). In a run with tablets, the new
+// buckets may have any placement.
 Task<void> RestoreBanks(Stage* stage, std::string backup, int node) {
   stage->restored.insert(backup);
   bool together = stage->folder.Load(backup).front().state.FindBucket(kBankBucket)->tablets.is_together();
@@ -260,7 +264,8 @@ Task<void> RestoreBanks(Stage* stage, std::string backup, int node) {
   co_await AuditBanks(stage, wide);
 }
 
-// The last tag has most transfers, so its keys go through several splits.
+// Returns a random split of a tablet. It favours the last tag, which has the most transfers, so that those keys go
+// through several splits.
 StateChange DrawTabletSplit(Stage* stage) {
   const char* name = stage->random.OneIn(3) ? kPagesBucket : kWideBucket;
   if (stage->ring()->state().FindBucket(kBankBucket)->tablets.is_ranged() && stage->random.OneIn(2)) name = kBankBucket;
@@ -276,7 +281,8 @@ StateChange DrawTabletSplit(Stage* stage) {
   };
 }
 
-// A small tablet splits within milliseconds, so this order runs beside the one that begins the split.
+// Pauses or cancels a split. A small tablet splits within milliseconds, so this order runs concurrently with the order
+// that begins the split.
 Task<void> InterruptTabletSplit(Stage* stage) {
   co_await stage->Sleep(stage->random.Exponential(kOperatorPause / 3));
   const bool pauses = stage->random.OneIn(2);

@@ -10,11 +10,11 @@
 namespace henge::sim {
 namespace {
 
-// Of a client in a run without faults, where no command may fail.
+// A client's timeout in a run without faults, where no command may fail.
 constexpr Duration kCalmTimeout = std::chrono::seconds(30);
 constexpr size_t kShownCommandBytes = 90;
 
-// Its value has all replies as elements, or is the first error.
+// Returns the result of a pipeline. Its value is an array of all replies, or the first error.
 CommandEnd EndOfPipeline(const CommandReply& reply) {
   CommandEnd end = EndOfCommands(reply);
   end.value = RespValue();
@@ -54,7 +54,8 @@ SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show)
   options.reaping.interval = milliseconds(1000);
   options.background_interval = milliseconds(20);
   options.moves.pause = options.moves.gather_time = milliseconds(150);
-  // Each version of the state costs every node a walk over all partitions. But an abort should find some of them done.
+  // Moving all partitions at once saves time, because each version of the state costs every node a walk over all
+  // partitions. A plan with an abort keeps the default, so that the abort finds some moves done.
   const auto aborts = [](const EverythingPlan::ReplicaChange& change) { return change.aborts_after > Duration{0}; };
   if (!plan.replica_changes.empty() && std::ranges::none_of(plan.replica_changes, aborts))
     options.moves.under_way_max = options.moves.under_way_small_max = kPartitionCount;
@@ -70,18 +71,20 @@ SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show)
   return options;
 }
 
-// "1.5s n2 debug TermBegun partition=7 term=3"
+// Reports a second term of a partition in a run without faults or moves. `line` looks like "1.5s n2 debug TermBegun
+// partition=7 term=3".
 void Stage::CheckTerm(const std::string& line) {
   if (!absl::StrContains(line, " TermBegun ") || has_moved || plan.has_faults()) return;
   const std::vector<std::string> words = absl::StrSplit(line, ' ');
   const auto [first, is_new] = sequencers.try_emplace(words[4], words[1]);
-  // An owner takes no copied record before it has heard of the conversion, and no restored one while a backup begins.
-  // Its term then ends, but doesn't change hands (T49). A split fences its targets in the same way.
+  // An owner refuses a copied record before it has heard of the conversion, and a restored record while a backup
+  // begins. The term then ends, but the same sequencer begins the next one (T49). A split fences its targets in the
+  // same way.
   const bool may_miss = split_targets.contains(words[4]) || plan.Has(Happening::kConversion) ||
                         (plan.Has(Happening::kBackup) && plan.Has(Happening::kRestore));
   uint32_t term = 0;
   HENGE_CHECK(absl::SimpleAtoi(words[5].substr(words[5].find('=') + 1), &term));
-  // Nobody serves in the term of a fence, so its number is left out.
+  // Nobody serves in the term of a fence, so the log skips that term's number.
   const bool skips_term = term > std::exchange(terms[words[4]], term) + 1;
   const bool is_fenced = may_miss && skips_term && first->second == words[1];
   if (!is_new && !is_fenced) Report("I47", "a second term without a fault: " + line);

@@ -1,5 +1,5 @@
-// The actors of one run of the profile `everything` share this: the cluster, their connections to it, and the checker
-// of progress (I47).
+// The state that the actors of one run of the profile `everything` share: the cluster, their connections to it, and the
+// checker of progress (I47).
 #pragma once
 
 #include <map>
@@ -19,7 +19,8 @@
 
 namespace henge::sim {
 
-// The together buckets share one partition, and all keys of the others have one of the stage's tags.
+// The buckets of a run. The together buckets share one partition, and every key of the other buckets has one of the
+// stage's tags.
 inline constexpr char kBankBucket[] = "bank";        // strict and together, until it is converted
 inline constexpr char kWideBucket[] = "wide";        // strict and spread
 inline constexpr char kJobsBucket[] = "jobs";        // sloppy and together
@@ -31,9 +32,10 @@ inline constexpr char kControlBucket[] = "control";  // linearizable
 struct PortClient {
   std::string bucket;
   int node = 1;
-  Duration extra_time{0};              // beyond the plan's timeout
-  std::function<void()> blocked = {};  // its command has a place in line
-  bool pipelines = false;              // several commands are no transaction, but their replies still form an array
+  Duration extra_time{0};              // Added to the plan's client timeout.
+  std::function<void()> blocked = {};  // Called when the client's command has blocked and joined the line of waiters.
+  // If true, several commands form a pipeline instead of a transaction. Their replies still form an array.
+  bool pipelines = false;
 };
 
 class Stage {
@@ -50,17 +52,19 @@ class Stage {
   void Report(const char* invariant, const std::string& what);
 
   void Start(std::string name, Task<void> actor) { actors_.Spawn(Act(std::move(name), std::move(actor))); }
-  // False, with a violation, if one has not ended in time.
+  // Waits for all actors. Reports a violation and returns false if one has not ended within `limit`.
   bool AwaitActors(Duration limit);
   Task<void> Sleep(Duration time);
 
-  // `commands` are words between spaces, and several between semicolons are a transaction. None: it has had no answer.
+  // Call() sends `commands`: words separated by spaces, and several commands of a transaction separated by semicolons.
+  // The reply is nullopt after an error or without an answer.
   using Reply = std::optional<RespValue>;
   Task<Reply> Call(PortClient* client, std::string commands, std::vector<KeyVersion> watched = {});
-  // Repeats it until it has one.
+  // Repeats Call() until it returns a reply.
   Task<RespValue> Insist(PortClient* client, std::string commands);
 
-  // Runs `ask` with a running node and a function that takes its answer. None if that doesn't come in time.
+  // Calls `ask` with the node, if it runs, and with a callback for the answer. Yields nullopt if no answer comes within
+  // `timeout`.
   template <class Answer, class Ask>
   Completion<std::optional<Answer>> AskNode(int node, Duration timeout, Ask ask) {
     Completion<std::optional<Answer>> answered;
@@ -82,21 +86,21 @@ class Stage {
   StateWatch watch;
   SimBackupFolder folder;
   bool has_moved = false;
-  std::map<std::string, std::string> sequencers;  // of the partitions, as the logs name both
-  std::map<std::string, uint32_t> terms;          // the last of each
-  std::set<std::string> split_targets;            // likewise named
+  std::map<std::string, std::string> sequencers;  // The first sequencer of each partition, both named as in the logs.
+  std::map<std::string, uint32_t> terms;          // The last term of each partition.
+  std::set<std::string> split_targets;            // The partitions that splits copy into, named as in the logs.
   std::vector<SeriousEvent> serious;
   Scene scene;
   SimTracer tracer;
 
-  std::vector<std::string> tags;  // the first is that of the together buckets' partition
+  std::vector<std::string> tags;  // The hash tags in use. The first maps to the together buckets' partition.
   SimTime clients_until;
-  std::map<std::pair<int, int>, int> cuts;  // how many faults cut this direction
-  std::vector<std::string> backups;         // that have ended
+  std::map<std::pair<int, int>, int> cuts;  // The number of active faults that block each direction of a link.
+  std::vector<std::string> backups;         // The names of the completed backups.
   std::set<std::string> restored;
-  uint64_t names = 0;                       // of backups and buckets so far
-  std::vector<std::string> versioned_keys;  // whose puts were acknowledged
-  std::set<std::string> jobs_added;         // likewise, by their ids
+  uint64_t names = 0;                       // A counter for unique names of backups, buckets and keys.
+  std::vector<std::string> versioned_keys;  // The keys whose puts were acknowledged.
+  std::set<std::string> jobs_added;         // The ids of the jobs whose XADD was acknowledged.
   std::set<std::string> jobs_delivered;
   std::unique_ptr<SimWatcher> watcher;
   MoveWatch moves{scene.monitor(), [this] { return VersionedKeys(); }};
@@ -108,7 +112,7 @@ class Stage {
   void CheckTerm(const std::string& line);
 
   std::multiset<std::string> acting_;
-  TaskScope actors_;  // last: its frames go before what they refer to
+  TaskScope actors_;  // Declared last, so that the coroutines are destroyed before the members that they use.
 };
 
 }  // namespace henge::sim

@@ -1,4 +1,4 @@
-// The clients of the profile `everything` that block or watch, and those that feed them.
+// The clients of the profile `everything` that block or watch, and the clients that write what they wait for.
 #include <algorithm>
 
 #include "tests/sim/everything/actors.h"
@@ -6,10 +6,10 @@
 namespace henge::sim {
 namespace {
 
-// For anti-entropy to bring what an owner has written alone, and for a watcher to find a node.
+// Bounds the final wait, in which anti-entropy spreads what an owner wrote alone, and the watcher finds a node.
 constexpr Duration kLastNewsTime = std::chrono::seconds(150);
 
-// The ids in a reply of XREAD or XREADGROUP for one stream.
+// Returns the entry ids in a reply to XREAD or XREADGROUP for one stream.
 std::vector<std::string> IdsIn(const RespValue& reply) {
   std::vector<std::string> ids;
   for (const RespValue& stream : reply.elements) {
@@ -30,7 +30,8 @@ Task<void> AwaitNextEntry(Stage* stage, std::string key, std::shared_ptr<Tail> t
   tail->has_ended = true;
 }
 
-// I49: a reader that was blocked before an entry was added gets that entry, whatever has become of its bucket.
+// Checks that a reader that blocked before an entry was added gets that entry, whatever happens to its bucket meanwhile
+// (I49).
 Task<void> FollowStream(Stage* stage) {
   PortClient writer{kBankBucket, stage->AnyNode()};
   const std::string key = stage->AnyTag() + "tail";
@@ -49,14 +50,14 @@ Task<void> FollowStream(Stage* stage) {
   }
 }
 
-// I49: neither a flush nor a conversion makes a wait begin again.
+// Checks that neither a flush nor a conversion restarts the timeout of a blocked command (I49).
 Task<void> WaitInVain(Stage* stage, std::string bucket) {
   constexpr Duration kWait = std::chrono::seconds(3);
   PortClient client{std::move(bucket), stage->AnyNode(), kWait};
   const SimTime begun = stage->now();
   const Stage::Reply reply = co_await stage->Call(&client, "blpop " + stage->AnyTag() + "none 3");
   const Duration late = stage->now() - begun - kWait;
-  // Its last try is a write, which waits behind a large one.
+  // The command's last attempt is a write, which may wait behind a large write.
   const bool may_be_late = stage->plan.has_faults() || stage->has_moved || stage->plan.Has(Happening::kLargeValue);
   if (reply.has_value() && (late < Duration{0} || (late > kWait / 3 && !may_be_late))) {
     stage->Report("I49", absl::StrCat("a wait in ", client.bucket, " has ended ", late / std::chrono::milliseconds(1),
@@ -64,7 +65,7 @@ Task<void> WaitInVain(Stage* stage, std::string bucket) {
   }
 }
 
-// Each stays at its node, so that both sides of a split add and take jobs.
+// Adds and takes jobs. The client stays at `node`, so that both sides of a network partition add and take jobs.
 Task<void> UseJobs(Stage* stage, int node) {
   while (stage->clients_work()) {
     co_await stage->Sleep(stage->random.Exponential(std::chrono::milliseconds(200)));
@@ -104,7 +105,8 @@ void StartWaitingClients(Stage* stage) {
   stage->watcher->Start();
 }
 
-// I50: a job whose reply was lost is pending, so the consumer reads those too.
+// Checks that the group gets every acknowledged job (I50), and that the watcher catches up. A job whose reply was lost
+// is pending, so the consumer also reads its pending jobs.
 Task<void> JudgeWaitingClients(Stage* stage) {
   PortClient worker{kJobsBucket, stage->AnyNode(), std::chrono::seconds(1)};
   PortClient reader{stage->watcher->query().bucket, stage->AnyNode(), std::chrono::seconds(1)};

@@ -10,10 +10,10 @@
 namespace henge::sim {
 namespace {
 
-constexpr int kFirstReplacer = 130;  // clients of this workload have the hosts from here on
-// The ids of other workloads' mutations are far below.
+constexpr int kFirstReplacer = 130;  // The host number of this workload's first client.
+// The first mutation id of this workload, far above those of other workloads.
 constexpr uint64_t kFirstReplacerId = uint64_t{5} * 1000 * 1000 * 1000 * 1000;
-// Every cluster of the simulator has these.
+// Every simulated cluster has these buckets. The repeats make "default" more likely.
 constexpr const char* kReplacedBuckets[] = {"default", "default", "default", "strict", "lww"};
 
 }  // namespace
@@ -60,8 +60,8 @@ void ReplaceWorkload::Think(RetryingClient& client) {
   place_.scheduler.After(random_.Exponential(options_.think_time_mean), [this, &client] { Write(client); });
 }
 
-// Most writes follow the end of the one before, some overlap it. A few keys wait, so that a fault falls between two
-// writes.
+// Returns the key to write next, or null if none is available. Most writes begin after the previous write of their key
+// has ended, and some overlap it. A few keys are passed over, so that a fault falls between two of their writes.
 ReplaceWorkload::Key* ReplaceWorkload::DrawKey() {
   Key* last = nullptr;
   for (Key& key : keys_) {

@@ -1,10 +1,12 @@
-// I53: clients put and delete without a context, as most programs do, in a sloppy, a strict and a last-writer-wins
-// bucket. Some write beside another value instead, each time with the context of their last receipt.
+// Simulates clients that put and delete without a context, as most programs do, in a sloppy, a strict and a
+// last-writer-wins bucket (I53). Some clients instead write beside another value, each time with the context of their
+// last receipt.
 //
-// A key gets only a few writes, so that the end still shows what each one did. A RetryingClient sends them with the
-// SDK's own decisions. Not for networks that repeat requests, since a stream never does.
+// Each key gets only a few writes, so that its final state still shows what each write did. A RetryingClient sends the
+// writes with the SDK's own retry decisions. Don't use the workload on a network that duplicates requests, since a real
+// stream never does.
 //
-// Owned by the world; acts in events of the scheduler.
+// The world owns the workload, which runs in events of the scheduler.
 #pragma once
 
 #include <cstdint>
@@ -22,9 +24,9 @@
 namespace henge::sim {
 
 struct ReplaceWorkloadOptions {
-  int clients = 0;  // 0 = no such workload
+  int clients = 0;  // 0 disables the workload.
   int keys = 60;
-  double elsewhere = 0;  // share of the attempts that go to any member, not to the first owner of the key
+  double elsewhere = 0;  // The share of attempts that go to a random member instead of the key's first owner.
   Duration timeout = std::chrono::seconds(2);
   Duration think_time_mean = std::chrono::milliseconds(10);
 };
@@ -38,7 +40,8 @@ class ReplaceWorkload {
   void Start();
   bool finished() const { return running_ == 0; }
   std::vector<RecordKey> Keys() const;
-  // After the heal: reads each key from all its owners, and judges it. Lets time pass. Returns the acknowledged writes.
+  // Reads each key from all its owners and checks it, which advances simulated time. Returns the number of acknowledged
+  // writes. Call it after the heal.
   uint64_t Finish(bool disk_lost, Violations* violations);
 
  private:
@@ -46,11 +49,12 @@ class ReplaceWorkload {
     JudgedKey judged;
     std::string bucket;
     int writes_left = 0;
-    // One writer at a time passes the context of each receipt on. The first value is another writer's.
+    // If true, one writer at a time writes with the context of the previous receipt. The key's first value belongs to
+    // another writer.
     bool by_receipts = false;
-    int writers = 0;       // at present
-    std::string context;   // of the last receipt
-    uint64_t receipt = 0;  // the write that got it; 0 = none yet
+    int writers = 0;       // The number of writes in flight.
+    std::string context;   // The context of the last receipt.
+    uint64_t receipt = 0;  // The id of the write that got the last receipt, or 0.
   };
 
   void Think(RetryingClient& client);

@@ -1,4 +1,5 @@
-// A replica whose pages of ranges break P56. Owned by the simulated node.
+// Plants bugs in a replica's range pages: they claim to be complete, or omit tombstones, which breaks P56. The
+// simulated node owns the handler.
 #pragma once
 
 #include <algorithm>

@@ -20,7 +20,7 @@ bool Precedes(const RangeQuery& query, const std::string& a, const std::string& 
 }  // namespace
 
 void RangeLedger::Begin(const std::string& key, std::optional<std::string> value) {
-  // The first link says that the key had no value.
+  // Each chain starts with a change that says that the key had no value.
   changes_.try_emplace(key, 1, Change{std::nullopt, SimTime::min()}).first->second.push_back({std::move(value)});
 }
 

@@ -1,7 +1,7 @@
-// Judges the pages of ranges by what the writers of their keys have done (P56, P57).
+// Checks the pages of range reads against what the writers of their keys have done (P56, P57).
 //
-// Each key has one writer, which begins a change only once the one before is acknowledged. So the changes of a key are
-// a chain, and a strict range must show a state from the last acknowledged link on.
+// Each key has one writer, which begins a change only once the previous change is acknowledged. The changes of a key
+// therefore form a chain. A strict range must show the last acknowledged change or a later one.
 #pragma once
 
 #include <cstdint>
@@ -21,16 +21,16 @@ class RangeLedger {
   // A range that a client reads page by page.
   struct Walk {
     RangeQuery query;
-    std::string last = {};  // the last key that it has shown
-    SimTime since = {};     // when the page began that showed it, or else the first page
+    std::string last = {};  // The last key that the walk has shown.
+    SimTime since = {};     // When the page that showed `last` was requested. Initially, when the walk began.
   };
 
-  // A change begins. No `value` stands for a delete.
+  // Records that a change of `key` begins. A `value` of nullopt means a delete.
   void Begin(const std::string& key, std::optional<std::string> value);
   void Acknowledge(const std::string& key, SimTime now) { changes_.at(key).back().acked_at = now; }
-  // The change surely has no effect.
+  // Removes the last change of `key`, which surely had no effect.
   void Withdraw(const std::string& key) { changes_.at(key).pop_back(); }
-  // Judges a page that was asked for at `begun` and has just come. Takes the walk to its next page.
+  // Checks a page that was requested at `begun` and has just arrived. Advances `walk` to its next page.
   void Check(const RangeResult& page, SimTime begun, Walk* walk, Violations* out) const;
 
  private:
@@ -39,9 +39,10 @@ class RangeLedger {
     SimTime acked_at = SimTime::max();
   };
 
-  // Whether a strict read that began at `since` may find the key with this value, or without one.
+  // Returns whether a strict read that began at `since` may find `key` with `value`. Nullopt means without a value.
   bool MayShow(const std::string& key, const std::optional<std::string>& value, SimTime since) const;
-  // Judges the keys between the walk's last one and `next`, or the end of the range.
+  // Checks that the walk may skip the keys between its last key and `next`. Without `next`, checks up to the end of the
+  // range.
   void CheckPassed(const Walk& walk, const std::optional<std::string>& next, Violations* out) const;
 
   std::map<std::string, std::vector<Change>> changes_;

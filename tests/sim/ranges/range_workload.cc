@@ -9,10 +9,10 @@
 namespace henge::sim {
 namespace {
 
-constexpr int kFirstRangeUser = 400;  // clients of this workload have the hosts from here on
+constexpr int kFirstRangeUser = 400;  // The host number of this workload's first client.
 constexpr uint64_t kRangeKeysOfUser = 20;
 constexpr Duration kRangeTimeout = std::chrono::milliseconds(600);
-// Each user begins about so many writes, and as many pages.
+// Each user begins about this many writes, and reads about as many pages.
 constexpr int kRangeStepsOfUser = 150;
 
 struct RangeTag {
@@ -21,7 +21,7 @@ struct RangeTag {
 };
 constexpr std::array<RangeTag, 2> kRangeTags = {{{kAskedBucket, "{cart}:"}, {kLwwBucket, "order:{7}"}}};
 
-// The keys of the users alternate.
+// Returns a key of `user`. The keys of different users interleave in sort order.
 std::string RangeKeyOf(const RangeTag& tag, uint64_t number, int user) {
   return absl::StrCat(tag.prefix, absl::Dec(number, absl::kZeroPad2), "/", user);
 }
@@ -115,7 +115,7 @@ void RangeWorkload::ReadLater(User& user) {
 }
 
 void RangeWorkload::ReadPage(RangeLedger::Walk* walk, SimRandom& random, std::function<void(bool, bool)> then) {
-  // The page ends with its answer, or after its time if the node has stopped.
+  // `end` runs once: with the node's answer, or at a timeout if the node has stopped.
   auto end = [this, walk, begun = place_.scheduler.now(), then = std::move(then),
               has_ended = std::make_shared<bool>(false)](const RangeResult& page) {
     if (std::exchange(*has_ended, true)) return;

@@ -1,7 +1,7 @@
 // Clients that put and delete keys under two hash tags with strict requests, and read ranges of them in small pages.
 //
-// Owned by the world; acts in events of the scheduler. A range enters its node directly, so that the nodes on the
-// wrong side of a cut serve ranges, too.
+// The world owns the workload, which runs in events of the scheduler. A range request enters its node directly,
+// bypassing the network, so that nodes on the minority side of a network partition serve ranges too.
 #pragma once
 
 #include <cstdint>
@@ -19,21 +19,21 @@ namespace henge::sim {
 
 class RangeWorkload {
  public:
-  // The counts and the violations go into `result`, which outlives this object.
+  // Counts and violations go into `result`, which must outlive this object.
   RangeWorkload(const WorldOptions& options, TopologyPlace place, RunResult* result);
 
-  // The clients begin operations for as long as the faults last.
+  // Starts the clients, which begin operations for as long as the faults last.
   void Start();
-  // Once all is at rest: reads each tag whole, strictly and in both directions.
+  // Reads all keys of each tag with strict ranges, in both directions. Call it once the cluster is at rest.
   void Finish();
-  // Those of the tags; none in a run without ranges.
+  // Returns the partitions of the tags, or none in a run without ranges.
   std::vector<PartitionId> Partitions() const;
 
  private:
   struct KeyState {
     std::string context;
     bool has_value = false;
-    bool is_in_doubt = false;  // its writer leaves it alone from then on
+    bool is_in_doubt = false;  // True after a write with an unknown result. The key is then never written again.
   };
   struct User {
     int number = 0;
@@ -46,7 +46,7 @@ class RangeWorkload {
   void WriteLater(User& user);
   void Write(User& user);
   void ReadLater(User& user);
-  // Asks any running node for the next page of `walk`. `then` learns whether a page came, and whether it was the last.
+  // Asks a random node for the next page of `walk`. `then` learns whether a page came, and whether it was the last.
   void ReadPage(RangeLedger::Walk* walk, SimRandom& random, std::function<void(bool came, bool done)> then);
 
   const TopologyPlace place_;

@@ -74,16 +74,16 @@ bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options) {
   if (profile == Profile::kDrawn && options.Moves()) return false;
   switch (bug) {
     case PlantedBug::kSloppyStrictReads:
-    case PlantedBug::kSloppyStrictWrites:  // only a node that is no owner can stand in for one
+    case PlantedBug::kSloppyStrictWrites:  // Only a non-owner can act as a fallback.
       return options.strict.clients > 0 && options.nodes > 3 && options.faults.partitions;
     case PlantedBug::kFreshRestores:
     case PlantedBug::kStaleCopies:
       return options.backups > 0 && options.workload.deletes > 0;
     case PlantedBug::kUnmergedRestores:
       return options.backups > 0 && !options.faults.wipe;
-    case PlantedBug::kThinBackups:  // the parts that are left may all be of other owners
+    case PlantedBug::kThinBackups:  // With five nodes, the remaining parts may all belong to other owners.
       return options.backups > 0 && !options.faults.wipe && options.nodes == 5;
-    case PlantedBug::kForgetExpiries:  // the caches have the right expiries until all nodes lose power
+    case PlantedBug::kForgetExpiries:  // Caches keep the right expiries until all nodes lose power.
       return options.workload.expiring > 0 && options.workload.touches == 0 && options.blackout_at_rest;
     case PlantedBug::kReapUnproved:
       return options.workload.deletes > 0 && options.faults.partitions && options.faults.events > 3;

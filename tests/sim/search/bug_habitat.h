@@ -1,4 +1,4 @@
-// The runs in which a planted bug can show. Pure.
+// Selects the runs in which a planted bug can show. Pure.
 #pragma once
 
 #include "tests/sim/world.h"
@@ -6,7 +6,7 @@
 namespace henge::sim {
 
 Profile ProfileFor(PlantedBug bug);
-// Whether a run with these options has what `bug` needs to show itself. Other runs would only take time.
+// Returns whether a run with these options has what `bug` needs to show itself. Other runs would only waste time.
 bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options);
 
 }  // namespace henge::sim

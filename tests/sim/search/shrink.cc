@@ -6,7 +6,7 @@
 namespace henge::sim {
 namespace {
 
-// These say whether they have changed anything.
+// TurnOff and Halve return whether they changed any field.
 template <class... Fields>
 bool TurnOff(Fields&... fields) {
   return std::max({std::exchange(fields, Fields{}) != Fields{}...});
@@ -22,7 +22,7 @@ struct Reduction {
   bool (*apply)(WorldOptions& o);
 };
 
-// None takes away what a checker relies on, such as the quorums of a run with a lost disk. The large ones come first.
+// The reductions, largest first. None removes what a checker relies on, such as the quorums of a run with a lost disk.
 constexpr Reduction kReductions[] = {
     {"no-moves", [](auto& o) { return TurnOff(o.topology.orders, o.topology.joins); }},
     {"no-faults", [](auto& o) { return TurnOff(o.faults.events); }},
@@ -79,7 +79,8 @@ bool Reduce(const std::string& name, WorldOptions* options) {
 
 std::vector<std::string> Shrink(WorldOptions options, const std::function<bool(const WorldOptions&)>& fails) {
   std::vector<std::string> kept;
-  // Any change gives another order of events, so a reduction that has hidden the failure gets a new try after it.
+  // Any change reorders the events, so a reduction that hid the failure is tried again after each reduction that is
+  // kept.
   for (size_t next = 0, useless = 0; useless < std::size(kReductions); ++next, ++useless) {
     const Reduction& reduction = kReductions[next % std::size(kReductions)];
     for (WorldOptions smaller = options; reduction.apply(smaller) && fails(smaller); useless = 0) {

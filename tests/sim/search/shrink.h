@@ -1,5 +1,5 @@
 // Makes a failing run smaller: fewer faults, clients, keys and operations. Each reduction has a name, so that a seed
-// and a list of names repeat the result. Pure.
+// and a list of names reproduce the result. Pure.
 #pragma once
 
 #include <functional>
@@ -10,10 +10,10 @@
 
 namespace henge::sim {
 
-// False if there is no such reduction.
+// Applies the reduction `name` to `options`. Returns false if there is no such reduction.
 bool Reduce(const std::string& name, WorldOptions* options);
 
-// Keeps each reduction after which the run `fails`, until none is left. Returns them in their order.
+// Applies reductions for as long as the run still `fails`. Returns the names of the reductions kept, in order.
 std::vector<std::string> Shrink(WorldOptions options, const std::function<bool(const WorldOptions&)>& fails);
 
 }  // namespace henge::sim

@@ -6,7 +6,7 @@ namespace henge::sim {
 namespace {
 
 constexpr uint64_t kForcedAccounts = 12;
-// Such entries have pages of their own.
+// An entry of this size gets its own page.
 constexpr size_t kForcedLargeBytes = 4200;
 constexpr char kSubmitScript[] = R"(
   redis.call('DECRBY', 'account' .. ARGV[1], 7)
@@ -19,7 +19,7 @@ constexpr char kBankAuditScript[] = R"(
   if sum ~= 0 then return 'the accounts add up to ' .. sum end
   local jobs = redis.call('LLEN', 'waiting') + redis.call('LLEN', 'working')
   if jobs < tonumber(redis.call('GET', 'submitted') or 0) then return 'a job is in no list' end)";
-// It lists twice, as a script does that looks for two kinds of keys.
+// The script lists keys twice, like a script that searches for two kinds of keys.
 constexpr char kListingAuditScript[] = R"(
   if redis.call('GET', 'last') and redis.call('KEYS', 'left:' .. redis.call('GET', 'last'))[1] == nil or
      #redis.call('KEYS', 'left:*') ~= #redis.call('KEYS', 'right:*') then return 'a listing has half an MSET' end)";
@@ -40,7 +40,7 @@ void ForcedClients::Send(int site, CommandWords words, std::function<void(const 
   });
 }
 
-// All sites get their commands in the same millisecond, in which two homes could make equal ids.
+// All sites get their commands in the same millisecond, so that two homes could generate equal stream ids.
 void ForcedClients::Start() {
   if (has_stopped_) return;
   for (int site = 0; site < sites_.size(); ++site) {
@@ -82,7 +82,8 @@ void ForcedClients::Consume(int site) {
   }
 }
 
-// Only a cut that takes effect between a script's listing and its run can tear it, so both have to be frequent.
+// A script sees half a transaction only if a cut takes effect between the script's listing and its run, so both must be
+// frequent.
 void ForcedClients::RaceListings(int home) {
   constexpr int kRaceSteps = 600;
   constexpr int kStepsOfMset = 10;
@@ -130,7 +131,7 @@ void ForcedClients::Drain(int home) {
     do {
       reply = sites_.Command(home, kForcedBucket, read);
     } while (NoteDelivered(group, reply) > 0);
-    // A group is gone with the lost site that alone has known it.
+    // A group that only the lost site knew is gone with that site.
     if (unsure_groups_.contains(group) || (reply.text.starts_with("NOGROUP") && plan_.fate == SiteFate::kLost))
       continue;
     for (const auto& [item, site] : promised_) {

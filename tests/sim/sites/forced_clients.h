@@ -1,7 +1,7 @@
-// The clients of a bucket with one writer whose home is forced, and what they were told (I55). They write wherever a
-// site takes their writes, and check at each site that transactions are whole.
+// Simulates the clients of a single-writer bucket whose home is moved by force, and records what they were told (I55).
+// The clients write at any site that takes their writes, and check at each site that transactions are whole.
 //
-// Owned by the world of the forced home; all their work runs as events of the scheduler.
+// The world of the forced home owns the clients, which run in events of the scheduler.
 #pragma once
 
 #include <functional>
@@ -19,33 +19,33 @@ inline constexpr char kForcedBucket[] = "forced";
 
 class ForcedClients {
  public:
-  // All references outlive the clients.
+  // All arguments must outlive the clients.
   ForcedClients(SiteScenes& sites, const SitePlan& plan, PlantedSiteBug& bug, SiteLedger& ledger)
       : sites_(sites), plan_(plan), bug_(bug), ledger_(ledger) {}
 
-  // Works until Stop is called.
+  // Starts the clients, which work until Stop() is called.
   void Start();
   void Stop() { has_stopped_ = true; }
-  // Creates keys at `home` in quick succession while scripts at the other sites list them. It lets virtual time pass.
+  // Creates keys at `home` in quick succession while scripts at the other sites list them. Advances virtual time.
   void RaceListings(int home);
-  // Lets the site's consumers read a group that they have to create first.
+  // Makes the consumers at `site` create `group` and read from it.
   void AddGroup(int site, const std::string& group) { groups_of_site_[site].push_back(group); }
-  // The site is lost for good. Of its writes, only those are promised that `survivors` hold now.
+  // Records that `site` is lost for good. Only those of its writes that `survivors` hold now must survive.
   void NoteLost(int site, const std::vector<int>& survivors);
-  // Lets the groups read all that is left at `home`. It lets virtual time pass, as does the next one.
+  // Makes the groups read all remaining entries at `home`, and checks that none is missed. Advances virtual time.
   void Drain(int home);
-  // Checks that the site, which is at rest, has all that was promised.
+  // Checks that `site`, which must be at rest, has all promised items. Advances virtual time.
   void Judge(int site);
 
   uint64_t acks() const { return acks_; }
   uint64_t checks() const { return checks_; }
 
  private:
-  // `done` runs if the command has succeeded.
+  // Sends a command to a random node of `site`. `done` runs only if the command succeeds.
   void Send(int site, CommandWords words, std::function<void(const RespValue&)> done = nullptr);
   void Write(int site);
   void Consume(int site);
-  // Returns the number of entries.
+  // Records the entries of `reply` as delivered to `group`. Returns their number.
   size_t NoteDelivered(const std::string& group, const RespValue& reply);
   void Audit(int site, const char* script);
   // Returns the names of all jobs and entries that the site has.
@@ -60,10 +60,10 @@ class ForcedClients {
   uint64_t acks_ = 0;
   uint64_t checks_ = 0;
   uint64_t names_ = 0;
-  std::map<std::string, int> promised_;  // each job and entry, with the site that has acknowledged it
+  std::map<std::string, int> promised_;  // Maps each acknowledged job and entry to the site that acknowledged it.
   std::map<int, std::vector<std::string>> groups_of_site_;
-  std::map<std::string, std::set<std::string>> delivered_;  // the entries that each group may have got
-  std::set<std::string> unsure_groups_;                     // the reply of one of their reads is lost
+  std::map<std::string, std::set<std::string>> delivered_;  // The entries that each group may have received.
+  std::set<std::string> unsure_groups_;                     // The groups that have lost the reply to a read.
 };
 
 }  // namespace henge::sim

@@ -16,7 +16,7 @@ using std::chrono::seconds;
 constexpr int kFormerHome = 0;
 constexpr int kForcedHome = 1;
 constexpr Duration kForcedWaitTime = seconds(120);
-// The counters expire so long after the first cut, unless the forced home renews them.
+// The counters expire this long after the network partition begins, unless the forced home renews them.
 constexpr int64_t kCounterLifeMs = 5000;
 constexpr int64_t kRenewedLifeMs = 3'600'000;
 
@@ -28,13 +28,13 @@ class ForcedWorld {
 
  private:
   void Pass(Duration most) { sites_.Run(random_.Between(Duration{0}, most)); }
-  // Sends a command that may be sent twice, until it has succeeded.
+  // Repeats an idempotent command until it succeeds.
   RespValue Insist(int site, CommandWords words);
-  // Adds to the key and to the field, which both expire, and renews them.
+  // Increments the counter key and the counter field, and makes both expire at `until_ms`.
   void Count(int site, int64_t until_ms);
   void CutOffHome();
   void ForceHome();
-  void EndCut();
+  void EndNetworkPartition();
   void AwaitRest();
   void Expect(int site, const CommandWords& read, int64_t least, int64_t most);
   void Judge();
@@ -46,9 +46,9 @@ class ForcedWorld {
   SiteScenes sites_{plan_.seed, plan_.wan};
   ForcedClients clients_{sites_, plan_, *bug_, ledger_};
   std::vector<int> members_;
-  int64_t first_expiry_ms_ = 0;  // of the counters
-  int64_t count_ = 0;            // their acknowledged increments
-  int64_t unsure_count_ = 0;     // increments that may have happened
+  int64_t first_expiry_ms_ = 0;  // When the counters expire unless they are renewed.
+  int64_t count_ = 0;            // The acknowledged increments of each counter.
+  int64_t unsure_count_ = 0;     // The increments that may or may not have happened.
 };
 
 RespValue ForcedWorld::Insist(int site, CommandWords words) {
@@ -74,7 +74,8 @@ void ForcedWorld::Count(int site, int64_t until_ms) {
   Insist(site, renew);
 }
 
-// With three sites, one of the others gets more of the home's last writes.
+// Cuts the home off from one site after the other. With three sites, one standby thus gets more of the home's last
+// writes.
 void ForcedWorld::CutOffHome() {
   std::vector<int> others(members_.begin() + 1, members_.end());
   if (!random_.OneIn(4)) std::ranges::reverse(others);
@@ -82,7 +83,7 @@ void ForcedWorld::CutOffHome() {
     sites_.links().CutBoth(kFormerHome, others.back());
     Pass(milliseconds(700));
   }
-  // The forced home will create both keys anew, so nothing of this may end what it adds to them (T54).
+  // The forced home will create both keys anew, and none of these writes may remove what it adds to them (T54).
   if (random_.OneIn(2)) Insist(kFormerHome, {"MSET", "visitors", "brief", "seen", "brief"});
   Insist(kFormerHome, {"DEL", "visitors", "seen"});
   Insist(kFormerHome, {"PFADD", "visitors", "a", "b"});
@@ -113,7 +114,7 @@ void ForcedWorld::ForceHome() {
   Pass(seconds(1));
 }
 
-void ForcedWorld::EndCut() {
+void ForcedWorld::EndNetworkPartition() {
   if (plan_.fate == SiteFate::kLost) {
     const SiteOrder order{.action = SiteOrder::Action::kRemove, .site = kSiteNames[kFormerHome], .force = true};
     if (!sites_.Order(kForcedHome, order).ok()) ledger_.Report("chores", "the lost site can't be removed");
@@ -181,7 +182,7 @@ SiteRun ForcedWorld::Run(bool keeps_log) {
   if (!AwaitAllSites(sites_, kFormerHome, kForcedWaitTime)) ledger_.Report("I43", "WAITSITES does not end");
   CutOffHome();
   ForceHome();
-  EndCut();
+  EndNetworkPartition();
   Pass(seconds(4));
   clients_.Stop();
   AwaitRest();

@@ -1,5 +1,5 @@
-// The home of a bucket with one writer is forced away from site 0, which has died or is only cut off. No site may show
-// half a transaction (I51), and in the end no count, job or entry of a stream may be lost (I55).
+// A story in which the home of a single-writer bucket is forced away from site 0, which has died or is only cut off. No
+// site may show half a transaction (I51), and in the end no count, job or stream entry may be lost (I55).
 #pragma once
 
 #include "tests/sim/sites/site_run.h"

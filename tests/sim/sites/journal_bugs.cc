@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kEntriesKept = 16;
 constexpr int kEchoesMax = 3;
 
-// A forged receipt ends an entry, as if it had never been made.
+// Removes a journal entry by forging receipts for it, as if the entry had never been made.
 void EndEntry(SimNode& node, Receipt::Record entry) {
   const RingPtr ring = node.node().ring();
   for (const Site* const site : ring->state().sites.Others()) {
@@ -64,7 +64,7 @@ class JournalBug final : public PlantedSiteBug {
 
   void OnArrival(LinkTrip* trip) override {
     if (bug_ != SiteBug::kEcho || !std::holds_alternative<Shipment>(trip->message.call)) return;
-    // A few are enough, and all would make the run slow.
+    // A few echoes show the bug. Echoing every shipment would make the run slow.
     if (!trip->is_late && ++echoes_ > kEchoesMax) return;
     LinkTrip back{trip->to, trip->from, trip->message};
     std::swap(back.message.header.from, back.message.header.to);
@@ -98,7 +98,7 @@ class JournalBug final : public PlantedSiteBug {
     if (newest != newest_.end() && node.running()) EndEntry(node, newest->second);
   }
 
-  // Only a walk ships a record in which the sender has no version.
+  // Removes the records in which the sender has no version of its own. Only a walk ships such records.
   void LeaveOutRelayed(const LinkTrip& trip, Shipment* shipment) const {
     const StoreId own = sites_->at(trip.from.site).node(trip.from.node).store_id();
     const auto is_relayed = [own](const SharedRecord& record) {
@@ -118,10 +118,10 @@ class JournalBug final : public PlantedSiteBug {
 
   const SiteBug bug_;
   SiteScenes* const sites_;
-  // Nothing iterates over these.
+  // Nothing iterates over these maps, so their pointer keys keep the run deterministic.
   std::map<std::pair<const SimNode*, std::string>, Receipt::Record> newest_;
   std::map<const SimNode*, std::deque<Receipt::Record>> kept_;
-  std::map<uint64_t, std::string> keys_;  // by the hashes of their records
+  std::map<uint64_t, std::string> keys_;  // The key of each record, by the record's hash.
   int echoes_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// The table of merges in docs/reference/site-guarantees.md, as cases.
+// Test cases for the table of merges in docs/reference/site-guarantees.md.
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "tests/sim/sites/site_merges.h"
@@ -6,10 +6,12 @@
 namespace henge::sim {
 namespace {
 
-// The writes of one type. Each meets a delete before it and one after it, and `add` meets each way to delete.
+// The write commands of one type. Each write is tested with a delete before it and with a delete after it. `add` is
+// tested with each of kWaysToDelete.
 //
-// A write stores what it has found at its own site. Where that differs from the write of an absent key, " > " leads to
-// what stays after an earlier delete. "whole" is all that its site had afterwards.
+// A write stores what it found at its own site. If the result differs from a write to an absent key, " > " introduces
+// the commands that give the value expected after an earlier delete. "whole" means all that the writing site had after
+// the write.
 struct TypeWrites {
   const char* before;
   const char* add;
@@ -55,7 +57,8 @@ constexpr const char* kWaysToDelete[] = {"DEL K",         "UNLINK K",          "
                                          "PEXPIREAT K 1", "SET K gone PXAT 1", "SUNIONSTORE K {merge}none",
                                          "RENAME O K",    "COPY O K REPLACE",  "RESTORE K 0 DUMP REPLACE"};
 
-// Each is tried with both sites as the first. Without `alike`, the order of the times decides.
+// Two concurrent writes, tested with each site writing first. `alike` gives the expected result. Without it, the result
+// is that of both writes in time order.
 struct WritePair {
   const char* before;
   const char* first;
@@ -122,7 +125,8 @@ void AddCasesOf(const TypeWrites& type, std::vector<MergeCase>* cases) {
   }
 }
 
-// So many members that the next ones lie in pages. Empty unless the pair writes a hash or a sorted set.
+// Returns a command that adds so many members that further ones lie in pages. Returns "" unless the pair writes a hash
+// or a sorted set.
 std::string FillerFor(const WritePair& pair) {
   const char family = *pair.first;
   if (family != 'H' && family != 'Z') return "";

@@ -27,7 +27,7 @@ class ReapingBug final : public PlantedSiteBug {
     auto* const call = std::get_if<JointCall>(&trip->message.call);
     if (call == nullptr) return std::nullopt;
     if (bug_ == SiteBug::kNoBehind) call->floor = {};
-    // With local stamps the old site needs no joint round, and gets none.
+    // With local stamps, a site that runs on old disks needs no joint round, so the bug keeps rounds from it.
     if (bug_ == SiteBug::kLocalStamp && HasGoneBack(trip->to.site)) return EncodeFields(JointCall::Reply());
     if (bug_ != SiteBug::kOwnProof) return std::nullopt;
     JointCall::Reply reply{.answer = JointCall::Reply::Answer::kDone};
@@ -43,7 +43,7 @@ class ReapingBug final : public PlantedSiteBug {
     const Site* const caller = ring->state().sites.map.Find(trip->message.header.from);
     if (caller == nullptr || !caller->is_removed()) return;
     if (std::holds_alternative<MapExchange>(trip->message.call)) trip->message.call = Probe();
-    // It passes for the third site of this bug's habitat.
+    // The removed caller poses as the third site of this bug's habitat.
     trip->from.site = 3 - trip->from.site - trip->to.site;
     trip->message.header.from = sites_->RingOf(trip->from.site)->state().sites.self;
   }
@@ -75,7 +75,7 @@ class ReapingBug final : public PlantedSiteBug {
   }
 
  private:
-  // Nothing else restarts a node in these habitats.
+  // Returns whether the site has restarted from old disks. Nothing else restarts a node in these habitats.
   bool HasGoneBack(int site) const { return sites_->at(site).node(1).starts() > 1; }
 
   void Restamp(LinkTrip* trip) const {

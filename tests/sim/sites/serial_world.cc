@@ -18,14 +18,14 @@ using std::chrono::seconds;
 
 constexpr char kSerialBucket[] = "serial";
 constexpr Duration kSerialCommandTime = seconds(3);
-// For all that only takes time, such as the move of a home.
+// Bounds each wait for a step that must succeed eventually, such as the move of a home.
 constexpr Duration kSerialWaitTime = seconds(60);
 constexpr milliseconds kClockJump = std::chrono::hours(1);
-// The client waits for an expiry that is so near, because it could fall into the command.
+// The client waits for an expiry that is this near, because it could otherwise occur during the command.
 constexpr int64_t kExpiryGuardMs = 30;
 constexpr size_t kSerialHistoryShown = 25;
 
-// Long runs of one character are shortened.
+// Shortens runs of filler dots in `text`, and truncates it.
 std::string Abridged(std::string text) {
   const auto is_filler = [](char a, char b) { return a == '.' && b == '.'; };
   text.erase(std::ranges::unique(text, is_filler).begin(), text.end());
@@ -56,7 +56,7 @@ class SerialWorld {
   void RestartNode();
   void Split();
   void JumpClocks();
-  // Accepts that each expiry before `until_ms` has come early, if the cluster says so.
+  // Applies to the model each expiry of `key` before `until_ms` that the cluster has applied early.
   void AdoptEarlyExpiries(const std::string& key, int64_t until_ms);
   void ChangeSite(int site);
   void MoveHome();
@@ -68,8 +68,8 @@ class SerialWorld {
   SiteScenes sites_{plan_.seed, plan_.wan};
   SerialCommands commands_{random_.Split("commands")};
   SerialModel model_;
-  int site_ = 0;          // of the client
-  int64_t ahead_ms_ = 0;  // some clocks are so far ahead
+  int site_ = 0;          // The site at which the client works.
+  int64_t ahead_ms_ = 0;  // How far the wrong clocks are ahead, or 0.
   uint64_t sent_ = 0;
   uint64_t checks_ = 0;
   std::vector<std::string> history_;
@@ -107,7 +107,7 @@ CommandEnd SerialWorld::Send(const CommandWords& words) {
 void SerialWorld::Check(const SerialCommand& command) {
   const auto is_retired = [this](const std::string& key) { return commands_.IsRetired(key); };
   if (!ledger_.violations().empty() || std::ranges::any_of(command.keys, is_retired)) return;
-  // A wrong clock may or may not end these keys early.
+  // A wrong clock may or may not expire these keys early, so the command is skipped.
   if (ahead_ms_ > 0 && HasExpiryIn(command, 0, sites_.WallMs() + 2 * ahead_ms_)) return;
   while (HasExpiryIn(command, sites_.WallMs() - 1, sites_.WallMs() + kExpiryGuardMs)) sites_.Run(milliseconds(10));
   const int64_t begun_ms = sites_.WallMs();
@@ -208,7 +208,7 @@ void SerialWorld::Disturb() {
     Note("the sequencer changes");
     EndTenureOf(sites_, site_, kSerialBucket, kSerialTag);
   }
-  // Keys expire, and reaping rounds end.
+  // An occasional pause lets keys expire and reaping rounds end.
   if (random_.OneIn(60)) sites_.Run(random_.Between(Duration(seconds(1)), Duration(seconds(4))));
   if (random_.OneIn(200)) RestartNode();
   if (plan_.is_spread && !is_shared && random_.OneIn(50)) Split();
@@ -229,7 +229,7 @@ SiteRun SerialWorld::Run(bool keeps_log) {
     Step();
     Disturb();
   }
-  // The last reads come from the disks of each site.
+  // Ending the tenure makes the last reads come from the disks of each site.
   for (int site = 0; site < sites_.size() && ledger_.violations().empty(); ++site) {
     ChangeSite(site);
     EndTenureOf(sites_, site, kSerialBucket, kSerialTag);

@@ -1,5 +1,5 @@
-// One client whose commands never overlap. Whatever happens between them, each reply must be that of one Redis, and
-// only the moment of an expiry may depend on a wrong clock (I54).
+// A story with one client whose commands never overlap. Whatever happens between the commands, each reply must be that
+// of a single Redis server. A wrong clock may change only the moment of an expiry (I54).
 #pragma once
 
 #include "tests/sim/sites/site_run.h"

@@ -23,7 +23,7 @@ SitePlace PlaceOfAddress(const std::string& address) {
 
 std::string LinkAddressOf(SitePlace place) { return absl::StrCat("site-", place.site, "-", place.node, ":7403"); }
 
-// Only the timer of its deadline owns it. So it ends with its process.
+// The sender's state of one call. Only the deadline timer owns it, so it is destroyed with the sender's process.
 struct SimLinks::Caller {
   static void Answer(const std::weak_ptr<Caller>& weak, absl::StatusOr<std::string> answer) {
     const std::shared_ptr<Caller> caller = weak.lock();

@@ -27,16 +27,17 @@ struct SitePlace {
 std::string LinkAddressOf(SitePlace place);
 
 struct WanOptions {
-  Duration delay = std::chrono::milliseconds(80);  // each way
-  // Chances for each message.
+  Duration delay = std::chrono::milliseconds(80);  // The delay in each direction.
+  // The next three members are probabilities for each message.
   double loss = 0;
-  double reorder = 0;    // it takes up to a second longer
-  double late_copy = 0;  // a request comes again, up to `late_max` later
+  double reorder = 0;    // A reordered message takes up to a second longer.
+  double late_copy = 0;  // A request arrives a second time, up to `late_max` later.
   Duration late_max = std::chrono::seconds(12);
-  uint64_t bytes_per_second = 0;  // each way, for all nodes of two sites together; 0: bytes take no time
+  // The bandwidth in each direction, shared by all nodes of two sites. 0 means no limit.
+  uint64_t bytes_per_second = 0;
 };
 
-// A call on its way.
+// A link call in flight.
 struct LinkTrip {
   SitePlace from;
   SitePlace to;
@@ -44,15 +45,15 @@ struct LinkTrip {
   bool is_late = false;
 };
 
-// Sees each call, and may change it.
+// Observes each link call, and may change it.
 class LinkTap {
  public:
   virtual ~LinkTap() = default;
 
-  // With a result the call goes nowhere, and has that reply.
+  // Called as a call is sent. If it returns a value, the call is not delivered, and that value is its reply.
   virtual std::optional<std::string> OnSend(LinkTrip* /*trip*/) { return std::nullopt; }
   virtual void OnArrival(LinkTrip* /*trip*/) {}
-  // As it reaches the caller.
+  // Called as the reply reaches the caller.
   virtual void OnReply(const LinkTrip& /*trip*/, absl::StatusOr<std::string>* /*reply*/) {}
 };
 
@@ -67,8 +68,8 @@ struct LinkFigures {
 class SimLinks {
  public:
   struct Directory {
-    std::function<SimNode*(SitePlace)> node;  // null if there is none
-    std::function<std::string(int)> name;     // in the site's certificate
+    std::function<SimNode*(SitePlace)> node;  // Returns the node at a place, or null.
+    std::function<std::string(int)> name;     // Returns the name in a site's certificate.
   };
 
   SimLinks(SimScheduler& scheduler, SimRandom random, WanOptions options, Directory directory);
@@ -80,15 +81,15 @@ class SimLinks {
   // Sends a request whose reply nobody awaits.
   void Inject(LinkTrip trip, Duration delay);
 
-  // Faults of one direction. They add up, and each needs its own end.
+  // Cut() blocks one direction, and Mend() undoes one Cut(). Faults accumulate, so each needs its own end.
   void Cut(int from, int to) { cuts_.insert({from, to}); }
   void Mend(int from, int to) { cuts_.extract({from, to}); }
   void CutBoth(int a, int b) { Cut(a, b), Cut(b, a); }
-  // Shipments are lost, and small calls pass.
+  // Stall() drops the shipments of one direction, but lets small calls pass.
   void Stall(int from, int to) { stalls_.insert({from, to}); }
   void Unstall(int from, int to) { stalls_.extract({from, to}); }
   bool IsCut(int from, int to) const { return cuts_.contains({from, to}); }
-  // Only the delay and the bandwidth stay.
+  // Ends all faults. Only the delay and the bandwidth limit remain.
   void Heal();
 
   void Narrow(uint64_t bytes_per_second) { options_.bytes_per_second = bytes_per_second; }
@@ -105,7 +106,7 @@ class SimLinks {
   void Return(const TripPtr& trip, absl::StatusOr<std::string> answer, const std::weak_ptr<Caller>& caller);
   bool Passes(int from, int to) { return !IsCut(from, to) && !random_.Chance(options_.loss); }
   Duration DrawDelay();
-  // Until these bytes have left, behind all earlier ones.
+  // Queues `bytes` on the link, behind all earlier bytes. Returns the time until they have left.
   Duration Occupy(int from, int to, size_t bytes);
   void Count(const LinkMessage& message, size_t bytes);
 

@@ -16,11 +16,11 @@ constexpr Duration kSiteRequestTime = std::chrono::seconds(1);
 constexpr Duration kReusePauseMax = std::chrono::seconds(3);
 constexpr int64_t kLoginMs = 3000;
 constexpr Duration kRenewalPause = std::chrono::milliseconds(500);
-// Stamps order a write and a delete that comes so much later.
+// A delete must come at least this much later than a write, so that their stamps order them.
 constexpr int64_t kStampsApartMs = 20;
 constexpr size_t kSetMembersMax = 150;
 constexpr char kCountInPeriod[] = "redis.call('INCR', KEYS[1]) return redis.call('PEXPIRE', KEYS[1], 100, 'NX')";
-// The ids of items lie below it.
+// The first operation id for writes that are not items. The ids of items are lower.
 constexpr uint64_t kOtherOperations = uint64_t{1} << 32;
 
 ClientRequest RequestFor(ClientOp op, const char* bucket, std::string key, std::string value = "") {
@@ -141,7 +141,7 @@ std::vector<SiteItem*> SiteClients::DrawItems(Kind kind, size_t count) {
   std::vector<SiteItem*>& all = removable_[kind];
   std::vector<SiteItem*> drawn;
   while (drawn.size() < count && !all.empty()) {
-    // Mostly a young one, which may still be on its way.
+    // Recent items are preferred, since they may still be in flight to other sites.
     const size_t back = random_.Below(random_.OneIn(3) ? all.size() : std::min<size_t>(all.size(), 4));
     const auto place = all.end() - 1 - static_cast<ptrdiff_t>(back);
     drawn.push_back(*place);
@@ -172,7 +172,7 @@ void SiteClients::PutValue(int site, std::string key) {
 }
 
 void SiteClients::DeleteValue(int site) {
-  // A read of any earlier key comes first. It tells whether a new site serves too early.
+  // A read of a random earlier key comes first, to detect a new site that serves too early.
   const SiteItem* const old =
       ledger_.items().empty() ? nullptr : &ledger_.items()[random_.Below(ledger_.items().size())];
   if (old != nullptr && old->kind == Kind::kValue) {
@@ -238,7 +238,7 @@ void SiteClients::SetString(int site, std::string key) {
   });
 }
 
-// The key need not have reached this site (S29).
+// Deletes a string at `site`. The delete must work even if the key has not reached that site yet (S29).
 void SiteClients::DeleteString(int site) {
   for (SiteItem* const item : DrawItems(Kind::kString, 1)) {
     const int64_t stamped_ms = item->added.acked_ms + sites_.AheadMs(item->added.site);
@@ -273,13 +273,13 @@ void SiteClients::AddMembers(int site) {
   });
 }
 
-// Only a member that the site has seen is removed.
+// Removes members of the set. A removal counts only if the site has seen the member.
 void SiteClients::RemoveMembers(int site) {
   for (SiteItem* const item : DrawItems(Kind::kMember, fills_set_ ? 1 : 12)) {
     SiteEffect* const removal = &item->removals.emplace_back(SiteEffect{site});
     Command(site, kWebBucket, {"SREM", "set", item->name}, removal, [this, item, removal](const RespValue& removed) {
       if (removed.integer == 1) return;
-      // An earlier run of the same command, whose reply was lost, may have removed it.
+      // An earlier attempt of the same command, whose reply was lost, may have removed the member.
       removal->end = End::kUnknown;
       removable_[Kind::kMember].push_back(item);
     });
@@ -327,7 +327,7 @@ void SiteClients::KeepLogin(int site) {
   sites_.scheduler().After(kRenewalPause, [this] { Renew(); });
 }
 
-// `renewal_` has the time at which the last one was sent.
+// Renews the login. renewal_.acked_ms holds the time at which the last acknowledged renewal was sent.
 void SiteClients::Renew() {
   const int64_t sent_ms = sites_.WallMs();
   const int64_t longest_ms = std::chrono::duration_cast<std::chrono::milliseconds>(kSiteRequestTime).count();

@@ -1,6 +1,7 @@
-// The clients of a world with several sites. They write all kinds of shared data, and tell the ledger.
+// Simulates the clients of a world with several sites. They write all kinds of shared data, and record the results in
+// the ledger.
 //
-// Owned by the world, which outlives its events.
+// The world owns the clients, and outlives their scheduler events.
 #pragma once
 
 #include <array>
@@ -14,7 +15,7 @@
 
 namespace henge::sim {
 
-// The buckets. Each site has its own of the last one.
+// The buckets of a run. All are shared except kOwnBucket, of which each site has its own.
 inline constexpr char kCartsBucket[] = "carts";
 inline constexpr char kLastBucket[] = "last";
 inline constexpr char kWebBucket[] = "web";
@@ -23,16 +24,16 @@ inline constexpr char kOwnBucket[] = "default";
 inline constexpr std::array<const char*, 4> kSharedBuckets = {kCartsBucket, kLastBucket, kWebBucket, kJobsBucket};
 
 enum class SiteWork : uint8_t {
-  kValues,    // versioned keys, each put once, and perhaps deleted and put again
-  kCarts,     // one versioned key that all read, change and write
-  kLastWins,  // one key with the last writer's value
-  kStrings,   // typed keys, likewise
-  kCounts,    // of a string, a hash and a sorted set with pages
-  kMembers,   // of a set that grows by pages and shrinks again
-  kChurn,     // keys that are deleted, expire and change their type. Only their equality is judged
-  kLimit,     // a count that begins again ten times a second
+  kValues,    // Versioned keys, each put once, and perhaps deleted and put again.
+  kCarts,     // One versioned key that all clients read, modify and write.
+  kLastWins,  // One key in a last-writer-wins bucket.
+  kStrings,   // Typed keys, each set once, and perhaps deleted and set again.
+  kCounts,    // Increments of a string, a hash and a sorted set with pages.
+  kMembers,   // Members of a set that grows by pages and shrinks again.
+  kChurn,     // Keys that are deleted, expire and change their type. Only their equality across sites is checked.
+  kLimit,     // A rate limit: a counter that restarts ten times a second.
   kJobs,
-  kOwn,  // of the local bucket, so that local rounds run beside the joint ones
+  kOwn,  // Keys of the local bucket, so that local rounds of reaping run beside the joint rounds.
 };
 inline constexpr int kSiteWorks = 10;
 
@@ -43,18 +44,19 @@ class SiteClients {
 
   SiteClients(SiteScenes& sites, SiteLedger& ledger, SimRandom random, std::vector<SiteWork> works, Rewrite rewrite);
 
-  // The site gets a request about every `pause`. Its copies must show all that was acknowledged before `since_ms`.
+  // Starts sending a request to `site` about every `pause`. The site's copies must show all writes acknowledged before
+  // `since_ms`.
   void Start(int site, Duration pause, int64_t since_ms);
   void Stop(int site) { active_.erase(site); }
-  // One site keeps a key alive, which the others read.
+  // Makes `site` keep the login key alive by renewals, while all sites read it.
   void KeepLogin(int site);
-  // Ends them all, and gives the login a long life.
+  // Stops all clients, and gives the login a long TTL.
   void StopAll();
-  // Gets the acknowledged writes of single keys: those that add an item, and those that remove a versioned one.
+  // Receives each acknowledged single-key write that adds an item or removes a versioned item.
   using Acked = std::function<void(const SiteItem&, const SiteEffect&)>;
   void OnAck(Acked acked) { acked_ = std::move(acked); }
 
-  // Whether each renewal of the login was acknowledged in time.
+  // Returns whether each renewal of the login was acknowledged in time.
   bool login_lives() const { return login_site_ >= 0 && ledger_.IsSure(renewal_) && !login_in_doubt_; }
   uint64_t acks() const { return acks_; }
 
@@ -66,16 +68,17 @@ class SiteClients {
   void Tick(int site, Duration pause);
   void Work(int site, SiteWork work);
   SimNode& DrawNode(int site);
-  // `done` runs only after an ack. `effect` may be null.
+  // Command() and Call() send a request and record its outcome in `effect`, which may be null. `done` runs only after
+  // an ack.
   void Command(int site, const char* bucket, CommandWords words, SiteEffect* effect, CommandDone done = {});
   void Call(int site, ClientRequest request, SiteEffect* effect, CallDone done = {});
   void Acknowledge(SiteEffect* effect);
-  // A few that were acknowledged, and that nobody has tried to remove.
+  // Takes up to `count` random items that were acknowledged and are still available for removal.
   std::vector<SiteItem*> DrawItems(Kind kind, size_t count);
 
-  // Some deleted keys get a new item, at about the time at which the sites erase them.
+  // May write a new item to the deleted key, at about the time when the sites erase the key.
   void ReuseKey(int site, const SiteItem& deleted);
-  // Without a key, these two take a new one.
+  // PutValue() and SetString() use a new key if `key` is empty.
   void PutValue(int site, std::string key = "");
   void SetString(int site, std::string key = "");
   void DeleteValue(int site);
@@ -96,7 +99,7 @@ class SiteClients {
   const std::vector<SiteWork> works_;
   const Rewrite rewrite_;
   Acked acked_ = [](const SiteItem&, const SiteEffect&) {};
-  std::map<int, int64_t> active_;  // with `since_ms`
+  std::map<int, int64_t> active_;  // Maps each site with running clients to the `since_ms` given to Start().
   std::map<Kind, std::vector<SiteItem*>> removable_;
   uint64_t acks_ = 0;
   uint64_t operations_ = 0;
@@ -107,7 +110,7 @@ class SiteClients {
   bool has_stopped_ = false;
 };
 
-// The items in the values of a cart.
+// Returns the items in the sibling values of a cart.
 std::set<std::string> ItemsOfCart(const std::vector<std::string>& values);
 
 }  // namespace henge::sim

@@ -58,7 +58,7 @@ std::vector<SiteLedger::Count> SiteLedger::counts() const {
 }
 
 void SiteLedger::CheckItems(const std::string& site, const std::set<std::string>& present) {
-  // Each of these may have taken any job.
+  // Each pop with an unknown outcome may have taken any one job.
   int64_t blind_pops = std::ranges::count(pops_, SiteEffect::End::kUnknown, &SiteEffect::end);
   for (const SiteItem& item : items_) {
     const std::string what = absl::StrCat(item.name, " of ", item.key, ", from site ", item.added.site, ",");

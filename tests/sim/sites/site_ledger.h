@@ -1,4 +1,4 @@
-// What the clients of all sites were told, and what each site must therefore hold in the end (I42, I46).
+// Records what the clients of all sites were told, and checks what each site must therefore hold in the end (I42, I46).
 //
 // A plain value, owned by the world. All times are wall times in milliseconds.
 #pragma once
@@ -30,7 +30,7 @@ struct SiteItem {
 
   Kind kind = Kind::kValue;
   std::string key;
-  std::string name;  // the value or the member
+  std::string name;  // The value or the member.
   uint64_t id = 0;
   SiteEffect added = {};
   std::deque<SiteEffect> removals = {};
@@ -38,17 +38,17 @@ struct SiteItem {
 
 class SiteLedger {
  public:
-  using Count = std::pair<std::string, std::string>;  // a key, and a field or a member
+  using Count = std::pair<std::string, std::string>;  // A key and, within it, a field or a member.
 
-  // What these return stays in its place.
+  // The references that the next three functions return stay valid.
   SiteItem& NewItem(SiteItem::Kind kind, std::string key, int site);
   SiteEffect& NewIncrement(const Count& count, int site) { return counts_[count].emplace_back(SiteEffect{site}); }
   SiteEffect& NewPop(int site) { return pops_.emplace_back(SiteEffect{site}); }
   void NotePopped(const std::string& job, const SiteEffect& pop);
 
-  // Of the site's writes, only those are promised that it had acknowledged by then.
+  // Records that `site` is lost. Only the writes that it acknowledged by `recovery_point_ms` must survive.
   void NoteLost(int site, int64_t recovery_point_ms);
-  // Two sites may pop one job from now on, and the new home may lack some.
+  // Records that the home was forced. From now on two sites may pop the same job, and the new home may lack jobs.
   void NoteForcedHome() { is_home_forced_ = true; }
 
   bool is_home_forced() const { return is_home_forced_; }
@@ -60,7 +60,7 @@ class SiteLedger {
   std::deque<SiteItem>& items() { return items_; }
   std::vector<Count> counts() const;
 
-  // These judge what a site holds at rest.
+  // CheckItems() and CheckCount() check what a site holds at rest.
   void CheckItems(const std::string& site, const std::set<std::string>& present);
   void CheckCount(const std::string& site, const Count& count, int64_t value);
 

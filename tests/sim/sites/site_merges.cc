@@ -7,9 +7,9 @@
 namespace henge::sim {
 namespace {
 
-// The expiries of this many seconds in the cases must pass between their two steps.
+// An expiry of this many seconds in a case must pass between the case's two writes.
 constexpr int kShortExpiryS = 6;
-// They take this long instead if the keys were slow to reach the other site, as with a tiny journal.
+// Replaces kShortExpiryS in a second attempt if the keys were slow to reach the other site, as with a tiny journal.
 constexpr int kStretchedExpiryS = 30;
 constexpr char kShowKeysScript[] = R"(
   local shown = {}
@@ -82,7 +82,8 @@ std::string WithExpiry(const std::string& commands, int expiry_s) {
                               {absl::StrCat("EXPIRE K ", kShortExpiryS), absl::StrCat("EXPIRE K ", expiry_s)}});
 }
 
-// False if the expiries have passed before the first step, which leaves nothing to judge.
+// Runs all cases once. Returns false if the expiries passed before the first writes ended, which leaves nothing to
+// check.
 bool TryMerges(SiteScenes& sites, const char* bucket, int home, int other, std::span<const MergeCase> cases,
                int expiry_s, SiteLedger* ledger) {
   MergeStage stage(sites, bucket, *ledger);

@@ -1,7 +1,7 @@
-// Holds the merged value of each writing command against the table in docs/reference/site-guarantees.md (I52).
+// Checks the merged result of each write command against the table in docs/reference/site-guarantees.md (I52).
 //
-// Two sites that can't hear each other write one key. Unless the table names an exception, the result is that of the
-// same commands at one site, in the order of their times.
+// Two sites write one key while they can't reach each other. Unless the table names an exception, the result must equal
+// that of the same commands at one site, in time order.
 #pragma once
 
 #include <span>
@@ -13,18 +13,19 @@
 
 namespace henge::sim {
 
-// Commands are separated by "; ". The words K and O are the key and another one.
+// One merge test. Each member holds commands separated by "; ". The words K and O stand for the key and another key.
 struct MergeCase {
-  std::string before;  // both sites have that
+  std::string before;  // Runs first, and reaches both sites.
   std::string first;
-  std::string second;  // seconds later, at the other site
-  std::string alike;   // gives the merged keys at one site, from nothing
+  std::string second;  // Runs seconds after `first`, at the other site.
+  std::string alike;   // Builds the expected result at one site, starting from absent keys.
   bool home_is_first = false;
 };
 
 std::vector<MergeCase> AllMergeCases();
 
-// `bucket` is typed, all sites write it, and they have no fault.
+// Runs `cases` between the sites `home` and `other`. `bucket` must be typed and writable at all sites, and no fault may
+// be active.
 void CheckMerges(SiteScenes& sites, const char* bucket, int home, int other, std::span<const MergeCase> cases,
                  SiteLedger* ledger);
 

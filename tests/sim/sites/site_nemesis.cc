@@ -90,7 +90,7 @@ void SiteNemesis::ActOnNode(SiteFault fault, int site, int number) {
       node.set_paused(false);
     });
   } else if (random_.OneIn(4)) {
-    // It counts as paused, so that nobody gives it an order.
+    // A node that is shutting down counts as paused, so that nobody gives it an order.
     node.set_paused(true);
     node.ShutDown([this, site, number] { healed_ ? Restart(site, number) : RestartLater(site, number); });
   } else {
@@ -99,7 +99,8 @@ void SiteNemesis::ActOnNode(SiteFault fault, int site, int number) {
   }
 }
 
-// The nodes refuse puts, or all writes (P37), but keep room for their own notes.
+// Fills the disk of one node or of all nodes. The nodes then refuse puts, or all writes (P37), but keep space for their
+// own notes.
 void SiteNemesis::FillDisks(int site) {
   filled_.insert(site);
   troubled_until_[site] = sites_.scheduler().now() + 2 * kLongestSpan;
@@ -113,7 +114,7 @@ void SiteNemesis::FillDisks(int site) {
   }
 }
 
-// A disk is lost only while all writes of its site have their copies.
+// Adds a node or wipes a disk. A disk is wiped only while all writes of its site have all their copies.
 void SiteNemesis::Reshape(SiteFault fault, int site, int number) {
   Scene& scene = sites_.at(site);
   const bool is_calm = sites_.scheduler().now() >= troubled_until_[site] && scene.Settled() && scene.Hints() == 0;
@@ -121,14 +122,14 @@ void SiteNemesis::Reshape(SiteFault fault, int site, int number) {
   if (reshaped_.contains(site) || will_go_back || !scene.node(number).running() || scene.node(number).paused()) return;
   if (fault == SiteFault::kGrowth && is_calm) {
     reshaped_.insert(site);
-    // Without the new node the run is as valid.
+    // If the join fails, the run is just as valid without the new node.
     const absl::StatusOr<int> joined = scene.Join(number);
     if (joined.ok()) scene.node(*joined).JumpClock(std::chrono::milliseconds(sites_.AheadMs(site)));
   } else if (is_calm && scene.size() >= 3) {
     reshaped_.insert(site);
     if (plan_.copies_max == 1) {
       ledger_.NoteLost(site, 0);
-      scene.node(number).NoteRemoved();  // it is a majority by itself, and so repeats terms
+      scene.node(number).NoteRemoved();  // The wiped node is a majority by itself, and so will repeat terms.
     }
     scene.node(number).PowerLoss();
     scene.node(number).Wipe();
@@ -143,7 +144,7 @@ void SiteNemesis::RestartLater(int site, int number) {
 void SiteNemesis::Restart(int site, int number) {
   SimNode& node = sites_.at(site).node(number);
   if (abandoned_.contains(site) || node.running()) return;
-  // A start would wait for room.
+  // On a full disk the start would wait for space.
   node.LeaveFree(kSimDiskBytes);
   sites_.at(site).Start(number);
 }

@@ -1,6 +1,6 @@
-// Lays the faults of a world with several sites, and ends each after a while.
+// Injects the faults of a world with several sites, and ends each fault after a while.
 //
-// Owned by the world, which outlives its events. Act() may let time pass.
+// The world owns the nemesis, and outlives its scheduler events. Act() may advance virtual time.
 #pragma once
 
 #include <map>
@@ -15,22 +15,22 @@ class SiteNemesis {
  public:
   SiteNemesis(SiteScenes& sites, const SitePlan& plan, SiteLedger& ledger);
 
-  // `among` are the sites of the map.
+  // Injects `fault` at a random site. `among` are the sites that are in the site map.
   void Act(SiteFault fault, const std::vector<int>& among);
-  // From now on a sequencer of each site keeps losing its tenures.
+  // Makes the sequencers of each site lose their tenures again and again from now on.
   void EndTenures();
-  // Nodes of the site that are down stay so.
+  // Stops restarting the nodes of `site` that go down.
   void Abandon(int site) { abandoned_.insert(site); }
-  // Ends all faults but the pauses, and starts all nodes.
+  // Ends all faults except paused links, and starts all nodes.
   void Heal();
 
-  // Whether a record there may have fewer copies than were acknowledged.
+  // Returns whether a record at `site` may have fewer copies than were acknowledged.
   bool HasMovedOrLostCopies(int site) const { return reshaped_.contains(site); }
   bool HasFilledDisks(int site) const { return filled_.contains(site); }
 
  private:
   Duration Span();
-  // `end` doesn't run after Heal().
+  // Schedules `end` after `span`. It doesn't run if Heal() comes first.
   void After(Duration span, std::function<void()> end);
   void CutFor(int from, int to, Duration span);
   void TryOrder(int site, SiteOrder order);

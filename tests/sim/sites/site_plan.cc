@@ -14,10 +14,11 @@ constexpr std::array<const char*, kSiteFaults> kSiteFaultNames = {
 constexpr std::array<const char*, kSiteFates> kSiteFateNames = {"none", "forced-home", "leaves",
                                                                 "lost", "outcast",     "old-disks"};
 
-// It overflows in most splits. It takes only a few reminders at a time, so dead records may be slow to go (S18).
+// A journal of this size overflows in most network partitions. It holds only a few reminders at a time, so dead records
+// may be erased slowly (S18).
 constexpr uint64_t kTinyJournalBytes = 2048;
 
-// Each run has only some kinds, so that these meet often.
+// Draws the faults of a run from a random subset of the kinds, so that those kinds overlap often.
 std::vector<SiteFault> DrawFaults(SimRandom& random) {
   std::vector<SiteFault> kinds = {SiteFault::kSplit};
   for (int kind = 0; kind < kSiteFaults; ++kind) {
@@ -33,7 +34,7 @@ std::vector<SiteFault> DrawFaults(SimRandom& random) {
 
 SitePlan PlanOfSeed(uint64_t seed) {
   using std::chrono::milliseconds;
-  // Each node costs time, so three sites are smaller than two.
+  // Each node costs time, so a run with three sites has smaller sites than a run with two.
   constexpr std::array<int, 7> kSizes = {1, 1, 1, 2, 3, 3, 4};
   SimRandom random = SimRandom(seed).Split("plan");
   SitePlan plan;
@@ -70,7 +71,7 @@ SitePlan PlanOfSeed(uint64_t seed) {
   plan.has_bank = !random.OneIn(3);
   plan.merges = random.OneIn(2) ? 12 : 0;
   plan.has_operators = plan.has_bank && random.OneIn(3);
-  // A node that joins would have the old release.
+  // An upgrading run doesn't grow, because a node that joins would have the old release.
   if (plan.upgrades) std::erase(plan.faults, SiteFault::kGrowth);
   return plan;
 }

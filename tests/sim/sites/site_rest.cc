@@ -31,7 +31,8 @@ std::string ShowRecord(const Object& record) {
   return absl::StrCat("[", text, " ]");
 }
 
-// One that has only expired stays for a minute (I26).
+// Returns whether `record` should have been erased. A record that has only expired doesn't count, since it stays for a
+// minute (I26).
 bool IsDead(const SharedName& name, const Object& record, int64_t now_ms) {
   if (record.empty()) return false;
   if (std::ranges::all_of(record.siblings(), &Sibling::tombstone)) return true;
@@ -70,8 +71,9 @@ size_t CountUnequalRecords(SiteScenes& sites, const std::vector<int>& members) {
   return count;
 }
 
-// A site that has missed an erasure offers those records again, but only half a journal of them at a time (S18). The
-// smallest journals here take seven, so the wait goes on for as long as the differences get fewer.
+// Waits until the sites are at rest, and extends the wait while the differences shrink. A site that missed an erasure
+// offers those records again, but only half a journal of them at a time (S18). That is seven records with the smallest
+// journals here.
 void AwaitRest(SiteScenes& sites, const std::vector<int>& members, bool erased, SiteLedger* ledger) {
   SimTime until = sites.scheduler().now() + kRestTime;
   std::optional<size_t> unequal_at_half_time;
@@ -147,7 +149,8 @@ int64_t CountIn(const std::vector<std::string>& words, const std::string& part) 
   return number != words.end() && absl::SimpleAtoi(*number, &count) ? count : 0;
 }
 
-// The client of a put that was minted twice deletes only the version that it has read (P8).
+// Marks the deletes of puts that were minted twice as unknown. The client of such a put deletes only the version that
+// it read (P8).
 void ExcuseTwins(SiteScenes& sites, SiteLedger* ledger) {
   for (SiteItem& item : ledger->items()) {
     const Monitor& monitor = sites.at(item.added.site).monitor();
@@ -201,7 +204,7 @@ void JudgeAtRest(SiteScenes& sites, const std::vector<int>& members, bool login_
     }
   }
   if (!ledger->violations().empty()) return;
-  // These reads may have begun upkeep, such as folds. It must end, although clients go on reading.
+  // These reads may have started background work, such as folds. That work must end even though clients keep reading.
   const SimTime until = sites.scheduler().now() + kRestTime;
   for (uint64_t shipped = UINT64_MAX; std::exchange(shipped, sites.links().figures().shipped_records) != shipped;) {
     if (sites.scheduler().now() >= until) return ledger->Report("I41", "records are shipped while clients only read");

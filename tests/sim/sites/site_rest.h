@@ -1,6 +1,5 @@
-// Judges the sites of a world after its faults and its writes have ended (I41, I42, I45).
-//
-// Lets virtual time pass.
+// Checks the sites of a world after its faults and its writes have ended (I41, I42, I45). The functions advance virtual
+// time.
 #pragma once
 
 #include <string>
@@ -10,10 +9,11 @@
 
 namespace henge::sim {
 
-// Why the sites are not at rest with equal records; empty if they are. With `erased`, no dead record may be left.
+// Returns "" if the sites are at rest with equal records, and otherwise the reason why not. If `erased` is true, no
+// dead record may be left either.
 std::string UnrestOf(SiteScenes& sites, const std::vector<int>& members, bool erased);
 
-// Reports to the ledger.
+// Waits until the sites are at rest, reads all keys at each site, and reports violations to `ledger`.
 void JudgeAtRest(SiteScenes& sites, const std::vector<int>& members, bool login_lives, SiteLedger* ledger);
 
 }  // namespace henge::sim

@@ -1,4 +1,4 @@
-// The result of a world with several sites, and the steps that all such worlds share. They let virtual time pass.
+// The result of a world with several sites, and the steps that all such worlds share. The steps advance virtual time.
 #pragma once
 
 #include <array>
@@ -15,15 +15,15 @@ inline constexpr std::array<const char*, 3> kSiteNames = {"east", "west", "north
 
 struct SiteRun {
   Violations violations;
-  uint64_t fingerprint = 0;  // equal for two runs of one plan
+  uint64_t fingerprint = 0;  // Equal for any two runs of the same plan.
   uint64_t acks = 0;
-  uint64_t checks = 0;  // of replies, recovery points and waits
-  Duration time{0};     // virtual
+  uint64_t checks = 0;  // The number of replies, recovery points and waits checked.
+  Duration time{0};     // The virtual time that the run took.
   LinkFigures links;
-  std::vector<std::string> log;  // of all nodes, in order, if it was asked for
+  std::vector<std::string> log;  // The log lines of all nodes in time order, if `keeps_log` was set.
 };
 
-// Returns the options of a cluster of the plan that has so many nodes.
+// Returns the options for a cluster of `plan` with `nodes` nodes.
 SceneOptions OptionsOfSite(const SitePlan& plan, int nodes);
 // Starts all clusters of the plan. If there are several, they become sites that know each other's release.
 absl::Status FoundSites(SiteScenes& sites, const SitePlan& plan, PlantedSiteBug& bug);
@@ -33,7 +33,7 @@ absl::Status ShareWithAll(SiteScenes& sites, const BucketOrder& bucket);
 bool AwaitAllSites(SiteScenes& sites, int site, Duration timeout);
 // Makes the key's sequencer give up its tenure, so that the next write has another writer.
 void EndTenureOf(SiteScenes& sites, int site, const std::string& bucket, const std::string& key);
-// Reports the alarms of all nodes, unless they contain `planned`.
+// Reports the alarms of all nodes, except those that contain `planned`.
 void ReportTroubles(SiteScenes& sites, const std::string& planned, SiteLedger* ledger);
 // Returns the result without its counts of acks and checks.
 SiteRun ResultOf(SiteScenes& sites, const SiteLedger& ledger, bool keeps_log);

@@ -9,8 +9,8 @@ namespace henge::sim {
 namespace {
 
 constexpr Duration kOrderTime = std::chrono::seconds(8);
-// After an order. The next one goes to another member, which has heard of its change by then, unless a fault is in the
-// way.
+// The pause after an order. The next order goes to another member, which by then has heard of the change unless a fault
+// prevents it.
 constexpr Duration kTypingTime = std::chrono::milliseconds(5);
 constexpr uint64_t kSiteEventsMax = uint64_t{400} * 1000 * 1000;
 
@@ -191,7 +191,7 @@ absl::Status SiteScenes::CreateShared(int site, const BucketOrder& bucket, std::
 SiteStatus SiteScenes::StatusOf(int other, int site) {
   const absl::StatusOr<SiteReport> report = Order(site, {});
   SiteStatus found;
-  // The newest entry with the name comes last.
+  // The last match wins, because the newest site with this name comes last.
   for (size_t i = 0; report.ok() && i < report->sites.size(); ++i) {
     if (report->sites[i].name == NameOf(other)) found = report->sites[i];
   }

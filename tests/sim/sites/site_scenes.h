@@ -1,6 +1,7 @@
 // Several clusters that a test directs by hand, in one virtual time, with links between them.
 //
-// Every call that waits lets virtual time pass, so no event may make one. Clusters are numbered from 0.
+// Every call that waits advances virtual time, so a scheduler event must not make such a call. Clusters are numbered
+// from 0.
 #pragma once
 
 #include <map>
@@ -17,7 +18,7 @@
 
 namespace henge::sim {
 
-// Also sees what happens in the nodes, as NodeExtras does.
+// A LinkTap that also observes events inside the nodes, as NodeExtras does.
 class SiteTap : public LinkTap {
  public:
   virtual void OnStart(int /*site*/, SimNode& /*node*/) {}
@@ -25,7 +26,7 @@ class SiteTap : public LinkTap {
   virtual void OnPeerRequest(int /*site*/, SimNode& /*node*/, PeerRequest* /*request*/) {}
 };
 
-// A record by a name that holds at all sites.
+// Identifies a record in the same way at all sites.
 struct SharedName {
   std::string bucket;
   bool is_page = false;
@@ -34,7 +35,7 @@ struct SharedName {
   auto operator<=>(const SharedName&) const = default;
 };
 
-// Three nodes that reap within seconds.
+// Returns the options for three nodes that reap within seconds.
 SceneOptions SmallSite();
 
 class SiteScenes {
@@ -46,46 +47,46 @@ class SiteScenes {
 
   SimScheduler& scheduler() { return scheduler_; }
   SimLinks& links() { return links_; }
-  // The tap outlives the scenes.
+  // Installs `tap`, which must outlive the scenes.
   void Tap(SiteTap* tap);
 
-  // Starts a cluster that is no site yet. Its certificate has the name.
+  // Starts a cluster that is not a site yet, and returns its number. Its certificate carries `name`.
   int Found(std::string name, SceneOptions options = SmallSite());
   int size() const { return static_cast<int>(scenes_.size()); }
   Scene& at(int site) { return *scenes_[static_cast<size_t>(site)]; }
   const std::string& NameOf(int site) const { return names_[static_cast<size_t>(site)]; }
 
   void Run(Duration time) { scheduler_.RunFor(time); }
-  // `done` is asked ten times a second, and may wait itself.
+  // Polls `done` ten times a second, and returns false if `limit` passes first. `done` may itself advance time.
   bool Until(const std::function<bool()>& done, Duration limit);
-  // By a clock that is right.
+  // Returns the wall time according to a correct clock.
   int64_t WallMs() const;
-  // Sets the clocks of the site's present nodes forward.
+  // Sets the clocks of the site's current nodes forward.
   void AdvanceClocks(int site, std::chrono::milliseconds by);
   int64_t AheadMs(int site) const { return ahead_ms_[static_cast<size_t>(site)]; }
 
-  // ---- What operators do. Each asks one running member.
+  // ---- Operator actions. Each asks one running member.
   absl::StatusOr<SiteReport> Order(int site, SiteOrder order);
   absl::Status Init(int site);
   absl::Status Add(int site, int sponsor);
   absl::Status CreateLocal(int site, const BucketOrder& bucket);
   absl::Status CreateShared(int site, const BucketOrder& bucket, std::optional<ShareWriters> writers = {});
-  // What `site` says of `other`; an empty name if it says nothing.
+  // Returns the status of `other` as `site` reports it. The name is empty if `site` reports none.
   SiteStatus StatusOf(int other, int site);
 
-  // At the first running member.
+  // Runs a command at the site's first running member.
   RespValue Command(int site, const std::string& bucket, CommandWords words);
 
-  // ---- What is there.
-  // Null if none runs.
+  // ---- Inspection.
+  // Returns a node of `site` that runs and is not paused, or null.
   SimNode* AnyRunning(int site);
-  // The newest that a running member has; null if none runs.
+  // Returns the newest ring of any running member, or null if no member runs.
   RingPtr RingOf(int site);
-  // Whether each running member has the bucket, and serves it.
+  // Returns whether each running member has the shared bucket and serves it.
   bool Serves(int site, const std::string& bucket);
-  // Of all records that any node has written in a shared bucket, with the size of the largest form.
+  // Maps each record that any node has written in a shared bucket to its largest size in bytes.
   const std::map<SharedName, size_t>& written() const { return written_; }
-  // That of each owner. All of them run.
+  // Returns each owner's copy of the record. All owners must be running.
   std::vector<Object> CopiesOf(int site, const SharedName& name);
 
  private:

@@ -41,7 +41,7 @@ bool SiteWatch::Has(int site, Write write) {
   const RingPtr ring = sites_.RingOf(site);
   const Bucket* const bucket = ring == nullptr ? nullptr : ring->state().FindBucket(BucketOf(item));
   if (bucket == nullptr || ledger_.IsLost(site) || ledger_.IsLost(write.effect->site)) return true;
-  // It may be erased by now.
+  // An item that someone tried to remove may already be erased.
   if (!is_removal && !item.removals.empty()) return true;
   ++checks_;
   Scene& scene = sites_.at(site);
@@ -60,7 +60,7 @@ void SiteWatch::CheckReport(int site, const SiteReport& report) {
   if (report.journal_bytes > report.journal_bytes_max) {
     ledger_.Report("I44", absl::StrCat("a journal at site ", site, " has ", report.journal_bytes, " bytes"));
   }
-  // A point from before a bucket was shared says nothing about it.
+  // A recovery point from before a bucket was shared says nothing about that bucket.
   if (!sites_.Serves(site, kCartsBucket) || !sites_.Serves(site, kWebBucket)) return;
   for (const int origin : members_) {
     const RingPtr ring = sites_.RingOf(origin);

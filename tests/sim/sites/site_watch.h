@@ -1,6 +1,6 @@
-// Checks during a run that sites tell the truth about each other, and that journals keep their limit (I43, I44).
+// Checks during a run that sites report the truth about each other, and that journals keep their limit (I43, I44).
 //
-// Owned by the world, which outlives its events.
+// The world owns the watch, and outlives its scheduler events.
 #pragma once
 
 #include <map>
@@ -13,14 +13,15 @@ namespace henge::sim {
 
 class SiteWatch {
  public:
-  // `members` are the sites of the map, at each time. All outlive it.
+  // `members` always lists the sites that are in the site map. All references must outlive the watch.
   SiteWatch(SiteScenes& sites, SiteLedger& ledger, const SiteNemesis& nemesis, const std::vector<int>& members,
             SimRandom random);
 
-  // Asks the sites for their recovery points, from now on.
+  // Starts polling the sites for their recovery points.
   void Start();
   void Stop() { has_stopped_ = true; }
-  // Now and then a client waits until other sites have the write.
+  // Records an acknowledged write. Sometimes also waits for other sites to have the write, and checks the wait's
+  // result.
   void NoteAck(const SiteItem& item, const SiteEffect& effect);
 
   uint64_t checks() const { return checks_; }
@@ -31,10 +32,10 @@ class SiteWatch {
     const SiteEffect* effect;
   };
 
-  // Null if the one that it draws is down.
+  // Returns a random node of `site`, or null if that node is down.
   SimNode* DrawNode(int site);
   void CheckReport(int site, const SiteReport& report);
-  // Whether a majority of its owners there has it durably.
+  // Returns whether a majority of the key's owners at `site` has `write` durably.
   bool Has(int site, Write write);
 
   SiteScenes& sites_;
@@ -42,8 +43,9 @@ class SiteWatch {
   const SiteNemesis& nemesis_;
   const std::vector<int>& members_;
   SimRandom random_;
-  std::map<int, std::vector<Write>> acked_;        // by their sites, in order
-  std::map<std::pair<int, int>, size_t> checked_;  // so many of the first site's at the second
+  std::map<int, std::vector<Write>> acked_;  // The acknowledged writes of each site, in order.
+  // For each origin and receiver, the number of the origin's writes already checked at the receiver.
+  std::map<std::pair<int, int>, size_t> checked_;
   uint64_t checks_ = 0;
   bool has_stopped_ = false;
 };

@@ -6,7 +6,7 @@ namespace henge::sim {
 namespace {
 
 constexpr uint64_t kSiteAccounts = 12;
-// Each of these has a page of its own.
+// An entry of this size gets its own page.
 constexpr size_t kLargeEntryBytes = 4200;
 constexpr char kTransferScript[] = R"(
   redis.call('DECRBY', 'account' .. ARGV[1], 7)
@@ -56,7 +56,8 @@ void WholenessClients::Write(int site) {
        });
 }
 
-// Cuts need all sites upgraded. A site that has lost its only copy, or has old disks, promises nothing.
+// Returns whether `site` promises whole transactions. Cuts require all sites to be upgraded. No promise holds at a site
+// with old disks, or after any site has lost its only copy.
 bool WholenessClients::IsPromised(int site) const {
   if (plan_.fate == SiteFate::kOldDisks && site == plan_.fated && ledger_.IsLost(site)) return false;
   for (int other = 0; other < sites_.size(); ++other) {
@@ -78,7 +79,8 @@ void WholenessClients::Check(int site, const char* bucket, CommandWords script, 
   });
 }
 
-// A lost site's last writes may have reached only one of two others. Only a forced home makes them pass these on whole.
+// A lost site's last writes may have reached only one of the two other sites. Only a forced home makes the survivors
+// relay those writes whole.
 bool WholenessClients::HasWholeBank(int site) const {
   if (!IsPromised(site)) return false;
   if (!ledger_.IsLost(plan_.fated) || plan_.fate == SiteFate::kLost) return true;
@@ -93,7 +95,7 @@ std::string WholenessClients::Audit(int site, const std::string& bucket) {
 void WholenessClients::CheckAt(int site) {
   Check(site, kJobsBucket, {"EVAL_RO", kAuditScript, "0", absl::StrCat(kSiteAccounts)},
         [this, site] { return HasWholeBank(site); });
-  // Where all sites write, a third one may relay single records.
+  // In a bucket that all sites write, a third site may relay single records, so the gap check needs exactly two sites.
   if (plan_.nodes.size() > 2 || site > 1) return;
   Check(site, kWebBucket, {"EVAL_RO", kGapScript, "1", absl::StrCat("pushes", 1 - site)},
         [this, site] { return !served_alone_.contains(1 - site); });

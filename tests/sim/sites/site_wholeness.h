@@ -1,6 +1,7 @@
-// Clients whose writes belong together, and readers at all sites that must never see a part of them (I51).
+// Simulates clients whose writes belong together, and readers at all sites that must never see only part of those
+// writes (I51).
 //
-// Owned by the world, which outlives its events.
+// The world owns the clients, and outlives their scheduler events.
 #pragma once
 
 #include <set>
@@ -12,17 +13,17 @@ namespace henge::sim {
 
 class WholenessClients {
  public:
-  // The references outlive it.
+  // All arguments must outlive this object.
   WholenessClients(SiteScenes& sites, const SitePlan& plan, SiteLedger& ledger, const std::vector<int>& members)
       : sites_(sites), plan_(plan), ledger_(ledger), members_(members) {}
 
   void Start();
   void Stop() { has_stopped_ = true; }
-  // Reads at all sites.
+  // Runs the checks once at every site.
   void CheckAll();
-  // Whether the manual promises that, as things are now.
+  // Returns whether the manual promises a whole bank at `site` in the current state of the run.
   bool HasWholeBank(int site) const;
-  // What is wrong with a copy of the bank, or nothing. Lets time pass.
+  // Returns what is wrong with the copy of the bank in `bucket`, or "". Advances virtual time.
   std::string Audit(int site, const std::string& bucket);
   uint64_t checks() const { return checks_; }
 
@@ -30,7 +31,7 @@ class WholenessClients {
   void Send(int site, const char* bucket, CommandWords words, std::function<void(CommandEnd)> done);
   void Write(int site);
   bool IsPromised(int site) const;
-  // The script returns what is wrong, or nothing.
+  // Runs `script` at `site`. The script returns what is wrong or nothing, and its result counts only if `is_promised`.
   void Check(int site, const char* bucket, CommandWords script, std::function<bool()> is_promised);
   void CheckAt(int site);
 
@@ -39,7 +40,7 @@ class WholenessClients {
   SiteLedger& ledger_;
   const std::vector<int>& members_;
   SimRandom random_ = SimRandom(plan_.seed).Split("wholeness");
-  std::set<int> served_alone_;  // a push there may have had no majority
+  std::set<int> served_alone_;  // The sites at which a push may have run without a majority.
   bool has_stopped_ = false;
   uint64_t checks_ = 0;
 };

@@ -2,7 +2,7 @@
 //
 //   henge-sites-sim A..B [--serial | --forced-home] [--bug NAME] [--log]
 //
-// Each seed has a process of its own, so that a crash ends only that one.
+// Each seed runs in its own process, so that a crash ends only that seed.
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -23,7 +23,7 @@
 namespace henge::sim {
 namespace {
 
-constexpr int kViolationsShown = 3;  // of each invariant
+constexpr int kViolationsShown = 3;  // Bounds the violations printed for each invariant.
 
 struct Sweep {
   uint64_t first = 0;

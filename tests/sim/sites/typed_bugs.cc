@@ -69,7 +69,7 @@ class TypedBug final : public PlantedSiteBug {
     const auto* const round = std::get_if<JointCall>(&trip->message.call);
     // A sequencer asks for a round by deleting a key that ends in a random number.
     const auto is_request = [](const SharedRecord& record) { return absl::ascii_isdigit(record.key.back()); };
-    // These rounds run again in the end, so that only the size of the head gives the bug away.
+    // These rounds run again near the end, so that only the size of the head reveals the bug.
     const bool is_early = sites_->scheduler().now().time_since_epoch() < HabitatOf(bug_, 0).duration;
     if (bug_ == SiteBug::kCountWriters && is_early && round != nullptr &&
         std::ranges::any_of(round->records, is_request)) {
@@ -90,7 +90,8 @@ class TypedBug final : public PlantedSiteBug {
   }
 
  private:
-  // The floor of local rounds counts as a joint one. Both sites take the lower, or one would seem to have old disks.
+  // Makes the floor of local rounds count as a joint floor. Both sites take the lower floor, or one would seem to run
+  // on old disks.
   void RaiseOwnEras() {
     sites_->scheduler().After(kOwnRoundPause, [this] { RaiseOwnEras(); });
     if (sites_->size() < 2 || !sites_->Serves(1, kWebBucket)) return;
@@ -127,7 +128,8 @@ class TypedBug final : public PlantedSiteBug {
 
   const SiteBug bug_;
   SiteScenes* const sites_;
-  std::map<std::pair<int, std::string>, uint32_t> pages_;  // of the last head that went to a site
+  // The page count of the last head shipped, by receiving site and key.
+  std::map<std::pair<int, std::string>, uint32_t> pages_;
 };
 
 constexpr char kEndExpiredField[] = R"(
@@ -135,18 +137,20 @@ constexpr char kEndExpiredField[] = R"(
   if not value then redis.call('HSET', KEYS[1], ARGV[1], 0) redis.call('HDEL', KEYS[1], ARGV[1]) end
   return value)";
 
-// Those of the serial story and of the forced home.
+// The planted bugs of the serial story and the forced-home story.
 class StoryBug final : public PlantedSiteBug {
  public:
   StoryBug(SiteBug bug, SiteScenes* sites) : bug_(bug), sites_(sites) {}
 
-  // Nodes that write the formats of release 0.5 can't record a life, or what a stream owes.
+  // The bugs come from an old release level: the formats of release 0.5 can't record a field's life, or the entries
+  // that a stream owes.
   void OnFounding(SceneOptions* options) override {
     if (bug_ == SiteBug::kGuessedLives || bug_ == SiteBug::kPassedEntries)
       options->upgrade.levels.newest = kLevelOfSiteCuts;
   }
 
-  // Nobody writes these keys twice, so a sequencer that isn't told of them holds no stale value.
+  // Hides arriving keys from the sequencer. Nobody writes these keys twice, so the sequencer holds no stale value for
+  // them.
   void OnStart(int /*site*/, SimNode& node) override {
     if (bug_ != SiteBug::kBlindListing) return;
     node.OnEachShard([](Shard& shard) {
@@ -163,7 +167,7 @@ class StoryBug final : public PlantedSiteBug {
       *words = {"EVAL", kEndExpiredField, "1", (*words)[1], (*words)[2]};
   }
 
-  // The third site passes on only some of the records that it has got from the former home.
+  // The third site relays only some of the records that it received from the former home.
   std::optional<std::string> OnSend(LinkTrip* trip) override {
     auto* const cuts = std::get_if<CutShipment>(&trip->message.call);
     if (bug_ != SiteBug::kTornRelay || cuts == nullptr || trip->from.site != 2) return std::nullopt;

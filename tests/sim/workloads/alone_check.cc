@@ -9,14 +9,17 @@ namespace henge::sim {
 namespace {
 
 constexpr Duration kReachStep = std::chrono::milliseconds(10);
-// A node waits for a second. Lost messages and slow links may hide a majority for a part of that.
+// The least time without a majority that excuses serving alone. A node waits for a second, but lost messages and slow
+// links may hide a majority for part of that second.
 constexpr Duration kLostAtLeast = std::chrono::milliseconds(500);
-// A probe that was sent during the outage has to time out, and the writes have to be shared.
+// How long an owner may stay alone after the majority is back. A probe sent during the outage has to time out, and the
+// owner's writes have to be shared.
 constexpr Duration kTimeToRejoin = std::chrono::seconds(3);
 
 bool HasVote(SimNode& holder, PartitionId partition) {
   Node& node = holder.node();
-  // After a start, its disk may be an old one until it has asked its peers (P24). Slow links make that take long.
+  // After a start, a holder has no vote until it has asked its peers, since its disk may be an old one (P24). Slow
+  // links make that take long.
   if (!node.eras_compared()) return false;
   const Member* const member = node.ring()->state().FindMember(holder.member());
   return member != nullptr && member->store == holder.store_id() && !node.unsure().contains(partition);
@@ -27,7 +30,7 @@ bool HasVote(SimNode& holder, PartitionId partition) {
 void AloneCheck::Start(std::vector<PartitionId> partitions, SimTime until) {
   partitions_ = std::move(partitions);
   until_ = until;
-  Look();
+  Poll();
 }
 
 bool AloneCheck::ReachesMajority(SimNode& owner, PartitionId partition) const {
@@ -46,13 +49,13 @@ bool AloneCheck::ReachesMajority(SimNode& owner, PartitionId partition) const {
   return IsQuorum(*ring, partition, whole, all);
 }
 
-void AloneCheck::Look() {
+void AloneCheck::Poll() {
   for (const std::unique_ptr<SimNode>& node : world_.nodes) {
     if (!node->running()) continue;
     for (const PartitionId partition : partitions_) {
       if (!node->node().ring()->IsOwner(partition, node->member())) continue;
       Reach& reach = reach_[{node->member(), partition}];
-      // A paused owner keeps its excuse: it may answer as soon as it runs, before the next look.
+      // A paused owner keeps its excuse, because it may answer as soon as it resumes, before the next poll.
       if (!node->paused()) {
         // A link that flaps may be up only between the probes, so time with a majority counts for less.
         reach.lost += ReachesMajority(*node, partition) ? -kReachStep / 2 : kReachStep;
@@ -62,7 +65,7 @@ void AloneCheck::Look() {
       if (reach.excused > Duration{0}) excused_at_ = world_.scheduler.now() + kReachStep;
     }
   }
-  if (world_.scheduler.now() < until_) world_.scheduler.After(kReachStep, [this] { Look(); });
+  if (world_.scheduler.now() < until_) world_.scheduler.After(kReachStep, [this] { Poll(); });
 }
 
 }  // namespace henge::sim

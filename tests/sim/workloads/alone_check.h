@@ -1,7 +1,8 @@
-// I37: a node serves a partition alone only after a majority of its holders has really been out of its reach.
+// Checks that a node serves a partition alone only after a majority of its holders has really been out of its reach
+// (I37).
 //
-// It looks at the simulated world itself, not at what the nodes believe. The time for which a node is paused is no time
-// without a majority. Owned by the TypedWorkload; acts in events of the scheduler.
+// The check examines the simulated world itself, not what the nodes believe. Time in which a node is paused doesn't
+// count as time without a majority. The TypedWorkload owns the check, which runs in events of the scheduler.
 #pragma once
 
 #include <map>
@@ -15,22 +16,22 @@ namespace henge::sim {
 
 class AloneCheck {
  public:
-  // `world` outlives it.
+  // `world` must outlive the check.
   explicit AloneCheck(const TopologyPlace& world) : world_(world) {}
 
   // Watches these partitions until `until`.
   void Start(std::vector<PartitionId> partitions, SimTime until);
-  // Whether an owner may have answered alone at some time since `sent`.
+  // Returns whether some owner was entitled to answer alone at any time since `sent`.
   bool Allows(SimTime sent) const { return excused_at_.has_value() && *excused_at_ >= sent; }
 
  private:
-  // Both count only time in which the owner runs.
+  // The state of one owner for one partition. Both durations count only time in which the owner runs.
   struct Reach {
-    Duration lost{0};     // without a majority, lately
-    Duration excused{0};  // is left to notice that a majority is back
+    Duration lost{0};     // The recent time without a majority.
+    Duration excused{0};  // The time that the owner has left to notice that a majority is back.
   };
 
-  void Look();
+  void Poll();
   bool ReachesMajority(SimNode& owner, PartitionId partition) const;
 
   const TopologyPlace& world_;

@@ -8,7 +8,8 @@
 
 namespace henge::sim {
 
-// The first bits lie in the head, so that the string may begin whole on one side and in pieces on the other.
+// The first bits set lie in the head, so that the string may begin whole on one side of a network partition and in
+// pieces on the other.
 TypedStep BitLedger::Set(SimRandom& random) {
   const uint64_t pieces = 1 + possible_.size() / 4;
   const uint64_t bit = random.Below(8 * kPieceBytes * std::min<uint64_t>(pieces, 6));

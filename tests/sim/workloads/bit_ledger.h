@@ -1,6 +1,7 @@
-// A bitmap in pieces, in which all clients set bits, with the checks of its replies (I39).
+// A bitmap, stored in pieces, in which all clients set bits. The ledger generates the commands and checks their replies
+// (I39).
 //
-// Owned by the TypedWorkload.
+// The TypedWorkload owns the ledger.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +14,11 @@ namespace henge::sim {
 
 class BitLedger {
  public:
-  // `violations` outlives it.
+  // `violations` must outlive the ledger.
   BitLedger(const std::string& tag, Violations* violations) : key_(tag + "bits"), violations_(violations) {}
 
   TypedStep Set(SimRandom& random);
-  // `at_rest`: the replicas are equal, so it must show all that was acknowledged.
+  // Returns a read. `at_rest` says that the replicas are equal, so the read must show all acknowledged writes.
   TypedStep Read(bool at_rest);
 
  private:

@@ -7,7 +7,8 @@
 
 namespace henge::sim {
 
-// A write that finds the key absent has to delete it, too.
+// Returns a random write of `key`. Each choice must replace the old value: even a write that finds the key absent has
+// to delete it.
 CommandWords CacheLedger::WriteOfKey(size_t key, const std::string& value, SimRandom& random) const {
   const CommandWords choices[] = {{"SET", NameOf(key), value},       {"SET", NameOf(key), value},
                                   {"META.SET", NameOf(key), value},  {"SET", NameOf(key), value, "PX", "700"},
@@ -16,7 +17,8 @@ CommandWords CacheLedger::WriteOfKey(size_t key, const std::string& value, SimRa
   return choices[random.Below(std::size(choices))];
 }
 
-// Each field has a long twin in another page, which shows a copy that is put together from two versions.
+// Returns a random write of a field. Each field has a long twin in another page, which reveals a copy that mixes two
+// versions.
 CommandWords CacheLedger::WriteOfField(size_t key, const std::string& value, SimRandom& random) const {
   if (random.OneIn(30)) return {"DEL", tag_};
   if (random.OneIn(6)) return {"HDEL", tag_, NameOf(key), NameOf(kKeys + key)};

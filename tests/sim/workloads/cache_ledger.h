@@ -1,6 +1,7 @@
-// Some keys of one partition of a cache that all clients share. No hit may show a replaced value (I35).
+// A few keys in one partition of a cache, which all clients share. The ledger checks that no hit shows a replaced value
+// (I35).
 //
-// Owned by the TypedWorkload. Time is the count of the beginnings and ends of its commands.
+// The TypedWorkload owns the ledger. Its times are logical: a counter that advances as commands begin and end.
 #pragma once
 
 #include <array>
@@ -17,7 +18,8 @@ class CacheLedger {
  public:
   static constexpr size_t kKeys = 8;
 
-  // `hits` and `violations` outlive it. With `in_hash` the keys are fields of one hash, each in a page of its own.
+  // `hits` and `violations` must outlive the ledger. If `in_hash` is true, the keys are fields of one hash, each in its
+  // own page.
   CacheLedger(std::string tag, bool in_hash, uint64_t* hits, Violations* violations)
       : tag_(std::move(tag)), in_hash_(in_hash), hits_(hits), violations_(violations) {}
 
@@ -38,9 +40,9 @@ class CacheLedger {
   uint64_t* const hits_;
   Violations* const violations_;
   int64_t now_ = 0;
-  // For each value that was not refused: when it was acknowledged or first shown.
+  // Maps each value that was not refused to the time at which it was acknowledged or first shown.
   std::map<std::string, int64_t> known_at_;
-  // For each key: the latest beginning of an acknowledged write or delete.
+  // The latest start time of an acknowledged write or delete of each key.
   std::array<int64_t, kKeys> replaced_at_ = {};
 };
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr const char* kCollectionNames[] = {"set", "zset", "list", "stream", "cleared", "scores", "visitors"};
 constexpr size_t kMemberPadding = 900;
-// So many increments in a row go to one member, so both sides of a network partition create it.
+// This many increments in a row go to one member, so that both sides of a network partition create it.
 constexpr int kIncrementsOfMember = 6;
 
 constexpr char kReadGroupScript[] =
@@ -20,7 +20,7 @@ constexpr char kReadGroupScript[] =
 
 std::string NameOfMember(int member) { return absl::StrCat(member, std::string(kMemberPadding, '.')); }
 
-// All members in a reply, however it is nested.
+// Appends all members in `reply` to `members`, however deeply they are nested.
 void CollectMembers(const RespValue& reply, std::vector<int>* members) {
   if (reply.text.size() > kMemberPadding) members->push_back(std::stoi(reply.text));
   for (const RespValue& element : reply.elements) CollectMembers(element, members);
@@ -61,7 +61,8 @@ TypedStep CollectionLedger::Add(SimRandom& random) {
   return {request, [this, members](const CommandEnd& end) {
             for (const int member : members) {
               if (end.kind == CommandEnd::Kind::kRefused) --possible_[member];
-              // Stamps order a clear and an add that didn't see it, and clocks may be wrong.
+              // A non-exclusive add to a cleared set proves nothing: stamps order it against a clear that it didn't
+              // see, and clocks may be wrong.
               if (end.kind != CommandEnd::Kind::kAnswered || (kind_ == Kind::kCleared && !end.exclusive)) continue;
               ++acknowledged_.added[member];
               if (!end.exclusive) continue;

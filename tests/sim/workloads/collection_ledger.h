@@ -1,6 +1,6 @@
-// Collections of one partition that all clients share, with the checks of their replies (I33).
+// A collection that all clients share. The ledger generates the commands and checks their replies (I33).
 //
-// Names are long, so that a few members fill a page. Owned by the TypedWorkload.
+// Member names are long, so that a few members fill a page. The TypedWorkload owns the ledger.
 #pragma once
 
 #include <cstdint>
@@ -16,29 +16,30 @@ namespace henge::sim {
 class CollectionLedger {
  public:
   enum class Kind : uint8_t {
-    // Each member is added once, and popped. A stream is read by a group instead.
+    // In the first four kinds, each member is added once and then popped. A stream is read by a group instead of
+    // popped.
     kSet,
     kSortedSet,
     kList,
     kStream,
-    kCleared,   // a set that is also deleted
-    kScores,    // a sorted set whose members all clients create and increment
-    kVisitors,  // a HyperLogLog
+    kCleared,   // A set that is also deleted as a whole.
+    kScores,    // A sorted set whose members all clients create and increment.
+    kVisitors,  // A HyperLogLog.
   };
   static constexpr int kKinds = 7;
 
-  // `violations` outlives it.
+  // `violations` must outlive the ledger.
   CollectionLedger(const std::string& tag, Kind kind, Violations* violations);
 
   const std::string& key() const { return key_; }
   TypedStep Change(SimRandom& random);
-  // `at_rest`: the replicas are equal, so it must show all that was acknowledged.
+  // Returns a read. `at_rest` says that the replicas are equal, so the read must show all acknowledged writes.
   TypedStep Read(bool at_rest);
 
  private:
-  // What replies have told.
+  // The changes that replies have confirmed.
   struct Known {
-    std::map<int, int64_t> added;  // how often
+    std::map<int, int64_t> added;  // How often each member was added.
     std::set<int> removed;
   };
 
@@ -55,11 +56,11 @@ class CollectionLedger {
   int names_ = 0;
   Known acknowledged_;
   Known exclusive_;
-  std::map<int, int64_t> possible_;  // adds that were not refused
-  std::map<int, int> followed_by_;   // of an exclusive add: the first member that was added after its reply
-  int unseen_pops_ = 0;              // members that pops without a reply may have taken
-  int open_clears_ = 0;              // without an exclusive reply: they may take any member
-  int cleared_up_to_ = 0;            // the last member that the others may have taken
+  std::map<int, int64_t> possible_;  // For each member, the number of adds that were not refused.
+  std::map<int, int> followed_by_;   // Maps each exclusively added member to the first member added after its reply.
+  int unseen_pops_ = 0;              // The number of members that unanswered pops may have taken.
+  int open_clears_ = 0;              // The clears without an exclusive reply. They may remove any member.
+  int cleared_up_to_ = 0;            // The last member that a clear with an exclusive reply may have removed.
 };
 
 }  // namespace henge::sim

@@ -7,11 +7,11 @@
 namespace henge::sim {
 namespace {
 
-// No clock of a run gets there.
+// An expiry that no clock of a run ever reaches.
 constexpr int64_t kFarExpiryMs = int64_t{1} << 45;
 constexpr int64_t kNoExpiry = -1;
 
-// A few of these fill a page.
+// Returns a long field name, so that a few fields fill a page.
 std::string NameOfField(size_t field) { return absl::StrCat(field, std::string(700, '.')); }
 
 }  // namespace
@@ -28,7 +28,8 @@ TypedStep FieldLedger::Step(size_t field, CommandWords words, int64_t expires_at
             if (!creates && end.value.elements.at(0).integer != 1) return;
             known.expires_at_ms = expires_at_ms;
             known.is_exclusive = known.is_exclusive && end.exclusive;
-            // Stamps order it and a step that it has not seen, and clocks may be wrong.
+            // The result stays unknown if stamps must order this step against one that it has not seen, since clocks
+            // may be wrong.
             known.is_open = !creates && !known.is_exclusive && known.steps > 2 && expires_at_ms != kNoExpiry;
           }};
 }
@@ -39,7 +40,7 @@ TypedStep FieldLedger::Change(SimRandom& random) {
   if (field < fields_.size() && !fields_[field].is_open && !fields_[field].is_brief &&
       fields_[field].expires_at_ms > -2) {
     const Field& known = fields_[field];
-    // Only a removal proves by its reply that it has seen an expiry, and not which one.
+    // Only the reply to HPERSIST proves that the command saw an expiry, and even that reply doesn't say which expiry.
     if (known.expires_at_ms != kNoExpiry && (known.is_exclusive || known.steps <= 2)) {
       return Step(field, {"HPERSIST", key_, "FIELDS", "1", NameOfField(field)}, kNoExpiry);
     }

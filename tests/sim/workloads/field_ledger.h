@@ -1,6 +1,8 @@
-// A hash whose fields get expiries and lose them again, with the checks of its replies (I38).
+// A hash whose fields get expiries and lose them again. The ledger generates the commands and checks their replies
+// (I38).
 //
-// Each step of a field follows the reply to the one before, so no merge may undo it. Owned by the TypedWorkload.
+// Each step on a field begins after the reply to the previous step, so no merge may undo it. The TypedWorkload owns the
+// ledger.
 #pragma once
 
 #include <cstdint>
@@ -13,19 +15,19 @@ namespace henge::sim {
 
 class FieldLedger {
  public:
-  // `violations` outlives it.
+  // `violations` must outlive the ledger.
   FieldLedger(const std::string& tag, Violations* violations) : key_(tag + "fields"), violations_(violations) {}
 
   TypedStep Change(SimRandom& random);
-  // `at_rest`: the replicas are equal, so it must show all that was acknowledged.
+  // Returns a read. `at_rest` says that the replicas are equal, so the read must show all acknowledged writes.
   TypedStep Read(bool at_rest);
 
  private:
   struct Field {
-    int64_t expires_at_ms = -2;  // as HPEXPIRETIME tells it, after the last acknowledged step
-    bool is_brief = false;       // it expires during the run
-    bool is_open = true;         // a step is under way, or has no known outcome
-    bool is_exclusive = true;    // as all replies for it were
+    int64_t expires_at_ms = -2;  // What HPEXPIRETIME must return after the last acknowledged step.
+    bool is_brief = false;       // True if the field expires during the run.
+    bool is_open = true;         // True if a step is in flight, or its outcome is unknown.
+    bool is_exclusive = true;    // True if all replies for this field were exclusive.
     int steps = 0;
   };
 

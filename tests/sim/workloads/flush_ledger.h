@@ -1,6 +1,6 @@
-// A spread bucket that clients fill and flush, with the checks of its replies (I40).
+// A spread bucket that clients fill and flush. The ledger generates the commands and checks their replies (I40).
 //
-// A round writes so many new keys that the next flush swaps the bucket. Owned by the TypedWorkload.
+// A round writes so many new keys that the next flush swaps the bucket. The TypedWorkload owns the ledger.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ class FlushLedger {
  public:
   static constexpr char kBucket[] = "flushed";
 
-  // `violations` outlives it.
+  // `violations` must outlive the ledger.
   explicit FlushLedger(Violations* violations) : violations_(violations) {}
 
   TypedStep Change(SimRandom& random);
@@ -22,10 +22,10 @@ class FlushLedger {
 
  private:
   static constexpr int64_t kNever = INT64_MAX;
-  // In the order of this ledger's events.
+  // When a command was sent and answered, counted in this ledger's events.
   struct Span {
     int64_t sent = 0;
-    int64_t answered = kNever;  // exclusively
+    int64_t answered = kNever;  // Set only by an exclusive reply.
     bool is_refused = false;
   };
 

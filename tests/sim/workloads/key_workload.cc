@@ -13,10 +13,10 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr int kFirstKeyUser = 200;
-// Increments never lead from one value that was set to the next.
+// Values that are set lie this far apart, so that increments never lead from one to the next.
 constexpr int64_t kValueSpacing = 10'000;
 
-// Fills in what `reply` has shown.
+// Copies the outcome, version and value of `reply` into `operation`.
 void NoteReply(const ClientReply& reply, SimTime now, KeyOperation* operation) {
   const bool done = reply.status.ok() || operation->op == ClientOp::kGet;
   operation->end = done ? KeyOperation::End::kDone : KeyOperation::End::kHindered;
@@ -41,7 +41,7 @@ KeyWorkload::KeyWorkload(const SequencedOptions& options, const SimRandom& rando
 std::vector<std::string> KeyWorkload::Keys() const {
   std::vector<std::string> keys;
   keys.reserve(static_cast<size_t>(options_.keys));
-  // Two keys share a partition, and so its terms.
+  // Each two keys share a hash tag, and so a partition and its terms.
   for (int i = 0; i < options_.keys; ++i) keys.push_back(absl::StrCat("key/{", i / 2, "}", i));
   return keys;
 }
@@ -53,7 +53,8 @@ void KeyWorkload::Start(SimTime until) {
   if (options_.splits) SplitLater();
 }
 
-// Clients that reach all nodes soon leave a sequencer that is cut off. The first one here has no other node.
+// Schedules a network partition that isolates the first key's sequencer with the first client. A client that reached
+// other nodes would soon leave that sequencer.
 void KeyWorkload::SplitLater() {
   place_.scheduler.After(random_.Between(milliseconds(100), milliseconds(1000)), [this] {
     const SimTime end = place_.scheduler.now() + random_.Between(milliseconds(600), milliseconds(1800));
@@ -69,7 +70,7 @@ void KeyWorkload::SplitLater() {
       place_.network.Cut(one, other);
       place_.network.Cut(other, one);
     }
-    // A write that fails would end the term.
+    // The isolated client sometimes only reads, because a failed write would end the term.
     users_.front()->only_reads = random_.OneIn(2);
     place_.scheduler.After(end - place_.scheduler.now(), [this, links] {
       for (const auto& [one, other] : links) {

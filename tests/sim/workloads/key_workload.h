@@ -1,6 +1,6 @@
 // Clients that read, set, compare, delete, increment and touch a few linearizable keys (I27).
 //
-// Owned by the SequencedWorkload; acts in events of the scheduler.
+// The SequencedWorkload owns this workload, which runs in events of the scheduler.
 #pragma once
 
 #include <map>
@@ -19,7 +19,7 @@ class KeyWorkload {
 
   KeyWorkload(const SequencedOptions& options, const SimRandom& random, SequencedPlace place);
 
-  // The clients begin operations until `until`.
+  // Starts the clients, which begin operations until `until`.
   void Start(SimTime until);
   bool finished() const { return running_ == 0; }
   std::vector<std::string> Keys() const;
@@ -32,7 +32,7 @@ class KeyWorkload {
     int number = 0;
     SimRandom random;
     RetryingClient client;
-    std::map<std::string, KeyOperation> seen = {};  // the last reply about each key
+    std::map<std::string, KeyOperation> seen = {};  // The user's last answered operation on each key.
     bool only_reads = false;
   };
 

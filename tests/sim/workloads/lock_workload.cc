@@ -10,7 +10,7 @@ namespace henge::sim {
 namespace {
 
 constexpr int kFirstLocker = 220;
-// As the SDK does, a client stops a tenth of the TTL early.
+// Like the SDK, a client stops relying on a lock a tenth of the TTL early.
 constexpr Duration kLockTrustedFor = LockWorkload::kTtl * 9 / 10;
 constexpr Duration kPauseAfterLockFailure = std::chrono::milliseconds(20);
 
@@ -70,7 +70,8 @@ void LockWorkload::Wait(Locker& locker) {
   });
 }
 
-// Some clients stall for longer than the TTL, and some never come back.
+// Holds the lock, and then renews or releases it. Some clients stall for longer than the TTL, and some abandon the
+// lock.
 void LockWorkload::Hold(Locker& locker) {
   const bool stalls = locker.random.OneIn(12);
   const Duration work =

@@ -1,6 +1,6 @@
 // Clients that wait for a few locks, renew them, and release or abandon them (I28).
 //
-// Owned by the SequencedWorkload; acts in events of the scheduler.
+// The SequencedWorkload owns this workload, which runs in events of the scheduler.
 #pragma once
 
 #include <functional>
@@ -16,12 +16,13 @@ namespace henge::sim {
 
 class LockWorkload {
  public:
-  // A wait for the lock is shorter than a client's timeout for one node.
+  // The TTL of each lock. It keeps a wait for the lock shorter than a client's timeout for one node.
   static constexpr Duration kTtl = std::chrono::milliseconds(900);
 
   LockWorkload(const SequencedOptions& options, const SimRandom& random, SequencedPlace place);
 
-  // The clients begin to wait until `until`, and never give up. So the workload ends only if none starves.
+  // Starts the clients. They begin new waits until `until` and never give up, so the workload ends only if no client
+  // starves.
   void Start(SimTime until);
   bool finished() const { return running_ == 0; }
   void Check(Violations* violations) const;
@@ -33,7 +34,7 @@ class LockWorkload {
     RetryingClient client;
     std::string lock = {};
     uint64_t holder = 0;
-    size_t tenure = 0;  // its place in the lock's list
+    size_t tenure = 0;  // The index of the locker's current tenure in tenures_[lock].
   };
   using Done = std::function<void(const ClientReply&, SimTime sent)>;
 

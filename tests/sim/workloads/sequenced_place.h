@@ -17,20 +17,20 @@ namespace henge::sim {
 inline constexpr char kLinearizableBucket[] = "linearizable";
 
 struct SequencedOptions {
-  int clients = 0;  // of keys; 0 = none of these workloads
+  int clients = 0;  // The clients of linearizable keys. 0 disables all these workloads.
   int keys = 1;
   int lockers = 0;
   int locks = 1;
   int watchers = 0;
-  double elsewhere = 0;  // share of the attempts that go to any member
-  double expiring = 0;   // share of the values
+  double elsewhere = 0;  // The share of attempts that go to a random member.
+  double expiring = 0;   // The share of values that get a TTL.
   Duration timeout = std::chrono::seconds(5);
   Duration think_time_mean = std::chrono::milliseconds(10);
-  bool splits = false;  // partitions leave the sequencer of the first key alone with one client
-  bool timely = true;   // no clock jumps
+  bool splits = false;  // If true, network partitions isolate the first key's sequencer with one client.
+  bool timely = true;   // True if no clock jumps during the run.
 };
 
-// Of all clients.
+// Counts the outcomes of all clients together.
 struct SequencedCounts {
   uint64_t answered = 0, refused = 0, unknown = 0;
   uint64_t grants = 0;

@@ -12,10 +12,10 @@ namespace {
 
 constexpr int kFinalReader = 199;
 constexpr Duration kBucketCreationTime = std::chrono::seconds(60);
-// For all waiters to get their locks, once the faults are over.
+// Bounds the time in which all waiters must get their locks once the faults are over.
 constexpr Duration kClientsEndTime = std::chrono::seconds(60);
 constexpr Duration kFinalReadTimeout = std::chrono::seconds(10);
-// A poll that the network has lost is repeated after six seconds, and so may its repetition.
+// Bounds the watchers' catch-up. A lost poll is repeated after six seconds, and the repetition may be lost too.
 constexpr Duration kWatchersCatchUpTime = std::chrono::seconds(30);
 
 }  // namespace

@@ -1,7 +1,8 @@
-// The clients of a linearizable bucket in one run, with its locks, and watchers of it and of the default bucket.
+// Simulates the clients of a linearizable bucket in one run: keys, locks, and watchers of that bucket and of the
+// default bucket.
 //
-// Not for networks that repeat requests, since a stream never does. Nor for a disk that goes back to an old copy
-// undeclared. Owned by the world; acts in events of the scheduler.
+// Don't use the workload on a network that duplicates requests, since a real stream never does, or with a disk that
+// silently returns to an old copy. The world owns the workload, which runs in events of the scheduler.
 #pragma once
 
 #include <functional>
@@ -21,12 +22,13 @@ namespace henge::sim {
 class SequencedWorkload {
  public:
   using KeysFn = std::function<std::vector<std::string>()>;
-  // `versioned_keys` tells those that other clients have written in the default bucket.
+  // `versioned_keys` returns the keys that other clients have written in the default bucket.
   SequencedWorkload(SequencedOptions options, uint64_t seed, const TopologyPlace& world, KeysFn versioned_keys);
 
-  // Creates the bucket, and lets time pass until all nodes know it. Then the clients act for `duration`.
+  // Creates the bucket, which advances simulated time. Then schedules the clients to act for `duration`.
   void Start(Duration duration, Violations* violations);
-  // Both come after the heal, and let time pass. The second reads all keys, and judges.
+  // AwaitClients() waits for the clients to finish, and Finish() then reads and checks all keys. Call both after the
+  // heal. Both advance simulated time.
   void AwaitClients(Violations* violations);
   void Finish(Violations* violations);
 

@@ -8,7 +8,7 @@
 namespace henge::sim {
 namespace {
 
-constexpr Duration kWatcherLookInterval = std::chrono::milliseconds(100);
+constexpr Duration kWatcherPollInterval = std::chrono::milliseconds(100);
 constexpr Duration kSlowWatcherPauseMean = std::chrono::milliseconds(300);
 
 }  // namespace
@@ -17,7 +17,7 @@ SimWatcher::SimWatcher(WatchQuery query, SimRandom random, SequencedPlace place)
     : query_(std::move(query)), place_(place), random_(std::move(random)), slow_(random_.OneIn(3)) {}
 
 void SimWatcher::Start() {
-  place_.scheduler.After(kWatcherLookInterval, [this] { Start(); });
+  place_.scheduler.After(kWatcherPollInterval, [this] { Start(); });
   // A front end ends the watches of a node that has left.
   if (NodeLives() && node_->node().door().Check().ok()) return;
   current_ = false;

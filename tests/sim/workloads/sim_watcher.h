@@ -1,7 +1,8 @@
-// A client that keeps a map of one scope current, through one node after the other (I29).
+// A client that watches one key or prefix and keeps a map of it current. It moves to another node whenever its node
+// fails (I29).
 //
-// It stands in for a front end and its client, so it runs on the control loop of its node. Owned by the
-// SequencedWorkload.
+// The watcher stands in for both a front end and its client, so it runs on the control loop of its node. The
+// SequencedWorkload owns the watcher.
 #pragma once
 
 #include <cstdint>
@@ -18,11 +19,11 @@ class SimWatcher {
   SimWatcher(WatchQuery query, SimRandom random, SequencedPlace place);
 
   void Start();
-  // From now on it reads as fast as it can.
+  // Makes the watcher read as fast as it can from now on.
   void Hurry() { slow_ = false; }
 
   const WatchQuery& query() const { return query_; }
-  // Whether it has the end of a snapshot from a node that still serves it.
+  // Returns whether the watcher has a complete snapshot from a node that still serves it.
   bool current() const { return current_; }
   const std::map<std::string, WatchedValue>& keys() const { return keys_; }
   const Violations& violations() const { return violations_; }
@@ -39,13 +40,13 @@ class SimWatcher {
   SimRandom random_;
   bool slow_;
   SimNode* node_ = nullptr;
-  uint64_t starts_ = 0;  // of the node's process
+  uint64_t starts_ = 0;  // The node's start count when the watch began, which detects a restart.
   uint64_t watches_ = 0;
   WatcherId id_;
   bool current_ = false;
   std::map<std::string, WatchedValue> keys_;
-  std::set<std::string> unnamed_;             // by the snapshot under way
-  std::map<std::string, uint64_t> versions_;  // the greatest of each key in this watch
+  std::set<std::string> unnamed_;             // The known keys that the current snapshot has not listed yet.
+  std::map<std::string, uint64_t> versions_;  // The greatest version seen of each key in the current watch.
   Violations violations_;
 };
 

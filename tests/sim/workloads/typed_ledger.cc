@@ -8,7 +8,7 @@
 namespace henge::sim {
 namespace {
 
-// Its second key is not declared.
+// The script deliberately doesn't declare its second key.
 constexpr char kEntryScript[] = "return {redis.call('incr', KEYS[1]), redis.call('hincrby', ARGV[1], ARGV[2], 1)}";
 
 std::map<std::string, std::string> FieldsOfReply(const RespValue& reply) {

@@ -1,7 +1,8 @@
-// Three typed keys of one partition that all clients share, with the checks of their replies (I30 to I32).
+// Three typed keys in one partition, which all clients share. The ledger generates the commands and checks their
+// replies (I30 to I32).
 //
-// An entry is a transaction or a script that increments a counter, and a field with the entry's own name. Members of a
-// third hash are added and removed. Owned by the TypedWorkload.
+// An *entry* is a transaction or a script that increments a counter, and also a hash field named after the entry. The
+// third key is a hash whose members are added and removed. The TypedWorkload owns the ledger.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@
 
 namespace henge::sim {
 
-// A request, and what has to hear of its end.
+// A request, and the callback that must receive its result.
 struct TypedStep {
   CommandRequest request;
   std::function<void(const CommandEnd&)> ended;
@@ -24,17 +25,17 @@ struct TypedStep {
 
 class TypedLedger {
  public:
-  // `violations` outlives it.
+  // `violations` must outlive the ledger.
   TypedLedger(const std::string& tag, Violations* violations)
       : count_(tag + "count"), runs_(tag + "runs"), members_(tag + "members"), violations_(violations) {}
 
   TypedStep Enter(bool by_script);
   TypedStep AddOrRemove(SimRandom& random);
-  // `at_rest`: the replicas are equal, so it must show all that was acknowledged.
+  // Returns a read. `at_rest` says that the replicas are equal, so the read must show all acknowledged writes.
   TypedStep Read(bool at_rest);
 
  private:
-  // What replies have told.
+  // The changes that replies have confirmed.
   struct Known {
     int64_t count = 0;
     std::set<std::string> entries;
@@ -50,9 +51,9 @@ class TypedLedger {
   int names_ = 0;
   Known acknowledged_;
   Known exclusive_;
-  std::set<int64_t> numbers_;        // of exclusive entries
-  std::set<std::string> possible_;   // entries that were not refused
-  std::set<std::string> contested_;  // members that somebody has tried to remove
+  std::set<int64_t> numbers_;        // The counter values that exclusive entries received.
+  std::set<std::string> possible_;   // The entries that were not refused.
+  std::set<std::string> contested_;  // The members that some client has tried to remove.
 };
 
 }  // namespace henge::sim

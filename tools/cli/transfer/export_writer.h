@@ -37,7 +37,7 @@ class ExportWriter {
   void Add(const ScanItem& item);
   void Add(const ScanItem& item, const CollectionPart& part);
   void Add(const BucketView& bucket, uint32_t key_events);
-  // Adds a library of Redis functions to an RDB file. No other form can hold one.
+  // Adds a library of Redis functions. Call it only for an RDB export.
   void AddLibrary(std::string_view text);
   // Marks the export as complete. Call it after the last record, and before Seal().
   void End();

@@ -10,7 +10,7 @@ namespace henge::sim {
 namespace {
 
 constexpr int kKeysOfKind = 2;
-// A few such values fill a page.
+// A few values of this size fill a page.
 constexpr size_t kSerialLargeBytes = 1500;
 constexpr int64_t kSerialLongLifeMs = 600'000;
 constexpr char kAnyKind = '*';
@@ -100,7 +100,8 @@ SerialCommands::SerialCommands(SimRandom random)
     if (random_.OneIn(4)) kinds_.push_back(kind);
   }
   if (kinds_.empty() || random_.OneIn(3)) kinds_ = "n";
-  // A value that no command replaces has a long history. The first line of each kind makes sure that it has one.
+  // Only some commands are kept, because a value that no command replaces has a long history. The first line of each
+  // kind is always kept, so that keys of that kind get a value.
   const uint64_t rarity = random_.Between(1, 3);
   for (const char* const line : kSerialLines) {
     std::vector<std::string>& of_kind = lines_[line[0]];

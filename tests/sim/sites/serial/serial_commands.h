@@ -1,6 +1,7 @@
-// Draws the commands of one client's history: all types, with expiries of keys and fields (I54).
+// Draws random commands for one client's history: all types, with expiries of keys and fields (I54).
 //
-// A plain value, owned by the serial world. All expiries are points in time, so no reply depends on when it is made.
+// A plain value, owned by the serial world. All expiries are absolute times, so no reply depends on when its command
+// runs.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +24,7 @@ struct SerialCommand {
 
 class SerialCommands {
  public:
-  // Each history has only some kinds of keys and some of their commands, so that these meet often.
+  // Chooses a random subset of the key kinds and their commands, so that the chosen commands interact often.
   explicit SerialCommands(SimRandom random);
 
   // Returns a few commands that belong together. No new expiry is before `earliest_ms`.
@@ -35,17 +36,17 @@ class SerialCommands {
   bool IsRetired(const std::string& key) const;
 
  private:
-  // Returns one of the keys of the kind, or of any kind.
+  // Returns a random key of `kind`, or of any kind for '*'.
   std::string DrawKey(char kind);
   std::string DrawWord(char placeholder, int64_t earliest_ms);
 
   SimRandom random_;
-  std::string kinds_;                               // the first letters of the keys in use
-  std::map<char, std::vector<std::string>> lines_;  // the commands in use, by the kind of their key
+  std::string kinds_;                               // The kinds of keys in use, one letter each.
+  std::map<char, std::vector<std::string>> lines_;  // The command lines in use, by the kind of their key.
   const uint64_t members_;
-  const uint64_t any_kind_rarity_;          // one command in so many is one for keys of all kinds, such as DEL
-  std::map<std::string, int> generations_;  // of each key's stem
-  uint64_t entries_ = 0;                    // of all streams, for their ids
+  const uint64_t any_kind_rarity_;          // One command in this many applies to keys of any kind, as DEL does.
+  std::map<std::string, int> generations_;  // The current suffix of each key name. Retire() increments it.
+  uint64_t entries_ = 0;                    // Counts the entries of all streams, to generate their ids.
 };
 
 }  // namespace henge::sim

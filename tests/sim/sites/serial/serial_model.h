@@ -1,5 +1,5 @@
-// One Redis in memory, without versions, stamps or merges (I54). It runs the node's own commands, which the
-// differential tests compare with a real Redis.
+// Models a single Redis server in memory, without versions, stamps or merges (I54). The model runs the node's own
+// command handlers, which the differential tests compare with a real Redis.
 //
 // A plain value, owned by the serial world.
 #pragma once
@@ -17,13 +17,13 @@ namespace henge::sim {
 class SerialModel {
  public:
   struct Expiry {
-    std::string field;  // empty for the key itself
+    std::string field;  // Empty for the expiry of the key itself.
     int64_t at_ms = 0;
   };
 
   // Removes what has expired by `now_ms`, and then runs the command.
   RespValue Run(const CommandWords& words, int64_t now_ms);
-  // Returns the expiries of the key and its fields, with those that have passed since the last command.
+  // Returns the expiries of the key and its fields, including those that have passed since the last command.
   std::vector<Expiry> ExpiriesOf(const std::string& key);
   // Returns commands that together read all of the key.
   std::vector<CommandWords> ReadsOf(const std::string& key, int64_t now_ms);
