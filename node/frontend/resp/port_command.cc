@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "core/base/check.h"
 #include "core/base/text.h"
 #include "redis/arguments.h"
 
@@ -44,7 +45,7 @@ PortCommandTable::PortCommandTable() {
   }
   for (const CommandGroup& group : KeyCommandGroups()) {
     for (const CommandSpec* spec : group.commands) {
-      // Sequencers have a PING of their own, for scripts.
+      // The port's own command takes precedence. For example, sequencers also have a PING, for scripts.
       if (Named(spec->name) == nullptr) Add(*spec, group.name, nullptr, 0);
     }
   }
@@ -70,6 +71,7 @@ const KnownCommand* PortCommandTable::Named(std::string_view name) const {
 }
 
 const KnownCommand* PortCommandTable::Resolve(const CommandWords& words, std::string* error) const {
+  HENGE_CHECK(!words.empty());
   const KnownCommand* command = Named(words[0]);
   if (command != nullptr && command->is_subcommand()) command = nullptr;
   if (command != nullptr && !command->subcommands.empty() && words.size() > 1) {
@@ -92,7 +94,7 @@ std::string RedisCommandsPage() {
   }
   std::string page =
       "# Redis commands\n\n`scripts/dev/reference` writes this page from the tables of commands. Any other command "
-      "gets an error.\n[redis.md](../guide/redis.md) lists the differences from Redis, and "
+      "gets an error.\n[redis-differences.md](redis-differences.md) lists the differences from Redis, and "
       "[security.md](../guide/security.md#the-redis-port) explains the roles.\n";
   for (const auto& [group, commands] : groups) {
     absl::StrAppend(&page, "\n## ", AbslText(group), "\n\n| Command | Role | Meaning |\n|---|---|---|\n");
