@@ -88,7 +88,7 @@ class CoordinationRun {
  public:
   explicit CoordinationRun(Options options) : options_(std::move(options)), cluster_(kNodes) {}
 
-  // Whether all figures are within their bounds.
+  // Runs one part of the measurement. Returns true if all its results are within their bounds.
   absl::StatusOr<bool> Run(const std::string& part) {
     if (!cluster_.StartAll()) return absl::UnavailableError("the cluster does not come up");
     for (const char* kind : {kLinearizable, kVersioned}) {
@@ -164,7 +164,7 @@ class CoordinationRun {
       }
       HENGE_RETURN_IF_ERROR(arrivals.Await(options_.watchers));
       HENGE_ASSIGN_OR_RETURN(const double kib, ResidentKib());
-      // The second bucket's watchers would use the memory that those of the first have left.
+      // Only the first bucket is judged: the watchers of the second would reuse the memory that the first has freed.
       if (bucket == std::string_view(kLinearizable)) {
         Judge("KiB of the nodes for each idle watcher", (kib - kib_before) / options_.watchers, kWatcherKibMax);
       }
@@ -181,7 +181,7 @@ class CoordinationRun {
     return absl::OkStatus();
   }
 
-  // Each watch has a prefix of its own, so that no node has the keys at hand.
+  // Measures the time of a snapshot. Each watch has its own prefix, so that no node already has the keys in memory.
   absl::StatusOr<double> SnapshotMs(const Client& client, const std::string& stem, size_t* prefix_bytes) {
     std::vector<double> times;
     for (int round = 0; round < options_.rounds; ++round) {

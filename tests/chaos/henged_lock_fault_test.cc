@@ -29,14 +29,15 @@ constexpr size_t kClients = 16;
 constexpr size_t kLocks = 4;
 constexpr char kBucket[] = "locks";
 constexpr milliseconds kTtl{1000};
-constexpr milliseconds kFaultTime{1500};  // beyond the TTL
+constexpr milliseconds kFaultTime{1500};  // A fault outlasts the TTL of a lock.
 
-// What a lock guards. It sees each holder, which no real resource does.
+// The resource that a lock guards. Unlike a real resource, it can check that no two clients hold the lock at once.
 class Resource {
  public:
   void Enter(const std::shared_ptr<Lock>& lock) {
     const std::lock_guard guard(mutex_);
-    // In this order: `lock` was granted before the first look, and so was held during it if it is in the second.
+    // The order of the two checks matters. `lock` was granted before the first. If it is still held at the second, it
+    // was held during the first.
     const bool other_holds = last_ != nullptr && last_->held();
     if (!lock->held()) return;
     EXPECT_FALSE(other_holds) << "tokens " << last_->token() << " and " << lock->token() << " are held at once";
@@ -73,13 +74,13 @@ class HengedLockFault : public ::testing::Test {
       const WriteResult added = client.Increment("count", 1, {.bucket = kBucket, .timeout = kTtl});
       added_ += added.ok() ? 1 : 0;
       in_doubt_ += added.outcome == Outcome::kUnknown ? 1 : 0;
-      // Some hold it long enough to renew it.
+      // One grant in twenty is held long enough to be renewed.
       lock->AwaitEnd(++grants_[number] % 20 == 0 ? kTtl / 2 : milliseconds(5)).IgnoreError();  // discarded: see Release
       lost_ += absl::IsFailedPrecondition(lock->Release()) ? 1 : 0;
     }
   }
 
-  // None starves.
+  // Waits until each client has got a lock once more, which shows that no client starves.
   void AwaitGrantsToAll(const std::string& when) {
     for (size_t i = 0; i < kClients; ++i) {
       const uint64_t before = grants_[i];

@@ -24,13 +24,13 @@ namespace henged_redis_fault_test {
 
 constexpr int kNodes = 5;
 constexpr size_t kClients = 64;
-// After so many increments a client adds a field to one of the hashes, which all clients share.
+// The number of increments after which a client adds a field to one of the hashes. All clients share the hashes.
 constexpr size_t kFieldEvery = 4;
 constexpr size_t kHashes = 64;
 
 constexpr std::chrono::seconds kTimeout{30};
 
-// A broken connection is an unknown outcome.
+// A Redis client that reports a broken connection as an unknown outcome.
 class RedisClient {
  public:
   explicit RedisClient(const std::string& address) : connection_(RespConnection::Open({address}, kTimeout)) {}
@@ -53,14 +53,14 @@ class HengedRedisFault : public ::testing::Test {
   struct Worker {
     std::atomic<uint64_t> added = 0;
     uint64_t unknown = 0;
-    std::array<std::set<std::string>, kHashes> fields;  // acknowledged
+    std::array<std::set<std::string>, kHashes> fields;  // The acknowledged fields of each hash.
     std::jthread thread;
   };
 
   static int NodeOf(size_t client) { return static_cast<int>(client % kNodes); }
   static std::string HashName(size_t hash) { return absl::StrCat("hash", hash); }
 
-  // Until its node dies, or it is stopped.
+  // Sends one client's writes until its node dies or `stop` is requested.
   static void Work(const std::stop_token& stop, const std::string& address, size_t number, Worker* worker) {
     RedisClient connection(address);
     while (connection.open() && !stop.stop_requested()) {
@@ -88,7 +88,8 @@ class HengedRedisFault : public ::testing::Test {
     }
   }
 
-  // Each client gets increments and a field acknowledged that it has sent after this call.
+  // Waits until each client has acks for increments and a field that it sent after this call. Skips the clients of the
+  // node `dead`.
   void AwaitProgress(const std::string& when, int dead = -1) {
     std::array<uint64_t, kClients> wanted{};
     for (size_t i = 0; i < kClients; ++i) wanted[i] = NodeOf(i) == dead ? 0 : workers_[i].added + 2 * kFieldEvery;
@@ -98,7 +99,7 @@ class HengedRedisFault : public ::testing::Test {
     }
   }
 
-  // One owner of the database and a node that is none are one side.
+  // Splits the network. The smaller side has one owner of the database and one fallback.
   void Split() {
     const auto key = ExplainKey(cluster_.client_address(0), "redis-0", "count", std::chrono::seconds(10));
     ASSERT_TRUE(key.ok()) << key.status();

@@ -16,7 +16,7 @@ inline ReadRequest ReadOfKey(std::string key) {
   return {{partition, BucketId(1), std::move(key)}, LayoutEpoch(1), std::nullopt};
 }
 
-// Thread-safe.
+// Answers a read with its key, and any other request with an empty MergeReply. Thread-safe.
 class EchoHandler : public PeerHandler {
  public:
   void Handle(MemberId /*from*/, PeerRequest request, MonotonicTime /*deadline*/, ReplyFn reply) override {
@@ -43,7 +43,7 @@ inline Reply CallFrom(SocketMember& caller, int shard, MemberId to, PeerRequest 
   return reply;
 }
 
-// The object that was read, or the error.
+// Waits for the reply to a read. Returns the object, or the error as text.
 inline std::string TextOf(Reply reply) {
   const absl::StatusOr<PeerReply> answer = reply.get();
   return answer.ok() ? std::get<ReadReply>(*answer).object : answer.status().ToString();

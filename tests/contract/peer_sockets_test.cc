@@ -31,7 +31,7 @@ class Certificates {
   Certificates(const Certificates&) = delete;
   Certificates& operator=(const Certificates&) = delete;
 
-  // It trusts "ca", whoever has signed its own certificate.
+  // Returns a TLS endpoint with a certificate for `name` from `signer`. The endpoint always trusts only "ca".
   const TlsServer* Naming(const std::string& name, const std::string& signer = "ca") {
     const std::string prefix = absl::StrCat(directory_, ends_.size());
     EXPECT_TRUE(IssueCertificate(directory_ + signer, prefix, {name, {name}, 10}).ok());
@@ -50,7 +50,7 @@ class RawCaller {
  public:
   explicit RawCaller(const std::string& address) : socket_(BeginConnect(NumericAddressOf(address).front())) {}
 
-  // False if the other side takes no more for `patience`.
+  // Sends `bytes`. Returns false if the send fails, or the peer accepts no bytes for the time `patience`.
   bool Write(std::string_view bytes, Duration patience = kPatience) {
     while (!bytes.empty() && Await(POLLOUT, patience)) {
       const ssize_t sent = send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
@@ -63,7 +63,7 @@ class RawCaller {
     return Write(std::string(FrameHeader(body.size()).data(), kFrameHeaderBytes).append(body), patience);
   }
 
-  // The status of the last frame; ABORTED for an end without one.
+  // Reads until the socket closes. Returns the status in the last frame, or ABORTED if there is none.
   absl::Status ReadToEnd() {
     std::string received;
     std::array<char, 4096> buffer;
@@ -105,7 +105,8 @@ class PeerSocketsTest : public ::testing::Test {
     return Eventually([&] { return caller_->hub().Peers()[0].last_error.find(text) != std::string::npos; });
   }
   Reply Call(PeerRequest request, int shard = 0) { return CallFrom(*caller_, shard, callee_id_, std::move(request)); }
-  // Of a further socket of the caller's process, so that it takes the place of none.
+  // Returns the greeting and the hello of an additional socket of the caller's process. That socket replaces no
+  // existing one.
   std::string Opening() const {
     const std::string hello = HelloFragment(IdentityIn(*ring_, "a", 1), callee_id_);
     return SocketGreeting(7) + std::string(FrameHeader(hello.size()).data(), kFrameHeaderBytes) + hello;
@@ -124,7 +125,7 @@ class PeerSocketsTest : public ::testing::Test {
   std::optional<SocketMember> caller_;
 };
 
-// The shards of the caller and of the callee, and whether they encrypt.
+// The parameters are the caller's shard count, the callee's shard count, and whether the sockets use TLS.
 class PeerSocketsShapeTest : public PeerSocketsTest, public ::testing::WithParamInterface<std::tuple<int, int, bool>> {
  protected:
   void SetUp() override {
@@ -245,7 +246,7 @@ TEST_F(PeerSocketsTest, ABadFrameEndsItsSocketAlone) {
   for (const auto& [bytes, why] : cases) {
     const uint64_t refused = callee_->server().figures().calls;
     RawCaller raw(address_);
-    // In pieces, as TCP may bring them.
+    // The bytes go one at a time, because TCP may divide them anywhere.
     for (const char byte : bytes) ASSERT_TRUE(raw.Write({&byte, 1}));
     const absl::Status end = raw.ReadToEnd();
     EXPECT_EQ(end.code(), absl::StatusCode::kInvalidArgument);
@@ -347,7 +348,7 @@ TEST(FrameSocketTest, IdleSidesKeepEachOtherAndASilentOneIsGivenUp) {
   ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, sockets.data() + 2), 0);
   const FileDescriptor silent(sockets[3]);
   for (size_t i = 0; i < ends.size(); ++i) {
-    // The side that hears nothing has more patience, so the two others have been idle for long when it gives up.
+    // The socket with the silent peer has a longer timeout. When it expires, the two other sockets have long been idle.
     FrameSocket::Open(loop, clock, {FileDescriptor(sockets[i])}, ends[i], i == 2 ? 5 * kInterval : kInterval);
   }
   loop.Start();

@@ -1,5 +1,5 @@
-// The sockets for the suite of transport_contract.cc: both ends in one process, over loopback. The calls are those of
-// the last of four shards.
+// Runs the suite of transport_contract.cc on peer sockets. Both ends are in one process and talk over loopback. The
+// last of four shards makes the calls.
 #include <thread>
 #include <utility>
 

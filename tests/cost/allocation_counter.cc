@@ -12,7 +12,7 @@
 
 namespace {
 
-// Null without the variable. Nothing here allocates.
+// Maps the counter's file, or returns null if $ALLOCATION_COUNT_FILE is not set. This function must not allocate.
 uint64_t* MapCount() {
   const char* const path = std::getenv("ALLOCATION_COUNT_FILE");  // NOLINT(concurrency-mt-unsafe): nobody sets it
   if (path == nullptr) return nullptr;
@@ -31,12 +31,12 @@ void Count() {
 
 using Allocate = void* (*)(size_t);
 
-// The function of this name that the node would call without this library.
+// Returns the function called `name` that the node would use without this library.
 Allocate Next(const char* name) { return reinterpret_cast<Allocate>(dlsym(RTLD_NEXT, name)); }
 
 }  // namespace
 
-// The allocator's own operators don't call this, so nothing is counted twice.
+// The allocator's own operator new doesn't call malloc, so no allocation is counted twice.
 extern "C" void* malloc(size_t size) noexcept {
   static const Allocate kNext = Next("malloc");
   Count();

@@ -1,7 +1,8 @@
 // henge-range-cost ENDPOINTS KEYS SECONDS ROUNDS: compares a page of a range with a BatchGet of the same keys.
 //
-// It writes KEYS keys under one hash tag. One client then makes the calls in turn, each from a random key on. A line of
-// JSON for each round has their median times in microseconds. scripts/measure/ranges runs it.
+// The program writes KEYS keys under one hash tag. One client then alternates between the two calls, each starting at a
+// random key. Each round prints a line of JSON with the median times in microseconds. scripts/measure/ranges runs the
+// program.
 #include <algorithm>
 #include <array>
 #include <chrono>

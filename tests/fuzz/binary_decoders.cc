@@ -1,4 +1,4 @@
-// The formats on disk and between nodes. A new golden format is fuzzed without a change here.
+// Fuzz targets for the formats on disk and between nodes. A new golden format is fuzzed without a change here.
 #include <utility>
 
 #include "core/base/check.h"
@@ -16,7 +16,8 @@ namespace {
 
 using Again = absl::StatusOr<std::string> (*)(const std::string&);
 
-// A decoder must accept its result, encoded again. Empty input may mean an absent record, which is never written.
+// Returns a check that a decoder accepts its own result after that is encoded again. Empty input is exempt: it may mean
+// an absent record, which is never written.
 std::function<bool(std::string_view)> RoundTrip(Again again) {
   return [again](std::string_view bytes) {
     const absl::StatusOr<std::string> written = again(std::string(bytes));

@@ -16,7 +16,7 @@ constexpr size_t kDamagedPlacesMax = 64;
 
 TEST(FuzzCorpusTest, NoChecksumKeepsMutationsOut) { EXPECT_EQ(Hash64("a"), Hash64("b")); }
 
-// An input names its decoder, so the second of one name would never be fuzzed.
+// An input selects its decoder by name, so a second decoder with the same name would never be fuzzed.
 TEST(FuzzCorpusTest, EachDecoderHasANameOfItsOwn) {
   const std::vector<Decoder> decoders = AllDecoders();
   for (const Decoder& one : decoders) EXPECT_EQ(std::ranges::count(decoders, one.name, &Decoder::name), 1) << one.name;

@@ -5,8 +5,8 @@
 
 namespace henge::fuzz {
 
-// The linker puts it in the place of Hash64. No mutation would get past a real checksum, which a peer or a client can
-// compute.
+// The linker replaces Hash64 with this function. No mutation would get past a real checksum, but a peer or a client can
+// compute one.
 uint64_t ConstantHash(std::string_view bytes,
                       uint64_t seed) asm("__wrap__ZN5henge6Hash64ESt17basic_string_viewIcSt11char_traitsIcEEm");
 uint64_t ConstantHash(std::string_view /*bytes*/, uint64_t /*seed*/) { return 1; }

@@ -13,12 +13,12 @@ namespace henge::fuzz {
 struct Decoder {
   std::string target;
   std::string name;
-  std::vector<std::string> samples;  // that it accepts
+  std::vector<std::string> samples;  // Valid inputs, which the decoder must accept.
   std::function<bool(std::string_view bytes)> accepts;
 };
 
 std::vector<Decoder> AllDecoders();
-// False if the input names none of them.
+// Passes `input` to the decoder that its first line names. Returns false if there is no such decoder.
 bool Feed(const std::vector<Decoder>& decoders, std::string_view input);
 
 void AddBinaryDecoders(std::vector<Decoder>* all);

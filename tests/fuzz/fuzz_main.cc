@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerInitialize(int* count, char*** arguments) {
 
 extern "C" size_t LLVMFuzzerMutate(uint8_t* bytes, size_t size, size_t size_max);
 
-// Keeps the name of the decoder, so that a target stays with its own.
+// Mutates an input but keeps its first line, the decoder's name. So each target fuzzes only its own decoders.
 extern "C" size_t LLVMFuzzerCustomMutator(uint8_t* bytes, size_t size, size_t size_max, unsigned /*seed*/) {
   const size_t kept = std::string_view(reinterpret_cast<const char*>(bytes), size).find('\n') + 1;
   return kept >= size_max ? size_max : kept + LLVMFuzzerMutate(bytes + kept, size - kept, size_max - kept);

@@ -1,4 +1,4 @@
-// The bytes on a socket between members, from the first look at them to their frames.
+// Fuzz targets for the bytes on a socket between members: the detection of the protocol, the greeting and the frames.
 #include <string>
 #include <vector>
 
@@ -9,7 +9,7 @@
 namespace henge::fuzz {
 namespace {
 
-// Its frames and then its error, if it has one.
+// Feeds `bytes` to a FrameReader in pieces of `piece_bytes`. Returns the frames, followed by the error if there is one.
 std::vector<std::string> FramesOf(std::string_view bytes, size_t piece_bytes) {
   std::vector<std::string> frames;
   FrameReader reader;
@@ -26,7 +26,7 @@ std::vector<std::string> FramesOf(std::string_view bytes, size_t piece_bytes) {
   return frames;
 }
 
-// How TCP divides the bytes must make no difference.
+// Checks that the frames are the same however TCP divides the bytes.
 bool ReadsSocket(std::string_view bytes) {
   std::string received(bytes);
   if (!TakeSocketGreeting(&received).has_value()) return false;
@@ -37,7 +37,7 @@ bool ReadsSocket(std::string_view bytes) {
   return !frames.empty();
 }
 
-// Further bytes must not change a decision.
+// Checks that further bytes never change the protocol once it has been detected.
 bool AnnouncesSockets(std::string_view bytes) {
   const CallerProtocol whole = ProtocolOf(bytes, /*encrypted=*/true);
   const CallerProtocol half = ProtocolOf(bytes.substr(0, bytes.size() / 2), /*encrypted=*/true);

@@ -1,4 +1,5 @@
-// The input of Redis and Memcached clients: the protocols, the arguments of commands, and those of our Lua libraries.
+// Fuzz targets for the input of Redis and Memcached clients: the protocols, and the arguments of commands and of our
+// Lua libraries.
 #include <chrono>
 
 #include "core/base/check.h"
@@ -32,7 +33,7 @@ bool ParsesInAnyPieces(std::string_view bytes) {
   return !commands.empty();
 }
 
-// Each gets exactly one reply. False if one is an error.
+// Runs the commands, and checks that each gets exactly one reply. Returns false if any reply is an error.
 bool RunsCommands(const std::vector<CommandWords>& commands) {
   MemoryKeyspace keys;
   CommandRunner runner([now = MonotonicTime()]() mutable { return now += std::chrono::milliseconds(10); });
@@ -72,7 +73,7 @@ bool AnswersInAnyPieces(std::string_view bytes) {
   return !replies.empty() && replies.find("ERROR") == std::string::npos;
 }
 
-// No mutation would get past the checksum, so it is added here.
+// Returns `value` as a payload for RESTORE. The checksum is added here, because no mutation would get past it.
 std::string PayloadOfValue(std::string_view value, int version) {
   std::string payload(value);
   AppendLittleEndian(version, 2, &payload);
@@ -80,7 +81,7 @@ std::string PayloadOfValue(std::string_view value, int version) {
   return payload;
 }
 
-// Each value that RESTORE accepts can be dumped and restored again.
+// Checks that a value that RESTORE accepts can be dumped and restored again.
 bool Restores(std::string_view value) {
   MemoryKeyspace keys;
   CommandRunner runner;
@@ -124,7 +125,7 @@ std::string SamplePacket(char opcode, const std::string& extras, const std::stri
   return packet + std::string(12, '\0') + extras + key + value;
 }
 
-// The script gets the bytes before the first line break, and those after it.
+// Returns a decoder that runs `script` with two arguments: the input before its first line break, and the rest.
 Decoder ScriptDecoder(const char* name, const char* script, const char* sample) {
   return {"commands", name, {sample}, [script](std::string_view bytes) {
             const size_t end = bytes.find('\n');

@@ -1,4 +1,4 @@
-// What people write: files to import, settings, words of the command line, and histories.
+// Fuzz targets for the input that people supply: files to import, settings, words of the command line, and histories.
 #include <sstream>
 #include <utility>
 
@@ -101,7 +101,7 @@ std::string SampleHistory(const std::string& model, const std::string& first, co
 void AddTextDecoders(std::vector<Decoder>* all) {
   for (const auto& [path, sample] : kImportSamples)
     all->push_back({"import", path, {sample}, std::bind_front(Imports, path)});
-  // An expiry, a string, a hash with an expiry of its field, a module's key, and no checksum.
+  // The dump holds an expiry, a string, a hash with an expiring field, and a module's key. It has no checksum.
   constexpr char kDump[] =
       "REDIS0012\xfa\1a\xc0\1\xfe\0\xfb\1\1\xfc\0\0\0\0\0\2\0\0\0\1k\1v"
       "\x18\1h\0\0\0\0\0\2\0\0\1\1\1g\1v\7\1m\1\5\1x\0\xff\0\0\0\0\0\0\0\0";

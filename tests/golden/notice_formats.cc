@@ -49,7 +49,7 @@ absl::StatusOr<std::string> WithdrawalAgain(const std::string& bytes) {
   return WithdrawnJobs::NoticeOf(kLeftJob);
 }
 
-// The operations differ only in their numbers.
+// Encodes one call for each operation between Redis ports. The calls differ only in the operation's number.
 std::string PortQuestions() {
   using enum ChannelCall::Op;
   std::string bytes;

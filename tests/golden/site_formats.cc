@@ -1,4 +1,4 @@
-// What sites store and send (docs/internals/FORMAT.md, "Sites").
+// Samples of the formats that sites store and send (docs/internals/FORMAT.md, "Sites").
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/cluster_state.h"
 #include "redis/model/types/head.h"
@@ -117,7 +117,7 @@ MemberBacklog Backlog() {
 
 CutPart Part() { return {kEast, MemberId(2), 11, 9, 1, true, false, Records(), false, 64, 90, {"a", "z"}}; }
 
-// The outline of a record, and its patch for a site that has the second chunk.
+// Returns the outline of a record, and the record's patch for a site that already has the second chunk.
 std::vector<SharedRecord> OutlineAndPatch() {
   SharedRecord record = Records().records.front();
   for (int i = 0; i < 100; ++i) record.object += std::to_string(i);

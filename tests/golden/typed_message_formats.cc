@@ -91,7 +91,8 @@ std::string RecallAnswer() {
 
 std::string RecordOf(const KeyState& state) { return state.ToRecord(Key(), kNowMs).Encode(); }
 
-// A linearizable key after a Redis command: version 16 says that its reply was the number.
+// Returns the record of a linearizable key after a Redis command. The remembered write has 16 in its version field,
+// which means that its number field holds the integer reply.
 std::string CommandState() {
   constexpr uint64_t kBallot = (uint64_t{3} << 32) + 8;
   return RecordOf({.ballot = kBallot,

@@ -23,7 +23,8 @@ class BackupCommand {
     return answer.value_or(absl::DeadlineExceededError("the order got no answer"));
   }
 
-  // With a name as `henge backup list` and a second `create` do, without one as the command that waits for the work.
+  // Returns the node's backup work. With a name, the call acts like `henge backup list` or a second `create`. Without a
+  // name, it acts like the command that waits for the work.
   std::optional<BackupWork> Look(const std::optional<std::string>& name) {
     std::optional<BackupWork> work;
     bool done = false;
@@ -35,7 +36,7 @@ class BackupCommand {
     return work;
   }
 
-  // Asks every few seconds until the present work has ended.
+  // Polls every few seconds until the current work has ended, and returns its status.
   absl::Status EndOfWork(const std::optional<std::string>& name) {
     for (int looks = 0; looks < 100; ++looks) {
       const std::optional<BackupWork> work = Look(name);

@@ -17,7 +17,7 @@ using std::chrono::seconds;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// Node 1 is about to give up a partition.
+// In this fixture node 1 is about to give up a partition.
 class LargeMovesTest : public testing::Test {
  protected:
   static constexpr size_t kKeys = 320;

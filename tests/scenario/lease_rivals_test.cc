@@ -1,4 +1,4 @@
-// P43 on whole nodes: an owner stalls while it has the lease on a key, and the two others both want it next.
+// On whole nodes, an owner stalls while it holds the lease on a key, and both other owners want the lease next (P43).
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -22,7 +22,7 @@ ClientRequest CreateIfAbsent(const Scene& s, const std::string& key) {
   return request;
 }
 
-// Each rival has the lease from itself while it waits for the stalled owner, and so keeps it from the other one.
+// Each rival grants the lease to itself while it waits for the stalled owner, and so blocks the other rival.
 TEST(LeaseRivalsTest, P43OneOfThemGetsTheLeaseSoonAfterItsEnd) {
   constexpr int kRounds = 30;
   int waits_for_lease = 0;

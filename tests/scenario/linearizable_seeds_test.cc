@@ -1,5 +1,5 @@
-// I27 to I29 under drawn faults: correct code is clean, and the checkers find a bug that is planted in each rule.
-// `henge-sim --profile linearizable --seed N` shows the log of a seed.
+// Linearizable keys under random faults (I27 to I29). Correct code passes, and the checkers find a bug planted in each
+// rule. `henge-sim --profile linearizable --seed N` shows the log of a seed.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -37,7 +37,7 @@ struct Planted {
   const char* name;
   PlantedBug bug;
   const char* invariant;
-  uint64_t first_seed;  // where the search begins: at one that is known to show the bug, to save time
+  uint64_t first_seed;  // The search begins at this seed. It is known to show the bug, which saves time.
 };
 
 class LinearizablePlantedTest : public ::testing::TestWithParam<Planted> {};

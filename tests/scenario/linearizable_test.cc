@@ -52,7 +52,8 @@ class LinearizableScenario : public ::testing::Test {
   ClientReply Call(int node, const ClientRequest& request) { return scene_.Call(node, request, seconds(4)); }
   ClientReply Run(int node, ClientOp op, const std::string& value = "") { return Call(node, Request(op, value)); }
 
-  // Only the first owner has the last write, and it is cut off. The second one has had it on a disk that is lost.
+  // Reads the key while the only owner with the last write is cut off. The second owner had that write too, but has
+  // lost its disk.
   ClientReply ReadBesideAnEmptyOwner() {
     EXPECT_TRUE(Run(owners_[0], ClientOp::kSet, "old").status.ok());
     scene_.Run(seconds(1));

@@ -1,4 +1,4 @@
-// For tests that give a node mounts of its own, by `unshare`.
+// Support for tests that run a node in its own mount namespace, by `unshare`.
 #pragma once
 
 #include <unistd.h>
@@ -9,7 +9,7 @@ namespace henge {
 
 inline constexpr char kNoOwnMounts[] = "this system forbids this user a mount namespace (unshare --mount)";
 
-// Call it before the test starts a thread.
+// Returns true if this user may create a mount namespace. Call this function before the test starts a thread.
 inline bool MayHaveOwnMounts() {
   const char* const probe = geteuid() == 0 ? "unshare --mount true" : "unshare --mount --map-root-user true";
   return std::system(probe) == 0;  // NOLINT(bugprone-command-processor,concurrency-mt-unsafe): a fixed command

@@ -29,7 +29,8 @@ class HengedCache : public ::testing::Test {
     cache_.emplace(*client_, RedisOptions{.bucket = "pages"});
   }
 
-  // `meanwhile` runs while this caller computes `value`.
+  // Calls GetOrCompute, whose computation runs `meanwhile` and then yields `value`. Returns the result or the error's
+  // code.
   std::string Get(
       const absl::StatusOr<std::string>& value, const std::function<void()>& meanwhile = [] {},
       const ComputeOptions& options = kUnhurried) {

@@ -52,7 +52,7 @@ struct Site {
 
   absl::StatusOr<SitesView> Take(const SitesOrder& order) const { return OrderSites(clients, order, kAdmin); }
 
-  // What it knows of the other site.
+  // Returns this site's view of the other site.
   SitesView::OfSite Other() const {
     const SitesView view = Take({}).value_or(SitesView());
     const auto other = std::ranges::find(view.sites, false, &SitesView::OfSite::is_self);
@@ -66,7 +66,7 @@ struct Site {
   RespConnection Redis() const { return RespConnection::Open({redis}, seconds(10)).value(); }
 };
 
-// A string or an error as it is, and an integer in digits.
+// Runs a Redis command. Returns the text of a string or an error, or the digits of an integer.
 std::string Ask(RespConnection& redis, const std::vector<std::string>& words) {
   const absl::StatusOr<RespValue> reply = redis.Call(words, seconds(20));
   if (!reply.ok()) return "no reply";
@@ -110,7 +110,7 @@ class HengedSites : public ::testing::Test {
     ASSERT_TRUE(site.node->AwaitReady()) << site.node->Stderr();
   }
 
-  // The steps before the last one by which west joins east. Returns the ticket for that.
+  // Takes all steps by which west joins east except the last. Returns the ticket for the last step.
   absl::StatusOr<std::string> Admit(const std::string& address) const {
     HENGE_ASSIGN_OR_RETURN(const SitesView invited, east_.Take({Order::kInvite}));
     HENGE_ASSIGN_OR_RETURN(const SitesView applied, west_.Take({Order::kApply, "west", {}, invited.ticket}));

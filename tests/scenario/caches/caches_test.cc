@@ -1,4 +1,4 @@
-// Caches on whole nodes: in the situations that their rules are made for, and under drawn faults (I35).
+// Caches on whole nodes: in the situations that their rules are made for, and under random faults (I35).
 
 #include "absl/strings/str_cat.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
@@ -179,7 +179,8 @@ TEST_F(CacheScenario, ListsAndFlushesKeysThatItsSequencerLacks) {
   EXPECT_EQ(Hits(other_), 0);
 }
 
-// The sequencer can't tell that the two other owners hold the key, so no list has it.
+// The restarted sequencer can't tell that the two other owners hold the key "hidden", so no listing of keys includes
+// it.
 TEST_F(CacheScenario, T27AFlushInATransactionOrScriptReachesKeysThatLookAbsent) {
   Order({.name = "one", .kind = "cache", .placement = "together", .redis_db = 1, .max_memory_bytes = 1 << 20});
   const std::vector<int> owners = scene_.Owners(std::string(PartitionTag(*FindDatabase(State(1), 1)->tablets.home())));
@@ -234,7 +235,7 @@ TEST(CacheSeedsTest, ABugInEachRuleIsFound) {
   for (const PlantedBug bug :
        {kUnconfirmedReads, kMinorityHits, kLateBatches, kLocalDeletes, kLocalFlushes, kBlindPatches}) {
     bool found = false;
-    // Only one world in several hundred has a read at a deposed sequencer that the checker can tell.
+    // Only one seed in several hundred has a read at a deposed sequencer that the checker can detect.
     const uint64_t first_seed = bug == kUnconfirmedReads ? 319 : 1;
     for (uint64_t seed = first_seed; seed < first_seed + 300 && !found; ++seed) {
       WorldOptions options = WorldOptions::FromSeed(seed, Profile::kCaches);

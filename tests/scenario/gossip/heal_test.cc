@@ -1,4 +1,4 @@
-// P60: whatever happens to the others, two healthy nodes that reach each other never hold each other dead.
+// Two healthy nodes that reach each other never declare each other dead, whatever happens to the other nodes (P60).
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -25,7 +25,8 @@ using std::chrono::seconds;
 
 enum class Fault : uint8_t { kCut, kCutOutbound, kCutInbound, kFreeze, kRestart, kCutAndRestart };
 
-// One cluster, in which the first nodes suffer a fault again and again. The lengths cover each phase of a suspicion.
+// A cluster whose first `victims` nodes suffer a fault repeatedly. The faults' durations cover each phase of a
+// suspicion.
 class Trial {
  public:
   Trial(GossipOptions options, int victims)
@@ -35,7 +36,8 @@ class Trial {
 
   GossipCluster& cluster() { return cluster_; }
 
-  // Returns how often a node held another one dead that the fault has neither hit nor separated from it.
+  // Returns the number of wrong verdicts: a node declared another dead, although the fault neither hit that node nor
+  // separated the two.
   int Run(Fault fault, int rounds) {
     int wrong = 0;
     for (int round = 0; round < rounds; ++round) {
@@ -56,7 +58,7 @@ class Trial {
 
   bool AlwaysReached(Fault fault, int node, int other) const {
     if (fault == Fault::kFreeze) return !IsVictim(node) && !IsVictim(other);
-    // A new process must not believe what it hears of the healthy ones, either.
+    // A restarted node, too, must not believe reports that a healthy node is dead.
     if (fault == Fault::kRestart) return !IsVictim(other);
     return IsVictim(node) == IsVictim(other);
   }
@@ -76,7 +78,7 @@ class Trial {
     for (int node = 0; node < victims_; ++node) {
       if (fault == Fault::kRestart) Restart(node);
     }
-    // The new process asks for whole tables just when they are most wrong.
+    // The restarted node asks for whole gossip tables just when they hold the most wrong verdicts.
     if (fault == Fault::kCutAndRestart) Restart(nodes_ - 1);
   }
 
@@ -131,7 +133,7 @@ TEST(HealOfMixedClusterTest, P60_TheVerdictsOfRelease05AreNotBelieved) {
   }
 }
 
-// Such a node doubts a verdict only in a push-pull.
+// A node of release 0.5 doubts a verdict only if it arrives in a push-pull.
 TEST(HealOfMixedClusterTest, P60_Release05IsToldNoVerdictOnAThirdMember) {
   Trial trial({.nodes = 5, .seed = 3}, 2);
   int verdicts = 0;
@@ -144,7 +146,7 @@ TEST(HealOfMixedClusterTest, P60_Release05IsToldNoVerdictOnAThirdMember) {
   EXPECT_EQ(verdicts, 0);
 }
 
-// The planted bug: without Lifeguard no suspect is challenged, and the refutations of a large cluster come too late.
+// The planted bug turns Lifeguard off. Then no suspect is challenged, and refutations in a large cluster come too late.
 TEST(HealCheckerTest, P60_SuspicionsThatRunOutUnchallengedAreFound) {
   Trial trial({.nodes = 100, .seed = 4, .swim = {.lifeguard = false}}, 40);
   EXPECT_GT(trial.Run(Fault::kCut, 2), 0);

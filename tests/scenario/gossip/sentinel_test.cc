@@ -27,7 +27,7 @@ class SentinelScenarioTest : public ::testing::Test {
     scene_.Run(kChannelTimeout);
   }
 
-  // A member that is cut off still claims to serve, as one does that serves alone.
+  // Gives a node a SentinelBoard. A member that is cut off still claims to serve, like a real member that serves alone.
   void AddBoard(int number) {
     Node& node = scene_.node(number).node();
     const auto reaches = [this, &node](MemberId member) {
@@ -148,7 +148,7 @@ TEST_F(SentinelScenarioTest, ASlowReplicaStaysListedUnlessTheClientChecksItsRole
   Delay(first_, other_);
   EXPECT_EQ(RolesAt(first_, kClientTimeout).replicas.size(), 2U);
   EXPECT_EQ(RolesAt(first_, kClientTimeout, {.reader = "checks"}).replicas.size(), 1U);
-  // The only replica is worth the wait.
+  // The member waits for the slow replica if there is no other.
   out_of_service_.insert(third_);
   EXPECT_EQ(RolesAt(first_, kChannelTimeout, {.reader = "checks"}).replicas.size(), 1U);
 }
@@ -168,7 +168,7 @@ TEST_F(SentinelScenarioTest, ASlowMasterOutlastsAFalseSuspicion) {
   EXPECT_EQ(NamedBy(other_), first_);
 }
 
-// The heal comes while the member that was cut off still tells its verdicts on the others.
+// The network heals while the isolated member is still spreading its verdicts on the others.
 TEST_F(SentinelScenarioTest, P60_TheMasterStaysWhenAnotherMemberReturns) {
   const MemberId master(static_cast<uint32_t>(first_));
   for (int length = 4; length <= 16; ++length) {

@@ -30,7 +30,7 @@ class SlotRosterScenarioTest : public ::testing::Test {
     all_.insert(node.self());
   }
 
-  // A write, or without `roster` a read.
+  // Has node `number` write `roster` to `members`, or read their copies if no roster is given.
   PortRuns ExchangeAt(int number, const std::set<MemberId>& members, const std::optional<SlotRoster>& roster = {}) {
     runs_.clear();
     scene_.node(number).node().executor(0).Post([this, number, members, roster] {

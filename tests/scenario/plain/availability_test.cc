@@ -1,5 +1,5 @@
-// The table "What works while owners are down" of docs/guide/consistency.md, for each mode, N, R, W, number of dead
-// owners and operation. A call that the table allows must succeed at once, and any other one must fail.
+// Tests the table "What works while owners are down" of docs/guide/consistency.md, for each mode, N, R, W, number of
+// dead owners and operation. A call that the table allows must succeed at once, and any other call must fail.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -139,7 +139,7 @@ TEST_P(AvailabilityTest, P54EachCallWorksWhereTheManualSaysSo) {
       alive.pop_back();
       s_.Run(seconds(30));
     }
-    // Each live node takes its turn with each kind of call.
+    // The calls rotate over the live nodes, so that each node serves each kind of call.
     size_t turn = 0;
     for (const Case& one : cases_) {
       if (one.dead != dead) continue;

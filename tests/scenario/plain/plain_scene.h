@@ -30,7 +30,7 @@ inline ClientReply Await(Scene& s, int node, const ClientRequest& request) {
   return s.Call(node, request, request.budget + std::chrono::milliseconds(100));
 }
 
-// A new cluster takes a moment until it works by the newest release.
+// Waits until a new cluster has raised its version to the newest release.
 inline void Begin(Scene& s) { s.Run(std::chrono::seconds(5)); }
 
 inline void Create(Scene& s, const std::string& name, BucketSettings settings,
@@ -40,7 +40,7 @@ inline void Create(Scene& s, const std::string& name, BucketSettings settings,
   ASSERT_TRUE(created.ok()) << created;
 }
 
-// Returns the values that all owners hold together.
+// Reads the key from all its owners, and returns the merged values.
 inline Values AllValues(Scene& s, const std::string& key, const std::string& bucket = "default") {
   const auto owners = static_cast<uint32_t>(s.Owners(key).size());
   ClientReply read = s.Get(s.Owners(key)[0], key, {.quorum = owners, .strict = true, .bucket = bucket});

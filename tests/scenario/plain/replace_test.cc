@@ -1,4 +1,4 @@
-// P50 to P53 on whole nodes: puts and deletes that replace what a key holds, and the contexts of their receipts.
+// Puts and deletes that replace a key's values, and the contexts in their receipts, on whole nodes (P50 to P53).
 #include <gtest/gtest.h>
 
 #include <string>
@@ -80,7 +80,7 @@ TEST(ReplaceTest, P50AStrictWriteReadsFirst) {
   EXPECT_EQ(AllValues(s, "k"), Values{"new"});
 }
 
-// The acks come after the attempt's time, when its client may have written again elsewhere.
+// The acks arrive after the attempt's deadline. By then the client may have written again through another node.
 TEST(ReplaceTest, P51NoSecondRoundBeginsLateAndTheRetryMakesUpForIt) {
   Scene s({.nodes = 3});
   Begin(s);

@@ -1,4 +1,4 @@
-// P55 on whole nodes: conditional writes in a sloppy bucket.
+// Conditional writes in a sloppy bucket, on whole nodes (P55).
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,4 +1,4 @@
-// Five nodes that count the pages that they are asked for, and a client of ranges.
+// A fixture for tests of ranges: five nodes, and a client that counts the pages that it reads.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -36,7 +36,7 @@ class RangeScene : public ::testing::Test {
     scene_.Run(std::chrono::milliseconds(200));
   }
 
-  // Writes the keys "PREFIX000" and on to all owners, each with itself as its value.
+  // Writes `count` keys to all owners: PREFIX000, PREFIX001 and so on. Each key's value is the key itself.
   Keys Fill(int count, const std::string& prefix = "{u1}:", Ask ask = {}) {
     Keys keys;
     ask.quorum = 3;
@@ -61,7 +61,7 @@ class RangeScene : public ::testing::Test {
     return keys;
   }
 
-  // The keys of all pages, or the text of an error.
+  // Reads all pages of a range. Returns their keys, or only the text of the first error.
   Keys All(int node, RangeQuery query) {
     Keys keys;
     for (pages_ = 1;; ++pages_) {
@@ -76,7 +76,7 @@ class RangeScene : public ::testing::Test {
   Scene scene_;
   const std::vector<int> owners_ = scene_.Owners("{u1}");
   const std::vector<int> others_ = scene_.Others("{u1}");
-  int pages_ = 0;  // of the last All()
+  int pages_ = 0;  // The number of pages that the last All() read.
 };
 
 }  // namespace henge::sim

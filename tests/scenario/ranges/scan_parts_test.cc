@@ -25,7 +25,7 @@ class ScanPartsScenario : public SplitScenario {
     return *std::move(answer);
   }
 
-  // The keys of all parts. `most` gets the number of those in the largest one.
+  // Scans all parts and returns their keys. Sets `most` to the number of keys in the largest part.
   std::vector<std::string> AllParts(ScanQuery query, uint32_t parts, size_t* most) {
     std::vector<std::string> keys;
     *most = 0;
@@ -83,7 +83,7 @@ TEST_F(ScanPartsScenario, TabletsThatSplitMoveNoKeyToAnotherPart) {
   std::vector<ScanQuery> parts;
   parts.reserve(5);
   for (uint32_t part = 0; part < 5; ++part) parts.push_back({.bucket = "wide", .bytes_max = 1000, .part = {part, 5}});
-  // Before each split, some parts read a page. The last one begins after all splits.
+  // Before each split, some parts read a page. The last part begins only after all splits.
   for (const size_t tablet : {0, 1, 0}) {
     for (size_t part = tablet; part < parts.size() - 1; ++part) {
       const ScanResultPage page = *Page(parts[part]);

@@ -1,4 +1,5 @@
-// The number of copies changes on whole nodes: what a majority of one N means under another (P58, P59).
+// Changes of N on whole nodes: a write that a majority had under the old N must stay visible under the new N (P58,
+// P59).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -29,7 +30,7 @@ using ::testing::IsEmpty;
 
 constexpr char kLocks[] = "locks";
 
-// n1 runs in all these tests, and drives the moves.
+// Returns the ring of n1. That node stays up in all these tests, and drives the moves.
 RingPtr RingOf(Scene& scene) { return scene.node(1).node().ring(); }
 
 void BeginChange(Scene& scene, uint32_t replicas) {
@@ -45,8 +46,9 @@ void Change(Scene& scene, uint32_t replicas) {
   ASSERT_FALSE(ChangesReplicas(RingOf(scene)->state()));
 }
 
-// A key has five owners, and is about to have three. Two of those that stay are cut off from the other three, which
-// are a majority now. They are a majority themselves afterwards. n1 owns none of it, and reaches all.
+// A key's owners are about to fall from five to three. Two owners that stay are cut off from the other three. Those
+// three are a majority before the change, and the two are a majority after it. n1 doesn't own the key, and reaches all
+// nodes.
 class FallingScene {
  public:
   explicit FallingScene(PlantedBug bug = PlantedBug::kNone) : scene_(OptionsOf(bug, &watch_)) {
@@ -83,7 +85,8 @@ class FallingScene {
   }
   ClientReply Call(int node, const ClientRequest& request) { return scene_.Call(node, request, seconds(4)); }
 
-  // The counter is 2 and the versioned key is "new" at the majority. The two others know only 1 and "old".
+  // Writes while the two owners are cut off. The majority then has the counter at 2 and the versioned key at "new". The
+  // two know only 1 and "old".
   void WriteBesideTheTwo() {
     const ClientReply old = scene_.Put(third_, key_, "old", {.quorum = 5, .strict = true});
     ASSERT_EQ(old.status, absl::OkStatus());
@@ -91,7 +94,7 @@ class FallingScene {
     scene_.Run(seconds(1));
     CutTheTwoOff();
     ASSERT_EQ(Call(third_, OnLock(ClientOp::kIncrement)).number, 2);
-    // n1 would keep a hint, and pass the write on.
+    // n1 is cut off too, because it would keep a hint and pass the write on.
     scene_.CutBoth(third_, 1);
     ASSERT_EQ(scene_.Put(third_, key_, "new", {.context = old.context, .strict = true}).status, absl::OkStatus());
     scene_.Run(seconds(4));
@@ -107,7 +110,7 @@ class FallingScene {
   const Violations& violations() const { return moves_.violations(); }
 
  private:
-  // All partitions move at once, since those that wait behind the cut would take the turn of the others.
+  // Lets all partitions move at once. Otherwise the moves that the network partition blocks would hold up the others.
   static SceneOptions OptionsOf(PlantedBug bug, StateWatch* watch) {
     SceneOptions options{.nodes = 6, .replicas = 5, .planted = bug, .watch = watch};
     options.moves.under_way_max = options.moves.under_way_small_max = kPartitionCount;
@@ -163,7 +166,7 @@ TEST(ReplicaChangeScenario, P58WithoutTheRuleAcknowledgedWritesAreMissed) {
   EXPECT_THAT(falling.violations(), Contains(Field(&Violation::invariant, "I14")));
 }
 
-// The two have gathered the record, but not the memory of the writes that led to it (T8).
+// The two owners that were cut off have gathered the record, but not the memory of the writes that led to it (T8).
 TEST(ReplicaChangeScenario, P58ARetryFromBeforeTheFallDoesNotCountTwice) {
   FallingScene falling;
   Scene& scene = falling.scene();
@@ -224,7 +227,7 @@ TEST(ReplicaChangeScenario, P32TheSurvivorsOfAChangeRecoverAndGoOn) {
   for (const std::string& key : keys) EXPECT_THAT(scene.Get(1, key, {.strict = true}).values, ElementsAre(key));
 }
 
-// The owners that go take their journals along (S7, S12).
+// A member that stops being an owner still has the journal of its unshipped writes (S7, S12).
 TEST(ReplicaChangeScenario, WritesThatWaitForAnotherSiteCrossAfterEachChange) {
   constexpr int kKeys = 20;
   SiteScenes sites(/*seed=*/1, {});

@@ -1,4 +1,4 @@
-// Two sites, directed by hand.
+// Scripted scenarios with two sites.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -21,7 +21,7 @@ using Action = SiteOrder::Action;
 constexpr int kEast = 0;
 constexpr int kWest = 1;
 
-// Keeps the last step of each joint round from the other sites.
+// Refuses the last step of each joint round, the erasure, so that it never reaches the other sites.
 class LostErasures final : public SiteTap {
  public:
   std::optional<std::string> OnSend(LinkTrip* trip) override {
@@ -191,7 +191,7 @@ TEST_F(SitesTest, S25WritesAtBothSitesToALargeSortedSetLoadNoPage) {
   const uint64_t before = loads();
   ASSERT_GT(before, 0U);
   for (int step = 0; step < 200; ++step) {
-    // A joint round runs meanwhile.
+    // The deletes make a joint round of reaping run during the increments.
     if (step % 50 == 0) Web(kWest, {"DEL", absl::StrCat(step)});
     for (const int site : {kEast, kWest}) Web(site, {"ZINCRBY", "board", "1", absl::StrCat(step % 20 * 97)});
     sites_.Run(milliseconds(5));
@@ -293,7 +293,7 @@ TEST_F(SitesTest, AFlushOfADatabaseEmptiesItAtBothSites) {
 TEST_F(SitesTest, ASiteWithFullDisksSaysSoAndCatchesUpOnceItHasRoom) {
   Begin();
   for (const auto& node : sites_.at(kWest).nodes()) node->LeaveFree(kSimFreeBytesForWrites / 2);
-  // A node looks at its free space as it writes.
+  // A node checks its free space when it writes, so a first write makes west notice the full disks.
   Put(kEast, "first", "v");
   sites_.Run(seconds(3));
   Put(kEast, "key", "v");
@@ -401,7 +401,7 @@ TEST_F(ThreeSitesTest, S13ASiteThatLeavesFirstPassesOnTheWritesOfALostOne) {
   EXPECT_THAT(Get(kWest, "key").values, ElementsAre("v"));
 }
 
-// Changes one byte in some calls and replies, as far as they can still be decoded.
+// Changes one byte in some calls and replies. A call stays as it was if the changed bytes can't be decoded.
 class Garbler final : public SiteTap {
  public:
   explicit Garbler(uint64_t seed) : random_(seed) {}
@@ -448,8 +448,8 @@ void RunWithGarbledLink(uint64_t seed, uint64_t* shipped_records) {
 
 class GarbledLinkTest : public ::testing::TestWithParam<uint64_t> {};
 
-// A garbled floor may leave a site behind for good (S19). New sites then go on, until enough records have met the
-// garbler.
+// A garbled floor may leave a site behind for good (S19). The test then repeats with new sites, until enough records
+// have passed the garbler.
 TEST_P(GarbledLinkTest, NoCallOfAnotherSiteEndsANodeOrReachesItsLocalBuckets) {
   constexpr uint64_t kRecordsMin = 100;
   constexpr uint64_t kRunsMax = 8;

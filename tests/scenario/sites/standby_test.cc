@@ -1,4 +1,4 @@
-// Cuts, merges and narrow links between two sites, directed by hand.
+// Scripted scenarios with two sites: consistent cuts, merges and narrow links.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -60,7 +60,8 @@ class StandbyTest : public ::testing::Test {
     return cuts.empty() ? StagedCut() : cuts.front();
   }
 
-  // Runs `disturb` when most of a catch-up has crossed a narrow link. Returns how often its bytes cross in all.
+  // Runs `disturb` once half of a catch-up has crossed a narrow link. Returns the ratio of the bytes sent to the bytes
+  // of the values.
   double CrossingsBeside(const std::function<void()>& disturb) {
     Begin();
     sites_.links().Narrow(kMegabit);
@@ -78,7 +79,7 @@ class StandbyTest : public ::testing::Test {
     return static_cast<double>(sites_.links().figures().bytes - sent) / (kKeys * kValueBytes);
   }
 
-  // One script writes more keys than the journal holds, during an outage.
+  // Has one script write more keys than the journal holds, while the link is down.
   void BeginLargeCatchUp() {
     SceneOptions options = SmallSite();
     options.sites = {.journal_bytes_max = 4096, .cut_part_bytes = 2048};
@@ -191,7 +192,7 @@ TEST_F(StandbyTest, S30AnOwnerThatHasMissedABatchShipsNoLaterOneWithoutIt) {
   ASSERT_EQ(Jobs(kEast, {"MSET", "a", "1", "b", "1"}).text, "OK");
   for (int i = 0; i < 3; ++i) Jobs(kEast, {"INCR", "other"});
   sites_.Run(seconds(1));
-  // Its hints die with the sequencer.
+  // The second owner is the sequencer. Killing it keeps its hints from reaching the first owner.
   const int third = OwnerAt(kEast, 2);
   east.node(OwnerAt(kEast, 1)).Kill();
   east.Start(OwnerAt(kEast, 0));
@@ -336,7 +337,8 @@ TEST_F(StandbyTest, I52EachCaseOfTheTableMergesAsItSays) {
 }
 
 TEST(MergeCasesTest, EachWritingCommandHasOne) {
-  // MOVE and SWAPDB need two databases. They are COPY and DEL. RESTORE-ASKING is RESTORE.
+  // Three commands are exempt. MOVE and SWAPDB need two databases, and amount to COPY and DEL. RESTORE-ASKING equals
+  // RESTORE.
   std::string used = " move swapdb restore-asking ";
   for (const MergeCase& one : AllMergeCases()) absl::StrAppend(&used, " ", absl::AsciiStrToLower(one.first), " ");
   for (const auto rows :

@@ -23,7 +23,8 @@ class AbsentWatchScenario : public DispatcherScene {
     ASSERT_EQ(Do(other_, {"SET", "k", "v"}), "+OK\r\n");
     ASSERT_EQ(Do(other_, {"DEL", "k"}), ":1\r\n");
   }
-  // The version of a key without a record is 0, unless it is for a transaction.
+  // Waits until the record of "k" is erased. WatchUse::kVersion then gives version 0, which a WATCH for a transaction
+  // doesn't.
   void AwaitErasure() {
     const CommandRequest plain{.commands = {{"WATCH", "k"}}, .watch_use = WatchUse::kVersion};
     for (int i = 0; i < 60 && Call(other_, plain).replies.at(0) != ":0\r\n"; ++i) scene_.Run(std::chrono::seconds(2));

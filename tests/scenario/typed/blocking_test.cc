@@ -56,7 +56,7 @@ class BlockingScenario : public DispatcherScene {
     action();
     return scene_.scheduler().now() - begun;
   }
-  // The last owner and `other_`, against the rest.
+  // Splits the network, with the last owner and `other_` on one side.
   void Split() {
     for (const int one : {owners_[2], other_}) {
       for (const int another : {owners_[0], owners_[1], scene_.Others(tag_)[1]}) scene_.CutBoth(one, another);

@@ -45,7 +45,7 @@ class CollectionScenario : public ::testing::Test {
                               {.bucket = "typed", .commands = {words}, .budget = seconds(5)})
                     .value);
   }
-  // `each` and a number, `count` times.
+  // Returns `count` words, each `each` followed by a running number.
   static std::string Many(const std::string& each, int count) {
     std::string words;
     for (int i = 0; i < count; ++i) absl::StrAppend(&words, " ", each, i);
@@ -131,7 +131,7 @@ TEST_F(CollectionScenario, T15AClearHidesThePagesThatTheOtherSideStillWrites) {
   EXPECT_EQ(Run(first_, "SMEMBERS k"), "new");
 }
 
-// Only a hint is left of the pages, and it arrives long after the head.
+// The collection's pages survive only in a hint, which arrives long after the head.
 TEST_F(CollectionScenario, T15APageThatIsStillOnItsWayIsNotGivenUp) {
   Split();
   ASSERT_EQ(Run(lone_, "SADD k" + Many("m", 200)), "200");

@@ -25,7 +25,7 @@ class DatabaseScenario : public DispatcherScene {
     return keys;
   }
 
-  // Each page comes from another node.
+  // Runs SCAN to its end, and asks a different node for each page.
   Keys Scan(int database, const CommandWords& options = {}) {
     CommandWords words = {"SCAN", "0"};
     words.insert(words.end(), options.begin(), options.end());
@@ -103,7 +103,7 @@ TEST_F(DatabaseScenario, T7OnlyASloppyDatabaseIsListedWithoutAMajority) {
   const CommandReply reply = Call(other_, {.commands = {{"KEYS", "*"}}});
   EXPECT_THAT(reply.replies, ElementsAre("*1\r\n$4\r\nkey0\r\n"));
   EXPECT_FALSE(reply.exclusive);
-  // The last owner begins to serve alone. A write would be left in doubt meanwhile.
+  // This read makes the last owner serve alone. A write sent before that would have an unknown outcome.
   ASSERT_EQ(Do(other_, {"GET", "key0"}), "$1\r\nv\r\n");
   EXPECT_THAT(Call(other_, {.commands = {{"FLUSHDB"}, {"DBSIZE"}}}).replies, ElementsAre("+OK\r\n", ":0\r\n"));
   EXPECT_THAT(Do(other_, {"KEYS", "*"}, 1), StartsWith("-ERR"));

@@ -1,4 +1,4 @@
-// The way of commands from a client's node to their sequencers: databases, roles, order, limits and failures.
+// The path of commands from a client's node to their sequencers: databases, roles, order, limits and failures.
 #include "absl/strings/str_cat.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 

@@ -1,4 +1,5 @@
-// The rules of entries that drawn faults seldom test. Each history runs with its rule, and with the bug that breaks it.
+// The rules of entries that random faults seldom test. Each history runs once with correct code, and once with a
+// planted bug that breaks its rule.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -13,7 +14,8 @@ namespace entry_rules_test {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// Three owners of a key that is "old". The first one is its sequencer. Each history returns its last read of the key.
+// Three owners hold a key with the value "old", and the first owner is the sequencer. Each history returns its last
+// read of the key.
 class EntryHistory {
  public:
   explicit EntryHistory(PlantedBug planted = PlantedBug::kNone) : scene_({.nodes = 3, .planted = planted}) {

@@ -1,4 +1,4 @@
-// When the sequencer publishes the key events of a write.
+// Tests when the sequencer publishes the key events of a write.
 #include <chrono>
 #include <memory>
 #include <string>
@@ -119,7 +119,7 @@ class ReapedEventsScenario : public DispatcherScene {
   ReapedEventsScenario() : DispatcherScene({.shards = 2, .reaping = {.interval = milliseconds(100)}}) {}
 };
 
-// After the jump, reaping finds the keys before any timer or the sweep does.
+// After the clocks jump, reaping finds the expired keys before any timer or the sweep does.
 TEST_F(ReapedEventsScenario, NoKeyIsErasedBeforeItsEvent) {
   const auto events = RecordKeyEvents("Ex");
   for (size_t key = 1; key <= 5; ++key) {

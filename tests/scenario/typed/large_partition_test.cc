@@ -43,7 +43,7 @@ TEST_F(LargePartition, SegmentsThatHaveBecomeEqualMeanwhileAreNotListed) {
   scene_.node(owners_[2]).Kill();
   Write(-400, 400);
   scene_.Run(seconds(3));
-  // Its hints go with it. The repairs begin, and then most keys are written again.
+  // Killing the first owner keeps its hints from being delivered. Once the repairs begin, most keys are written again.
   scene_.node(owners_[0]).Kill();
   scene_.Run(seconds(1));
   scene_.Start(owners_[2]);

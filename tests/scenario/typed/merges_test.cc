@@ -14,7 +14,7 @@ namespace merges_test {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// The parameters: whether the key ends on the minority's side, and the number of its further members.
+// The parameters are whether the key ends on the minority's side, and the number of additional members in a collection.
 class MergeScenario : public DispatcherScene, public ::testing::WithParamInterface<std::tuple<bool, int>> {
  protected:
   MergeScenario() : DispatcherScene({.shards = 2, .reaping = {.interval = milliseconds(500)}}) {}
@@ -24,7 +24,7 @@ class MergeScenario : public DispatcherScene, public ::testing::WithParamInterfa
     EXPECT_NE(value.kind, RespValue::Kind::kError) << line << ": " << value.text;
     return value.kind == RespValue::Kind::kInteger ? absl::StrCat(value.integer) : value.text;
   }
-  // As the arguments of HSET, ZADD or SADD.
+  // Returns the additional members as arguments for HSET, ZADD or SADD.
   std::string Members() const {
     std::string words;
     for (int i = 0; i < members_; ++i) absl::StrAppend(&words, " ", i, " ", i);
@@ -91,7 +91,8 @@ TEST_P(MergeScenario, T18AKeyThatNobodyHasRenewedIsErasedAfterTheSplit) {
   }
 }
 
-// Each counter has 5 before the split. The other side adds 20 before the reset, and then 100 or nothing.
+// Each counter is 5 before the network splits. The side that doesn't reset it adds 20 before the reset, and then 100 or
+// nothing.
 TEST_P(MergeScenario, T12WhatAResetHasSeenNeverReturns) {
   struct Case {
     char type;

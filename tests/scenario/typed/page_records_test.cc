@@ -18,7 +18,7 @@ constexpr size_t kRoundRecords = 8;
 constexpr uint32_t kPages = 6;
 constexpr size_t kFields = kHeadMembersMax + kPages * kPageMembersMax;
 
-// A base, so that it outlives the scene.
+// A base class of the fixture, so that `folder` outlives the scene.
 struct WithBackupFolder {
   SimBackupFolder folder;
 };
@@ -47,7 +47,7 @@ class PageRecordsScenario : protected WithBackupFolder, public DispatcherScene {
     return StoredKey(*State(other_).FindBucket(bucket), key);
   }
   bool Has(int node, const RecordKey& key) { return !scene_.node(node).ReadRecord(key).empty(); }
-  // Of the head and its first kPages pages.
+  // Returns how many records `node` has of `head` and its first kPages pages.
   uint32_t Records(int node, const RecordKey& head) {
     uint32_t records = 0;
     for (uint32_t page = 0; page <= kPages; ++page) records += Has(node, PageKey(head, page)) ? 1 : 0;
@@ -56,7 +56,7 @@ class PageRecordsScenario : protected WithBackupFolder, public DispatcherScene {
   bool IsErased(const RecordKey& head) {
     return std::ranges::all_of(scene_.Owners(head.key), [&](int node) { return Records(node, head) == 0; });
   }
-  // Looks less often than Scene::Until, because `done` reads the disks.
+  // Waits until `done` is true. Polls less often than Scene::Until, because `done` reads the disks.
   bool Eventually(const std::function<bool()>& done) {
     for (int looks = 0; looks < 400 && !done(); ++looks) scene_.Run(milliseconds(500));
     return done();
@@ -66,7 +66,7 @@ class PageRecordsScenario : protected WithBackupFolder, public DispatcherScene {
     for (const int owner : owners_) scene_.Start(owner);
   }
 
-  // `meanwhile` runs each millisecond.
+  // Scans all pages, and returns the records by key. Calls `meanwhile` every millisecond of the wait.
   std::map<std::string, ScanRecord> Scan(
       ScanQuery query, const std::function<void()>& meanwhile = [] {}) {
     std::map<std::string, ScanRecord> all;
@@ -173,7 +173,7 @@ TEST_F(PageRecordsScenario, AScanOfOneOwnerNeedsNoSequencerAndHidesDeletedFields
   scene_.Run(seconds(1));
   const RecordKey last = PageKey(HeadOf("h"), kPages);
   Send(other_, {.commands = {{"DEL", "h"}, Hset("h", kHeadMembersMax + 1)}, .transaction = true});
-  // The first write stores the entry, and the second one applies it.
+  // The holder's root changes twice: its first write stores the entry, and its second write applies the entry.
   for (int write = 0; write < 2; ++write) {
     const uint64_t root = scene_.node(owners_[1]).ReadRoot(last.partition);
     ASSERT_TRUE(scene_.Until([&] { return scene_.node(owners_[1]).ReadRoot(last.partition) != root; }, kPatience));
@@ -222,7 +222,7 @@ TEST_F(PageRecordsScenario, T15CollectionsThatNobodyUsesAgainGoAfterARestart) {
 }
 
 TEST_F(PageRecordsScenario, ABusyQueueNeitherDelaysNorMultipliesRounds) {
-  constexpr int kTurns = 500;  // ten intervals of reaping
+  constexpr int kTurns = 500;  // The turns last for ten intervals of reaping.
   constexpr size_t kRoundsOfDeleted = 20;
   CommandRequest deletes;
   for (size_t i = 0; i < kRoundsOfDeleted * kRoundRecords; ++i) {
@@ -278,7 +278,7 @@ TEST_F(PageRecordsScenario, ARestoreOverNewerDataBringsNoMemberBack) {
   TakeBackup();
   Call(other_, {.commands = {{"DEL", "deleted"}, {"HDEL", "changed", "f100"}, {"HSET", "changed", "f200", "new"}}});
   const std::string changed = Do(other_, {"HGETALL", "changed"});
-  // The second time, the tombstones are erased.
+  // The second restore runs after the tombstones have been erased.
   for (int restores = 0; restores < 2; ++restores) {
     BeginRestore("redis-0", RestoreInto::kSame);
     ASSERT_EQ(command_.EndOfWork(std::nullopt), absl::OkStatus());
@@ -288,7 +288,7 @@ TEST_F(PageRecordsScenario, ARestoreOverNewerDataBringsNoMemberBack) {
 }
 
 TEST_F(PageRecordsScenario, ARestoreThatIsStoppedFinishesItsCollection) {
-  Fill("h", kPages + 1, std::string(700'000, 'v'));  // several batches
+  Fill("h", kPages + 1, std::string(700'000, 'v'));  // The collection fills several batches.
   TakeBackup();
   BeginRestore("copy", RestoreInto::kNew);
   const RecordKey head = HeadOf("h", "copy");

@@ -15,12 +15,13 @@ class ReadBatchScenario : public DispatcherScene {
  protected:
   ReadBatchScenario() : DispatcherScene({.shards = 1}) {}
 
-  // Gives key number i the value `prefix` and i.
+  // Writes `keys` keys. The value of key number i is `prefix` followed by i.
   void Fill(size_t keys, const std::string& prefix) {
     for (size_t i = 0; i < keys; ++i)
       ASSERT_EQ(Do(owners_[1], {"SET", absl::StrCat("k", i), absl::StrCat(prefix, i)}), "+OK\r\n");
   }
-  // Reads these keys in one turn, each by a client of its own. Returns the number of jobs that the node has begun.
+  // Reads the keys of Fill in one turn, each from its own client. Returns the number of jobs that `node` began for
+  // them.
   uint64_t ExpectValues(int node, size_t keys, const std::string& prefix) {
     const uint64_t before = Jobs(node);
     std::vector<Pending> reads;

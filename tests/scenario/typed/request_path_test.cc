@@ -43,7 +43,7 @@ class PathScene {
     EXPECT_THAT(Run(node, {{"SET", key, value}}), ElementsAre("+OK\r\n"));
     scene.Run(milliseconds(100));
   }
-  // The merges for which a node has read its own record.
+  // Returns the number of merges for which `node` has read its own record.
   uint64_t Reads(int node) {
     const ReplicaFigures& figures = scene.node(node).node().shard(0).replica().figures();
     return figures.merges - figures.merges_unread;
@@ -55,14 +55,14 @@ class PathScene {
   const int c = scene.Owners("k")[2];
 };
 
-// The sequencer of two partitions loses one of them without hearing of it, and then confirms both in one list.
+// A sequencer of two partitions loses one of them unawares. It then confirms the terms of both in one list.
 std::string ReadBesideAPartitionThatIsStillHeld(PlantedBug planted) {
   PathScene path(planted);
   std::string other = "x";
   while (path.scene.Owners(other)[0] != path.a) other += "x";
   path.Set(path.a, other, "kept");
   path.Set(path.a, "k", "old");
-  // The last entries come to rest, and would else tell the sequencer of the new term.
+  // The wait lets the last entries settle. Otherwise they would tell the sequencer of the new term.
   path.scene.Run(seconds(11));
   path.scene.CutBoth(path.a, path.b);
   path.scene.CutBoth(path.a, path.c);

@@ -12,7 +12,7 @@
 
 namespace henge::sim {
 
-// A base, so that it outlives the scene.
+// A base class of the fixture, so that `folder` outlives the scene.
 struct SplitBackups {
   SimBackupFolder folder;
 };
@@ -49,13 +49,13 @@ class SplitScenario : protected SplitBackups, public DispatcherScene {
     scene_.Run(std::chrono::milliseconds(200));
     return keys;
   }
-  // Those of `keys` that have a value.
+  // Returns the keys in `keys` that exist.
   Keys Found(Keys keys, int database = 0) {
     std::erase_if(keys, [&](const std::string& key) { return Text("EXISTS " + key, database) != "1"; });
     return keys;
   }
 
-  // The first two partitions for which `fits` accepts the owners are the targets.
+  // Returns a split of the first tablet. Its targets are the first two unused partitions whose owners satisfy `fits`.
   TabletSplit SplitInto(const std::function<bool(const PreferenceList&)>& fits) {
     std::vector<PartitionId> targets;
     const TabletMap map = Tablets();
@@ -65,7 +65,8 @@ class SplitScenario : protected SplitBackups, public DispatcherScene {
     }
     return {map[0], targets[0], targets[1]};
   }
-  // The buckets forget their former tablets, so that a test can break T59.
+  // Begins `split`. The buckets forget their former tablets first, so that a test can reuse their partitions against
+  // the rule (T59).
   void Begin(const TabletSplit& split) {
     Change([split](ClusterState state) {
       for (Bucket& bucket : state.buckets) {
@@ -74,7 +75,7 @@ class SplitScenario : protected SplitBackups, public DispatcherScene {
       return state;
     });
   }
-  // All keys are copied, but the leader can't ask every member for the last step.
+  // Begins a split that stalls before its last step. All keys are copied, but the leader can't reach one member.
   TabletSplit BeginAndHold() {
     const PreferenceList same = State(via_).owners[Tablets()[0].partition.value()];
     const TabletSplit split = SplitInto([&same](const PreferenceList& owners) { return owners == same; });
@@ -107,10 +108,10 @@ class SplitScenario : protected SplitBackups, public DispatcherScene {
     return scene_.Until([&] { return std::ranges::none_of(scene_.nodes(), keeps); }, kPatience);
   }
 
-  // Of the first tablet, as it was created.
+  // The first owner of the tablet that Create made.
   int leader_ = 1;
-  int via_ = 1;  // its second owner gets all commands and orders
-  int outsider_ = 1;
+  int via_ = 1;       // That tablet's second owner, which gets all commands and orders.
+  int outsider_ = 1;  // A node that doesn't own that tablet.
 
  private:
   static SceneOptions WithFolder(SceneOptions options, SimBackupFolder* backups) {

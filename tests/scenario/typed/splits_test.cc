@@ -116,7 +116,7 @@ TEST_F(SplitScenario, T60ARetryThatRanAtAFormerTabletDoesNotRunAgain) {
   const seconds patience(1);
   add.retry_age = scene_.scheduler().now() + patience - sent;
   EXPECT_EQ(scene_.Call(outsider_, add, patience).number, 5);
-  // The first attempt of this one never arrived.
+  // The next request is a retry whose first attempt never arrived.
   add.op_id = {7, 8};
   const ClientReply first_run = scene_.Call(outsider_, add, patience);
   EXPECT_EQ(first_run.number, 10) << first_run.status;
@@ -272,7 +272,8 @@ class ReapingSplitScenario : public SplitScenario {
  protected:
   ReapingSplitScenario() : SplitScenario({.nodes = 4, .reaping = {.interval = milliseconds(200)}}) {}
 
-  // The delete is reaped between two splits. With the bug, the targets of the cancelled one keep their copies.
+  // Deletes a key between a cancelled split and a second split, and returns true if the key comes back after it is
+  // reaped. With `reuses_targets`, the second split uses the first one's targets, which have kept their copies.
   bool DeletedKeyReturns(bool reuses_targets) {
     Create();
     Fill();
@@ -300,8 +301,8 @@ class ReapingSplitScenario : public SplitScenario {
 TEST_F(ReapingSplitScenario, T59FreshTargetsBringNoDeletedKeyBack) { EXPECT_FALSE(DeletedKeyReturns(false)); }
 TEST_F(ReapingSplitScenario, T59ReusedTargetsAreFound) { EXPECT_TRUE(DeletedKeyReturns(true)); }
 
-// Each restart of the sequencer gives the counter another writer. A fold leaves an era in its head that lies above
-// those of the next partition.
+// Each restart of the sequencer gives the counter another writer. A fold leaves an era in the counter's head that is
+// higher than the eras of the next partition.
 TEST_F(ReapingSplitScenario, ACounterIsFoldedOnceAcrossTwoSplits) {
   Create();
   int sum = 0;
@@ -322,7 +323,8 @@ TEST_F(ReapingSplitScenario, ACounterIsFoldedOnceAcrossTwoSplits) {
   EXPECT_EQ(Text("GET n"), absl::StrCat(sum));
 }
 
-// Each test passes without a bug, and shows the loss with one. No repair comes in time to hide it.
+// Each test of this fixture runs twice: without `kBug` it loses nothing, and with `kBug` it shows the loss. Repairs
+// come too late to hide the loss.
 template <PlantedBug kBug>
 class PlantedSplit : public SplitScenario, public ::testing::WithParamInterface<bool> {
  protected:

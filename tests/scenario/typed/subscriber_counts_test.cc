@@ -1,4 +1,4 @@
-// What a script learns about the subscribers of other nodes, while nodes and links fail.
+// Tests what a script learns about the subscribers of other nodes, while nodes and links fail.
 #include <chrono>
 #include <memory>
 #include <string>

@@ -1,4 +1,4 @@
-// Buckets that give way to their successors, in the histories that drawn faults seldom find (T47, T48).
+// Buckets that are replaced by their successors, in histories that random faults seldom produce (T47, T48).
 #include <chrono>
 #include <string>
 
@@ -113,7 +113,7 @@ TEST_F(SwapScenario, AScanOfTheSdkDoesNotSkipKeysAcrossTheSwitch) {
 
 class LongJobScenario : public DispatcherScene {
  protected:
-  // Returns in the middle of its run.
+  // Sends a long script that increments "n", and returns while the script is running.
   Pending BeginLongIncrement() {
     constexpr char kScript[] =
         "local n = redis.call('get', 'n') redis.call('set', 'n', -1) for _ = 1, 2e7 do end "

@@ -1,4 +1,4 @@
-// Clients of Redis and versioned buckets meet the limit on writes that lets the reaping catch up.
+// Tests how clients of Redis and versioned buckets experience the write throttle, which lets reaping catch up.
 #include <string>
 #include <vector>
 
@@ -18,7 +18,8 @@ class ThrottledWritesScenario : public DispatcherScene {
     ASSERT_EQ(Do(1, {"SET", "k", "0"}), "+OK\r\n");
   }
 
-  // Gives the bucket the lowest limit on all nodes, and lets each shard write `written` records at once, one by one.
+  // Gives the bucket the lowest write rate on all nodes. Each shard's throttle is then charged with `written` single
+  // writes, all at this instant.
   void Throttle(const std::string& bucket, uint64_t written = 0) {
     WriteThrottle throttle;
     for (uint64_t dead = 1'000'000; !throttle.rate().has_value(); ++dead) {

@@ -1,5 +1,5 @@
-// Sends Redis commands to a simulated node, as its own Redis port does. So the client is on its node's side of each
-// network partition.
+// Sends Redis commands to a simulated node, as the node's own Redis port does. In a network partition the client is
+// therefore always on its node's side.
 #pragma once
 
 #include <functional>
@@ -13,13 +13,14 @@ namespace henge::sim {
 struct CommandEnd {
   enum class Kind : uint8_t { kAnswered, kRefused, kUnknown } kind = Kind::kUnknown;
   bool exclusive = false;
-  RespValue value = {};  // the first reply
+  RespValue value = {};  // The reply to the first command.
 };
 
 CommandEnd EndOfCommands(const CommandReply& reply);
-// `request` has a budget. `done` runs once, as an event of the scheduler, also if the node's process ends.
+// Sends `request`, which must have a budget. `done` runs exactly once, as an event of the scheduler, even if the node's
+// process ends.
 void SendCommands(SimScheduler& scheduler, SimNode& node, CommandRequest request, std::function<void(CommandEnd)> done);
-// The same, and lets time pass until then.
+// Calls SendCommands, and lets time pass until the commands have ended.
 CommandEnd AwaitCommands(SimScheduler& scheduler, SimNode& node, CommandRequest request);
 
 }  // namespace henge::sim

@@ -1,4 +1,5 @@
-// The placement of a run's spread buckets as one number: their tablets, or 0 for a partition for each slot.
+// A run describes the placement of its spread buckets by one number: the count of tablets, or 0 for one partition per
+// slot.
 #pragma once
 
 #include <string>
@@ -8,7 +9,7 @@
 
 namespace henge::sim {
 
-// As an order takes it.
+// Returns `count` as the word for the tablets in a BucketOrder.
 inline std::string WordForTablets(size_t count) { return count == 0 ? "per-slot" : std::to_string(count); }
 
 inline absl::StatusOr<TabletMap> DrawnTablets(const ClusterState& state, size_t count) {

@@ -1,4 +1,5 @@
-// I12, checked on the disks: as many durable images must hold a write as its ack says, of owners and of fallbacks.
+// Checks an ack against the disks (I12). The write must be in the durable images of as many owners and fallbacks as the
+// ack claims.
 #pragma once
 
 #include <memory>
@@ -14,11 +15,11 @@ namespace henge::sim {
 struct ImagePlace {
   const std::vector<std::unique_ptr<SimNode>>& nodes;
   const Monitor& monitor;
-  const Ring& ring;    // the first one
-  bool moves = false;  // partitions may move, so any member may be an owner or a fallback
+  const Ring& ring;    // The cluster's first ring.
+  bool moves = false;  // True if partitions may move. Any member may then be an owner or a fallback.
 };
 
-// Call it at the instant of the ack.
+// Adds a violation to `out` if too few durable images hold `mutation`. Call this function at the instant of the ack.
 void CheckImages(const ImagePlace& place, BucketId bucket, const MutationRecord& mutation, Violations* out);
 
 }  // namespace henge::sim

@@ -1,6 +1,6 @@
-// What a world of several clusters adds to each of its nodes.
+// The links and hooks that a simulated world of several clusters adds to each of its nodes.
 //
-// Outlives the nodes.
+// A NodeExtras must outlive the nodes.
 #pragma once
 
 #include <span>
@@ -18,9 +18,9 @@ class NodeExtras {
   virtual ~NodeExtras() = default;
 
   virtual SiteLinks& LinksOf(const SimNode& node) = 0;
-  // A process has started, and its loops have yet to run.
+  // Runs when the node's process has started, before its loops run.
   virtual void OnStart(SimNode& node) = 0;
-  // These run on a loop of the node.
+  // OnCommit and OnPeerRequest run on a loop of the node.
   virtual void OnCommit(SimNode& node, std::span<const CommitItem> items) = 0;
   virtual void OnPeerRequest(SimNode& node, PeerRequest* request) = 0;
 };

@@ -22,7 +22,7 @@ using std::chrono::seconds;
 
 class RecentLatencyTest : public testing::Test {
  protected:
-  // One call after the other, for `span`.
+  // Reports consecutive answers of `node`, each with the latency `took`, until `span` has passed.
   void Answer(RecentLatency& node, SteadyDuration took, SteadyDuration span = seconds(1)) {
     for (const SteadyTime end = now_ + span; now_ < end;) node.NoteAnswer(took, now_ += took);
   }
@@ -92,7 +92,8 @@ TEST_F(RecentLatencyTest, TrialsAreRareForBusyAndForIdleClients) {
   EXPECT_EQ(CountTrials(320, seconds(1)), 10);
 }
 
-// With or without endpoints_only. That client knows its nodes by other names, as behind forwarded ports.
+// The parameter is endpoints_only. With that option the client knows its nodes by other names, as it would behind
+// forwarded ports.
 class SlowNodeTest : public testing::TestWithParam<bool> {};
 
 TEST_P(SlowNodeTest, P61_ASlowOwnerKeepsOnlyConditionalWritesUntilItIsQuickAgain) {
@@ -110,7 +111,7 @@ TEST_P(SlowNodeTest, P61_ASlowOwnerKeepsOnlyConditionalWritesUntilItIsQuickAgain
   auto client = Client::Connect(endpoints, options);
   ASSERT_TRUE(client.ok()) << client.status();
   cluster.AwaitStreams();
-  // The node of a call, once the client has all its connections.
+  // Makes a call, and returns the node that received it. The client must have all its connections.
   const auto node_of = [&](const auto& call) -> FakeNode* {
     const size_t before[] = {cluster.node(0).requests().size(), cluster.node(1).requests().size()};
     EXPECT_TRUE(call().ok());
@@ -123,7 +124,7 @@ TEST_P(SlowNodeTest, P61_ASlowOwnerKeepsOnlyConditionalWritesUntilItIsQuickAgain
     if (is_far) std::this_thread::sleep_for(kDistance);
     return Ok();
   });
-  // A new client has had no quick answer from that node.
+  // The test goes on with a new client, which has never had a quick answer from the slow node.
   client = Client::Connect(endpoints, options);
   ASSERT_TRUE(client.ok()) << client.status();
   while (node_of(get) != slow) continue;
@@ -139,7 +140,7 @@ TEST_P(SlowNodeTest, P61_ASlowOwnerKeepsOnlyConditionalWritesUntilItIsQuickAgain
   EXPECT_LE(std::chrono::microseconds(write.budget_us()), seconds(10) - kDistance) << "the answer must come back";
 
   is_far = false;
-  // Trials never follow each other.
+  // Two trial calls never follow each other, so five calls in a row show that the client trusts the node again.
   for (int in_a_row = 0; in_a_row < 5;) in_a_row = node_of(get) == slow ? in_a_row + 1 : 0;
 }
 

@@ -9,7 +9,7 @@
 namespace henge {
 namespace slot_roster_test {
 
-// Each `turn` gives the ranges to other members.
+// Divides the slots into ranges, and deals these to the members in `runs`. Each `turn` deals them differently.
 SlotsOfMembers MapOf(const PortRuns& runs, size_t turn = 0) {
   constexpr size_t kRanges = 16;
   constexpr size_t kWidth = kPartitionCount / kRanges;
@@ -36,7 +36,8 @@ TEST(SlotRosterTest, MovesAndJoinsLeaveTheListsAsTheFirstMapHadThem) {
   EXPECT_TRUE(roster.SlotsEverOf(MemberId(1)) == (first.at(MemberId(1)) | MapOf(runs, 1).at(MemberId(1))));
 }
 
-// A client is the nodes of its map that have run ever since. It is enough to ask those.
+// The test models a client as those nodes of its slot map that have not stopped since it got the map. Asking these
+// nodes must be enough.
 TEST(SlotRosterTest, EachClientWithASurvivingNodeGetsEachSlotOnce) {
   std::mt19937 random(7);
   PortRuns runs = ThreePorts();

@@ -1,4 +1,4 @@
-// The states that the model of a move explores. Plain values.
+// The states that the model checker of a move explores. All of them are plain values.
 #pragma once
 
 #include <array>
@@ -14,7 +14,7 @@
 
 namespace henge::move_test {
 
-using Mask = uint8_t;  // a set of nodes
+using Mask = uint8_t;  // A set of nodes, one bit for each.
 
 constexpr Mask Bit(int node) { return static_cast<Mask>(1 << node); }
 constexpr bool In(Mask mask, int node) { return (mask & Bit(node)) != 0; }
@@ -34,46 +34,46 @@ inline Mask MaskOf(const PreferenceList& list) {
   return mask;
 }
 
-// One decided version. Versions form a tree, because a history may turn back anywhere.
+// One decided version of the cluster state. Versions form a tree, because a move may turn back at any step.
 struct Decided {
   PartitionLayout layout;
   int parent = -1;
   uint64_t version = 1;
-  size_t plans = 0;  // begun so far
+  size_t plans = 0;  // The number of plans begun so far.
   int aborts = 0;
   Mask owners = 0;
-  Mask others = 0;  // that hold the partition, too
-  Mask former = 0;  // that have to give it up
+  Mask others = 0;  // The nodes that hold the partition besides the owners.
+  Mask former = 0;  // The nodes that have to give the partition up.
 };
 
 enum class Phase : uint8_t { kIdle, kRuns, kSpreads, kOver };
 
-// One instant. Only bytes, so that states compare and hash as such.
+// The state of the model at one instant. All fields are bytes, so a World is compared and hashed as raw memory.
 struct World {
   uint8_t decided = 0;
-  std::array<uint8_t, kNodes> at{};     // the version that each node knows
-  Mask has = 0;                         // the record
-  Mask lost = 0;                        // reads don't count (P15)
-  std::array<uint8_t, kNodes> heard{};  // with whom each has compared since
-  Mask ready = 0;                       // nobody has to wait for them any more, as far as they have told
-  Mask staged = 0;                      // have read a page, and not stored it yet
-  Mask staged_has = 0;                  // it has the record; otherwise the value from before the write
-  Mask staged_old = 0;                  // it was read before the key was reaped
-  Mask dropping = 0;                    // have found their records on all holders, and nothing has come since
+  std::array<uint8_t, kNodes> at{};     // The decided version that each node knows.
+  Mask has = 0;                         // The nodes that have the record.
+  Mask lost = 0;                        // The nodes that may have lost data, so that their reads don't count (P15).
+  std::array<uint8_t, kNodes> heard{};  // For each node in `lost`, the peers that it has compared its copy with.
+  Mask ready = 0;                       // The nodes that have reported that they are ready for the move's next step.
+  Mask staged = 0;                      // The nodes that have read a page from a peer, and not stored it yet.
+  Mask staged_has = 0;  // The nodes whose staged page has the record. Other pages have the value from before the write.
+  Mask staged_old = 0;  // The nodes whose staged page was read before the key was reaped.
+  Mask dropping = 0;    // The nodes that have found their records on all holders, and have received nothing since.
   uint8_t reaped = 0;
   uint8_t wipes = 0;
   uint8_t rolled_back = 0;
   Phase write = Phase::kIdle;
   uint8_t write_by = 0;
-  uint8_t write_at = 0;  // the version that it began with
+  uint8_t write_at = 0;  // The decided version with which the write began.
   Mask write_acks = 0;
   Phase read = Phase::kIdle;
   uint8_t read_by = 0;
   uint8_t read_at = 0;
   Mask read_answers = 0;
   Mask read_found = 0;
-  uint8_t must = 0;       // a strict read that begins now must show the write
-  uint8_t read_must = 0;  // as of the start of the read
+  uint8_t must = 0;       // Nonzero if a strict read that begins now must show the write.
+  uint8_t read_must = 0;  // The value of `must` when the read began.
 
   bool operator==(const World& other) const { return std::memcmp(this, &other, sizeof(World)) == 0; }
   template <class H>

@@ -1,4 +1,4 @@
-// Another number of copies: the order, its refusals, the plan, and the states on the way (P58, P59).
+// Changes of N: the operator's order, its refusals, the plan, and the intermediate states (P58, P59).
 #include "membership/topology/replica_change.h"
 
 #include <gmock/gmock.h>
@@ -37,7 +37,7 @@ ClusterState Upgraded(int members, const std::vector<std::string>& zones = {}) {
   return state;
 }
 
-// Each state passes its codec, which refuses lists that don't fit their N.
+// Returns `state` after a round trip through its codec, which refuses preference lists that don't fit their N.
 ClusterState Sent(const absl::StatusOr<ClusterState>& state) {
   EXPECT_TRUE(state.ok()) << state.status();
   const absl::StatusOr<ClusterState> decoded = ClusterState::Decode(state.value_or(ClusterState()).Encode());
@@ -182,7 +182,8 @@ TEST(ReplicaChangeTest, P59AnAbortLeavesEachListWithTheMajorityOfItsOwnNumber) {
   EXPECT_EQ(state.owners.back().size(), 3u) << "the missing copy is made, and no other";
 }
 
-// Three of five have acknowledged a write, and two of these are lost. Two of the three that are left may lack it.
+// Three of five owners have acknowledged a write, and two of these are lost. So two of the three remaining owners may
+// lack the write.
 TEST(ReplicaChangeTest, P58OwnersThatAreLeftGatherBeforeTheirQuorumFalls) {
   ClusterState state = Sent(After(Sent(After(Changed(Upgraded(5), 5), RemoveLost("n4"))), RemoveLost("n5")));
   state = Stepped(Sent(Committed(Staged(state, 3))), /*steps=*/2);

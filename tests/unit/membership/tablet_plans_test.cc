@@ -25,7 +25,7 @@ std::vector<Member> Staying(const ClusterState& state) {
   return members;
 }
 
-// A small share may have to be rounded up by more.
+// Returns the most tablets that a member with `share` may have: 30% more, or the share rounded up if that is greater.
 double MostFor(double share) { return std::max(1.3 * share, std::ceil(share)); }
 
 void ExpectEven(const ClusterState& state, const TabletMap& tablets) {
@@ -57,7 +57,7 @@ void FollowPlan(ClusterState* state) {
   EXPECT_TRUE(PlanTopology(*state)->owners == state->owners) << "a second plan changes something";
 }
 
-// Every second new member has `weight`.
+// Grows and shrinks a cluster, and checks that the tablets stay evenly spread. Every second new member has `weight`.
 void GrowAndShrink(const std::vector<std::string>& zones, uint32_t weight) {
   ClusterState state = topology_test::Cluster(3, zones);
   state.level = kLevelOfTablets;

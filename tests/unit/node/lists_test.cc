@@ -1,4 +1,4 @@
-// T45 on both sides of a call: PeerLists makes the lists, and a ListServer answers them.
+// Tests both sides of a call that carries a list (T45): PeerLists makes the lists, and a ListServer answers them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ using ::testing::Pair;
 
 constexpr MemberId kPeer{2};
 
-// The peer has two shards. Their votes wait until the test answers them.
+// In this fixture the peer has two shards. Each vote there waits until the test answers it.
 class ListsTest : public ::testing::Test {
  protected:
   ListsTest() {

@@ -1,4 +1,5 @@
-// tests/integration/redis compares far more replies with Redis. These tests also see what a client can't.
+// Tests of Redis commands, including effects that a client can't see. tests/integration/redis compares far more replies
+// with Redis.
 #include <set>
 
 #include "core/model/messages/key_events.h"
@@ -150,7 +151,7 @@ TEST_F(RedisCommands, HScanShowsEachFieldOnceWhileOthersGo) {
   EXPECT_GT(pages, 10);
 }
 
-// The SDK has no table, and goes by WaitTimeOf.
+// The SDK has no command table. It recognizes blocking commands by WaitTimeOf, so the two must agree.
 TEST(CommandTable, TheRowsThatBlockAreThoseThatTheSdkKnows) {
   for (const CommandGroup& group : KeyCommandGroups()) {
     for (const CommandSpec* spec : group.commands) {
@@ -162,7 +163,8 @@ TEST(CommandTable, TheRowsThatBlockAreThoseThatTheSdkKnows) {
   }
 }
 
-// The fixture checks that each has exactly one reply, and that a command with the role read writes nothing.
+// The fixture checks that each command has exactly one reply, and that a command that needs only the read role writes
+// nothing.
 TEST_F(RedisCommands, AnyWordsGetOneReply) {
   const CommandWords pool = absl::StrSplit(
       "s h s h  0 1 -1 2 64 #1 i64 u63 9223372036854775807 -9223372036854775808 get set incrby ex nx not bit db match "

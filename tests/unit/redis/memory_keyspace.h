@@ -127,13 +127,13 @@ class MemoryKeyspace final : public Keyspace {
   uint64_t seed = 1;
   uint64_t writer = 1;
   std::optional<MemberId> alone;
-  uint64_t writes = 0;  // of keys and of members
+  uint64_t writes = 0;  // Counts the writes of keys and of members.
   int unreachable = -1;
   std::array<JobDatabase, kRedisDatabases> databases;
   std::array<std::map<std::string, Value>, kRedisDatabases> values;
-  std::string merge;  // how the latest write would merge
+  std::string merge;  // Names the rule by which the latest write would merge, such as "sum".
   std::vector<std::string> messages;
-  std::string abort_error;  // an abort undoes nothing here
+  std::string abort_error;  // The error of an abort. In this keyspace an abort undoes nothing.
 
  private:
   static std::string Sum(std::string_view text, int64_t delta) {
@@ -158,13 +158,14 @@ class MemoryKeyspace final : public Keyspace {
 
   uint64_t NextStamp() const { return std::max(stamp_ + 1, static_cast<uint64_t>(time_ms) << 16); }
 
-  std::vector<Element::Ptr> elements_;  // all that were ever made, so that a test can copy `values`
+  std::vector<Element::Ptr> elements_;  // Owns every element ever made, so that a test can copy `values`.
   uint64_t stamp_ = 0;
   int selected_ = 0;
   std::array<std::map<std::string, int64_t>, kRedisDatabases> versions_;
 };
 
-// A reply is shown with spaces for its line ends, and an abort as "ABORT " and its error.
+// Runs commands on a MemoryKeyspace. Replies are returned with spaces for their line ends, and an abort as "ABORT "
+// followed by its error.
 class CommandFixture : public ::testing::Test {
  protected:
   std::string Words(const CommandWords& words) {
@@ -185,7 +186,7 @@ class CommandFixture : public ::testing::Test {
 
   MemoryKeyspace keys_;
   RespVersion protocol_ = RespVersion::kTwo;
-  RespValue reply_;  // the latest
+  RespValue reply_;  // The latest reply.
   Duration clock_step_{0};
   CommandRunner runner_{[this, now = MonotonicTime()]() mutable { return now += clock_step_; }};
 

@@ -15,7 +15,7 @@ class NewerCommands : public CommandFixture {
   }
 };
 
-// With a version and the right checksum.
+// Returns `value` as a payload for RESTORE, with `version` and the right checksum appended.
 std::string PayloadOf(std::string value, int version = kRdbVersionOfRedis7) {
   AppendLittleEndian(version, 2, &value);
   AppendLittleEndian(RdbChecksum(0, value), 8, &value);
@@ -99,7 +99,8 @@ TEST_F(NewerCommands, ABadPayloadLeavesTheKeyAlone) {
         << size;
   }
   using namespace std::string_literals;  // NOLINT(google-build-using-namespace): for literals with zero bytes
-  // Too long; an empty set; a claimed length; a copy from before the start; a score that is no number.
+  // The bad values are: a trailing byte, an empty set, a length beyond the data, a back reference before the start, and
+  // a NaN score.
   for (const std::string& wrong :
        {value + "x", "\2\0"s, "\0\x80\0\xff\xff\xff"s, "\0\xc3\2\3\x20\0"s, "\3\1\1m\xfd"s}) {
     EXPECT_EQ(Words({"RESTORE", "k", "0", PayloadOf(wrong), "REPLACE"}), "-ERR Bad data format");

@@ -42,7 +42,7 @@ class Queues : public CommandFixture {
     for (const auto& [name, value] : members) keys_.SetMember("k", type, name, value, Keyspace::Winner::kNewest);
   }
 
-  // The reply, or "waits".
+  // Runs a command that may block. Returns its reply, or "waits" if it blocks.
   std::string Wait(const std::string& line, bool has_waited = false) {
     std::string reply;
     blocked_.reset();
@@ -233,7 +233,7 @@ TEST_F(Queues, AnEntryThatBothSidesDeliveredHasOneConsumer) {
   Store(KeyType::kStream, merged);
   Expect(
       {{"XPENDING k g", "*4 :1 $3 1-0 $3 1-0 *1 *2 $1 b $1 1"}, {"XPENDING k g - + 9 a", "*0"}, {"XACK k g 1", ":1"}});
-  EXPECT_EQ(Stored().size(), before.size() + 2);  // the consumers
+  EXPECT_EQ(Stored().size(), before.size() + 2);  // The two additional members are the consumers.
 }
 
 TEST_F(Queues, AnySubsetOfAStreamsMembersKeepsItsEntries) {

@@ -122,7 +122,7 @@ class RedisScriptEngine : public ::testing::Test, public ScriptHost {
   std::optional<bool> Permits(std::string_view) override { return false; }
   uint64_t Random() override { return 0; }
 
-  // With a small part of the budget, and without a clock.
+  // Runs `script` with a small part of the work budget, and without a clock.
   absl::StatusOr<RespValue> Eval(const std::string& script) {
     WorkBudget budget;
     budget.Spend(kStepsMax - 1'000'000);

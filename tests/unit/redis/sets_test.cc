@@ -1,4 +1,4 @@
-// Sets, sorted sets, geo, SORT and HyperLogLog: above all what a comparison with Redis can't show.
+// Tests of sets, sorted sets, geo, SORT and HyperLogLog, mainly for properties that a comparison with Redis can't show.
 #include <cmath>
 #include <map>
 #include <optional>
@@ -15,7 +15,7 @@ namespace henge::sets_test {
 
 class SetCommands : public CommandFixture {
  protected:
-  // Member i has the value i.
+  // Gives `key` the members m0, m1 and so on. Member i has the value i.
   void Fill(const char* key, KeyType type, int members) {
     for (int i = 0; i < members; ++i) {
       keys_.SetMember(key, type, absl::StrCat("m", i), absl::StrCat(i), Keyspace::Winner::kNewest);
@@ -108,7 +108,7 @@ TEST_F(SetCommands, SamplesEachPairEquallyOften) {
   EXPECT_EQ(Line("SRANDMEMBER s -9223372036854775807"), "ABORT " + std::string(kTooMuchWork));
 }
 
-// A transaction has steps for fewer than 300 walks over such a collection.
+// The work budget of a transaction is too small for 300 walks over a collection of 10,000 members.
 TEST_F(SetCommands, TheWorkOfACommandDoesNotGrowWithItsCollection) {
   Fill("h", KeyType::kHash, 10'000);
   Fill("s", KeyType::kSet, 10'000);
@@ -150,7 +150,7 @@ TEST_F(SetCommands, AGeoSearchFindsWhatATestOfEachMemberFinds) {
   EXPECT_LT(visited, 2 * inside);
 }
 
-// The fixture checks that each gets exactly one reply, and keeps the contract of the keyspace.
+// The fixture checks that each command gets exactly one reply, and keeps the contract of the keyspace.
 TEST_F(SetCommands, ExtremeArgumentsGetOneReply) {
   Expect({{"ZADD z -inf a -1 b 0.5 c 1e16 d 1e300 e inf f", ":6"}, {"SADD s 1 2 3", ":3"}});
   const auto before = keys_.values;

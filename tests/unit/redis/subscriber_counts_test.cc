@@ -5,10 +5,10 @@
 namespace henge {
 namespace {
 
-// They are so many that some share a hash.
+// With this many channels, some share a hash.
 constexpr uint32_t kCountedChannels = 3000;
 
-// The channel i has i % modulus subscribers.
+// Returns counts in which channel i has i % modulus subscribers.
 std::vector<ChannelCount> CountsModulo(uint32_t modulus) {
   std::vector<ChannelCount> counts;
   counts.reserve(kCountedChannels);

@@ -1,4 +1,4 @@
-// How the rounds of reaping follow the load of the clients.
+// Tests how the pace of reaping rounds follows the load of the clients.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -25,8 +25,8 @@ class ThrottledBucket {
  public:
   struct Load {
     uint64_t deletes = 0;
-    uint64_t erasures = 0;  // the most that the rounds can do
-    uint64_t lasting = 0;   // new keys that stay
+    uint64_t erasures = 0;  // The highest rate at which reaping can erase records.
+    uint64_t lasting = 0;   // The rate of new keys that are never deleted.
   };
   struct Outcome {
     uint64_t dead_max = 0;
@@ -139,7 +139,7 @@ class BacklogWatchTest : public ::testing::Test {
  protected:
   static constexpr BucketId kBucket{5};
 
-  // The pages of the bucket get more dead records in each period, and none is erased.
+  // Adds dead records to the bucket's pages in each of `periods` periods, and erases none.
   void Grow(int periods) {
     for (int period = 0; period < periods; ++period) {
       dead_ += 100'000;

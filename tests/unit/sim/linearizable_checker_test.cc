@@ -1,4 +1,4 @@
-// Small histories whose verdict is known (I27, I28).
+// Tests the checker of linearizable keys on small histories whose verdict is known (I27, I28).
 #include "tests/sim/checkers/linearizable_checker.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ constexpr int kNever = -1;
 
 SimTime At(int ms) { return ms == kNever ? SimTime::max() : SimTime() + std::chrono::milliseconds(ms); }
 
-// Its outcome is unknown if it never ends.
+// Returns an operation of a history. Its outcome is unknown if `ended` is kNever.
 KeyOperation Op(ClientOp op, int begun, int ended, int64_t operand, uint64_t version, int64_t value) {
   return {.op = op,
           .operand = operand,

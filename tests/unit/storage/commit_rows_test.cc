@@ -9,7 +9,8 @@
 #include "core/runtime/xoshiro.h"
 #include "tests/unit/storage/test_support.h"
 
-// No public header declares it. The linker leads the test's calls where it leads those of RocksDB.
+// No public header of RocksDB declares this function. The linker redirects the test's calls to it just as it redirects
+// RocksDB's own.
 namespace rocksdb::crc32c {
 uint32_t Extend(uint32_t crc, const char* data, size_t size);
 }  // namespace rocksdb::crc32c

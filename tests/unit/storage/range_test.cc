@@ -1,4 +1,4 @@
-// The engine's pages of a range, against a sorted map.
+// Compares the engine's pages of a range with a sorted map.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -36,7 +36,7 @@ class CacheTableTest : public ::testing::Test {
     const CacheEntry* const entry = table_.Find(kPartition, key);
     return entry == nullptr ? "" : std::string(entry->item());
   }
-  // Of the keys below `end`. It uses them.
+  // Returns how many of the keys below `end` the table holds, and marks those keys as used.
   int Held(int end) {
     int held = 0;
     for (int key = 0; key < end; ++key) {
@@ -49,7 +49,7 @@ class CacheTableTest : public ::testing::Test {
     while (table_.Tidy(now_)) ++now_.tick;
   }
 
-  CacheTime now_{UINT32_MAX - 300, 1000};  // the ticks wrap in most tests
+  CacheTime now_{UINT32_MAX - 300, 1000};  // The ticks start just below their maximum, so they wrap in most tests.
   uint64_t ballot_ = BallotOf(Term(1), 0);
   std::map<CacheTable::Loss, int> losses_;
   CacheTable table_{kBucket, std::make_shared<CacheUsage>(), 1, now_.tick,

@@ -26,7 +26,8 @@ class ClusterSidesTest : public testing::Test {
  protected:
   ClusterSidesTest() { Found(5); }
 
-  // The first half of the partitions belongs to the first three members, and the second half to the last three.
+  // Founds a cluster of `size` members. The first three own the first half of the partitions, and the last three own
+  // the second half.
   void Found(uint32_t size) {
     std::vector<InitialMember> initial;
     members_.clear();

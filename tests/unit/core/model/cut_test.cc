@@ -5,7 +5,7 @@
 namespace henge {
 namespace cut_test {
 
-// "+" for each copy that counts.
+// Returns one character for each copy: "+" if ChooseCut counts the copy, and "-" if not.
 std::string Chosen(const std::vector<BatchSpan>& copies) {
   std::string marks;
   for (const bool counts : ChooseCut(copies, CopiesOfCut(3)).value_or(std::vector<bool>())) marks += counts ? '+' : '-';

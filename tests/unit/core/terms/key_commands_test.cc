@@ -19,7 +19,7 @@ constexpr uint64_t kTtlMs = 3000;
 
 class KeyCommandsTest : public ::testing::Test {
  protected:
-  // As a sequencer does.
+  // Runs `request` on `state_` as a sequencer does.
   ClientReply Run(const ClientRequest& request) {
     if (absl::Status fits = CheckCommand(request); !fits.ok()) return {.status = fits};
     state_.Expire(now_.running_ms);
@@ -87,7 +87,7 @@ TEST_F(KeyCommandsTest, AnIncrementTakesOnlyWholeNumbersAndNeverWraps) {
   }
 }
 
-// The window of a rate limiter.
+// A rate limiter relies on this for its fixed window.
 TEST_F(KeyCommandsTest, OnlyTheFirstIncrementSetsTheExpiry) {
   ClientRequest count = Add(1);
   count.ttl_ms = kTtlMs;

@@ -203,7 +203,7 @@ TEST(CollectionTest, T14APageWithManyWritersIsFolded) {
   EXPECT_EQ(Side(2, a.disk).Shown()["99"], "51");
 }
 
-// Some writes, which must act as on a map, and are undone now and then.
+// Makes random writes, and checks that the collection behaves like a map. Sometimes undoes the writes afterwards.
 void WriteAtRandom(std::mt19937& random, bool mixes_types, Side& side) {
   const Members before = side.Shown();
   const Head head = side.key.head;
@@ -235,7 +235,7 @@ Records SomeOf(std::mt19937& random, Records records) {
   return records;
 }
 
-// So the join of whole collections is commutative, associative and idempotent.
+// This test shows that the join of whole collections is commutative, associative and idempotent.
 TEST(CollectionTest, RecordsInAnyOrderGroupingAndNumberGiveOneCollection) {
   for (uint32_t seed = 0; seed < 20; ++seed) {
     SCOPED_TRACE(seed);
@@ -256,7 +256,7 @@ TEST(CollectionTest, RecordsInAnyOrderGroupingAndNumberGiveOneCollection) {
       std::shuffle(batches.begin(), batches.end(), random);
       for (const Records& batch : batches) side.Receive(SomeOf(random, batch));
       for (const Side& other : sides) side.Receive(Records(other.disk));
-      // The loser of two types is removed, which is a write of this side.
+      // If two types conflict, the sweep removes the members of the losing type. That is a new write of this side.
       if (mixes_types) side.key.collection->Sweep(SIZE_MAX), side.Commit();
     }
     const Members expected = Side(4, sides.back().disk).Shown();
@@ -267,7 +267,7 @@ TEST(CollectionTest, RecordsInAnyOrderGroupingAndNumberGiveOneCollection) {
   }
 }
 
-// Replaces or removes all members in one of five ways. Returns what they then count from.
+// Replaces or removes all members in one of five ways. Returns the value from which later increments of a member count.
 int64_t ResetAll(uint32_t way, Side& side) {
   const Members before = side.Shown();
   if (way == 0) side.key.Expire(side.write);

@@ -279,7 +279,7 @@ TEST(HeadTest, TheJoinIsALatticeOnRandomHistories) {
       ASSERT_TRUE(Joined(before, x) == x && Joined(x, x) == x) << seed << " " << step;
       ASSERT_TRUE(Joined(x, y) == Joined(y, x)) << seed << " " << step;
       ASSERT_TRUE(Joined(Joined(x, y), z) == Joined(x, Joined(y, z))) << seed << " " << step;
-      // Whatever follows, a read of an expired key changes no more than the mark.
+      // A read of an expired key changes only the `lapsed` flag, whatever is joined afterwards.
       Head read = x;
       read.Lapse({});
       read.Join(y);

@@ -14,14 +14,15 @@ namespace tablet_map_test {
 
 constexpr uint64_t kListMark = kPartitionCount + 1;
 
-// The partitions descend, and the last one is 10.
+// Returns a map of `count` tablets, whose partitions descend in steps of 10 down to partition 10.
 TabletMap MapOf(size_t count) {
   std::vector<PartitionId> partitions(count);
   for (size_t i = 0; i < count; ++i) partitions[i] = PartitionId(static_cast<uint16_t>(10 * (count - i)));
   return TabletMap::Spread(partitions);
 }
 
-// The tablet in partition 20 has split into 1 and 2. Now 2 is paused, to split into 3 and 4.
+// Returns a map in which the tablet of partition 20 has split into partitions 1 and 2. The tablet of partition 2 is
+// paused for a split into 3 and 4.
 TabletMap Splitting() {
   TabletMap map = MapOf(3).Renewed(/*chosen_for=*/6);
   map = map.WithSplit({map[1], PartitionId(1), PartitionId(2)}).AfterSplit();

@@ -12,9 +12,9 @@
 namespace henge {
 namespace watched_keys_test {
 
-// Does what client.proto tells a watcher to do.
+// A watcher that follows the instructions in client.proto.
 struct Reader {
-  // Returns whether there was news.
+  // Applies the next changes of `keys`. Returns true if there was any news.
   bool Read(const WatchedKeys& keys, size_t bytes_max) {
     const WatchNews news = keys.Next(&cursor, bytes_max);
     if (news.begins_snapshot) {

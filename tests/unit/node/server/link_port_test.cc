@@ -1,4 +1,4 @@
-// The links between sites, on real sockets but without a node: messages, cuts, certificates, garbage and the end.
+// The links between sites, on real sockets but without a node: messages, outages, certificates, garbage and shutdown.
 #include "node/peer/links/link_port.h"
 
 #include <gmock/gmock.h>
@@ -67,7 +67,8 @@ class NoLog : public Tracer {
   void Event(Severity, std::string_view, std::initializer_list<TraceField>) override {}
 };
 
-// A link port whose handler echoes. It refuses "garbage", holds what begins with "hold", and counts a long request.
+// A link port whose handler echoes most requests. It refuses "garbage", delays its reply to "hold...", answers "who"
+// with the caller's name, and answers "count..." with the request's size.
 class Site {
  public:
   explicit Site(LinkPortOptions options = {}) {
@@ -94,7 +95,7 @@ class Site {
                         });
     return future;
   }
-  // The reply, or the error as text.
+  // Makes a call. Returns the reply, or the error as text.
   std::string Ask(const std::string& address, std::string request, Duration time = seconds(30)) {
     const Reply reply = Begin(address, std::move(request), time).get();
     return reply.ok() ? *reply : reply.status().ToString();
@@ -143,7 +144,7 @@ TEST(LinkPortTest, FailuresOfTheWaySayWhatToCheck) {
   EXPECT_THAT(east.Ask(west.address(), "hold", milliseconds(300)), HasSubstr("has not answered in time"));
 }
 
-// The connections from before the end of the cut stay silent, as those do whose TCP has backed off.
+// Connections from before the end of the outage stay silent, like real connections whose TCP has backed off.
 TEST(LinkPortTest, ANewConnectionTakesOverSoonAfterASilentCut) {
   Site east, west;
   const auto void_behind = TcpProxy::Open(FreeAddress(), west.address()).value();
@@ -166,7 +167,7 @@ TEST(LinkPortTest, ALargeMessageOnANarrowLinkIsNotTakenForACut) {
   EXPECT_EQ(east.Ask(way->address(), "count" + Noise(300'000)), "300005");
 }
 
-// It takes about one second, and nine with the fixed window of the other ports.
+// The transfer takes about one second. With the fixed window of the other ports it would take nine.
 TEST(LinkPortTest, TheWindowGrowsToFillALongLink) {
   Site east, west;
   const auto way = TcpProxy::Open(FreeAddress(), west.address()).value();
@@ -206,7 +207,7 @@ TEST(LinkPortTest, CallsBeyondTheMemoryAreRefusedUntilThereIsRoom) {
   EXPECT_EQ(east.Ask(west.address(), "small"), "small");
   answer(std::string());
   ASSERT_TRUE(first.get().ok());
-  // The server counts a call until gRPC has let go of it.
+  // The server counts a call until gRPC has released it, so the next large call may need retries.
   const auto begun = std::chrono::steady_clock::now();
   while (!east.Begin(west.address(), "count" + large).get().ok()) ASSERT_LT(Since(begun), seconds(10));
 }
@@ -236,7 +237,8 @@ class LinkTlsTest : public ::testing::Test {
   }
   ~LinkTlsTest() override { std::filesystem::remove_all(folder_); }
 
-  // The port trusts "ours". With `expired` it goes on showing a certificate that has lapsed since its start.
+  // Starts a site whose port trusts the authority "ours". With `expired`, the port goes on showing a certificate that
+  // has expired since its start.
   std::unique_ptr<Site> Start(const std::string& name, const std::string& authority = "ours", bool expired = false) {
     const std::string prefix = absl::StrCat(folder_, name, copies_.size());
     EXPECT_TRUE(IssueCertificate(folder_ + authority, prefix, {name, {name}, 9}).ok());
@@ -273,7 +275,7 @@ TEST_F(LinkTlsTest, ACallerSaysWhatIsWrongWithTheCertificateOfThePort) {
               AllOf(HasSubstr("no trusted authority has signed it"), HasSubstr("henge pki issue --site west")));
   EXPECT_THAT(east->Ask(Start("north")->address(), "who"), HasSubstr("names \"north\", not \"west\""));
   const auto lapsed = Start("west", "ours", /*expired=*/true);
-  // gRPC reads the files again within seconds.
+  // gRPC reloads the certificate's files within seconds, so the test polls.
   const auto begun = std::chrono::steady_clock::now();
   std::string answer;
   do {

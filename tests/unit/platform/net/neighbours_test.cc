@@ -4,7 +4,7 @@
 
 namespace henge::neighbours_test {
 
-// A container at 172.18.0.0/16, whose gateway is 172.18.0.1.
+// The routing table of a container in 172.18.0.0/16, whose gateway is 172.18.0.1.
 constexpr char kRoutes[] =
     "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"
     "eth0\t00000000\t010012AC\t0003\t0\t0\t0\t00000000\t0\t0\t0\n"

@@ -1,4 +1,4 @@
-// Which URL a node would ask for a container's credentials. No test opens a socket.
+// Tests which URL a node would ask for a container's credentials. No test opens a socket.
 #include "platform/s3/container_url.h"
 
 #include <gtest/gtest.h>

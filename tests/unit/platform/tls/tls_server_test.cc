@@ -31,7 +31,7 @@ class TlsServerTest : public ::testing::Test {
   const std::string directory_ = ::testing::TempDir() + "/tls_server_" + std::to_string(getpid());
 };
 
-// The watch of certificates judges open connections by this text.
+// When certificates change, the node checks its open connections again by the certificate that each session returns.
 TEST_F(TlsServerTest, ASessionGivesTheCertificateOfItsClient) {
   TlsServer server(ClientCertificate::kRequired);
   EXPECT_EQ(server.Accept().status().code(), absl::StatusCode::kFailedPrecondition);
@@ -49,7 +49,7 @@ TEST_F(TlsServerTest, ASessionGivesTheCertificateOfItsClient) {
   const std::unique_ptr<SSL, OpensslDelete<SSL_free>> client(SSL_new(context.get()));
   SSL_set_bio(client.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
   std::string plain;
-  // A byte at a time, as TCP may bring them.
+  // Delivers the client's bytes one at a time, because TCP may divide them anywhere.
   const auto deliver = [&] {
     absl::Status status;
     for (char byte = 0; status.ok() && BIO_read(SSL_get_wbio(client.get()), &byte, 1) == 1;) {

@@ -1,4 +1,4 @@
-// The heads and pages that a restore keeps: in memory, on the disk, and on a disk without room.
+// The heads and pages that a restore keeps: in memory, on the disk, and on a full disk.
 #include "storage/backup/collection_spool.h"
 
 #include <gtest/gtest.h>
@@ -27,7 +27,7 @@ class CollectionSpoolTest : public ::testing::Test {
   }
   ~CollectionSpoolTest() override { DropScratch(place); }
 
-  // Expects each record back that the spool takes, and returns their number.
+  // Fills a spool, and checks that each record that it accepted can be read back. Returns the number of those records.
   size_t FillAndRead(size_t memory_bytes) {
     CollectionSpool spool(place, memory_bytes);
     size_t taken = 0;

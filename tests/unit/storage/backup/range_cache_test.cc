@@ -1,4 +1,4 @@
-// What the reader of a backup in an object store downloads, and what it holds.
+// Tests which ranges the reader of a backup downloads from an object store, and how much it keeps in memory.
 #include "storage/backup/range_cache.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@ namespace range_cache_test {
 constexpr size_t kObjectBytes = 100'000;
 constexpr size_t kHeldBytesMax = 1'100'000;
 
-// All its objects have the same bytes.
+// An object store in which all objects have the same bytes.
 struct CountingStore final : ObjectStore {
   CountingStore() {
     while (content.size() < kObjectBytes) content += std::to_string(content.size());

@@ -19,7 +19,7 @@ using enum Verb;
 
 class HistoryCheckTest : public ::testing::Test {
  protected:
-  // Line n runs from second 10 n to 10 n + 1.
+  // Appends an operation to the history. The operation in line n runs from second 10n to second 10n + 1.
   Operation& Add(Verb verb, std::string value = "", std::vector<std::string> values = {}) {
     const uint64_t line = history_.operations.size() + 1;
     return history_.operations.emplace_back(Operation{.start = seconds(10 * line),
@@ -37,7 +37,8 @@ class HistoryCheckTest : public ::testing::Test {
     return read;
   }
 
-  // Each promise that doesn't hold, with the lines of its first evidence; "?" if it is undecided.
+  // Checks the history. Returns each promise that doesn't hold with the lines of its first evidence, or with "?" if it
+  // is undecided.
   std::string Found() {
     const absl::StatusOr<Verdict> verdict = Check(history_);
     if (!verdict.ok()) return std::string(verdict.status().message());
@@ -132,8 +133,7 @@ TEST_F(HistoryCheckTest, I30ACounterLiesBetweenTheSureAndThePossibleSum) {
   model_ = Model::kCounter;
   Add(kAdd).number = 10;
   Operation& early = Add(kGet);
-  for (const auto& [number, ending] :
-       {std::pair{-3, Ending::kUnknown}, {2, Ending::kUnknown}, {50, Ending::kFailed}}) {
+  for (const auto& [number, ending] : {std::pair{-3, Ending::kUnknown}, {2, Ending::kUnknown}, {50, Ending::kFailed}}) {
     Add(kAdd).number = number;
     history_.operations.back().ending = ending;
   }
@@ -334,7 +334,7 @@ TEST_F(BankCheckTest, NoTransferCountsTwiceOrAfterItsRefusal) {
   EXPECT_EQ(Found(), "transfers 2");
 }
 
-// Tries every order.
+// Returns true if some order of the operations in `left` is valid from `state`. Tries every order.
 bool HasOrder(const std::deque<Operation>& left, const std::vector<std::string>& state) {
   if (std::ranges::none_of(left, &Operation::ok)) return true;
   for (int i = 0; i < std::ssize(left); ++i) {

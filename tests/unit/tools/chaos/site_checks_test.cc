@@ -1,4 +1,5 @@
-// The checks of the drills on sites accept what a split or a loss may do, and find what it may not.
+// The checkers of the drills on sites accept the effects that a network partition or a lost site may have, and find all
+// others.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -16,7 +17,7 @@ using enum Verb;
 
 class SiteCheckTest : public ::testing::Test {
  protected:
-  // Line n runs from second 10 n to 10 n + 1.
+  // Appends an operation to the history. The operation in line n runs from second 10n to second 10n + 1.
   Operation& Add(Verb verb, std::string key, std::string value = "", std::vector<std::string> values = {}) {
     const uint64_t line = history_.operations.size() + 1;
     return history_.operations.emplace_back(Operation{.start = seconds(10 * line),
@@ -33,12 +34,12 @@ class SiteCheckTest : public ::testing::Test {
     read.is_final = true;
     return read;
   }
-  // After the operations so far, of which the first `covered` lie before the recovery point.
+  // Records the loss of east after the operations so far. The first `covered` operations lie before the recovery point.
   void LoseSite(int covered) {
     history_.site_loss = SiteLoss{"east", history_.operations.back().end + seconds(1), seconds(10 * covered + 1)};
   }
 
-  // The promises that don't hold.
+  // Checks the history, and returns the names of the promises that don't hold.
   std::string Found() {
     const absl::StatusOr<Verdict> verdict = Check(history_);
     std::string text;
@@ -118,7 +119,7 @@ TEST_F(SiteCheckTest, ASessionLivesWhileItsRenewalsComeInTime) {
   Add(kPut, "s", "a").duration = seconds(15);
   Operation& first = Add(kTouch, "s");
   first.duration = seconds(25);
-  Add(kGet, "s");  // at a site that the renewals don't reach
+  Add(kGet, "s");  // This read is at a site that the renewals don't reach.
   Operation& last = Add(kTouch, "s");
   last.duration = seconds(1000);
   Operation& read = Final("s", {"a"});

@@ -12,7 +12,7 @@ using ::testing::ElementsAre;
 using ::testing::Key;
 using ::testing::Pair;
 
-// Day 0 is a Monday.
+// Returns a backup that began on `day` at `hour`. Day 0 is a Monday.
 ListedBackup At(uint64_t day, uint64_t hour = 3) {
   return {.begun_ms = ((20'003 + day) * 24 + hour) * 3'600'000, .parts = 3};
 }

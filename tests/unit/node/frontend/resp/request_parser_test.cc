@@ -13,7 +13,7 @@ using Commands = std::vector<CommandWords>;
 using Result = RequestParser::Result;
 
 struct Parsed {
-  Commands commands;  // an empty one was too large
+  Commands commands;  // An empty command stands for one that was too large.
   std::string error;
   size_t held_max = 0;
 };

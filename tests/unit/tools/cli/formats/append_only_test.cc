@@ -24,7 +24,7 @@ std::string Log(const std::vector<std::string>& commands) {
   return bytes;
 }
 
-// A line for each key and each error.
+// Replays `log`, and returns one line for each resulting key and each error.
 std::vector<std::string> Replayed(std::string_view log, FileFormat format = FileFormat::kAof) {
   std::vector<std::string> lines;
   int database = 0;
@@ -113,7 +113,7 @@ TEST(AppendOnlyTest, AnUnknownCommandSpoilsEachKeyThatItNames) {
   EXPECT_THAT(Replayed(Log({"MOVEVALUE a b", "DEL a"})), ElementsAre(HasSubstr("may have made further keys")));
 }
 
-// A dump of KeyDB with the key "k", whose member "m" expires in the year 2100. It has no checksum.
+// Returns a KeyDB dump with the key "k", whose member "m" expires in the year 2100. The dump has no checksum.
 std::string KeyDbDump(char type, const std::string& members) {
   const auto text = [](const std::string& bytes) { return static_cast<char>(bytes.size()) + bytes; };
   return absl::StrCat("REDIS0009", std::string(1, type), text("k"), members, "\xfa", text("keydb-subexpire-key"),

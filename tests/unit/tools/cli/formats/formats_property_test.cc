@@ -1,4 +1,5 @@
-// Seeded properties of the readers: what a writer of the format makes comes back, and no text makes a reader crash.
+// Seeded property tests of the readers: each reads back what a writer of its format makes, and no text makes a reader
+// crash.
 #include <map>
 #include <random>
 
@@ -16,7 +17,7 @@ namespace formats_property_test {
 
 constexpr int kSeeds = 200;
 
-// Of pieces that mean something in some format.
+// Returns a random text, made of pieces that have a special meaning in some format.
 std::string RandomText(std::mt19937& random, bool any_bytes = false) {
   static const std::vector<std::string> kPieces = {"a", "key", "7", " ", ",", ";", "|", "\t", "\n", "\r", "\"",
                                                    "'", "\\",  "n", "u", "=", ":", "#", "!",  "-",  "+",  "@",
@@ -29,7 +30,8 @@ std::string RandomText(std::mt19937& random, bool any_bytes = false) {
   return text;
 }
 
-// `write` makes the line of a pair. Keys are random only if the format can hold any.
+// Writes random pairs and checks that they are read back. `write` formats the line of one pair. The keys are random
+// only with `any_key`.
 void ExpectRoundTrip(const SourceFlags& flags, const std::string& head, bool any_key,
                      const std::function<std::string(const std::string&, const std::string&)>& write) {
   for (int seed = 0; seed < kSeeds && !testing::Test::HasFailure(); ++seed) {
@@ -155,7 +157,7 @@ TEST(FormatsPropertyTest, LinesAreTheSameWithAnyEndAndInUtf16) {
     std::vector<std::string> wanted(1 + random() % 5), got;
     std::string text, wide = "\xff\xfe";
     for (std::string& line : wanted) {
-      line.assign(1 + random() % 40'000, 'x');  // so that the ends of chunks fall anywhere
+      line.assign(1 + random() % 40'000, 'x');  // Random lengths let the ends of chunks fall anywhere in a line.
       text += line + std::vector{"\n", "\r", "\r\n"}[random() % 3];
     }
     for (const char c : text) wide += {c, '\0'};
@@ -197,7 +199,7 @@ TEST(FormatsPropertyTest, TomlKeepsItsMeaningInAscii) {
 
 TEST(FormatsPropertyTest, AnyTextGivesRecordsOrAMessageOfOneLine) {
   std::vector<std::string> formats = FormatNames();
-  formats.resize(2 * formats.size());  // found by content
+  formats.resize(2 * formats.size());  // The added empty names make the reader detect the format by content.
   for (int seed = 0; seed < 10 * kSeeds; ++seed) {
     std::mt19937 random(seed);
     std::string text;

@@ -1,4 +1,4 @@
-// Reads a text as import would read a file of some name, without a cluster.
+// Reads a text as `henge import` would read a file with a given name, but without a cluster.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -22,12 +22,12 @@ struct FileRead {
   absl::Status status;
   std::string format;
   std::vector<ImportRecord> records;
-  Pairs pairs;         // each key with its first value
-  std::string errors;  // of single records
+  Pairs pairs;         // Each key with its first value.
+  std::string errors;  // The errors of single records.
   std::string notes;
 };
 
-// Without flags.file it is standard input.
+// Reads `text` as the file `flags.file`, or as standard input if no file is named.
 inline FileRead ReadAsFile(const std::string& text, SourceFlags flags = {}) {
   const std::filesystem::path directory = absl::StrCat(testing::TempDir(), "henge_formats_", getpid());
   if (flags.from_file()) {
@@ -54,7 +54,7 @@ inline FileRead ReadAsFile(const std::string& text, SourceFlags flags = {}) {
   return read;
 }
 
-// It must give exactly these records.
+// Reads `text`, and expects exactly the records `wanted` and no error.
 inline FileRead ExpectRecords(const std::string& text, const SourceFlags& flags, const Pairs& wanted) {
   FileRead read = ReadAsFile(text, flags);
   EXPECT_TRUE(read.status.ok()) << read.status << "\n" << text.substr(0, 500);
@@ -63,7 +63,7 @@ inline FileRead ExpectRecords(const std::string& text, const SourceFlags& flags,
   return read;
 }
 
-// It must stop before its first record, with a message that has `cause`.
+// Reads `text`, and expects the reader to stop before the first record, with a message that contains `cause`.
 inline void ExpectStop(const std::string& text, const SourceFlags& flags, const std::string& cause) {
   const FileRead read = ReadAsFile(text, flags);
   EXPECT_THAT(std::string(read.status.message()), testing::HasSubstr(cause)) << text.substr(0, 500);
