@@ -31,7 +31,7 @@ class TlsServerTest : public ::testing::Test {
   const std::string directory_ = ::testing::TempDir() + "/tls_server_" + std::to_string(getpid());
 };
 
-// When certificates change, the node checks its open connections again by the certificate that each session returns.
+// The CertificateWatch needs the session's certificate to decide whether an open connection may stay.
 TEST_F(TlsServerTest, ASessionGivesTheCertificateOfItsClient) {
   TlsServer server(ClientCertificate::kRequired);
   EXPECT_EQ(server.Accept().status().code(), absl::StatusCode::kFailedPrecondition);
