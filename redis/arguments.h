@@ -32,15 +32,16 @@ std::optional<long double> ParseRedisFloat(std::string_view text);
 std::string FormatRedisFloat(long double number);
 // Like ParseRedisFloat, but with the precision of a sorted set's scores.
 std::optional<double> ParseRedisDouble(std::string_view text);
-// Like ParseRedisDouble, but skips leading spaces, ignores all after a NUL, and reads an empty text as 0. It refuses
-// overflow and underflow only with `in_range`.
+// Like ParseRedisDouble, but skips leading spaces, ignores everything after a NUL, and reads an empty text as 0. It
+// refuses overflow and underflow only if `in_range` is true.
 std::optional<double> ParseLenientDouble(std::string_view text, bool in_range = false);
 
 // Parses a database number. An error's message is the text of the reply.
 absl::StatusOr<int> ParseDatabase(std::string_view word);
 
 std::string OutOfRange(int64_t least, int64_t most);
-// Returns the error for keys of several hash slots in the spread bucket of this name.
+// Returns the error for a command whose keys lie in several hash slots of `bucket`, a bucket that is spread over all
+// nodes.
 std::string CrossSlotError(std::string_view bucket);
 // Returns the error for a wrong number of arguments. `name` is in lower case, such as "get" or "config|get".
 std::string WrongArity(std::string_view name);

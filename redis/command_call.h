@@ -36,7 +36,8 @@ struct CommandCall {
   size_t reply_begin;  // The offset in `reply` at which this command's reply begins, or that of its whole transaction.
   WorkBudget& budget;
   ScriptEngine& scripts;
-  // Receives what Block() is given. It is null within a transaction or script, where no command waits.
+  // Where Block() stores the description of the wait. It is null within a transaction or script, where no command
+  // waits.
   std::optional<BlockedCommand>* blocked = nullptr;
   bool has_waited = false;  // The command has blocked before, and is running again.
   bool in_script = false;
@@ -57,22 +58,24 @@ struct CommandCall {
 
   // Returns the key's type, and counts that as a read. An absent key publishes the event "keymiss".
   KeyType Peek(std::string_view key);
-  // Return whether the key exists, or nullopt after WRONGTYPE if it has another type. Only FindToRead counts an absent
-  // key as a miss.
+  // These methods return whether the key exists. If it has another type, they write the WRONGTYPE error and return
+  // nullopt. Only FindToRead counts an absent key as a miss.
   std::optional<bool> FindToRead(std::string_view key, KeyType type);
   std::optional<bool> FindToWrite(std::string_view key, KeyType type);
   std::string_view TextOrEmpty(std::string_view key) {
     return keys.TypeOf(key) == KeyType::kString ? keys.Text(key) : "";
   }
-  // Calls Keyspace::AllKeys, and charges the work. Returns no keys after an abort.
+  // Calls Keyspace::AllKeys, and counts the work against the command's limit. Returns no keys after an abort.
   std::vector<std::string> AllKeys();
-  // Fits checks that a value may have this size. MayGrowTo checks that partial writes may grow a string to it.
+  // Fits() checks that a value may have this size. MayGrowTo() checks that partial writes, such as APPEND, may grow a
+  // string to this size.
   bool Fits(uint64_t bytes);
   bool MayGrowTo(uint64_t bytes);
 
   // Replaces the key's value and expiry by a new string.
   void Replace(std::string_view key, std::string text);
-  // Remove or expire an existing key, and publish the event. An expiry in the past removes the key.
+  // These methods remove an existing key or set its expiry, and publish the keyspace event. An expiry in the past
+  // removes the key.
   void Remove(std::string_view key);
   void Expire(std::string_view key, int64_t at_ms);
 
@@ -88,9 +91,11 @@ struct CommandCall {
     if (blocked != nullptr) *blocked = std::move(command);
   }
 
-  // Charges `steps` of work. Aborts the run if its work or its reply exceeds the limit. Returns false after any abort.
+  // Counts `steps` of work against the command's limit. Aborts the command if its work or its reply exceeds the limit.
+  // Returns false after any abort.
   bool Spend(uint64_t steps);
-  // Like Spend, for work that can't pause. `steps` must therefore fit the limit of a run without pauses, kStepsMax.
+  // Like Spend(), for one piece of work during which the command can't yield to the loop. `steps` must therefore not
+  // exceed kStepsMax, the limit for a command that never yields.
   bool SpendAtOnce(uint64_t steps);
 };
 

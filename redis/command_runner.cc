@@ -13,7 +13,8 @@ WorkBudget BudgetFor(Keyspace& keys) {
   return {keys.length(), [&keys] { return keys.Pause(); }, keys.command_bytes_max()};
 }
 
-// Returns the command's row. If the words are invalid, writes an error that begins with `prefix`, and returns null.
+// Returns the command's entry in the command table. If the words are invalid, writes an error that begins with
+// `prefix`, and returns null.
 const CommandRow* CheckedRow(const CommandWords& words, const char* prefix, ReplyWriter& reply) {
   const CommandRow* row = words.empty() ? nullptr : FindCommandRow(words[0]);
   const std::optional<std::string> error = CheckWords(row == nullptr ? nullptr : &row->spec, words);
@@ -22,7 +23,7 @@ const CommandRow* CheckedRow(const CommandWords& words, const char* prefix, Repl
   return nullptr;
 }
 
-// Returns true if no watched key has changed. Returns false after a reply or an abort.
+// Returns true if no watched key has changed. Otherwise it has written the reply of EXEC or aborted the transaction.
 bool WatchedKeysStand(const std::vector<KeyVersion>& watched, Keyspace& keys, ReplyWriter& reply) {
   bool changed = false;
   for (const KeyVersion& key : watched) {
@@ -32,7 +33,8 @@ bool WatchedKeysStand(const std::vector<KeyVersion>& watched, Keyspace& keys, Re
       reply.Error(NoPermission("watch"));
       return false;
     }
-    // Check every key even after a change, so that one run finds all keys that aren't loaded.
+    // Check every key even after finding a change. Touching a key that isn't in memory makes the sequencer load it and
+    // repeat the transaction, and this way one repetition is enough.
     changed = keys.HasChanged(key.key, key.version) || changed;
   }
   if (changed) reply.NullArray();

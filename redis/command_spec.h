@@ -29,17 +29,20 @@ struct KeyPlaces {
 struct CommandSpec {
   // The bits of `traits`.
   static constexpr uint8_t kBlocks = 1;  // The command may wait. WaitTimeOf (blocking_words.h) tells for how long.
-  // If its keys lie in several partitions, the command is split into one for each.
+  // If the command's keys lie in several partitions, it is split into one command for each partition.
   static constexpr uint8_t kSplits = 2;
-  // Two runs at the same instant have equal replies and no other effect, so clients may share one run.
+  // The command only reads, and gives equal replies at the same instant. So it may run once for several clients that
+  // send it together.
   static constexpr uint8_t kSharesRead = 4;
-  static constexpr uint8_t kAddsEachTime = 8;  // Running the command twice would add twice (T40).
-  // The command stores only data that it takes from elsewhere, or a consumer group's state. A nearly full disk allows
-  // it.
+  // Running the command twice would add its data twice, so it must not be retried blindly (T40).
+  static constexpr uint8_t kAddsEachTime = 8;
+  // The command drains a queue. It stores only data that it takes from elsewhere, or a consumer group's state, so a
+  // nearly full disk still allows it.
   static constexpr uint8_t kConsumes = 16;
   static constexpr uint8_t kAllKeys = 32;       // The command concerns all keys of a database.
   static constexpr uint8_t kMetadataOnly = 64;  // The command reads no value, and doesn't count as a use of its keys.
-  // The command needs the function libraries, which the client's node reads.
+  // The command needs the libraries of FUNCTION LOAD. The node to which the client is connected reads them for the
+  // command.
   static constexpr uint8_t kNeedsLibraries = 128;
 
   std::string_view name;   // In lower case.

@@ -5,7 +5,7 @@
 namespace henge {
 namespace {
 
-// Each change counts this many extra bytes, so that empty values count too.
+// The overhead added to the size of each stored or removed value, so that empty values count too.
 constexpr size_t kStoredCellBytes = 24;
 
 bool IsOfConsumer(std::string_view command) {

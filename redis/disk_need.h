@@ -11,7 +11,8 @@
 
 namespace henge {
 
-// A consuming transaction or script may store this much more than it frees, for example a job's lock and its result.
+// A transaction or script that drains a queue may store this many bytes more than it frees, and still run on a nearly
+// full disk. That allows for a job's lock and its result, for example.
 inline constexpr size_t kConsumerNoteBytesMax = 4096;
 
 // Returns whether the command stores new data when it runs by itself.
@@ -19,7 +20,8 @@ bool StoresData(const CommandSpec& spec);
 
 class DiskNeed {
  public:
-  // Note one change. `command` names the command that makes it. `bytes` is about the size of the string or the member.
+  // These methods record one change. `command` names the command that makes it. `bytes` is about the size of the string
+  // or the member.
   void NoteStored(std::string_view command, size_t bytes);
   void NoteRemoved(std::string_view command, size_t bytes);
 

@@ -25,7 +25,7 @@ bool TakeGlobClass(std::string_view* rest, char byte) {
   return found != negated;
 }
 
-// Consumes the pattern for one byte from `rest`, and returns whether `byte` matches it.
+// Consumes from `rest` the next pattern item that matches a single byte, and returns whether `byte` matches it.
 bool TakeGlobItem(std::string_view* rest, char byte) {
   const bool escaped = rest->size() >= 2 && rest->front() == '\\';
   const char item = (*rest)[escaped ? 1 : 0];

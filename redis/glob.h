@@ -1,4 +1,4 @@
-// Matches the glob patterns of KEYS, SCAN and PSUBSCRIBE: *, ?, [a-z], [^a], and \ before a literal byte. Pure.
+// Matches the glob patterns of KEYS, SCAN and PSUBSCRIBE: *, ?, [a-z], [^a], and \ before a literal byte.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ class Glob {
   explicit Glob(std::string_view pattern) : pattern_(pattern) {}
 
   bool Matches(std::string_view text);
-  // Returns whether the Glob has exceeded its steps. From then on it matches nothing.
+  // Returns whether this Glob has exceeded its limit of comparisons. From then on it matches nothing.
   bool too_costly() const { return steps_ > steps_max_; }
   int64_t steps() const { return steps_; }
 

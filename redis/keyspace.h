@@ -50,11 +50,12 @@ class Keyspace {
 
   virtual KeyType TypeOf(std::string_view key) = 0;
   virtual void Delete(std::string_view key) = 0;
-  // Deletes a key that looks absent. If it has only expired, it stays deleted even if another side has renewed it
-  // (T18).
+  // Deletes a key that looks absent. If the key has only expired, it stays deleted even if a concurrent write across a
+  // network partition has extended its expiry (T18).
   virtual void DeleteExpired(std::string_view /*key*/) {}
-  // Returns whether other sites may write the selected database, as any site can after a forced move of its home. A
-  // command that changes nothing here must then still be written, to override their concurrent writes (S29).
+  // Returns whether other sites may write the selected database too. Even a database with one writing site allows that
+  // after a forced failover. A command that changes nothing here must then still be written, to override the other
+  // sites' concurrent writes (S29).
   virtual bool others_write() const { return false; }
   // Call this if a command would have deleted or replaced the key, but finds it absent. Another site may have the key.
   void DeleteUnseen(std::string_view key) {
@@ -62,11 +63,12 @@ class Keyspace {
   }
   // Deletes all keys of the selected database. Returns false if the caller has to delete them one by one instead.
   virtual bool Flush() { return false; }
-  // Get and set the expiry of an existing key, in Unix time; 0 = never. A new key starts with its bucket's default.
+  // These methods get and set the expiry of an existing key, in Unix time; 0 = never. A new key starts with its
+  // bucket's default.
   virtual int64_t ExpiresAt(std::string_view key) = 0;
   virtual void SetExpiry(std::string_view key, int64_t expires_at_ms) = 0;
-  // Get and set the usage of an existing key. UseOf returns nullopt if the database doesn't track it. An abort doesn't
-  // undo SetUse.
+  // These methods get and set how recently or how often an existing key was used. UseOf returns nullopt if the database
+  // doesn't track that. An abort doesn't undo SetUse.
   virtual std::optional<KeyUse> UseOf(std::string_view /*key*/) { return std::nullopt; }
   virtual void SetUse(std::string_view /*key*/, KeyUse /*use*/) {}
   // WATCH takes a key's version with VersionOf, and EXEC checks it with HasChanged.
@@ -79,14 +81,15 @@ class Keyspace {
   // The result of SelectKeys. It may include keys that were not asked for, and keys that are absent.
   struct Selected {
     std::vector<std::string> names;
-    // The segment before which the result ends. It is at least the `end` that was asked for.
+    // Keys are divided into KeySelection::kSegments segments, and the result covers the segments below this number. It
+    // is at least the `end` that was asked for.
     uint32_t end = KeySelection::kSegments;
   };
   virtual Selected SelectKeys(const KeySelection& /*wanted*/) { return {AllKeys()}; }
   virtual uint32_t SegmentOfKey(std::string_view /*key*/) { return 0; }
 
-  // Return the size limits of one value, and of a string that grows by partial writes. If the limits differ, long
-  // strings are stored in pieces.
+  // These methods return the size limits of one value, and of a string that grows by partial writes. If the limits
+  // differ, long strings are stored in pieces.
   virtual size_t value_bytes_max() const { return kValueBytesMax; }
   virtual size_t text_bytes_max() const { return value_bytes_max(); }
 
@@ -118,8 +121,8 @@ class Keyspace {
   //
   // Returns the key's members. The index is valid until the key changes, and its elements until the command ends.
   virtual const MemberIndex& Members(std::string_view /*key*/) { return no_members_; }
-  // Which of a member's concurrent values wins: the newest, the one with the greatest bytes, or the highest, lowest or
-  // first score. The last three act like kNewest unless sites share the database.
+  // Selects which of a member's concurrent values wins: the newest, the one with the greatest bytes, or the highest,
+  // lowest or first score. The last three act like kNewest unless the database is shared with other sites.
   enum class Winner : uint8_t { kNewest, kGreatest, kHighest, kLowest, kFirst };
   virtual void SetMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/,
                          std::string_view /*value*/, Winner /*winner*/) {
@@ -130,15 +133,16 @@ class Keyspace {
   virtual void AddToMember(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/, int64_t /*delta*/) {
     RefuseCollections();
   }
-  // Changes a number to `sum` by an increment, which adds up with concurrent increments. For a string, `name` is empty.
-  // Returns false if that is not possible; the caller must then set the value.
+  // Sets a number to `sum`, but records the change as an increment, so that it adds up with concurrent increments.
+  // `name` is the member, or empty for a string. Returns false if the change can't be recorded that way; the caller
+  // must then set the value.
   virtual bool AddUpTo(std::string_view /*key*/, KeyType /*type*/, std::string_view /*name*/,
                        std::string_view /*sum*/) {
     return false;
   }
   virtual void DeleteMember(std::string_view /*key*/, std::string_view /*name*/) {}
-  // Deletes a field that looks absent. If it has only expired, it stays deleted even if another site has renewed it
-  // (S29).
+  // Deletes a field that looks absent. If the field has only expired, it stays deleted even if another site has
+  // extended its expiry meanwhile (S29).
   virtual void DeleteExpiredField(std::string_view /*key*/, std::string_view /*name*/) {}
   // Sets the expiry of an existing field of a hash, to a future time or to 0 for never. A new value clears the expiry,
   // but an increment doesn't.
@@ -146,29 +150,32 @@ class Keyspace {
     RefuseCollections();
   }
 
-  // Identifies a write. New members are named after it, so that their names differ from those that another sequencer
-  // makes concurrently.
+  // Identifies a write. A command that generates names for new members, such as the ids of stream entries, derives them
+  // from these fields. The names then differ from those that another sequencer generates concurrently.
   struct Origin {
     // (Unix milliseconds << 16) + a counter. It is below 2^63, and grows with each write of the key.
     uint64_t stamp = 0;
-    uint64_t writer = 0;                // A random id of the tenure.
+    uint64_t writer = 0;                // A random id of this node's current period as the partition's sequencer.
     std::optional<MemberId> alone;      // This node's id, if it serves without a majority (T7).
     std::optional<uint32_t> site = {};  // This site's number, if the database is shared. The oldest site has 0.
   };
   virtual Origin OriginOfNextWrite(std::string_view /*key*/) { return {}; }
-  // Returns whether this node serves alone, and so marks the stream entries that it adds and delivers (T53).
+  // Returns whether this node serves without a majority. It must then record which stream entries it adds and delivers,
+  // so that consumer groups miss no entry once the copies merge (T53).
   virtual bool marks_streams() const { return false; }
   // Returns whether a stream's consumer stores when it last got an entry, in addition to when it last polled.
   virtual bool keeps_consumer_times() const { return true; }
   // Notes that the last write can't unblock any command, so that no blocked command is retried for it.
   virtual void NoteQuietWrite() {}
-  // Returns whether the streams of the selected database track which entries they owe to their groups (S38).
+  // Returns whether the selected database is shared with other sites, so that its streams track which entries each
+  // consumer group has yet to receive (S38).
   virtual bool shares_streams() const { return false; }
-  // Returns a time up to which all other sites know this site's writes to the selected database. This site also has
-  // everything that they wrote before they knew those writes.
+  // Returns a Unix time up to which all other sites have received this site's writes to the selected database. This
+  // site has also received everything that the other sites wrote before those writes reached them.
   virtual int64_t sites_exchanged_until_ms() const { return INT64_MAX; }
 
-  // The four functions after this one are only for caches. Each new value resets a key's marks, and gets a new `cas`.
+  // Returns whether the database is a cache. The next four functions are only for caches. Each new value resets a key's
+  // CacheMarks, its Memcached metadata, and gets a new `cas`.
   virtual bool is_cache() const { return false; }
   virtual CacheMarks MarksOf(std::string_view /*key*/) { return {}; }
   virtual void SetMarks(std::string_view /*key*/, const CacheMarks& /*marks*/) {}
@@ -187,11 +194,14 @@ class Keyspace {
   virtual bool aborted() const = 0;
 
   virtual RunLength length() const { return RunLength::kOnly; }
-  // Returns the limit on a command's size, from which BoundForCommandSize derives other limits.
+  // Returns the limit on a command's size. BoundForCommandSize() scales the limits of long commands in proportion to
+  // it.
   virtual size_t command_bytes_max() const { return kLongJobBytesMax; }
-  // Like Abort, for a limit that depends on length(). The job may then be repeated as a long run.
+  // Like Abort(), for a limit on work or size that depends on length(). The sequencer may then repeat the commands with
+  // the wider limits of RunLength::kLong.
   virtual void Exceed(std::string error) { Abort(std::move(error)); }
-  // In a long run, may let the loop do other work. No key changes meanwhile. Returns false after an abort.
+  // Lets the loop do other work for a while, if length() is RunLength::kLong. No key changes meanwhile. Returns false
+  // after an abort.
   virtual bool Pause() { return !aborted(); }
 
  private:

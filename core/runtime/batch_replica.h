@@ -1,7 +1,8 @@
 // Reads and writes several records of one partition at a time, in the replica on a sequencer's own shard.
 //
-// Implemented by replica/, and called on the shard's loop. It checks the layout epoch and the era as it does for a
-// peer's request. Records of dropped buckets count as absent. `done` may run inside a call.
+// Implemented by replica/, and called on the shard's loop. As with a peer's request, the replica checks that a call
+// matches the partition's current owners (the layout epoch) and its rounds of tombstone collection (the era). Records
+// of dropped buckets count as absent. `done` may run before the call returns.
 #pragma once
 
 #include <cstdint>
@@ -33,13 +34,17 @@ class BatchReplica {
 
   struct Merges {
     std::vector<ScannedRecord> records;
-    bool stores = false;   // If false, a nearly full disk accepts the records, as it does deletes.
-    bool own = false;      // True if the records come from this shard's sequencer, which then isn't told of them.
-    bool arrived = false;  // True if the records come from another site. Heads precede their pages.
+    bool stores = false;  // True if the records add new data, which a nearly full disk refuses.
+    // True if the records come from this shard's sequencer, which then needs no notice of the change.
+    bool own = false;
+    // True if the records come from another site. In `records`, a key's main record must then precede the records with
+    // its further pages.
+    bool arrived = false;
     // Runs just before the writes, in the same step of the loop. If it returns an error, nothing is written.
     absl::AnyInvocable<absl::Status()> admit;
-    // Either empty, or parallel to `records`. An element describes what its record replaces at the time of the call.
-    // Such a record is neither merged nor decoded, and the sequencer isn't told of it (P44).
+    // Either empty, or parallel to `records`. If an element is set, it describes the stored record that the new record
+    // replaces, as of this call. The new record is then written without a merge or decoding, and the sequencer is not
+    // notified (P44).
     std::vector<std::optional<Overwrite>> overwrites = {};
     // Runs for each record in the step that writes it. It gets a summary only if the store then holds exactly this
     // record. It must not call the store.

@@ -1,7 +1,7 @@
-// Tells whether the client of a request has left, so that a delayed write does not begin (T51). That client may since
-// have written newer values through another node.
+// Tells whether the client of a request has left, so that a delayed write does not begin (T51). The write could
+// otherwise overwrite newer values that the client has since written through another node.
 //
-// Shared by a front end and its requests; any thread.
+// A front end shares it with its requests. Any thread may use it.
 #pragma once
 
 #include <atomic>
@@ -14,18 +14,18 @@
 
 namespace henge {
 
-// A command of a closed connection still begins unless it was delayed for this long. TCP can't tell a client that has
-// left from one that has only ended its input and still reads, as netcat does.
+// A command of a closed connection still begins unless it was delayed for this long. A close alone proves little: TCP
+// can't distinguish a client that has left from a client that has only stopped sending and still reads, as netcat does.
 inline constexpr Duration kClosedClientGrace = std::chrono::milliseconds(100);
-// The grace period if the input ended right after the last command, so that no client timeout caused the end. It is
-// longer because the client's own commands may take long.
+// Replaces kClosedClientGrace if the client closed its side right after its last command, too soon for a timeout. Such
+// a client probably still reads. The period is longer because a command may wait behind the client's own slow commands.
 inline constexpr Duration kHalfClosedClientGrace = std::chrono::seconds(5);
 
 class ClientPresence {
  public:
-  // Makes the presence of a client that cancels explicitly, and so needs no grace period.
+  // Tracks a client that cancels its requests explicitly, and so needs no grace period.
   ClientPresence() = default;
-  // Makes the presence of a connection. `has_closed` polls its socket.
+  // Tracks the client of a TCP connection. `has_closed` polls the socket for the client's close.
   explicit ClientPresence(std::function<bool()> has_closed)
       : has_closed_(std::move(has_closed)), grace_(kClosedClientGrace) {}
 

@@ -20,7 +20,7 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
  public:
   enum class Reason : uint8_t {
     kNone,
-    kGone,     // the client reads no reply
+    kGone,     // the client has left, and will read no reply
     kTimeout,  // CLIENT UNBLOCK
     kError,    // CLIENT UNBLOCK ... ERROR
     kDenied,   // the client has lost its rights
@@ -35,15 +35,16 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
     std::function<bool()> is_ending;
   };
 
-  // `waits` runs once the command has its place in line, then about each second, and never after the reply.
+  // `waits` runs once the blocking command has joined the queue of clients waiting for its key. It then runs about each
+  // second, and never after the reply.
   explicit ClientWait(Closure waits = nullptr, std::optional<Connection> connection = std::nullopt)
       : connection_(std::move(connection)), waits_(std::move(waits)) {}
 
   const std::optional<Connection>& connection() const { return connection_; }
   bool IsGone() const { return reason() == Reason::kGone || (connection_.has_value() && connection_->is_ending()); }
 
-  // Stops the wait, so that no further claim is sent. A claim in flight may still succeed. Returns false if the wait
-  // was already stopped.
+  // Stops the wait, so that the command makes no further attempt to pop an element. An attempt in flight may still
+  // succeed. Returns false if the wait was already stopped.
   bool Stop(Reason why) {
     Reason none = Reason::kNone;
     if (!reason_.compare_exchange_strong(none, why)) return false;
@@ -71,7 +72,8 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
     if (Executor* const loop = giver_.load(); loop != nullptr)
       loop->Post([self = shared_from_this()] { self->GiveBack(); });
   }
-  // Registers `give_back` to run once on `loop` if the reply is lost, even after the request has ended.
+  // Registers `give_back`, which puts back the elements that the command has popped. It runs once on `loop` if the
+  // reply is lost, even after the request has ended.
   void OnReplyLost(Executor* loop, Closure give_back) {
     give_back_ = std::move(give_back);
     giver_.store(loop);

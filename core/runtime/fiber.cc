@@ -46,7 +46,7 @@ void EndSwitch([[maybe_unused]] FiberSide* left, [[maybe_unused]] void* fake_sta
 #endif
 }
 
-// Switches from one side to the other. Returns once `to` has switched back.
+// Switches execution from the stack of `from` to the stack of `to`. Returns once `to` has switched back.
 void SwitchSides(FiberSide* from, FiberSide* to, bool comes_back) {
   void* fake_stack = nullptr;
   BeginSwitch(from, *to, comes_back ? &fake_stack : nullptr);

@@ -15,24 +15,27 @@
 namespace henge {
 
 // One request from its arrival at a node to its reply, over all its attempts. Each layer gets a pointer to the call, so
-// a job is neither copied nor encoded within its node. The partition's loop owns the call until it has its reply. After
-// that, the sender may take the job and the reply.
+// the request's commands (its `job`) are neither copied nor encoded within the node. The partition's loop owns the call
+// until the reply is set. After that, the sender may take the job and the reply.
 struct SequencedCall : SequencedRequest {
   SequencedReply reply;
 
   // Only the sequencer uses the fields below.
   OpId write_id;
-  size_t bytes = 0;             // The size of the call's job or value.
-  bool met_busy_owner = false;  // True if the last attempt failed only because large work kept the owner busy (T50).
-  // Set if an attempt may have been applied, whether it came from this node or from an earlier one. No attempt was sent
-  // before this time (T8).
+  size_t bytes = 0;  // The size of the call's job or value.
+  // True if the last attempt failed only because the partition's owner was busy with a large request (T50).
+  bool met_busy_owner = false;
+  // A time before which no attempt of this request was sent, by this node or by a node that had the request earlier
+  // (T8). It is set only if some attempt may have been applied.
   std::optional<MonotonicTime> first_sent;
-  bool in_doubt = false;     // True if an attempt by this node may have been applied.
-  bool maybe_alone = false;  // True if an attempt that may have been applied was allowed to run without a term (T7).
-  std::optional<Completion<CommandResult>> turn;  // Completes the attempt that is queued for its linearizable key.
+  bool in_doubt = false;  // True if an attempt by this node may have been applied.
+  // True if an attempt with an unknown outcome was allowed to run at an owner that has no majority (T7).
+  bool maybe_alone = false;
+  // For a linearizable key: receives the result of the attempt that waits in the key's queue.
+  std::optional<Completion<CommandResult>> turn;
 };
-// Returns whether the call must not begin because its client has left (T51). A blocking command in doubt still runs, so
-// that it can give back what it has taken.
+// Returns whether the call must not begin because its client has left (T51). A blocking command still runs if an
+// earlier attempt may have popped elements, so that it can put them back.
 inline bool IsAbandoned(const SequencedCall& call, MonotonicTime now) {
   return IsAbandoned(call.request, now) && !(call.job.wait.has_value() && call.first_sent.has_value());
 }
@@ -46,8 +49,8 @@ class LocalSequencer {
  public:
   virtual ~LocalSequencer() = default;
 
-  // Runs the request here, or at the owner that holds the term, and fills in its reply by the deadline. The request has
-  // passed CheckCommand (core/model/messages/key_commands.h), unless its bucket is typed.
+  // Runs the request at the partition's current sequencer, which may be on another node, and fills in its reply by the
+  // deadline. The request has passed CheckCommand (core/model/messages/key_commands.h), unless its bucket is typed.
   virtual Task<void> Serve(SequencedCallPtr call) = 0;
 };
 

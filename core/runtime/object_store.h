@@ -1,4 +1,4 @@
-// A bucket of an object store such as S3: the seam between backups and the network.
+// The interface through which backups use a bucket of an object store such as S3.
 //
 // All calls block, and a single worker makes them. Each call retries internally for as long as that may help. Keys are
 // relative to the store's prefix.
@@ -19,7 +19,7 @@ namespace henge {
 
 class ObjectStore {
  public:
-  // The most parts of one upload. Every part but the last must have at least 5 MiB.
+  // The maximum number of parts in a multipart upload. Every part but the last must have at least 5 MiB.
   static constexpr uint64_t kUploadPartsMax = 10'000;
 
   struct Listing {
@@ -42,11 +42,11 @@ class ObjectStore {
   // Deletes the objects. A key without an object is not an error.
   virtual absl::Status Delete(std::span<const std::string> keys) = 0;
 
-  // An upload in parts. The object appears with EndUpload.
+  // A multipart upload in progress. Its object becomes visible only after EndUpload().
   struct Upload {
     std::string key;
     std::string id;
-    std::vector<std::string> tags;  // One tag for each part uploaded so far.
+    std::vector<std::string> tags;  // The ETag of each part uploaded so far.
     uint64_t bytes = 0;
   };
   virtual absl::StatusOr<Upload> BeginUpload(const std::string& key) = 0;

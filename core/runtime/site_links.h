@@ -1,4 +1,4 @@
-// The seam to other sites, at the level of messages (docs/internals/design/0090-sites.md).
+// The interface through which a node sends messages to other sites (docs/internals/design/0090-sites.md).
 //
 // Each node has one instance, which is thread-safe. A call may be refused or lost, run twice, lose its reply, or be
 // answered late. Calls may be reordered.
@@ -14,12 +14,12 @@
 
 namespace henge {
 
-// Bounds a request or a reply, before compression.
+// The maximum size of a request or a reply, before compression.
 inline constexpr size_t kLinkMessageBytesMax = size_t{48} << 20;
 
 struct LinkTarget {
   std::string site;     // The name that the target's certificate must have.
-  std::string address;  // The host:port of one of the site's link ports.
+  std::string address;  // The host:port at which a node of that site accepts connections from other sites.
 };
 
 class SiteLinks {

@@ -12,7 +12,8 @@ namespace {
 
 constexpr size_t kFencedPartitionsAtOnce = 512;
 
-// Counts the replies of a partition's holders. It doesn't matter to which candidate a holder has promised its term.
+// Counts the votes of the members that store a partition, until a majority has answered. Only the highest promised term
+// matters, and not which member it was promised to.
 struct FenceTally {
   void Note(MemberId holder, const absl::StatusOr<PeerReply>& reply) {
     const auto* const vote = reply.ok() ? std::get_if<VoteReply>(&*reply) : nullptr;
@@ -77,7 +78,7 @@ Task<absl::Status> TermFence::RaiseAbove(PartitionId partition, PartitionId othe
   co_return promised.status();
 }
 
-// Has a majority promise a term above all terms won so far. No sequencer ever serves in that term.
+// Ends each term by making a majority promise a higher term than any so far. No sequencer ever serves in that new term.
 Task<absl::Status> TermFence::EndTerms(MonotonicTime deadline) {
   absl::Status status;
   while (!missed_.empty() && status.ok()) {

@@ -1,5 +1,6 @@
-// Ends the terms of sequencers that may have missed records written from outside, such as by a conversion or a restore
-// (T49). A sequencer trusts its own store once that has equalled a majority's, and only a new term compares them again.
+// Forces a new term on a partition whose sequencer may have missed records that bypassed it, such as those of a bucket
+// conversion or a restore (T49). A sequencer compares its store with a majority only when its term begins, and
+// afterwards reads only its own store. Without a new term it would not see the missed records.
 //
 // Owned by the sender of such records, on its loop. The records count as delivered only after EndTerms().
 #pragma once
@@ -22,19 +23,20 @@ class TermFence {
 
   TermFence(std::function<RingPtr()> ring, Caller call) : ring_(std::move(ring)), call_(std::move(call)) {}
 
-  // Notes that the members in `have`, a majority, have stored the record. Each of them has told its own sequencer, so
-  // the term has to end only if an owner is missing from `have`.
+  // Notes that the members in `have`, a majority, have stored the record. Each of those members has told its own
+  // sequencer of the record. So EndTerms() has to end the partition's term only if an owner is missing from `have`.
   void NoteDelivered(const RecordKey& key, std::span<const MemberId> have);
-  // Notes a delivery of typed records to `partition`, whatever their buckets.
+  // Like the overload above, for records of any typed buckets in `partition`.
   void NoteDelivered(PartitionId partition, std::span<const MemberId> have);
   // Ends the term of each partition in which an owner has missed records. Returns UNAVAILABLE if a majority has not
   // answered by `deadline`. The next call then continues with the remaining partitions.
   Task<absl::Status> EndTerms(MonotonicTime deadline);
-  // Ends the term of `partition`, so that its later ballots exceed all that the partition `other` has used so far.
+  // Ends the term of `partition` by starting a term above every term of the partition `other`. Later writes in
+  // `partition` thus supersede records that were copied from `other`.
   Task<absl::Status> RaiseAbove(PartitionId partition, PartitionId other, MonotonicTime deadline);
 
  private:
-  // Sends a vote to all holders. Completes with the newest term that a majority knows.
+  // Sends a vote request to all members that store `partition`. Completes with the newest term that a majority knows.
   Completion<absl::StatusOr<Term>> AskHolders(PartitionId partition, VoteKind kind, Term term, MonotonicTime deadline);
 
   const std::function<RingPtr()> ring_;

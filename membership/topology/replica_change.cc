@@ -23,7 +23,9 @@ bool IsAnyToGetAnotherN(const ClusterState& state) {
   return false;
 }
 
-// A joining member can own nothing yet. So it counts when a new N is staged (`counts_joining`), but not for a plan.
+// Returns an error if there are too few members for the new number of replicas (N). A joining member can't own
+// partitions yet. It counts when the operator requests the new N (`counts_joining`), but not when the moves are
+// planned.
 absl::Status CheckEnoughMembers(const ClusterState& state, bool counts_joining) {
   if (!ChangesReplicas(state) || !IsAnyToGetAnotherN(state)) return absl::OkStatus();
   std::vector<MemberId> able;
@@ -116,7 +118,7 @@ std::vector<std::string> QuorumsThatStopOverlapping(const ClusterState& state) {
   const uint32_t wanted = state.WantedReplicas();
   std::vector<std::string> rules;
   for (const Bucket& bucket : state.buckets) {
-    // The sequencer of a typed bucket uses a majority, whatever the bucket's R and W are.
+    // A typed bucket needs no warning, because its sequencer uses a majority whatever the bucket's R and W are.
     if (bucket.typed || !QuorumsOverlap(bucket, before) || QuorumsOverlap(bucket, wanted)) continue;
     rules.push_back(absl::StrCat("bucket ", bucket.name, " would read ", QuorumAmong(wanted, bucket.read_quorum),
                                  " and write ", QuorumAmong(wanted, bucket.write_quorum), " of ", wanted,

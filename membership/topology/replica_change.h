@@ -13,9 +13,10 @@
 
 namespace henge {
 
-// Returns a change after which the next plan gives each key `replicas` copies. The change fails with INVALID_ARGUMENT
-// outside 1..kReplicasMax. It fails with FAILED_PRECONDITION before kLevelOfReplicaChanges, if too few members stay, or
-// if a bucket's R or W exceeds `replicas`.
+// Returns a change after which the next rebalancing plan gives each key `replicas` copies. The change fails with
+// INVALID_ARGUMENT unless `replicas` is in 1..kReplicasMax. It fails with FAILED_PRECONDITION if the cluster version is
+// below kLevelOfReplicaChanges, if there are too few members for that many copies, or if a bucket's R or W exceeds
+// `replicas`.
 StateChange SetReplicas(uint32_t replicas);
 
 // Returns FAILED_PRECONDITION if the next plan would change a partition's N, but too few members can be owners.

@@ -29,8 +29,8 @@ Task<absl::Status> BackupService::Deliver(const Restoring* restoring, std::vecto
       if (!sent.ok() || !record.if_absent.has_value()) continue;
       Sending::Undeletion instead = *std::move(record.if_absent);
       if (instead.head == record.key) heads.push_back(record.key);
-      // A key that has a record keeps it, as the operator asked. Its record from the backup then never counts as
-      // refused.
+      // If the key has a record in the cluster, that record stays, as the operator asked. Clearing `live` keeps the
+      // restore from reporting the backup's record of that key as refused.
       record.live = absent->at(instead.head);
       if (!record.live) continue;
       record.object = std::move(instead.object);
@@ -47,7 +47,8 @@ Task<absl::Status> BackupService::Deliver(const Restoring* restoring, std::vecto
   }
 }
 
-// A key is absent if a majority of its owners reply and none of them has a record. Returns ABORTED if too few reply.
+// Records in `absent` whether each key that may need undeleting is absent from the cluster. A key is absent if a
+// majority of its owners reply and none of them has a record. Returns ABORTED if too few owners reply.
 Task<absl::Status> BackupService::FindAbsent(const std::vector<Sending>* records, std::map<RecordKey, bool>* absent) {
   const RingPtr ring = parts_.node.ring();
   std::map<RecordKey, std::vector<Completion<absl::StatusOr<PeerReply>>>> reads;
@@ -138,8 +139,9 @@ void BackupService::SendTo(const std::shared_ptr<std::vector<Sending>>& all, siz
                               });
 }
 
-// Makes one round of calls for the records whose `stale` flag equals `stale`. Fresh records are merged into their
-// holders. Holders would refuse stale records, so for those it only asks who already has them.
+// Makes one round of calls for the records whose `stale` flag equals `stale`. A stale record predates a collection of
+// tombstones in its partition, so the replicas would refuse it. The round therefore only asks which replicas already
+// have it. Any other record is merged into its replicas.
 Task<void> BackupService::SendOnce(std::shared_ptr<std::vector<Sending>> all, bool stale) {
   const auto open = std::make_shared<size_t>(1);
   Completion<bool> ended;
@@ -156,7 +158,8 @@ Task<void> BackupService::SendOnce(std::shared_ptr<std::vector<Sending>> all, bo
   co_await ended;
 }
 
-// Sends the records until a majority of holders has each. Anti-entropy later brings them to holders that are down.
+// Sends each record until a majority of its replicas has it. Anti-entropy later brings it to the replicas that are
+// down.
 Task<absl::Status> BackupService::Send(std::vector<Sending> records, TermFence* fence) {
   const auto all = std::make_shared<std::vector<Sending>>(std::move(records));
   const MonotonicTime give_up_at = parts_.home.clock.Now() + kSendTimeout;
@@ -178,7 +181,8 @@ Task<absl::Status> BackupService::Send(std::vector<Sending> records, TermFence* 
                                                     ". Fix that, and restore again"));
     }
     co_await SleepUntil(parts_.home.executor, now + kRetryPause);
-    // The retries may last longer than one pause of reaping, so each retry renews the pause.
+    // Tombstone collection is paused during a restore, but only for a limited time. The retries may last longer, so
+    // each retry renews that pause.
     parts_.node.HoldReaping(parts_.home.clock.Now() + kReapingPause, [] {});
   }
   co_await SendOnce(all, true);

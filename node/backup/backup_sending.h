@@ -1,4 +1,5 @@
-// The state of one record that a restore is sending to its holders. Internal to the BackupService, on the control loop.
+// The state of one record that a restore is sending to its replicas. Internal to the BackupService, on the control
+// loop.
 #pragma once
 
 #include <algorithm>
@@ -15,8 +16,10 @@ struct BackupService::Sending {
   std::string object;
   Era era;
   bool live = false;           // True if the record has a value. Failing to restore a record without one loses nothing.
-  std::vector<MemberId> have;  // The holders that have the record durably.
-  bool stale = false;          // True if an owner has reaped tombstones since the backup, so holders refuse the record.
+  std::vector<MemberId> have;  // The members that have stored the record durably.
+  // True if an owner has collected tombstones since the backup. Replicas then refuse the record, because it could bring
+  // a deleted key back.
+  bool stale = false;
   // With RestoreInto::kSameUndeleting, this object is sent instead if the key has no record in the cluster.
   struct Undeletion {
     RecordKey head;
@@ -24,9 +27,9 @@ struct BackupService::Sending {
     Era era;
   };
   std::optional<Undeletion> if_absent = {};
-  absl::Status last;  // The last error that a holder returned.
+  absl::Status last;  // The last error that a replica returned for this record.
 
-  // Returns true if a holder's record covers every version of this record: it has the version, or a later one.
+  // Returns true if the record in a replica's reply `held` has every version of this record, or a later version.
   bool IsKnownTo(const ReadReply& held) const {
     if (held.same) return true;
     const absl::StatusOr<Object> theirs = Object::Decode(held.object);

@@ -1,7 +1,7 @@
 // Checks the settings that are paths for shell notation, such as ~ and $HOME. These functions read the file system.
 //
-// The node never expands such notation. Its meaning differs between a service, sudo and a login, and a node that looks
-// in the wrong place finds no data. So such a path is refused, unless it exists under its literal name.
+// The node never expands such notation. Its meaning differs between a service, sudo and a login shell, and a node that
+// looked in the wrong place would find no data. So such a path is refused, unless it exists under its literal name.
 #pragma once
 
 #include "absl/status/status.h"

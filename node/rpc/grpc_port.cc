@@ -106,7 +106,8 @@ class GrpcPort final : public PortProtocol {
 
   std::vector<Misuse> FindMisuse() override {
     if (calls_ == nullptr) return {};
-    // Only repeated mass cancellation is punished. Good clients cause it too, when a stall expires all their deadlines.
+    // A host is penalized for cancelling many calls only if it does so repeatedly. Well-behaved clients also cancel
+    // many calls at once, when a stall expires all their deadlines.
     return {{resets_->Look(), kCancelsTooMuch, Probation::Begins::kIfRepeated},
             {oversize_->Look(), kSendsTooMuch, Probation::Begins::kAtOnce}};
   }
@@ -117,8 +118,9 @@ class GrpcPort final : public PortProtocol {
 
  private:
   const std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
-  const std::unique_ptr<CallCounts> calls_;  // Null if this gRPC provides no counts. Misuse is then not detected.
-  std::set<int> descriptors_;                // Every descriptor that was ever passed to gRPC.
+  // Null if this build of gRPC doesn't count calls. Abusive connections are then not detected.
+  const std::unique_ptr<CallCounts> calls_;
+  std::set<int> descriptors_;  // Every descriptor that was ever passed to gRPC.
   std::optional<ResetWatch> resets_;
   std::optional<OversizeWatch> oversize_;
 };

@@ -99,7 +99,8 @@ void GrpcReplyStream::End() {
 }
 
 void GrpcReplyStream::OnDone() {
-  unread_->Over();  // The memory limit must not try to end this stream after it is destroyed.
+  // Unregisters from the limit on unread replies, which must not try to end this stream after it is destroyed.
+  unread_->Over();
   std::shared_ptr<ReplyStream> self = std::move(self_);
 }
 

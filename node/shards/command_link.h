@@ -32,7 +32,8 @@ class CommandLink : public CommandCluster {
     MonotonicTime entered_at;
     JobDone done;
   };
-  // The jobs in transit to and from one other shard. Each direction is posted as one batch at the end of a turn.
+  // The jobs in transit to and from one other shard. The jobs of each direction are posted together, at the end of a
+  // round of the sending loop.
   struct Crossing {
     std::vector<CrossingJob> outgoing;  // Jobs to send. Only this shard's loop uses them.
     std::vector<CrossingJob> ended;     // Completed jobs to return. Only the other shard's loop uses them.

@@ -59,7 +59,8 @@ void ListServer::ServeJob(const ListItem& item, std::optional<MonotonicTime> val
   });
 }
 
-// Forwards `part` to another shard, which either answers every item or fails the whole part before answering any.
+// Forwards `part`, the items that belong to another shard, to that shard. The shard either answers every item, or fails
+// all of them together before answering any.
 void ListServer::PassOn(MemberId from, ListRequest part, MonotonicTime deadline, OpenList* list) const {
   HENGE_CHECK(others_ != nullptr);
   std::vector<ItemPlace> places;

@@ -1,5 +1,6 @@
-// A ListServer serves the lists of votes and jobs that peers send to one shard. It dispatches each item separately, and
-// sends the answers of each turn together. A slow item therefore delays no other (T45).
+// A ListServer serves the messages in which peers send one shard several requests at once: a list of sequencers' vote
+// requests and clients' jobs. It dispatches each item separately, and sends the answers that are ready after each round
+// of the loop. A slow item therefore delays no other (T45).
 //
 // The shard owns it, and it runs on the shard's loop.
 #pragma once
@@ -28,8 +29,8 @@ class ListServer {
     std::function<void(MemberId from, VoteRequest&&, MonotonicTime deadline, VoteDone)> vote;
     std::function<void(SequencedCallPtr, Via, JobDone)> job;
   };
-  // Serves a list at the shard that owns its partitions. A peer with a different shard count sends lists that mix
-  // shards.
+  // Passes a list to the shard that owns its partitions. That is needed because a peer with a different number of
+  // shards sends lists whose items belong to several shards here.
   using OtherShards = std::function<void(MemberId from, ListRequest, MonotonicTime deadline, PeerHandler::ReplyFn)>;
 
   ListServer(const Clock& clock, Executor& loop, Parts parts) : clock_(clock), loop_(loop), parts_(std::move(parts)) {}
@@ -37,7 +38,8 @@ class ListServer {
   // Must be called before the first list if the node has other shards.
   void UseOtherShards(OtherShards others) { others_ = std::move(others); }
 
-  // Serves `list`, which must not be empty. `reply` runs once for each part of the answer.
+  // Serves `list`, which must not be empty. `reply` may run several times, each time with the answers to some of the
+  // items.
   void Serve(MemberId from, const ListRequest& list, MonotonicTime deadline, PeerHandler::ReplyFn reply);
 
  private:
@@ -56,8 +58,8 @@ class ListServer {
     uint32_t number = 0;
     PartitionId partition;
 
-    // Adds the item's answer, of about `bytes`. Earlier answers are sent ahead of a large one, so that it doesn't delay
-    // them (T50).
+    // Adds the item's answer, whose size is about `bytes`. If this answer is large, the answers collected before it are
+    // sent first, so that it doesn't delay them (T50).
     void Answer(size_t bytes, ItemList::BodyWriter write) const;
     void Fail(const absl::Status& why) const;
   };

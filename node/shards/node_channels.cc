@@ -10,7 +10,8 @@
 namespace henge {
 namespace {
 
-// Sums this node's copies of the keys of all Redis databases. The shards' counts are added on the control loop.
+// The running total of the keys that this node stores for all Redis databases. The shards' counts are added to it on
+// the control loop.
 struct DatabaseCount {
   RingPtr ring;
   int missing_shards = 0;
@@ -46,8 +47,8 @@ std::vector<BucketKeys> CountCachedKeys(Shard& shard, const ClusterState& state)
   return all;
 }
 
-// Waits briefly for pending batches before it counts, because the store counts an acknowledged write only once its
-// batch is applied.
+// Counts this node's keys in the Redis databases. It first waits briefly for the replicated batches of writes that are
+// not applied to the store yet, because the count would miss those acknowledged writes.
 void CountDatabases(Node* node, const NodeEnvironment* environment, absl::AnyInvocable<void(MemberSummary)> done) {
   const auto count = std::make_shared<DatabaseCount>(DatabaseCount{node->ring(), node->shard_count(), std::move(done)});
   const auto add = [count, environment](const std::vector<BucketKeys>& cached) {

@@ -23,8 +23,8 @@ absl::Status UnlessMadeAlready(const absl::Status& status) {
   return absl::IsAlreadyExists(status) ? absl::OkStatus() : status;
 }
 
-// Counts this node's keys of a bucket. It returns a count even if batches stay pending, because counts are only
-// estimates while owners are unreachable.
+// Counts this node's keys of a bucket. It waits until `deadline` for replicated writes to be applied to the store, and
+// then counts even if some are not. That is acceptable because counts are only estimates while owners are unreachable.
 Task<HeldKeys> CountKeysHere(Node* node, const NodeEnvironment* environment, BucketId id, MonotonicTime deadline) {
   const RingPtr ring = node->ring();
   const Bucket* const bucket = ring->state().FindBucket(id);
@@ -36,8 +36,8 @@ Task<HeldKeys> CountKeysHere(Node* node, const NodeEnvironment* environment, Buc
   const auto found = std::ranges::find(all, id, &BucketKeys::bucket);
   const BucketKeys whole = found == all.end() ? BucketKeys() : *found;
   HeldKeys held{.totals = {whole.live, whole.records}};
-  // A shared bucket gets no exact count. Its store also counts hidden keys, such as those of another site's
-  // half-applied transaction.
+  // A bucket that is shared with other sites gets no exact count. The store's count includes keys that clients can't
+  // see yet, such as those of another site's half-applied transaction.
   if (bucket == nullptr || !bucket->typed || bucket->shared() || node->ring() != ring) co_return held;
   for (const Tablet& tablet : bucket->tablets.listed()) {
     const PartitionId partition = tablet.partition;
@@ -130,7 +130,8 @@ void Node::Serve(Pass<CommandRequest> pass, absl::AnyInvocable<void(CommandReply
   });
 }
 
-// Concurrent requests for the same new database share one proposal.
+// Proposes the change of the cluster state that creates the Redis database `number`. Concurrent requests for the same
+// database share one proposal.
 void Node::ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) {
   auto& waiting = awaiting_database_[number];
   waiting.push_back(std::move(done));
@@ -143,7 +144,8 @@ void Node::ProposeDatabase(int number, absl::AnyInvocable<void(absl::Status)> do
                    });
 }
 
-// An unchanged mask creates no new cluster state, because some frameworks set it whenever a process starts.
+// Sets which keyspace notifications are published. An unchanged mask creates no new cluster state, because some
+// frameworks set the mask whenever a process starts.
 void Node::SetKeyEvents(uint32_t mask, absl::AnyInvocable<void(absl::Status)> done) {
   const auto change = [mask](const ClusterState& state) -> absl::StatusOr<ClusterState> {
     if (state.key_events == mask) return absl::AlreadyExistsError("the key events are set already");

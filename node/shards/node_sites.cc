@@ -44,7 +44,8 @@ Coordinator::ReplyFn Shard::AfterSites(ClientRequest* request, MonotonicTime ent
   const uint32_t sites = std::exchange(request->sites, 0);
   const Bucket* const bucket = ring_->state().FindBucket(request->bucket);
   if (!IsMutation(request->op) || bucket == nullptr || !bucket->shared()) return reply;
-  // The wait takes at most 4/5 of the budget, so that the client still learns in time that its write was applied.
+  // The wait for other sites ends after 4/5 of the request's time budget, so that the client still learns in time that
+  // its write was applied here.
   const MonotonicTime until = entered_at + (request->budget > Duration{0} ? request->budget : budget_default_) * 4 / 5;
   return [this, sites, until, reply = std::move(reply)](ClientReply answer) mutable {
     if (!answer.status.ok()) return reply(std::move(answer));

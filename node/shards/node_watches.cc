@@ -1,4 +1,5 @@
-// Connects a node's watches, its range reads and its change signals for other nodes with its shards.
+// Connects three services of a node with its shards: watches, range reads, and the signals that tell other nodes of
+// changed keys.
 #include <utility>
 
 #include "core/model/messages/range_message.h"

@@ -84,7 +84,8 @@ void PendingBatches::Serve(MemberId from, std::string body, MonotonicTime deadli
   tasks_.Spawn(Seek(from, std::move(body), ask->from, deadline, std::move(reply)));
 }
 
-// Asks the shards before it searches the store, so that a batch applied in between is not missed.
+// Finds the first partition with an unapplied batch of writes, and only then searches the store. In the opposite order,
+// both steps would miss a batch that is applied between them.
 Task<void> PendingBatches::Seek(MemberId from, std::string body, PartitionId first, MonotonicTime deadline,
                                 ReplyFn reply) {
   int pending = kPartitionCount;

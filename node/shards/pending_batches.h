@@ -1,4 +1,5 @@
-// Lets services that read a node's whole store account for the batches that its shards still hold as pending entries
+// A shard holds a replicated batch of writes as pending until it learns that a majority has the batch, and only then
+// applies it to the store. This class lets services that read the node's whole store account for the pending batches
 // (T43).
 //
 // The node owns it, and it runs on the control loop.
@@ -22,8 +23,8 @@ class Node;
 
 class PendingBatches : public ControlService {
  public:
-  // Both arguments must outlive this object. `seeks` serves ControlKind::kSeek from the store, ignoring pending
-  // batches.
+  // Both arguments must outlive this object. `seeks` answers ControlKind::kSeek, a scan's request for the next
+  // partition with matching keys. It looks only at the store, and so misses writes that are not applied yet.
   PendingBatches(Node& node, ControlService& seeks) : node_(node), seeks_(seeks) {}
 
   // Waits until the batches that are pending now are applied to the store. It covers the partitions of the tablet map
@@ -34,8 +35,8 @@ class PendingBatches : public ControlService {
   Task<void> FollowBatches(MonotonicTime until);
   Task<std::vector<BatchSpan>> Spans();
 
-  // Serves a seek. The seek stops at the first partition with a pending batch, so that the scan waits for that batch
-  // there.
+  // Serves a scan's request for the next partition with matching keys. The answer never skips a partition with a batch
+  // of writes that is not applied yet, so that the scan reads that partition and waits for the batch.
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
 
  private:

@@ -27,8 +27,8 @@ absl::AnyInvocable<void(absl::Status)> AnswerEmpty(Shard::SwapDone done) {
   };
 }
 
-// Empties the target partitions of a cache. Cache items don't merge, so an attempt must not see those of earlier
-// attempts (T62).
+// Empties the partitions into which a split or conversion copies a cache. Cache items can't be merged, so a new attempt
+// to copy must not find the items that earlier attempts left there (T62).
 void EmptyTargets(const SwapCall& call, const Bucket& source, const ClusterState& state, CacheHolder* caches) {
   const BucketSwap* const swap = state.FindSwap(source.id);
   if (swap != nullptr && swap->copy.has_value()) {
@@ -39,7 +39,8 @@ void EmptyTargets(const SwapCall& call, const Bucket& source, const ClusterState
   }
 }
 
-// Validates the keys of the call's copies. A copy must never be written to a partition from which clients read.
+// Validates the keys of the records that a split or conversion sends in `call`. These records must never be written to
+// a partition from which clients read.
 absl::Status CheckCopies(const SwapCall& call, const ClusterState& state) {
   std::set<std::pair<BucketId, std::string_view>> seen;
   for (const CopiedKey& copy : call.copies) {
@@ -56,8 +57,8 @@ absl::Status CheckCopies(const SwapCall& call, const ClusterState& state) {
   return absl::OkStatus();
 }
 
-// Stores copied cache items. A conversion may give a node a larger share of the cache. The call fails if that loses an
-// item which the eviction policy must keep.
+// Stores the cache items that a split or conversion has copied. A conversion may give this node more of the cache than
+// fits in its memory. The call fails if that loses an item which the eviction policy must keep.
 absl::Status StoreCopiedItems(BucketId bucket, PartitionId target, std::span<CopiedKey> items, CacheHolder* caches) {
   HeldCache* const cache = caches->Of(bucket);
   if (cache == nullptr) return absl::OkStatus();
@@ -81,7 +82,8 @@ absl::Status StoreCopiedItems(BucketId bucket, PartitionId target, std::span<Cop
 }  // namespace
 
 void Shard::ServeSwap(const SwapCall& call, SwapDone done) {
-  // These steps are refused during a backup, because the change of the cluster state that follows would restart it.
+  // These steps lead to a change of the cluster state, which would restart a running backup. So they are refused during
+  // a backup.
   const bool precedes_change =
       call.step == SwapStep::kRoom || (call.step == SwapStep::kHints && call.split.has_value());
   if (precedes_change && now() < reap_member_->held_until())

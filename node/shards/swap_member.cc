@@ -21,7 +21,8 @@ bool KnowsStateOf(const SwapCall& call, const ClusterState& state) {
   if (call.split.has_value()) {
     const TabletSplit* const split = FindSplit(state, *call.split);
     if (split == nullptr || !call.partition.has_value() || !split->Involves(*call.partition)) return false;
-    // No attempt may begin during the pause, because it could undo the copy that is about to take effect (T62).
+    // No new attempt to copy the tablet may begin while it is paused. The new attempt could erase the finished copy
+    // that is about to replace the tablet (T62).
     if (call.step == SwapStep::kTrack) return split->pause == 0;
     return (call.step != SwapStep::kQuiet && call.step != SwapStep::kSettle) || split->pause == call.number;
   }

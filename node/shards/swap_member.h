@@ -1,4 +1,5 @@
-// Answers the calls of the member that leads a swap or a split (ControlKind::kSwaps), by asking this node's shards.
+// Answers the calls of the member that leads a tablet's split or a bucket's swap (ControlKind::kSwaps), by asking this
+// node's shards. A swap exchanges a whole bucket for another, as in a flush, a conversion or SWAPDB.
 //
 // The node owns it, and it runs on the control loop.
 #pragma once
@@ -34,7 +35,7 @@ class SwapMember : public ControlService {
   Task<Answer> Find(SwapCall call, MonotonicTime deadline);
   // Serves a call that names a partition, on that partition's shard.
   Task<Answer> AskPartition(SwapCall call, PartitionId partition, MonotonicTime deadline);
-  // Returns an error unless the disk can take `bytes` of copies.
+  // Returns an error unless the disk has space for `bytes` of copied records.
   absl::Status CheckDiskSpace(uint64_t bytes) const;
   // Runs `ask` on the loop of `shard`, after the shard has received this node's current cluster state.
   Completion<Answer> AskShard(int shard, absl::AnyInvocable<void(Shard&, AnswerFn)> ask);

@@ -8,8 +8,9 @@
 
 namespace henge {
 
-// Returns true if `remote` is on a directly attached network. `routes` is the text of /proc/net/route. A gateway is not
-// a neighbour, because it forwards connections under its own address. Loopback and IPv6 addresses always are.
+// Returns true if `remote` is on a directly attached network. `routes` is the text of /proc/net/route. Returns false
+// for a gateway, because it forwards other hosts' connections under its own address. Returns true for all loopback and
+// IPv6 addresses.
 bool IsNeighbour(const TcpEnd& remote, std::string_view routes);
 
 // Applies IsNeighbour() to the other end of `socket`, with the machine's current routes.

@@ -32,7 +32,8 @@ void SocketPoller::Wake() { eventfd_write(wake_.get(), 1); }
 
 void SocketPoller::Wait(Duration timeout) {
   int count = WaitOnce(timeout);
-  // After a process was stopped, poll again, so that replies which arrived meanwhile are read before timeouts fire.
+  // A wait is interrupted if the process is suspended and resumed. Poll again, so that replies which arrived meanwhile
+  // are read before timeouts fire.
   if (count < 0 && errno == EINTR) count = WaitOnce(Duration::zero());
   ready_count_ = std::max(count, 0);
 }
@@ -74,7 +75,8 @@ SocketWatch::SocketWatch(SocketPoller& poller, int socket, SocketWatcher& watche
 }
 
 SocketWatch::~SocketWatch() {
-  // Closing the socket would not be enough, because it may move to another loop or briefly have a second descriptor.
+  // Remove the socket from epoll explicitly. Closing it would do that too, but the socket may stay open to move to
+  // another loop, or briefly have a second descriptor.
   if (added_) epoll_ctl(poller_.epoll_.get(), EPOLL_CTL_DEL, socket_, nullptr);
   ++poller_.entries_[index_].generation;
   poller_.free_entries_.push_back(index_);

@@ -1,7 +1,7 @@
 // A SocketPoller lets one loop wait for its sockets, for a timeout or for a wake-up from another thread.
 //
-// A LoopExecutor owns it. Only the loop's own thread calls Wait() and Dispatch(). Watches are changed on the loop,
-// which another thread may be running during a Wait(). Any thread may call Wake().
+// A LoopExecutor owns it. Only the loop's own thread calls Wait() and Dispatch(). Only the loop's tasks change watches,
+// but another thread may run those tasks while the loop's own thread is in Wait(). Any thread may call Wake().
 #pragma once
 
 #include <sys/epoll.h>

@@ -65,7 +65,8 @@ absl::StatusOr<AwsKeys> AwsCredentials::Find(const S3Place& place) {
 absl::StatusOr<AwsKeys> AwsCredentials::KeysOfRole(absl::FunctionRef<absl::Status()> renew) {
   if (absl::Now() < renew_at_) return of_role_;
   if (absl::Status renewed = renew(); !renewed.ok()) {
-    // While their source is down, the current keys stay in use until they expire. Renewal is retried each minute.
+    // If the service that issues the keys is down, the current keys stay in use until they expire. Renewal is retried
+    // each minute.
     renew_at_ = std::min(absl::Now() + absl::Minutes(1), expiry_);
     if (absl::Now() >= expiry_) return renewed;
   }

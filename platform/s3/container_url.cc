@@ -16,8 +16,8 @@ constexpr char kEcsAgent[] = "169.254.170.2";
 constexpr char kEksAgent[] = "169.254.170.23";
 constexpr char kEksAgentIpv6[] = "[fd00:ec2::23]";
 
-// Returns one part of `url`, or an empty string if the URL is malformed. It uses libcurl's parser, so that the check
-// and the request see the same host.
+// Returns one part of `url`, or an empty string if the URL is malformed. It uses libcurl's parser, so that the host
+// which FindContainerUrl() approves is the host to which libcurl connects.
 std::string PartOfUrl(const std::string& url, CURLUPart part) {
   const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
   if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), CURLU_DISALLOW_USER) != CURLUE_OK) return "";

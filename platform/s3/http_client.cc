@@ -15,8 +15,8 @@ namespace {
 using CurlLong = long;  // NOLINT(google-runtime-int): the type of libcurl's options
 
 constexpr CurlLong kConnectSeconds = 5;
-// A transfer is aborted if it stays below kStallBytesPerSecond for kStallSeconds, or kLongStallSeconds if it may take
-// long.
+// A transfer is aborted if it stays below kStallBytesPerSecond for kStallSeconds. For a request with `may_take_long`,
+// the time is kLongStallSeconds.
 constexpr CurlLong kStallBytesPerSecond = 1;
 constexpr CurlLong kStallSeconds = 10;
 constexpr CurlLong kLongStallSeconds = 120;
@@ -88,7 +88,7 @@ absl::StatusOr<HttpReply> HttpClient::Send(const HttpRequest& request) {
   if (code == CURLE_OK) code = curl_easy_perform(curl_);
   CurlLong status = 0;
   if (code == CURLE_OK) code = curl_easy_getinfo(curl_, CURLINFO_RESPONSE_CODE, &status);
-  curl_easy_reset(curl_);  // The handle's options point to local variables.
+  curl_easy_reset(curl_);  // Clears the handle's options, which point to local variables.
   if (code != CURLE_OK) return StatusOfCurl(code, details.data());
   reply.status = static_cast<int>(status);
   return reply;

@@ -43,7 +43,8 @@ HttpRequest SignS3Request(S3Request request, const S3Place& place, const AwsKeys
 
   const std::string time = absl::FormatTime("%Y%m%dT%H%M%SZ", now, absl::UTCTimeZone());
   const std::string body_hash = Sha256InHex(request.body);
-  // A proxy may drop the default port.
+  // The signed host omits a default port, because a proxy may drop that port from the header and so break the
+  // signature.
   request.headers["host"] = std::string(absl::StripSuffix(host, url.starts_with("https:") ? ":443" : ":80"));
   request.headers["x-amz-content-sha256"] = body_hash;
   request.headers["x-amz-date"] = time;

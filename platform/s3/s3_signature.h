@@ -1,4 +1,4 @@
-// Signs a request to S3 with AWS Signature Version 4. Pure.
+// A pure function that signs a request to S3 with AWS Signature Version 4.
 //
 // libcurl can sign too, but its releases disagree on how to encode a URL: 8.14 to 8.18 get a '+' wrong. This code
 // builds the URL and the signature from the same encoded text.

@@ -79,7 +79,8 @@ std::string WhyTlsFailed(const SSL* ssl) {
   return absl::StrCat(OpensslError(), " (", X509_verify_cert_error_string(verdict), ")");
 }
 
-// Returns a host name or an IP address as text. Other kinds of name can't be a member's, and yield an empty string.
+// Returns a host name or an IP address as text. Other kinds of name never identify a cluster member, and yield an empty
+// string.
 std::string TextOfAlternativeName(const GENERAL_NAME* name) {
   int kind = 0;
   const auto* value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(name, &kind));

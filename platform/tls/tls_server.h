@@ -37,8 +37,8 @@ class TlsSession {
 
   // Returns true once the handshake is complete. The owner must enforce a timeout for the handshake.
   bool established() const;
-  // Return the common name of the other side's certificate, and the certificate with its chain in PEM. Both are empty
-  // if it presented none.
+  // ClientName() returns the common name of the other side's certificate. ClientChain() returns the certificate with
+  // its chain in PEM. Both are empty if that side presented no certificate.
   std::string ClientName() const;
   std::string ClientChain() const;
   // Returns the subject alternative names of the other side's certificate: host names, and IP addresses as text.
@@ -64,8 +64,9 @@ class TlsServer {
   absl::Status Use(const TlsTexts& texts);
   // Returns a session for an incoming connection, or FAILED_PRECONDITION before the first Use().
   absl::StatusOr<TlsSession> Accept() const;
-  // Returns a client session for a port with the same authorities, whose certificate must be valid for `name`. The
-  // session presents this port's certificate and announces `protocol` (ALPN). Its first Receive() begins the handshake.
+  // Returns a session for an outgoing connection. The server's certificate must be valid for `name`, and come from an
+  // authority that this port trusts. The session presents this port's certificate and announces `protocol` (ALPN). Its
+  // first Receive() begins the handshake.
   absl::StatusOr<TlsSession> Connect(const std::string& name, std::string_view protocol) const;
 
  private:

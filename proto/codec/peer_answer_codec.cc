@@ -16,7 +16,8 @@ namespace {
 
 void ToProto(TreeReply reply, v1::PeerAnswer* out) { TreeReplyToProto(std::move(reply), out->mutable_tree()); }
 
-// Encodes the fields that the acks of owners (merges) and of fallbacks (hints) have in common.
+// Encodes the fields that two acknowledgements have in common: an owner's for a merged record, and a fallback node's
+// for a stored hint.
 template <class Ack, class Answer>
 void AckToProto(const Ack& ack, Answer* answer) {
   answer->set_minter_counter(ack.minter_counter);

@@ -18,11 +18,12 @@ constexpr size_t kMetaOpaqueBytesMax = 32;
 struct MetaCall {
   CommandCall& call;
   const MetaFlags flags;
-  const std::string_view shown;  // The flags with which this command may return facts about its item.
+  // The letters of the flags that make this command return something about its item, such as t for the TTL.
+  const std::string_view shown;
   Keyspace& keys = call.keys;
   const std::string& key = call.key();
   CacheHistory history = {};
-  bool is_new = false;  // The flag N has created the item.
+  bool is_new = false;  // True if this command has created the item, because of the flag N.
 
   bool Begin(bool terse = false) {
     if (!keys.is_cache()) return call.Refuse("ERR this command needs a cache: use a bucket made with --kind cache");
@@ -32,7 +33,7 @@ struct MetaCall {
   }
   bool exists() const { return keys.TypeOf(key) == KeyType::kString; }
   bool CasDiffers() const { return flags.Has('C') && flags.Number('C') != keys.MarksOf(key).cas; }
-  // For appends and counters, a cas of 0 matches any.
+  // Like CasDiffers(), but a requested cas of 0 matches every item. Appends and counters use this rule.
   bool NonZeroCasDiffers() const { return flags.Number('C') != 0 && CasDiffers(); }
   char Mode(char otherwise) const {
     return flags.Has('M') ? absl::ascii_toupper(flags.Token('M')->front()) : otherwise;
@@ -59,8 +60,8 @@ struct MetaCall {
     if (flags.Expiry(letter, keys.now_ms()) != 0) Expire(letter);
   }
 
-  // Returns the expiry as the flag `letter` sees it. The flags of mg and ma act in order, so only the lifetimes before
-  // `letter` count. With nullopt, all count.
+  // Returns the key's expiry at the point where the flag `letter` is processed. The meta commands mg and ma process
+  // their flags in order, so only the lifetime flags before `letter` count. With nullopt, all of them count.
   int64_t ExpiryBefore(std::optional<char> letter) const {
     int64_t expiry = keys.ExpiresAt(key);
     for (const std::string& flag : flags.words()) {
@@ -109,7 +110,8 @@ struct MetaCall {
     }
     bool shows_value = code == "HD" && flags.Has('v') && shown.find('v') != std::string_view::npos;
     bool has_value = shows_value;
-    // A quiet ma replies only if it has created its counter. The Memcached port drops only replies that have no value.
+    // With the flag q, the meta command ma replies only if it has created its counter. The Memcached port drops a quiet
+    // reply that has no value, so the value is included exactly in that case.
     if (flags.Has('q') && call.spec.name == "meta.incr") {
       has_value = is_new;
       shows_value = shows_value && is_new;
@@ -133,8 +135,9 @@ MetaCall MetaCallOf(CommandCall& call, size_t first_flag, std::string_view shown
   return {call, MetaFlags(std::span(call.words).subspan(first_flag)), shown};
 }
 
-// Lets this client claim the computation of the next value, if one is due. Returns the reply's flags: W if this client
-// has the claim, Z if another has it, and X if the value is stale.
+// Gives this client the right to compute the key's next value, if the value is missing, stale or about to expire.
+// Returns the reply's flags: W if this client has won that right, Z if another client has it, and X if the value is
+// stale.
 std::string ClaimIfDue(MetaCall& meta) {
   Keyspace& keys = meta.keys;
   CacheMarks marks = keys.MarksOf(meta.key);
@@ -151,8 +154,8 @@ std::string ClaimIfDue(MetaCall& meta) {
   return stale + (wins ? " W" : "");
 }
 
-// Extends the claim of a client that is still computing the value. With the flag p, only the key's lifetime is
-// extended, and another client may take the claim over.
+// Extends a client's exclusive right to compute the key's value, while it is still computing. With the flag p, only the
+// lifetime of the key's placeholder is extended, and another client may take that right over.
 void RenewClaim(MetaCall& meta) {
   Keyspace& keys = meta.keys;
   const int64_t until = meta.flags.Expiry('N', keys.now_ms());
@@ -176,7 +179,7 @@ void RunMetaGet(CommandCall& call) {
   if (!call.FindToWrite(call.key(), KeyType::kString).has_value()) return;
   if (meta.flags.Has('C') && meta.flags.Has('N') && !touches) return RenewClaim(meta);
   const CacheMarks marks = call.keys.MarksOf(call.key());
-  // Memcached's commands touch and me read no value, so they find a stale item too.
+  // Memcached's `touch` and `me` commands read no value, so they find a stale item too.
   const bool metadata_only = meta.flags.Has('u') && !meta.flags.Has('v');
   const bool is_hidden = meta.flags.Has('p') && marks.hidden() && !metadata_only;
   if (meta.flags.Has('h') || meta.flags.Has('l')) meta.history = call.keys.HistoryOf(call.key());
@@ -270,7 +273,8 @@ void RunMetaIncr(CommandCall& call) {
     std::string sum = absl::StrCat(adds ? *number + delta : *number - std::min(delta, *number));
     CacheMarks marks = call.keys.MarksOf(call.key());
     marks.was_read = meta.WasRead();
-    // In Memcached a counter that gets longer is a new item, which is neither stale nor claimed.
+    // In Memcached a counter that gets longer is a new item. So it is no longer stale, and no client keeps the right to
+    // recompute it.
     if (sum.size() > text.size()) marks = {.flags = marks.flags};
     meta.Store(std::move(sum), marks);
   } else {
@@ -283,7 +287,8 @@ void RunMetaIncr(CommandCall& call) {
   meta.ExpireAndAnswer();
 }
 
-// Returns whether clients may share this read. Any other META.GET may tell one client to compute the value.
+// Returns whether this META.GET has no side effect, so that concurrent clients may share one reply. Any other META.GET
+// may tell exactly one client to compute the value.
 bool IsPlainPeek(const CommandWords& words) {
   return words.size() > 2 && words[2] == "p" && !MetaFlags(std::span(words).subspan(2)).Has('N');
 }

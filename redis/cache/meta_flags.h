@@ -1,4 +1,5 @@
-// Parses the flags of Memcached's meta commands. Each flag is a letter, and some are followed by a token. Pure.
+// Parses the flags of Memcached's meta commands, without side effects. Each flag is a letter, and some are followed by
+// a token.
 #pragma once
 
 #include <charconv>
@@ -10,7 +11,8 @@
 
 namespace henge {
 
-// Memcached's md and ma give this one error for anything that is wrong with their flags.
+// Memcached's meta commands md (delete) and ma (arithmetic) give this one error for anything that is wrong with their
+// flags.
 inline constexpr char kTerseFlagError[] = "CLIENT_ERROR invalid or duplicate flag";
 
 // Parses a number of digits only, with an optional minus if `Number` is signed.
@@ -31,8 +33,8 @@ class MetaFlags {
  public:
   explicit MetaFlags(std::span<const std::string> words) : words_(words) {}
 
-  // Returns the error text for an unknown flag, a duplicate flag or a bad token, and null otherwise. Use the functions
-  // below only after a null. As in Memcached, a command ignores the flags of other commands.
+  // Returns the error text for an unknown flag, a duplicate flag or a bad token, and null otherwise. Call the methods
+  // below only after this one has returned null. As in Memcached, a command ignores the flags of other commands.
   const char* Check() const;
 
   std::span<const std::string> words() const { return words_; }

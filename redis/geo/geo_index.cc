@@ -53,7 +53,8 @@ GeoPoint PointOfGeoBits(uint64_t bits) {
 GeoPoint ReachOf(const GeoArea& area) {
   const double north = area.height_m / 2 / kEarthRadiusM;
   const double latitude = std::abs(area.center.latitude) * kRadiansOfDegree;
-  // A box spans the most longitudes at the edge next to the pole, where the haversine formula relates half angles.
+  // A box spans the most degrees of longitude at its edge next to the pole. The haversine formula for that edge works
+  // on half angles, so for a box the angle is halved here and doubled again below.
   const double parts = area.box ? 2 : 1;
   const double widest_at = area.box ? std::min(latitude + north, kGreatestLatitude * kRadiansOfDegree) : latitude;
   const double angle = std::min(area.width_m / 2 / kEarthRadiusM / parts, std::numbers::pi / 2);
@@ -71,7 +72,7 @@ GeoOverlap OverlapOnAxis(double low, double high, double center, double reach) {
   return apart - half > reach ? GeoOverlap::kNone : apart + half > reach ? GeoOverlap::kPart : GeoOverlap::kWhole;
 }
 
-// The scores with one prefix, and the ranks of their members.
+// A rectangle on the map: the scores that have a common prefix, and the ranks of their members in the sorted set.
 struct GeoRectangle {
   uint64_t first_score = 0;
   uint64_t scores = 0;

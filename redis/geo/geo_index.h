@@ -1,4 +1,4 @@
-// Uses a sorted set as an index of places on Earth. Pure.
+// Pure functions that use a sorted set as an index of places on Earth.
 //
 // As in Redis, a score interleaves 26 bits of the longitude with 26 of the latitude, and the Earth is a sphere. Scores
 // with a common prefix lie in one rectangle, so a search keeps halving the rectangles that touch its area.
@@ -23,7 +23,7 @@ struct GeoPoint {
   static GeoPoint OfScore(double score);
 
   bool valid() const;
-  // Score and Geohash need a valid point. Geohash returns the standard form with 11 letters.
+  // Score() and Geohash() require valid(). Geohash() returns the standard form with 11 letters.
   double Score() const;
   std::string Geohash() const;
   double MetersTo(const GeoPoint& other) const;
@@ -40,9 +40,9 @@ struct GeoArea {
   std::optional<double> MetersTo(const GeoPoint& point) const;
 };
 
-// VisitRanksNear calls `visit` with ranges of ranks until it returns false. The ranges hold all members in the area,
-// and few beyond its bounding box. An empty range reports one search in the index, so that the caller can charge for
-// it.
+// VisitRanksNear() calls `visit` with ranges of ranks in the sorted set, until `visit` returns false. The ranges hold
+// all members in the area, and a few outside its bounding box. `visit` also gets an empty range for each search in the
+// index, so that the caller can count that work against its limit.
 using GeoRunVisitor = absl::FunctionRef<bool(size_t begin, size_t end)>;
 void VisitRanksNear(const MemberIndex& index, const GeoArea& area, GeoRunVisitor visit);
 

@@ -1,4 +1,4 @@
-// Parses the arguments of SWAPDB, for both the dispatcher and the sequencer. Pure.
+// A pure function that parses the arguments of SWAPDB, for both the dispatcher and the sequencer.
 #pragma once
 
 #include <array>

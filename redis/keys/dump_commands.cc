@@ -62,8 +62,8 @@ bool ReadRestoreOptions(CommandCall& call, RestoreOptions* options) {
   return true;
 }
 
-// Reads the payload once without writing. A bad payload must fail before any write, because an abort would undo the
-// other commands of a transaction too.
+// Validates the payload by reading it once without writing. A bad payload must fail before any write. A later failure
+// would need an abort, which would undo the other commands of a transaction too.
 bool CheckPayload(CommandCall& call, const RdbPayload& payload) {
   bool has_row = false;
   const std::string error = payload.Read(call.keys.command_bytes_max(), [&](RdbSection /*section*/, const RdbRow& row) {

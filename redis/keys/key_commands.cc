@@ -47,7 +47,8 @@ struct CopiedValue {
   ElementList members = {};
 };
 
-// Copies an existing key's value. It also charges for writing the copy, so that too large a collection aborts early.
+// Copies an existing key's value. It already counts the work of writing the copy against the command's limit, so that
+// too large a collection aborts early.
 CopiedValue CopyOfValue(CommandCall& call, std::string_view key) {
   CopiedValue value{call.keys.TypeOf(key), call.keys.ExpiresAt(key)};
   if (value.type == KeyType::kString) {
@@ -157,7 +158,8 @@ void StoreAllKeys(CommandCall& call, int database, TakenKeys taken) {
   }
 }
 
-// Exchanges the keys themselves, because a change of the cluster state can't be part of a transaction.
+// Runs SWAPDB inside a transaction or script, by exchanging the keys one by one. Elsewhere SWAPDB only changes the
+// cluster state, but such a change can't be part of a transaction.
 void RunSwapDb(CommandCall& call) {
   const absl::StatusOr<DatabasePair> numbers = ParseDatabasePair(call.words);
   if (!numbers.ok()) return call.reply.Error(StdText(numbers.status().message()));

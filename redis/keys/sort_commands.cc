@@ -116,7 +116,8 @@ std::optional<ElementList> SortedItems(CommandCall& call, const MemberIndex& ind
 }
 
 void DeliverSortedItems(CommandCall& call, const ElementList& members, const SortOptions& options) {
-  // Holds copies, because a pattern may name the destination that is about to be cleared.
+  // The results are collected as copies, because a GET pattern may read the destination key, which is cleared before
+  // they are stored.
   std::vector<std::string> stored;
   if (!options.destination) call.reply.Array(members.size() * options.gets.size());
   for (const Element* member : members) {

@@ -1,4 +1,5 @@
-// Converts a command's key to and from the rows of Redis's RDB format, for DUMP and RESTORE. Runs within that command.
+// Converts a command's key to and from Redis's RDB format, for DUMP and RESTORE. The value passes as a sequence of
+// RdbRow items, such as one for each field of a hash. The functions run within that command.
 #pragma once
 
 #include "absl/functional/function_ref.h"
@@ -7,7 +8,7 @@
 
 namespace henge {
 
-// Takes one row. Returns false after an abort, which ends the visit.
+// Receives one RdbRow of a value. Returns false after an abort, and then gets no further rows.
 using RowVisitor = absl::FunctionRef<bool(RdbSection, const RdbRow&)>;
 
 // Passes each row of the command's key to `visit`. The key must exist and have this type.

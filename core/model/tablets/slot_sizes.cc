@@ -6,7 +6,8 @@
 
 namespace henge {
 
-// The tag is found by Boyer and Moore's majority vote, which needs no table of all tags.
+// Also tracks the hash tag with the most bytes in the key's slot. It uses Boyer and Moore's majority vote, which needs
+// no table of all tags.
 void SlotSizes::Add(BucketId bucket, std::string_view key, uint64_t bytes) {
   const uint16_t number = PartitionOf(key).value();
   Tally& tally = slots_[number];

@@ -16,13 +16,14 @@ namespace henge {
 class SlotSizes {
  public:
   struct Division {
-    uint16_t middle = 0;         // The first slot of the upper part.
-    uint64_t smaller_bytes = 0;  // The size of the smaller part.
+    uint16_t middle = 0;         // The first slot of the upper of the two new tablets.
+    uint64_t smaller_bytes = 0;  // The size of the smaller of the two new tablets.
   };
   struct Slot {
     uint16_t number = 0;
     uint64_t bytes = 0;
-    // The bucket and hash tag that hold more than half of `bytes`. If no tag does, they name an arbitrary one.
+    // The bucket and hash tag that hold more than half of `bytes`. If no tag holds that much, these two fields name an
+    // arbitrary tag of the slot.
     BucketId bucket = {};
     std::string tag = {};
   };
@@ -30,9 +31,9 @@ class SlotSizes {
   // Counts one record of `bytes` for the client's key `key`.
   void Add(BucketId bucket, std::string_view key, uint64_t bytes);
 
-  // Returns the division with the most equal parts, or nullopt if fewer than two slots have records. Between two
-  // occupied slots, the boundary goes next to the larger one, so that two splits isolate a large slot in its own
-  // tablet.
+  // Returns the boundary that divides the tablet's bytes most evenly, or nullopt if fewer than two slots have records.
+  // If empty slots leave a choice, the boundary goes next to the larger of the two occupied slots around them. Two
+  // splits can then isolate a large slot in its own tablet.
   std::optional<Division> BestDivision() const;
   // Returns the slot with the most bytes, or nullopt if no slot has records.
   std::optional<Slot> Largest() const;
@@ -40,7 +41,8 @@ class SlotSizes {
  private:
   struct Tally {
     Slot slot;
-    uint64_t lead = 0;  // The bytes of the leading tag that other tags have not outvoted.
+    // The majority vote's counter: the bytes of the slot's candidate tag, minus the bytes of other tags seen since.
+    uint64_t lead = 0;
   };
 
   std::map<uint16_t, Tally> slots_;

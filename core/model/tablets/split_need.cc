@@ -10,10 +10,11 @@ namespace {
 
 // A shard or a member is overloaded above this percentage of its fair share of the slots.
 constexpr uint64_t kTabletLoadPercentMax = 127;
-// A tablet stops splitting once this many of its size fit a shard's share. Smaller tablets make batches too small.
+// A tablet is not split further once it has at most 1/4 of an average shard's slots. Smaller tablets would each
+// replicate too few writes per batch.
 constexpr uint32_t kEvenedTabletsOfShardMax = 4;
-// An overloaded shard's tablets split further: a plan can relieve a member, but only a split moves slots between
-// shards.
+// Replaces the limit above for the tablets of an overloaded shard, which split down to 1/16 of an average shard's
+// slots. Rebalancing can relieve a member, but only a split moves slots between the shards of one member.
 constexpr uint32_t kEvenedTabletsOfBusyShardMax = 16;
 
 bool AwaitsPlan(const Member& member) {
@@ -41,7 +42,8 @@ std::optional<Tablet> SplitNeed::TooCoarse(const TabletMap& tablets) const {
   const auto shard_of = [this](MemberId member, const Tablet& tablet) {
     return std::pair(member, tablet.partition.value() % shards_.Of(member));
   };
-  // All three maps count slots, scaled so that each can be compared with a member's entry in `shares_`.
+  // These three maps count the slots that a member owns, that it owns as first owner, and that one of its shards owns
+  // as first owner. The counts are scaled so that an even load equals the member's entry in `shares_`.
   std::map<MemberId, uint64_t> copies;
   std::map<MemberId, uint64_t> firsts;
   std::map<std::pair<MemberId, int>, uint64_t> firsts_of_shards;

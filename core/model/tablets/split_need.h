@@ -1,5 +1,5 @@
-// Finds the tablets that are too coarse for their cluster (docs/internals/design/0078-splits.md). Pure, and in integers
-// only.
+// Finds the tablets that are too large for the load to be spread evenly over the cluster
+// (docs/internals/design/0078-splits.md). The code has no side effects and uses no floating point.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,9 @@
 
 namespace henge {
 
-// Returns whether the cluster still has the size for which an operator chose the number of these tablets. The member
-// that took the order assumed that all members had as many shards as itself, so each member's number is tried.
+// Returns whether an operator chose the number of these tablets, and the cluster still has as many shards as it had
+// then. The member that served the operator's request estimated that total from its own shard count. It is not known
+// which member that was, so this function tries the shard count of each member.
 bool IsChosenFor(const TabletMap& tablets, const ClusterState& state, const ShardCounts& shards);
 
 class SplitNeed {
@@ -20,14 +21,14 @@ class SplitNeed {
   // `state` must outlive this object.
   SplitNeed(const ClusterState& state, ShardCounts shards);
 
-  // Returns the tablet to split next: the largest one on a shard or member that has too many slots. Returns nullopt
-  // while a plan is due, or while IsChosenFor() holds.
+  // Returns the tablet to split next: the largest tablet on any shard or member that has too many slots. Returns
+  // nullopt if there is none, if a change of members still awaits rebalancing, or if IsChosenFor() is true.
   std::optional<Tablet> TooCoarse(const TabletMap& tablets) const;
 
  private:
   const ClusterState& state_;
   const ShardCounts shards_;
-  uint64_t shards_in_all_ = 0;           // The total over the members that may own partitions.
+  uint64_t shards_in_all_ = 0;           // The number of shards of all members that may own partitions.
   std::map<MemberId, uint64_t> shares_;  // The number of partitions that each member owns.
 };
 

@@ -12,15 +12,18 @@
 namespace henge {
 namespace {
 
-// A member's price per tablet is this constant divided by the member's share of the partitions.
+// Scales the cost of giving a tablet to a member. That cost is proportional to this constant divided by the number of
+// partitions that the member should own.
 constexpr uint64_t kTabletPriceScale = uint64_t{1} << 28;
 
-// Smaller tablets weigh as much as a tablet with this many slots, which bounds the costs.
+// A tablet with fewer slots than this is weighted as if it had this many. That keeps the weights of large tablets,
+// which are relative to the smallest tablet, from growing too big.
 constexpr uint32_t kSlotsOfLightestTablet = 16;
 
 using PartitionSet = std::bitset<kPartitionCount>;
 
-// Weights are rounded multiples of the smallest tablet, so that one slot more is no reason to move.
+// Returns the tablet's size as a rounded multiple of `smallest`, the slot count of the smallest tablet. The rounding
+// keeps a difference of a few slots from causing a move.
 int64_t WeightOfTablet(const Tablet& tablet, uint32_t smallest) {
   const uint32_t unit = std::max(smallest, kSlotsOfLightestTablet);
   return std::max<int64_t>((tablet.slots() + unit / 2) / unit, 1);
@@ -29,7 +32,7 @@ int64_t WeightOfTablet(const Tablet& tablet, uint32_t smallest) {
 uint32_t SlotsOfSmallest(const TabletMap& map) { return std::ranges::min(map.listed(), {}, &Tablet::slots).slots(); }
 
 // Assigns owners to tablets by local search. It minimises the sum of the members' squared loads, each divided by the
-// member's share.
+// number of partitions that the member should own.
 class TabletSeating {
  public:
   // One list of owners, and the partitions that have it.
@@ -39,21 +42,22 @@ class TabletSeating {
     std::vector<PartitionId> partitions = {};
     size_t taken = 0;
   };
-  // A tablet's partition, for which the search picks an Offer.
+  // The partition of one tablet, for which the search picks a list of owners (an Offer).
   struct Seat {
-    // The index of each map that uses the partition, with the tablet's weight in that map.
+    // The index of each TabletMap that has a tablet in this partition, paired with that tablet's weight.
     std::vector<std::pair<size_t, int64_t>> maps = {};
     PreferenceList before = {};
     Offer* offer = nullptr;
   };
 
-  // The partitions in `reserved` are never offered.
+  // The search assigns no tablet to a partition in `reserved`.
   TabletSeating(const ClusterState& state, const Assignment& owners, size_t maps, PartitionSet reserved = {});
 
-  // Adds the load of a tablet of the first map that stays with its owners.
+  // Adds to the load of `owners` a tablet that the search must not move. The tablet counts for the TabletMap with index
+  // 0.
   void CountFixed(const PreferenceList& owners, int64_t weight);
 
-  // Gives each seat an offer.
+  // Chooses a list of owners for each tablet in `seats`, and stores the choice in Seat::offer.
   void Assign(std::vector<Seat>* seats);
 
  private:
@@ -64,7 +68,8 @@ class TabletSeating {
 
   void Count(const Seat& seat, int64_t change);
   int64_t CostOf(const Seat& seat, const Offer& offer) const;
-  // Moves `seat` to the cheapest offer that needs at most `new_copies_max` new copies. Returns whether the seat moved.
+  // Gives `seat` the list of owners with the lowest cost, among the lists that need at most `new_copies_max` new copies
+  // of its data. Returns whether its list changed.
   bool Improve(Seat* seat, size_t new_copies_max);
 
   const size_t replicas_;
@@ -99,7 +104,8 @@ TabletSeating::TabletSeating(const ClusterState& state, const Assignment& owners
     const uint64_t share = std::max<uint64_t>(shares.exact[i].numerator / shares.exact[i].denominator, 1);
     prices_[place_of(able[i].id)] = static_cast<int64_t>(kTabletPriceScale / share);
   }
-  // A together bucket may be large, so its partition never trades its owners.
+  // A bucket that keeps all its keys in one partition may be expensive to move. So that partition is reserved, and
+  // never swaps owners with a tablet.
   const PartitionSet with_tablets = PartitionsWithTablets(state);
   for (const Bucket& bucket : state.buckets) {
     const uint16_t first = bucket.tablets[0].partition.value();
@@ -130,7 +136,8 @@ void TabletSeating::CountFixed(const PreferenceList& owners, int64_t weight) {
   Count({.maps = {{0, weight}}, .offer = &apart}, 1);
 }
 
-// A member is the first owner of only a few of its tablets, so an imbalance among first owners weighs more.
+// Returns how much the imbalance grows if `seat` gets the owners of `offer`. A member is the first owner of only about
+// 1/N of the tablets that it stores. The load as first owner is therefore multiplied by N, or by N * N when squared.
 int64_t TabletSeating::CostOf(const Seat& seat, const Offer& offer) const {
   const auto weight_of_first = static_cast<int64_t>(replicas_ * replicas_);
   int64_t cost = 0;
@@ -152,7 +159,8 @@ bool TabletSeating::Improve(Seat* seat, size_t new_copies_max) {
   for (auto& [list, offer] : offers_) {
     const size_t new_copies = CountNewCopies(seat->before, list);
     if (offer.taken == offer.partitions.size() || (new_copies > new_copies_max && &offer != former)) continue;
-    // A list is shorter than N after the loss of a member. While N changes, it may also be longer than the wanted N.
+    // A list with fewer than N owners, as after the loss of a member, ranks last. std::min covers a list with more than
+    // N owners, which exists while N is being lowered.
     const std::tuple rank(replicas_ - std::min(replicas_, list.size()), CostOf(*seat, offer), new_copies,
                           &offer != former);
     if (rank >= best) continue;
@@ -193,7 +201,8 @@ class ShardSeating {
     }
   }
 
-  // Takes the offer's partition whose shards have the least load. On a tie it prefers a partition outside `avoided`.
+  // Removes and returns the partition of `offer` that falls on its owners' least loaded shards. On a tie it prefers a
+  // partition outside `avoided`.
   PartitionId Take(TabletSeating::Offer* offer, int64_t weight, const PartitionSet& avoided) {
     HENGE_CHECK(offer != nullptr);
     std::vector<std::span<const Load>> owners;
@@ -271,7 +280,7 @@ std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMa
                                        const ShardCounts& shards, SplitGoal goal) {
   const Tablet& source = split.source;
   PartitionSet reserved = PartitionsWithTablets(state).set(0);
-  PartitionSet avoided;  // Former tablets of other buckets may hold records that await erasure.
+  PartitionSet avoided;  // Partitions that other buckets once used as tablets. Their old records may not be erased yet.
   for (const Bucket& bucket : state.buckets) {
     PartitionSet& former = bucket.tablets.HasTabletsOf(map) ? reserved : avoided;
     for (const Tablet& tablet : bucket.tablets.former()) former.set(tablet.partition.value());
@@ -290,7 +299,8 @@ std::optional<TabletSplit> PlaceHalves(const ClusterState& state, const TabletMa
     seating.CountFixed(owners[tablet.partition.value()], WeightOfTablet(tablet, smallest));
     by_shard.Count(owners[tablet.partition.value()], tablet.partition, WeightOfTablet(tablet, smallest));
   }
-  // The larger target chooses first, so that no shard ends up with more slots than the source's shard has.
+  // The larger of the two new tablets is placed first, so that no shard ends up with more slots than the shard of the
+  // old tablet has now.
   std::array targets = {std::pair(WeightOfTablet(low, smallest), &split.low),
                         std::pair(WeightOfTablet(high, smallest), &split.high)};
   if (targets[0].first < targets[1].first) std::swap(targets[0], targets[1]);
@@ -317,7 +327,8 @@ void BalanceTablets(const ClusterState& state, Assignment* planned) {
   }
   TabletSeating seating(state, *planned, maps.size());
   seating.Assign(&seats);
-  // A list that one tablet gives up goes to another tablet, or else to a partition whose list a tablet has taken.
+  // Keep each member's number of partitions by swapping lists of owners. A tablet's old list goes to another tablet
+  // that needs it. Otherwise it goes to a partition without tablets, whose own list some tablet has taken.
   std::vector<PreferenceList> given_up;
   given_up.reserve(seats.size());
   for (const auto& [partition, seat] : seat_of)

@@ -10,7 +10,8 @@
 namespace henge {
 namespace {
 
-// The default number of tablets per shard. More would make batches smaller (docs/internals/design/0077-tablets.md).
+// The default number of tablets per shard. Each tablet replicates its writes in its own batches, so more tablets would
+// mean smaller batches (docs/internals/design/0077-tablets.md).
 constexpr size_t kTabletsOfShard = 2;
 constexpr std::string_view kAutomaticPrefix = "auto:";
 
@@ -85,7 +86,7 @@ absl::StatusOr<TabletMap> ChooseTablets(const ClusterState& state, const TabletW
   if (peer != nullptr) {
     const TabletMap same =
         peer->tablets.Renewed(peer->tablets.size() == count ? chosen_for : peer->tablets.chosen_for());
-    // The new bucket has no records yet, so it can join a split in progress without any being missed.
+    // The new bucket has no records yet, so it can join a split in progress even if the copying has begun.
     const bool joins_split = is_database && !peer->cache.has_value() && peer->tablets.split() != nullptr;
     return joins_split ? same.WithSplit(*peer->tablets.split()) : same;
   }

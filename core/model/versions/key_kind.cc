@@ -11,7 +11,8 @@ namespace {
 constexpr int kSlotsOfTtlLog2 = 4;
 // The narrowest interval of expiry is 2^10 ms, about a second.
 constexpr int kWidthLog2Min = 10;
-// No clock reaches this time, and it leaves free the bits that the code needs for the interval's width.
+// The latest expiry that a KeyKind can hold. No clock reaches it, and it leaves enough bits of the 64-bit `code_` free
+// for the width of the expiry's interval.
 constexpr int64_t kExpiryMaxMs = int64_t{1} << 56;
 
 }  // namespace
@@ -24,7 +25,7 @@ KeyKind KeyKind::Expiring(int64_t stamped_ms, int64_t expires_at_ms) {
   return KeyKind(static_cast<uint64_t>(end) << kWidthBits | static_cast<uint64_t>(width_log2));
 }
 
-// Among several siblings, the value that lives longest decides the kind.
+// If the object has several siblings, returns the kind of the sibling that expires last.
 KeyKind KeyKind::Of(const Object& object) {
   if (object.empty()) return KeyKind();
   const Sibling* last = nullptr;

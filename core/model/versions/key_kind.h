@@ -21,7 +21,8 @@ class KeyKind {
   constexpr bool exists() const { return code_ != 0; }
   constexpr bool lasting() const { return code_ == 2; }
   constexpr bool expiring() const { return code_ > 2; }
-  // These two return the end and the width of the time interval that contains the expiry. The kind must be expiring().
+  // An expiry is stored only approximately, as a time interval that contains it. These two methods return the end and
+  // the width of that interval. expiring() must be true.
   constexpr int64_t slot_end_ms() const { return static_cast<int64_t>(code_ >> kWidthBits); }
   constexpr int64_t slot_width_ms() const { return int64_t{1} << (code_ & ((1U << kWidthBits) - 1)); }
 

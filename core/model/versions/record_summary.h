@@ -1,5 +1,5 @@
-// What a store must know of a record to write another one over it without a read (P44,
-// docs/internals/design/0009-lists-and-equal-replicas.md). Pure values.
+// Plain values that describe a stored record well enough to overwrite it without reading it first (P44,
+// docs/internals/design/0009-lists-and-equal-replicas.md).
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@ struct RecordSummary {
   bool operator==(const RecordSummary&) const = default;
 };
 
-// Describes the old record on which a sender has based a new one. The new record includes the old one.
+// Describes the old record from which a sender has derived a new record. A receiver that has the same old record can
+// overwrite it, because a merge of the two would yield the new record.
 struct RecordBase {
   uint64_t root = 0;  // The partition's Merkle root at the sender, including its writes in flight.
   RecordSummary record;
@@ -29,7 +30,8 @@ struct RecordBase {
 // What a replica must know about a new record that it stores without decoding.
 struct RecordTraits {
   KeyKind kind;
-  std::optional<int64_t> reap_at_ms;  // When reaping should check the record. 0 means at once.
+  // The Unix time at which tombstone collection should check the record. 0 means at once.
+  std::optional<int64_t> reap_at_ms;
 
   bool operator==(const RecordTraits&) const = default;
 };

@@ -1,7 +1,7 @@
 // Groups the requests from one read of a connection by shard, so that each shard is woken only once.
 //
-// The thread that reads the connection owns it. `Call` must have a member `pass`, besides whatever its front end needs
-// for the reply.
+// The thread that reads the connection owns it. `Call` must have a member `pass`, which holds the authorized request,
+// besides whatever its front end needs for the reply.
 #pragma once
 
 #include <cstddef>
@@ -29,8 +29,9 @@ class ShardBatch {
     return shard;
   }
 
-  // Runs a copy of `serve(shard, calls)` on the loop of each shard that has calls, in the order in which they were
-  // added. The batch is empty afterwards. A loop may run inside this call, so the caller must hold no lock.
+  // Runs a copy of `serve(shard, calls)` on the loop of each shard that has calls. The calls keep the order in which
+  // they were added, and the batch is empty afterwards. `serve` may run before this function returns, so the caller
+  // must hold no lock.
   template <class Serve>
   void HandOver(const Serve& serve) {
     for (int shard = 0; shard < node_.shard_count(); ++shard) {

@@ -86,7 +86,7 @@ void ValueToProto(RespValue value, int depth, v1::CommandValue* out) {
 
 v1::Outcome OutcomeOfCommands(const v1::ExecuteRequest& request, const CommandReply& reply) {
   if (reply.status.ok()) return v1::OUTCOME_APPLIED;
-  // At least one reply reports the failure. So if all replies are equal, no command has run.
+  // A failed request has at least one error reply. So if all replies are equal, all are errors, and no command has run.
   const bool all_failed = std::ranges::adjacent_find(reply.replies, std::not_equal_to()) == reply.replies.end();
   return (all_failed && !reply.in_doubt) || OnlyReads(request) ? v1::OUTCOME_NOT_APPLIED : v1::OUTCOME_UNKNOWN;
 }

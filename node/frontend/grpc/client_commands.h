@@ -12,8 +12,8 @@ inline constexpr int kExecuteCommandsMax = 65'536;
 // Bounds the nesting of a reply, because Protobuf's parsers refuse a message that is 100 levels deep.
 inline constexpr int kExecuteDepthMax = 64;
 
-// Converts a request, leaving its budget unset. Returns INVALID_ARGUMENT if it is malformed, and ABORTED if it is a
-// retry that might write twice.
+// Converts a request, leaving its time budget unset. Returns INVALID_ARGUMENT if the request is malformed, and ABORTED
+// if it is a retry that might write twice.
 absl::StatusOr<CommandRequest> CommandRequestFromProto(const v1::ExecuteRequest& in);
 
 // Converts `reply`, which must be the reply to `request`.

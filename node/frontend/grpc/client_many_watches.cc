@@ -9,7 +9,8 @@
 namespace henge {
 namespace {
 
-// Bounds the orders in one message, because the control loop serves nothing else while it handles them.
+// The most instructions, such as to open or close a watch, in one message from the client. The limit exists because the
+// control loop serves nothing else while it handles a message.
 constexpr int kWatchOrdersMax = 4096;
 
 }  // namespace
@@ -73,8 +74,8 @@ void ManyWatchesCall::Close(uint64_t id, const absl::Status& why) {
   item->set_message(MessageToWire(why));
 }
 
-// Marks a watch as due and posts one Pump() for all. One change may wake thousands of watches, which then share a
-// frame.
+// Queues the watch `id` for sending its changes. A single Pump() is posted for all queued watches, because one change
+// may wake thousands of them, and they can share a message.
 void ManyWatchesCall::Wake(uint64_t id) {
   const auto found = watches_.find(id);
   if (found == watches_.end() || !found->second.is_wanted || std::exchange(found->second.is_due, true)) return;
@@ -121,7 +122,8 @@ void ManyWatchesCall::Pump(bool beats) {
       StartWrite(&*writing_);
     }
   }
-  // Orders are read only while no item waits to be written, so errors can't pile up for a client that doesn't read.
+  // The client's next message is read only while no reply waits to be written. Otherwise error replies could pile up
+  // for a client that sends but doesn't read.
   if (next_.items().empty() && !std::exchange(is_reading_, true)) StartRead(&orders_);
 }
 

@@ -28,7 +28,7 @@ absl::StatusOr<RangeQuery> RangeQueryFromProto(const v1::RangeRequest& request, 
 }
 
 void RangeResultToProto(RangeResult result, v1::RangeReply* out) {
-  // The codec converts a status and facts only as part of a v1::Reply, so a temporary reply carries them.
+  // ClientReplyToProto() converts `status` and `facts` only into a v1::Reply, so they pass through a temporary reply.
   v1::Reply head;
   ClientReplyToProto({.status = result.status, .facts = result.facts}, &head);
   out->set_code(head.code());

@@ -21,7 +21,8 @@
 
 namespace henge {
 
-// The heartbeat interval that client.proto promises. An idle watch also ends within this time of losing its role.
+// The heartbeat interval that client.proto promises. If a client loses its right to read, its idle watch also ends
+// within this time.
 inline constexpr Duration kWatchBeatInterval = std::chrono::seconds(2);
 inline constexpr size_t kWatchReplyBytes = size_t{256} << 10;
 
@@ -46,7 +47,8 @@ class WatchCall final : public grpc::ServerWriteReactor<v1::WatchReply>,
   // Authorizes the query again, because the caller's role may have changed.
   absl::StatusOr<Pass<WatchQuery>> Admit();
   void Open();
-  // Writes the next changes, unless a write is in flight. If `beats`, writes a heartbeat when there are no changes.
+  // Writes the next changes, unless a write is in flight. If `beats` is true and there are no changes, writes a
+  // heartbeat.
   void Pump(bool beats);
   void BeatLater();
   void End(absl::Status why);
@@ -63,7 +65,8 @@ class WatchCall final : public grpc::ServerWriteReactor<v1::WatchReply>,
   absl::Status ended_;
 };
 
-// Kv.WatchMany opens and closes watches as its client orders. The changes of several watches share a frame.
+// A call of Kv.WatchMany, which opens and closes watches as its client requests. One message to the client may carry
+// the changes of several watches.
 class ManyWatchesCall final : public grpc::ServerBidiReactor<v1::WatchOrders, v1::WatchFrame>,
                               public std::enable_shared_from_this<ManyWatchesCall> {
  public:
@@ -94,7 +97,8 @@ class ManyWatchesCall final : public grpc::ServerBidiReactor<v1::WatchOrders, v1
   void Close(uint64_t id, const absl::Status& why);
   void Wake(uint64_t id);
   void CollectNews();
-  // Writes the next frame, unless a write is in flight. If `beats`, writes a heartbeat when there are no changes.
+  // Writes the next frame, unless a write is in flight. If `beats` is true and there are no changes, writes a
+  // heartbeat.
   void Pump(bool beats);
   void BeatLater();
   void End(absl::Status why);

@@ -28,8 +28,9 @@ class CancellableCall : public grpc::ServerUnaryReactor {
   const std::shared_ptr<ClientPresence> presence_ = std::make_shared<ClientPresence>();
 };
 
-// Detects a stall by a late timer, and delays the calls that follow it. Thread-safe. The service shares it with a timer
-// of the control loop.
+// Notices that the process has stalled when a periodic timer fires late, and briefly delays the calls that arrive next.
+// Their cancellations can then arrive first. Thread-safe. The gRPC service and the timer, which runs on the control
+// loop, share ownership.
 class StallGate : public std::enable_shared_from_this<StallGate> {
  public:
   explicit StallGate(Node& node) : node_(node) {}

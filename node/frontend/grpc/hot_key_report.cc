@@ -18,7 +18,8 @@ void AppendHotKeys(const HotKeyList& list, std::vector<HotKey>* keys) {
 }
 
 void ReportHotKeys(std::vector<HotKey> keys, const BucketFilter& shown, HotKeyList* out) {
-  // Invalid bucket names are dropped too, because a request may name any bytes as its bucket.
+  // Keys with an invalid bucket name are dropped too. They can occur because a request may name any bytes as its
+  // bucket.
   std::erase_if(keys, [&shown](const HotKey& one) { return !CheckBucketName(one.bucket).ok() || !shown(one.bucket); });
   KeepHottest(kHotKeysShown, &keys);
   out->Clear();

@@ -121,7 +121,8 @@ std::string LifetimeFlag(const char* letter, std::string_view extras, size_t at)
   return absl::StrCat(letter, static_cast<int32_t>(BigEndianAt(extras, at, 4)));
 }
 
-// Returns the meta.set command for a store. With a cas value, set, add and replace all become compare-and-set.
+// Returns the meta.set command for a storage command such as set or add. With a cas value, set, add and replace all
+// become compare-and-set.
 CommandWords WordsToStore(BinaryVerb verb, const std::string& key, std::string_view extras, uint64_t cas) {
   CommandWords words = {"meta.set", key, "", "c"};
   if (cas != 0) words.push_back(absl::StrCat("C", cas));

@@ -141,7 +141,8 @@ std::string LineOfError(const std::string& error) {
   return absl::StrCat(is_clients ? "CLIENT_ERROR " : "SERVER_ERROR ", error.substr(error.find(' ') + 1));
 }
 
-// Formats a sequencer's meta reply for the call's form. Returns an empty string if the client gets no reply.
+// Formats a sequencer's reply to a meta command as `call.form` requires. Returns an empty string if the client gets no
+// reply.
 std::string ReplyOfMeta(const MemcachedCall& call, const std::string& code, const std::string& flags,
                         const std::string& value) {
   const bool done = code == "HD" || code == "VA";
@@ -227,7 +228,7 @@ bool WriteMemcachedReply(const MemcachedCall& call, std::string_view reply, std:
       line = ReplyOfMeta(call, value.elements[0].text, value.elements[1].text, value.elements[2].text);
     }
   }
-  // After noreply, even an error is suppressed. The client would take it for the reply to its next command.
+  // After noreply, even an error is suppressed. The client would mistake it for the reply to its next command.
   const bool silent = call.quiet && call.form != Form::kMeta && call.form != Form::kMetaGet;
   if (!line.empty() && !silent) absl::StrAppend(out, line, "\r\n");
   return line != "ERROR" && !line.starts_with("CLIENT_ERROR") && !line.starts_with("SERVER_ERROR");

@@ -44,7 +44,7 @@ struct BinaryRequest {
 struct MemcachedCall {
   // Selects how the reply is formatted.
   enum class Form : uint8_t {
-    kFixed,  // the reply is `text`, unless its command fails
+    kFixed,  // The reply is `text`, unless the sequencer's command fails.
     kValue,  // one key of a get; `text` is the key
     kEnd,    // the end of a get
     kStore,
@@ -80,12 +80,12 @@ MemcachedCall CallOfGet(std::string_view key, bool with_cas, std::string_view li
 bool IsLifetime(std::string_view token);
 // Returns true if `stats NAME` asks about something that Henge doesn't have, such as slabs.
 bool IsEmptyGroupOfStats(std::string_view name);
-// Parses a sequencer's reply. Unless it is an error, its three elements are a meta command's code, flags and value.
-// They are empty for other commands.
+// Parses a sequencer's reply into an error or an array of three elements: a meta command's code, flags and value. The
+// elements are empty if the command was not a meta command.
 RespValue ReadSequencerReply(std::string_view reply);
 
-// Appends the client's reply to `out`. `reply` is the sequencer's, or empty if none was asked. Returns false for an
-// error.
+// Appends the client's reply to `out`. `reply` is the sequencer's reply, or empty if the call needed no sequencer.
+// Returns false if the client's reply is an error.
 bool WriteMemcachedReply(const MemcachedCall& call, std::string_view reply, std::string* out);
 
 }  // namespace henge

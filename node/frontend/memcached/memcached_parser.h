@@ -14,7 +14,7 @@
 
 namespace henge {
 
-// Bounds a command line, and also the value of a client that has not authenticated.
+// The maximum size of a command line. It also limits a value that a client sends before it has authenticated.
 inline constexpr size_t kMemcachedLineBytesMax = size_t{8} << 10;
 // Bounds the line of a get, which may list many keys.
 inline constexpr size_t kMemcachedGetBytesMax = size_t{16} << 20;

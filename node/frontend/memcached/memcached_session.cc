@@ -73,13 +73,14 @@ void MemcachedSession::Introduce(MemcachedCall* call) {
   if (call->form != Form::kStore) return;
   const std::string_view value = call->words[2];
   const size_t space = value.find(' ');
-  // A login fails behind unsent commands, because those would run with the new user's rights.
+  // A login fails while earlier commands wait in unsent_, because those commands would run with the new user's rights.
   const bool known = unsent_.empty() && space != std::string_view::npos &&
                      Authenticate(value.substr(0, space), value.substr(space + 1));
   *call = {.text = known ? "STORED" : "CLIENT_ERROR authentication failure", .quiet = call->quiet};
 }
 
-// Without an access file, SASL is reported as unknown. Clients that have a password then continue without it.
+// Without an access file, replies that the SASL commands are unknown. Clients that have a password then continue
+// without logging in.
 void MemcachedSession::LogIn(MemcachedCall* call) {
   if (port_.node.door().rules() == nullptr) {
     *call = AnsweredWith(*call, BinaryStatus::kUnknownCommand, "Unknown command");
@@ -100,7 +101,8 @@ void MemcachedSession::Submit() {
   const Bucket* const bucket = ring->state().FindBucket(port_.bucket);
   absl::StatusOr<Pass<CommandRequest>> pass = port_.node.door().Admit(
       caller(), CommandRequest{.bucket = port_.bucket, .commands = std::exchange(unsent_, {}), .client = client()});
-  // Closing makes a client try another server, whereas an error reply would reach its application.
+  // The node is not serving. Closing the connection makes the client try another server, whereas an error reply would
+  // reach its application.
   if (absl::IsUnavailable(pass.status())) return End();
   if (pass.ok() && (bucket == nullptr || !bucket->cache.has_value())) {
     pass = absl::NotFoundError(absl::StrCat("there is no cache '", port_.bucket,

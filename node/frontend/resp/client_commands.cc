@@ -15,7 +15,7 @@
 namespace henge {
 namespace {
 
-// Bounds the filters of one command, because they travel to each member in one message.
+// The maximum total size of the filters of one CLIENT command, because they travel to each member in one message.
 constexpr size_t kClientFiltersBytesMax = size_t{8} << 20;
 
 constexpr size_t kClientNameBytesMax = 1024;

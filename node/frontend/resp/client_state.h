@@ -57,9 +57,10 @@ struct ClientWatches {
 struct ClientSubscriptions {
   std::shared_ptr<Mailbox> mailbox;  // null until the first subscription
   SubscriptionCounts counts = {};
-  int database = 0;           // The database whose role authorized the last subscription.
-  bool awaits_slots = false;  // True while key events wait for the slot map.
-  bool as_guest = false;      // True if the subscriptions are in SentinelWatch::guests() and not in the ChannelHub.
+  int database = 0;  // The database in which the client's role was checked for its last subscription.
+  // True while keyspace notifications are held back until a slot map tells which slots this node reports.
+  bool awaits_slots = false;
+  bool as_guest = false;  // True if the subscriptions are in SentinelWatch::guests() and not in the ChannelHub.
   // True while a subscription is in flight. Messages wait, so that none precedes its confirmation.
   bool changing = false;
 
@@ -82,9 +83,9 @@ struct ClientTracking {
   bool opts_out = false;
   bool no_loop = false;
   bool opted = false;   // True after CLIENT CACHING, until the next command.
-  bool broken = false;  // True if the last invalidation did not reach the connection `redirect`.
+  bool broken = false;  // True if the last invalidation did not reach the connection whose id is `redirect`.
   bool tells_broken = false;
-  bool redirecting = false;  // True while an invalidation is in flight to the connection `redirect`.
+  bool redirecting = false;  // True while an invalidation is in flight to the connection whose id is `redirect`.
   InvalidKeys invalid;
 };
 
@@ -111,7 +112,8 @@ struct ClientState {
   std::shared_ptr<Mailbox> monitor;  // null without MONITOR
   InvalidKeys redirected;            // The invalidations that other connections have redirected to this one.
 
-  // Returns the library's name without a suffix in parentheses. Frameworks add one, but not on all their connections.
+  // Returns the name of the client's library without a suffix in parentheses. Frameworks add such a suffix, but not on
+  // all their connections.
   std::string base_library() const { return library.substr(0, std::min(library.find('('), kBaseLibraryBytesMax)); }
   // Returns true for a RESP2 subscriber, whose client reads every reply as a pub/sub message.
   bool only_listens() const { return protocol == RespVersion::kTwo && subscriptions.any(); }

@@ -111,7 +111,8 @@ void WriteClusterInfo(ReplyWriter& out, const ShownSlots& map) {
 MapReader ReaderOfMap(RespSession& session) {
   const int own_connections = session.at_cluster_port() && session.state().scanned == nullptr ? 1 : 0;
   const ClientState& state = session.state();
-  // Older releases of ioredis and Lettuce send no library name, but do name the connection that fetches maps.
+  // A named connection also counts as a library's. Older releases of ioredis and Lettuce send no library name, but do
+  // name the connection on which they fetch slot maps.
   return {.library = state.base_library(),
           .is_library = !state.library.empty() || !state.name.empty(),
           .forgets = state.name.find("-cluster(refresher)") != std::string::npos,
@@ -121,7 +122,8 @@ MapReader ReaderOfMap(RespSession& session) {
 template <void (*kWrite)(ReplyWriter&, const ShownSlots&)>
 void AnswerFromSlotMap(RespSession& session, CommandWords&) {
   const auto answer = [](RespSession& caller, const SlotMapPtr& map, bool serves) {
-    // The metric counts maps with several plain ports, which each list all keys. A single plain port is harmless.
+    // Count the slot maps that name several plain (non-cluster) ports. Each such port lists all keys, so a client that
+    // scans every node would see duplicates. A map with a single plain port is harmless.
     if (!map->has_cluster_ports && map->masters.size() > 1) ++caller.tally().figures.plain_slot_maps;
     ReplyWriter out = caller.reply();
     kWrite(out, ShowSlots(caller, *map, serves));
@@ -129,9 +131,9 @@ void AnswerFromSlotMap(RespSession& session, CommandWords&) {
   AwaitSlotMap(session, answer, ReaderOfMap(session));
 }
 
-// Refuses CLUSTER NODES to a client that was told the node is standalone, unless there is a cluster port. Such a client
-// would treat the other plain ports as copies of one Redis, and send its commands to them in turn and so out of order.
-// Cluster ports identify themselves, so listing them is safe.
+// Answers CLUSTER NODES, but refuses it if the client was told that this node is standalone and there is no cluster
+// port. Such a client would treat the listed nodes as copies of one Redis. It would send its commands to them in turn,
+// and so lose their order. Listing cluster ports is safe, because they report cluster mode.
 void AnswerClusterNodes(RespSession& session, CommandWords& words) {
   const bool has_cluster_port = !session.port().options.endpoint.cluster.empty();
   if (has_cluster_port || !session.state().was_told_standalone) {
@@ -149,14 +151,14 @@ void AnswerClusterInfo(RespSession& session, CommandWords&) {
   });
 }
 
-// Adds the slot of the pattern's hash tag to `share`, if this node has ever had that slot. Some clients send such a
-// pattern only to the node that their map names for the tag.
+// Adds the slot of the pattern's hash tag to `share`, if a slot map has ever assigned that slot to this node. Some
+// clients send KEYS or SCAN with such a pattern only to the node that their own, possibly old, map names for the tag.
 void AddSlotOfTag(const SlotMap& map, std::string_view pattern, SlotShare* share) {
   const size_t slot = PartitionOf(pattern).value();
   if (HashTag(pattern) != pattern && map.ever[slot]) share->slots.set(slot);
 }
 
-// Returns the slots that this node covers for the running command about all keys.
+// Returns the slots that this node covers when it runs a command about all keys, such as KEYS, SCAN or FLUSHDB.
 std::shared_ptr<const SlotShare> ChooseShare(RespSession& session, const SlotMap& map, const CommandWords& words) {
   const std::string_view name = session.command()->spec.name;
   auto share = std::make_shared<SlotShare>(map.ShareFor(session.state().base_library()));
@@ -164,7 +166,8 @@ std::shared_ptr<const SlotShare> ChooseShare(RespSession& session, const SlotMap
   if (name.starts_with("flush") || name == "randomkey") share->slots = map.ever;
   if (name == "keys") AddSlotOfTag(map, words[1], share.get());
   if (name != "scan") return share;
-  // A node that has lost all its slots still scans them, because the client may have finished their new node already.
+  // A node that has lost all its slots still scans them, because the client may already have scanned the node to which
+  // they moved.
   if (map.masters.at(session.port().node.self()).empty()) share->slots = map.ever;
   std::shared_ptr<const SlotShare>& begun = session.state().scanned;
   if (words[1] == "0") begun = std::make_shared<const SlotShare>(*share);

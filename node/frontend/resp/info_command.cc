@@ -22,7 +22,7 @@ namespace {
 struct InfoPage {
   RespSession& session;
   const NodeFigures& node;
-  const SiteReport& sites;        // empty unless the client wants that section
+  const SiteReport& sites;        // empty unless the client asked for the section on sites
   const SlotMap* slots;           // null unless the client wants the keys of this node's slots
   const ClusterSummary& members;  // empty if no wanted section covers the cluster
   const CommandWords& words;
@@ -233,8 +233,8 @@ void InfoOfSites(InfoPage& page) {
   }
 }
 
-// Estimates the keys in this node's slots from the counts of all members, because the node may list slots of which it
-// has no copy. Returns nullopt instead of 0.
+// Estimates the number of keys in this node's slots, or returns nullopt if the estimate is 0. It uses the counts of all
+// members, because this node may answer for slots of which it has no copy.
 std::optional<uint64_t> KeysOfOwnSlots(const InfoPage& page, const Bucket& bucket) {
   const SlotShare& share = page.slots->ShareFor(page.session.state().base_library());
   const uint64_t live = share.PartOf(KeysOfDatabase(page.members, *page.ring, bucket).value_or(0));
@@ -327,7 +327,7 @@ void CollectInfo(RespSession& session, CommandWords words, SlotMapPtr slots) {
   session.port().node.LookAtSites(session.Await<SiteReport>(std::move(then)));
 }
 
-// Health checks and connecting clients send INFO, so it must not wait long for a silent member.
+// Answers INFO without waiting long for an unresponsive member, because health checks and connecting clients send it.
 void AnswerInfo(RespSession& session, CommandWords& words) {
   // A client that asks for the keyspace section may add up all nodes' counts, so that section needs a fresh slot map.
   const bool counts_keys = std::ranges::any_of(words, [](const std::string& word) { return IsWord(word, "keyspace"); });

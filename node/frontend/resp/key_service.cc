@@ -10,7 +10,8 @@
 namespace henge {
 namespace {
 
-// How long a served request vouches for the node. NoteServed() renews the time only once half of it has passed.
+// After a request has been served, the node counts as able to serve for this long without further checks. NoteServed()
+// renews this period only once half of it has passed.
 constexpr Duration kServiceSignLife = std::chrono::milliseconds(500);
 
 KeyReach ReachOfOwners(std::span<const MemberId> owners, const Bucket& bucket, const std::set<MemberId>& up) {
@@ -35,8 +36,8 @@ bool HasPausedDatabase(const ClusterState& state) {
       state.buckets, [&state](const Bucket& one) { return one.redis_db.has_value() && IsPaused(state, one.id); });
 }
 
-// Returns an error if a database is paused and too few voters are reachable. Only a change of the cluster state ends a
-// pause.
+// Returns an error if a database is paused for a split, flush or conversion, and this node reaches no majority of the
+// members that vote on the cluster state. Only a change of that state ends the pause.
 absl::Status CheckPauseCanEnd(const ClusterState& state, const std::set<MemberId>& up) {
   if (!HasPausedDatabase(state)) return absl::OkStatus();
   const std::vector<MemberId> voters = state.Voters();
@@ -81,7 +82,7 @@ absl::Status KeyService::Check() {
     return absl::UnavailableError("this node reaches too few others to serve a key: start them, or ask another node");
   }
   HENGE_RETURN_IF_ERROR(CheckPauseCanEnd(ring_->state(), up_));
-  // Reachable members may still lack their data or a working disk.
+  // A reachable majority is not enough, because its members may still lack their data or a working disk.
   if (reach_ == KeyReach::kMajority) HENGE_RETURN_IF_ERROR(signs_.service());
   NoteServed(clock_.Now());
   return absl::OkStatus();
@@ -90,7 +91,8 @@ absl::Status KeyService::Check() {
 // All threads of the port share good_until_, so it is written rarely to avoid contention.
 void KeyService::NoteServed(MonotonicTime now) {
   if (good_until_.load(std::memory_order_relaxed) > now + kServiceSignLife / 2) return;
-  // While a database is paused, a reply proves nothing, because it may come from a tablet that is not paused.
+  // While a split, flush or conversion has paused part of a database, a reply doesn't show that the node can serve the
+  // paused keys. It may come from a tablet that is not paused.
   if (HasPausedDatabase(node_.ring()->state())) return;
   good_until_.store(now + kServiceSignLife, std::memory_order_relaxed);
 }

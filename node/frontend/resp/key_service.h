@@ -17,7 +17,8 @@ namespace henge {
 
 enum class KeyReach : uint8_t { kNone, kAlone, kMajority };
 
-// Returns the best reach that any key of any database has if exactly the members `up` are reachable. A pure function.
+// Returns how well the best-placed key of any database can be served if exactly the members `up` are reachable: by a
+// majority of its owners, by an owner without a majority, or not at all. A pure function.
 KeyReach ReachOfDatabases(const Ring& ring, const std::set<MemberId>& up);
 
 // Callbacks that report the node's connections and health. Both run on the control loop.
@@ -38,7 +39,8 @@ class KeyService {
   }
   // Returns true if the node served a key so recently that Check() is unnecessary. Any thread may call it.
   bool WasServingLately() const { return clock_.Now() < good_until_.load(std::memory_order_relaxed); }
-  // Records that a majority has answered, which gossip may not know yet. Any thread may call it.
+  // Records that a request has just been served, so the node is working even if gossip still suspects its peers. Any
+  // thread may call it.
   void NoteServed(MonotonicTime now);
 
  private:
@@ -46,8 +48,8 @@ class KeyService {
   Clock& clock_;
   const NodeSigns signs_;
   std::atomic<MonotonicTime> good_until_{};
-  // The last result of ReachOfDatabases() and its inputs, cached because a spread database has many partitions. Only
-  // the control loop uses them.
+  // The last result of ReachOfDatabases() and its inputs. They are cached because that function may visit thousands of
+  // partitions. Only the control loop uses them.
   RingPtr ring_;
   std::set<MemberId> up_;
   KeyReach reach_ = KeyReach::kNone;

@@ -28,7 +28,7 @@ class Mailbox final : public Subscriber {
     std::optional<std::string> pattern;
   };
 
-  // `wake` runs whenever a letter arrives in an empty mailbox.
+  // `wake` runs whenever a message arrives in an empty mailbox.
   Mailbox(uint64_t id, std::function<void()> wake) : id_(id), wake_(std::move(wake)) {}
 
   uint64_t id() const override { return id_; }
@@ -48,8 +48,9 @@ class Mailbox final : public Subscriber {
     return letters_.empty();
   }
 
-  // Removes and returns the letters, or returns nullopt once the mailbox has overflowed. Unless `with_key_events`, it
-  // stops at the first key event. New letters don't call `wake` while any are left.
+  // Removes and returns the queued messages, or returns nullopt once the mailbox has overflowed. If `with_key_events`
+  // is false, it leaves the first keyspace notification and everything behind it in the queue. New messages don't call
+  // `wake` until the queue has been emptied.
   std::optional<std::vector<Letter>> Take(bool with_key_events = true) {
     const std::lock_guard lock(mutex_);
     if (bytes_ > kSubscriberLagBytesMax) return std::nullopt;

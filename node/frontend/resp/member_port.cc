@@ -8,7 +8,8 @@
 namespace henge {
 namespace {
 
-// A remote monitor is dropped if it has not polled for this long.
+// This node stops collecting commands for a MONITOR client of another member if that member has not polled for this
+// long.
 constexpr Duration kRemoteMonitorLife = 3 * kChannelTimeout;
 
 void AskOnControlLoop(PortContext& port, ChannelCall question, std::optional<MemberId> only, PortQuestions::Done done) {
@@ -76,8 +77,8 @@ void MemberPort::CountClients(MemberSummary* summary) {
   summary->subscribed_clients = port_.node.channels().figures().subscribers;
 }
 
-// If the client has left, its step is destroyed without running. So the deleter of `count` sends the answer in both
-// cases.
+// If the client has disconnected, the callback given to Visit() is destroyed without running. The answer is therefore
+// sent by the deleter of `count`, which runs whether or not the callback does.
 void MemberPort::VisitClient(const ChannelCall& question, bool (*use)(RespSession&, const ChannelCall&),
                              PortAnswerFn done) {
   std::shared_ptr<uint32_t> count(new uint32_t(0), [done = std::move(done)](uint32_t* result) mutable {

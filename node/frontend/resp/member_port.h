@@ -1,6 +1,7 @@
-// Runs commands about clients, such as CLIENT LIST, across the cluster. The plain ports together act as one Redis, so
-// such a command goes to every member as a question, and each answers for its own connections. The cluster port asks
-// only its own node, because cluster clients ask every node themselves.
+// Runs commands about clients, such as CLIENT LIST, across the cluster. The plain (non-cluster) ports of all nodes
+// together act as one Redis. So such a command goes to every member as a question, and each member answers for its own
+// connections. At the cluster port the command covers only this node, because cluster clients ask every node
+// themselves.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +14,14 @@
 
 namespace henge {
 
-// Each member has a range of this many ids for its clients and slow log entries. The ids stay exact as doubles.
+// Each member has a range of this many ids for its clients and slow log entries. The ranges are small enough that a
+// client which parses an id as a double loses no digits.
 inline constexpr uint64_t kIdsOfMember = 100'000'000'000;
 inline uint64_t FirstIdOf(MemberId member) { return member.value() * kIdsOfMember; }
 inline MemberId MemberOfClient(uint64_t id) { return MemberId(static_cast<uint32_t>(id / kIdsOfMember)); }
 
-// AskPorts() suspends the running command, sends `question` to the members that it covers, and runs `then` with their
-// answers.
+// AskPorts() suspends the running command, sends `question` to all members, and runs `then` with their answers. At the
+// cluster port it asks only this node.
 using AnswersStep = absl::AnyInvocable<void(RespSession&, const PortAnswers&)>;
 void AskPorts(RespSession& session, ChannelCall question, AnswersStep then);
 // Sends `question` to the member whose id range contains the client `question.session`. `done` runs on the control
@@ -27,7 +29,7 @@ void AskPorts(RespSession& session, ChannelCall question, AnswersStep then);
 void AskPortOfClient(PortContext& port, ChannelCall question, PortQuestions::Done done);
 int64_t SumOfCounts(const PortAnswers& answers);
 
-// These functions answer a question for this node. Each is defined in the file of its command.
+// These functions answer a member's question about this node's clients. Each is defined in the file of its command.
 void ListClientsHere(SessionHost& host, const ChannelCall& question, PortAnswerFn done);
 void KillClientsHere(SessionHost& host, const ChannelCall& question, PortAnswerFn done);
 bool UnblockClientHere(RespSession& client, const ChannelCall& question);

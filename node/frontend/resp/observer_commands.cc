@@ -26,8 +26,8 @@ ChannelCall QuestionForSlowEntries(RespSession& session, size_t most) {
 // Returns the most entries that SLOWLOG shows. The merged log of all nodes has the same capacity as one node's log.
 int64_t SlowEntriesKept(RespSession& session) { return std::min(session.port().slow_log.capacity(), kSlowEntriesMax); }
 
-// Returns true if SLOWLOG merges several nodes' logs. A single log shows ids that count from 0, so that a tool can
-// follow it by the greatest id seen.
+// Returns true if SLOWLOG merges several nodes' logs, whose ids then lie in a separate range for each node. A single
+// log shows ids that count from 0, so that a tool can find the new entries by the greatest id that it has seen.
 bool ShowsSeveralSlowLogs(RespSession& session) {
   const RingPtr ring = session.port().node.ring();
   return !session.at_cluster_port() && ring->state().level >= kLevelOfSharedClients && ring->state().members.size() > 1;

@@ -45,7 +45,8 @@ PortCommandTable::PortCommandTable() {
   }
   for (const CommandGroup& group : KeyCommandGroups()) {
     for (const CommandSpec* spec : group.commands) {
-      // The port's own command takes precedence. For example, sequencers also have a PING, for scripts.
+      // If both the port and the sequencers implement a command, the port's version takes precedence. For example,
+      // sequencers also have a PING, for scripts.
       if (Named(spec->name) == nullptr) Add(*spec, group.name, nullptr, 0);
     }
   }

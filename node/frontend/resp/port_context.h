@@ -49,7 +49,8 @@ struct RespOptions {
   size_t command_bytes_max = kLongJobBytesMax;
   size_t large_commands_bytes_max = 0;  // Bounds the large commands of all connections together.
   NodeSigns signs = {};
-  MetaStore* notes = nullptr;  // Stores the slot roster across restarts. May be null.
+  // The local store that keeps the SlotRoster across restarts. If null, the roster is not saved.
+  MetaStore* notes = nullptr;
 };
 
 // Stores the values that CONFIG SET has given to Redis settings that have no effect in Henge.

@@ -1,6 +1,6 @@
 // The counters of the Redis port, for the node's metrics and for INFO.
 //
-// The port owns them. Each loop writes its own tally, and any thread may read the sums.
+// The port owns them. Each loop writes its own set of counters, and any thread may read the sums.
 #pragma once
 
 #include <cstddef>
@@ -69,7 +69,8 @@ class PortStats {
   void NoteError(std::string_view reply);
 
   PortTally Sum() const;
-  // The counters for INFO, which shows `now` minus `at_reset`. CONFIG RESETSTAT thus leaves the node's metrics alone.
+  // The counters for INFO, which shows `now` minus `at_reset`. CONFIG RESETSTAT only sets `at_reset`, and so doesn't
+  // affect the node's metrics.
   struct Report {
     PortTally at_reset;
     PortTally now;

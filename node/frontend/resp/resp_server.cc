@@ -12,7 +12,8 @@ namespace {
 
 constexpr Duration kWindDownTime = std::chrono::milliseconds(500);
 
-// Derives the first client id from the clock, because clients of other nodes may still use ids of the previous process.
+// Derives the first client id from the clock, so that a restarted node doesn't reuse ids. Clients of other nodes may
+// still refer to the connections of the previous process by id.
 uint64_t BaseOfClientIds(PortContext& port) {
   const auto now_ms = static_cast<uint64_t>(port.clock.WallNow().time_since_epoch().count());
   return FirstIdOf(port.node.self()) + now_ms % (kIdsOfMember / 10);

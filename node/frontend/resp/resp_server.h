@@ -19,9 +19,9 @@ class RespServer {
   // Adds a listener besides the plain one. Must be called before Start(). Does nothing if `listener` is null.
   void AddPort(PortRole role, std::unique_ptr<Listener> listener);
   absl::Status Start() { return sockets_.Start(); }
-  // Stops giving elements to blocking commands, and sleeps briefly while other commands are still served. A queue's
-  // worker can thus record the job that it has just taken. Call it before Node::Drain(). Returns the time slept, at
-  // most half of `timeout`.
+  // Begins a shutdown: blocking commands such as BLPOP get no more elements, and the caller sleeps briefly while other
+  // commands are still served. A client that has just popped a job from a queue can thus still record that. Call it
+  // before Node::Drain(). Returns the time slept, at most half of `timeout`.
   Duration WindDown(Duration timeout);
   void Close() { sockets_.Close(); }
   // Adds the port's metrics to `sum`. Any thread may call it.

@@ -56,7 +56,7 @@ RespSession::~RespSession() {
   SetBlocked(false);
 }
 
-// The callback may keep the descriptor, because the session stops its waits before the socket is closed and reused.
+// The callback can safely keep the descriptor, because the session stops its waits before the socket is closed.
 ClientWait::Connection RespSession::ConnectionOfWaits(bool blocking) const {
   return {port_.options.outage_wait, [&port = port_, socket = facts_.descriptor, blocking] {
             return (blocking && port.winds_down) || HasHungUp(socket);
@@ -124,8 +124,8 @@ std::string RespSession::CheckRole(const KnownCommand& command, int database) {
   const CommandSpec& spec = command.spec;
   const bool of_node = spec.role == Role::kNone || (spec.role == Role::kAdmin && command.handler != nullptr);
   const std::string bucket = of_node ? std::string(kAllBuckets) : DatabaseName(port_.node.ring()->state(), database);
-  // A stranger's commands all share one name in the audit log. The log limits its distinct lines, and these must not
-  // crowd out the lines about guessed tokens.
+  // All commands of unauthenticated clients share one name in the audit log. The log limits its distinct lines, and
+  // many command names would crowd out the lines about guessed tokens.
   const Need need = stranger_ ? Need{"command"} : Need{spec.name, spec.role, bucket};
   const absl::Status verdict = port_.node.door().CheckRight(caller(), need);
   return verdict.ok() ? "" : TextOfRefusal(verdict);
@@ -261,7 +261,7 @@ void RespSession::Run(PortCall call) {
   if (call.error.empty() && port_.options.standalone && !at_cluster_port() && command.group == "cluster") {
     call.error = "ERR This instance has cluster support disabled";
   }
-  // The request gate admits a transaction as a whole, so the commands inside EXEC skip it.
+  // Door::Enter() admits a transaction as a whole, at EXEC, so the commands inside it skip that check.
   if (call.error.empty() && !in_exec_ && (!command.HasFlag("loading") || command.spec.name == "exec")) {
     const absl::Status open = port_.node.door().Enter(caller()).status();
     // A node that isn't serving closes the connection, because all clients retry after that. Only PING gets the reason.
@@ -282,7 +282,8 @@ void RespSession::Run(PortCall call) {
   CompleteUnlessWaiting();
 }
 
-// Some clients repeat a whole pipeline or transaction after LOADING, but only the one command after TRYAGAIN.
+// Replies LOADING only if no earlier command of the pipeline or transaction can have run, because some clients then
+// repeat all of those commands. After TRYAGAIN they repeat only the refused command.
 void RespSession::RefuseForNow(const absl::Status& why) {
   reply().Error(absl::StrCat(in_exec_ || pipeline_has_run_ ? "TRYAGAIN " : "LOADING ", why.message()));
 }

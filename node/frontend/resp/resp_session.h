@@ -58,8 +58,8 @@ class RespSession final : public PortSession {
   PortContext& port() { return port_; }
   ClientState& state() { return state_; }
   PortTally& tally() { return tally_; }
-  // Returns true if the client connected to resp_cluster_listen. It then lists keys and gets key events only for this
-  // node's slots.
+  // Returns true if the client connected to the address resp_cluster_listen. Commands such as SCAN, and keyspace
+  // notifications, then cover only this node's slots.
   bool at_cluster_port() const { return port_.roles[facts_.listener] == PortRole::kCluster; }
   // Returns true if the client connected to resp_sentinel_listen, which offers only a sentinel's commands.
   bool at_sentinel_port() const { return port_.roles[facts_.listener] == PortRole::kSentinel; }
@@ -100,8 +100,8 @@ class RespSession final : public PortSession {
   std::optional<CommandWords> TakeRepetition();
   // Runs `calls` after the running command, EXEC. Their replies become the elements of its array reply.
   void ContinueWith(std::vector<PortCall> calls);
-  // Returns true if a sequencer runs `call`. Also caches the script of an EVAL, and rewrites an EVALSHA of a cached
-  // script to EVAL.
+  // Returns true if `call` is a command that a sequencer runs, and false if the port answers it. Also caches the script
+  // of an EVAL, and rewrites an EVALSHA of a cached script to EVAL.
   bool PrepareForSequencer(PortCall& call, int database);
 
   // Returns the user's name, as ACL WHOAMI shows it.
@@ -111,7 +111,7 @@ class RespSession final : public PortSession {
   // Returns true if the client may read `database`. A refusal is not written to the audit log.
   bool MayRead(int database);
   bool IsAdministrator();
-  // Returns a mailbox that wakes this session when a letter arrives.
+  // Returns a mailbox that wakes this session when a message arrives in it.
   std::shared_ptr<Mailbox> NewMailbox();
 
  private:
@@ -138,8 +138,8 @@ class RespSession final : public PortSession {
   void NoteBlocked();
   void SetBlocked(bool blocked);
   void Count(const KnownCommand& command, size_t calls, Duration time, std::string_view reply);
-  // Adds the first `count` running commands to the slow log if `time`, which each took, reaches the threshold.
-  // `are_all` says that no running command is left.
+  // Adds the first `count` running commands to the slow log if `time`, the duration of each, reaches the threshold.
+  // `are_all` is true if no further commands are running.
   void LogIfSlow(size_t count, Duration time, bool are_all);
   void Emit(std::string_view reply);
   void LeaveChannels();
@@ -150,7 +150,7 @@ class RespSession final : public PortSession {
   RequestParser parser_{&port_.command_budget};
   std::optional<PortCall> next_;
   ReplyMode reply_mode_ = ReplyMode::kOn;
-  // Tells requests that the client has left. Blocking commands use wait_ instead.
+  // Lets the session's requests find out that the client has left. Blocking commands use wait_ instead.
   const std::shared_ptr<ClientWait> presence_;
   std::shared_ptr<ClientWait> delivery_;
   bool pipeline_has_run_ = false;  // True if a key command may have run since the input was last empty.
@@ -179,8 +179,8 @@ using SessionStep = absl::AnyInvocable<void(RespSession&)>;
 // A ReplyStep for a request with one command. It forwards that command's reply to the client.
 inline void PassReplyOn(RespSession& session, const CommandReply& reply) { session.reply().Raw(reply.replies.front()); }
 
-// Returns true if the port presents itself as a Redis Cluster. The cluster port always does. The plain port does if
-// database 0 is spread, unless resp_standalone is set.
+// Returns true if the port presents itself as a Redis Cluster. The cluster port always does. The plain port does if the
+// keys of database 0 are spread over all nodes, unless resp_standalone is set.
 bool IsClusterMode(RespSession& session);
 // Returns true if the arguments of INFO ask for the section `name`, which must be in lower case.
 bool AsksForInfoSection(const CommandWords& words, std::string_view name, bool by_default = true);
@@ -193,13 +193,14 @@ void AwaitSlotMap(RespSession& session, SlotMapStep then, std::optional<MapReade
 // Handles a command about all keys, such as SCAN, at the cluster port. It covers only this node's slots.
 void AnswerForOwnSlots(RespSession& session, CommandWords& words);
 
-// Returns the master's address if ROLE and INFO should present this node as a replica. That applies only to a client
-// that a sentinel has sent to a replica, because it refuses a master. Other clients would refuse to write to a replica.
+// Returns the master's address if ROLE and INFO should present this node as a replica, and nullopt otherwise. The node
+// poses as a replica only to a client that a sentinel has sent to the replicas, because that client would reject a
+// master. Other clients must see a master, or they would refuse to write.
 std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words);
 // Returns true for a guest: a client without a token, which resp_sentinel_public allows to find the nodes.
 bool IsSentinelGuest(RespSession& session);
-// Returns true if `call` may run without a role. That holds for a sentinel's commands if the client is a guest, or has
-// authenticated at the sentinel port.
+// Returns true if `call` is a command of a sentinel that this client may run without any role. The client must have
+// authenticated at the sentinel port, or resp_sentinel_public must allow clients without a token.
 bool IsOpenToGuest(RespSession& session, const PortCall& call);
 // Returns the handler that the command has at the sentinel port, or null if that port doesn't know it.
 PortHandler HandlerAtSentinelPort(const KnownCommand& command);

@@ -10,7 +10,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kDigestBytes = 40;
-// Bounds the scripts that one question to the members asks for.
+// The most scripts that a node requests from the other members in one message.
 constexpr size_t kDigestsAskedMax = 256;
 
 void AskAboutScripts(RespSession& session, ChannelCall::Op op, std::vector<std::string> names, SessionStep then) {
@@ -24,8 +24,9 @@ void RefuseUnknownScript(RespSession& session) {
   session.reply().Error("NOSCRIPT No matching script. Please use EVAL.");
 }
 
-// Handles an EVALSHA whose script is not in this node's cache, by asking the members. Inside EXEC they have been asked
-// already. An EVALSHA of a cached script is rewritten to EVAL and never gets here.
+// Handles an EVALSHA whose script is not in this node's cache, by asking the other members for the script. Inside a
+// transaction it fails at once, because EXEC has already asked them. An EVALSHA of a cached script is rewritten to EVAL
+// and never gets here.
 void AnswerUnknownScript(RespSession& session, CommandWords& words) {
   if (session.in_exec()) return RefuseUnknownScript(session);
   const std::vector<std::string> digests = {words[1]};
@@ -62,7 +63,8 @@ void AnswerScriptFlush(RespSession& session, CommandWords& words) {
 
 void AnswerFunction(RespSession& session, CommandWords& words) {
   CommandRequest request{.database = session.state().database};
-  // Functions belong to no slot. The empty share only signals that the client treats this node as one of several.
+  // Functions belong to no slot. The empty set of slots only signals that this is a cluster client, which treats this
+  // node as one of several.
   if (session.at_cluster_port()) request.slots = std::make_shared<SlotShare>();
   request.commands.push_back(std::move(words));
   session.AwaitReply(std::move(request), PassReplyOn);

@@ -18,9 +18,10 @@ namespace {
 constexpr size_t kGuestSubscriptionsMax = 32;
 constexpr size_t kGuestNameBytesMax = 64;
 
-// Identifies a client library that asks a sentinel for replicas, and then verifies a replica's role. `question` and
-// `command` are those two commands, spelled as the library sends them. The listed libraries ignore the role of a server
-// whose address they were given directly. Others, such as Lettuce's MasterReplica, would stop writing to it.
+// Identifies a client library that asks a sentinel for replicas (`question`), and then verifies a replica's role
+// (`command`). Both commands are spelled as the library sends them. A node poses as a replica only to the libraries in
+// kRoleChecks, which ignore the role of a server whose address they were given directly. Other libraries, such as
+// Lettuce's MasterReplica, would stop writing to such a server.
 struct RoleCheck {
   std::string_view library;
   std::string_view command;
@@ -41,8 +42,8 @@ constexpr RoleCheck kRoleChecks[] = {
     {"", "ROLE", "SENTINEL slaves"},    // Predis 1 and 2
 };
 
-// Returns a key that identifies the client across connections. It reaches the replica on a new connection, so only its
-// host and library can identify it.
+// Returns a key that identifies the client across connections. The client asks the sentinel and the replica on separate
+// connections, so only its host and library can link the two.
 std::string ReaderOf(RespSession& session, const RoleCheck& check) {
   return absl::StrCat(SplitHostPort(session.facts().remote).host, " ", AbslText(check.library), " ",
                       AbslText(check.question));
@@ -79,8 +80,8 @@ struct SentinelView {
   std::string name;  // the name of the service
   RingPtr ring = session.port().node.ring();
   ReplyWriter out = session.reply();
-  // The sentinels' addresses, including this node's. A client adds them to its list, so they are ports of the same kind
-  // as the one it asked.
+  // The sentinels' addresses, including this node's. A client adds them to its list of sentinels. So a client of the
+  // sentinel port gets the sentinel ports, and any other client gets the plain ports.
   const std::map<MemberId, std::string>& sentinels =
       session.at_sentinel_port() ? roles.sentinel_ports : roles.sentinels;
 };
@@ -165,7 +166,8 @@ void WriteSentinelQuorum(SentinelView& view) {
   view.out.Simple(absl::StrCat("OK ", usable, " Quorum and failover authorization can be reached"));
 }
 
-// Returns the Server section of INFO at the sentinel port. It must stay fit for guests, who have no token.
+// Returns the Server section of INFO at the sentinel port. It must reveal nothing sensitive, because clients without a
+// token may read it.
 std::string ServerInfoOfSentinel(RespSession& session) {
   return absl::StrCat("# Server\r\nredis_version:", kRedisVersion, "\r\nredis_mode:sentinel\r\ntcp_port:",
                       SplitHostPort(session.port().options.sentinel_address).port, "\r\n");
@@ -249,13 +251,15 @@ constexpr PortCommand kSentinelRows[] = {
 }  // namespace
 
 std::optional<HostPort> ShownMaster(RespSession& session, const CommandWords& words) {
-  // Only the first query is a library's role check. Later queries come from the application, which must see a master.
+  // Only a connection's first ROLE or INFO is the library's check for a replica. Later ones come from the application,
+  // which must see a master.
   if (session.at_cluster_port() || words.size() > 1 || session.state().has_seen_role) return std::nullopt;
   const std::string library = session.state().base_library();
   for (const RoleCheck& check : kRoleChecks) {
     if (check.library != library || check.command != words[0]) continue;
     const std::optional<std::string> master = session.port().sentinel.MasterShownTo(ReaderOf(session, check));
-    // If the nodes advertise one load balancer, a client that was sent to the master may have come here.
+    // Don't pose as a replica of this node's own address. If all nodes advertise one load balancer, a client that was
+    // sent to the master may have come here.
     if (master.has_value() && *master != session.port().options.endpoint.plain) return SplitHostPort(*master);
   }
   return std::nullopt;

@@ -18,8 +18,8 @@ constexpr char kReplicaUpChannel[] = "+slave";
 constexpr char kReplicaDownChannel[] = "+sdown";
 
 constexpr Duration kSentinelPollInterval = std::chrono::milliseconds(500);
-// The port opens before the node has reached the other members. During this time after the start, a question waits for
-// them. Some clients would take a reply without a master for a wrong service name.
+// The port opens before the node has reached the other members. For this long after the start, a SENTINEL command
+// therefore waits for those members. Some clients would mistake a reply without a master for a wrong service name.
 constexpr Duration kSentinelStartupTime = std::chrono::seconds(3);
 constexpr Duration kSentinelStartupPause = std::chrono::milliseconds(20);
 // Bounds the service names that are remembered, because clients choose them.
@@ -79,7 +79,8 @@ void SentinelWatch::AskBoard(const SentinelQuestion& question, ChannelHub::Done<
       node_.executor(0).RunAt(clock_.Now() + kSentinelStartupPause, std::move(again));
       return;
     }
-    // While Poll() runs, it announces the changes. It needs only an initial state from here to compare with.
+    // While polling is on, Poll() announces the changes of roles. Announce() is then called here only once, to record
+    // the initial roles with which Poll() compares.
     if (!polling_ || !announced_.has_value()) Announce(roles);
     done(std::move(roles));
   });

@@ -1,6 +1,6 @@
-// SentinelWatch is this node's part as a Redis sentinel. It finds the master and the replicas, and publishes their
-// changes. It also remembers which clients take this node for a replica. It polls the members only while a client
-// subscribes to its events.
+// SentinelWatch lets this node act as a Redis sentinel. It finds the master and the replicas, and publishes their
+// changes. It also remembers the clients to which this node must present itself as a replica. It polls the members only
+// while a client subscribes to its events.
 //
 // The PortContext owns it. All methods but MasterShownTo() run on the control loop.
 #pragma once
@@ -27,15 +27,15 @@ class SentinelWatch {
   SentinelWatch(Node& node, Clock& clock, KeyService& service, std::string address, std::string sentinel_address,
                 const std::vector<std::string>& names);
 
-  // Finds the roles for a client that asks about the service `name`, or about all services if `name` is empty. `reader`
-  // identifies the client if it asks for replicas, and is empty otherwise.
+  // Finds the master and the replicas for a client that asks about the service `name`, or about all services if `name`
+  // is empty. `reader` identifies the client if it asks for replicas, and is empty otherwise.
   void Find(const std::string& name, std::string reader, ChannelHub::Done<SentinelRoles> done);
 
   // These methods record that the connection `id` has subscribed to Sentinel events, or has left all its channels.
   void AddListener(uint64_t id, ChannelKind kind);
   void RemoveListener(uint64_t id);
   // Returns the subscribers that have no token or use the sentinel port. They are kept out of the ChannelHub, so that
-  // no other message can reach them.
+  // they receive only Sentinel events, and never an application's messages.
   SubscriberTable& guests() { return guests_; }
 
   // Returns the master's address if this node is a replica and a sentinel has recently sent `reader` to the replicas.
@@ -63,8 +63,9 @@ class SentinelWatch {
 
   mutable std::mutex mutex_;
   // Protected by mutex_:
-  std::optional<std::string> followed_;           // the master's address, while this node is a replica
-  std::map<std::string, MonotonicTime> readers_;  // The time at which each reader expires.
+  std::optional<std::string> followed_;  // the master's address, while this node is a replica
+  // The clients that a sentinel has sent to the replicas, each with the time at which it is forgotten.
+  std::map<std::string, MonotonicTime> readers_;
 };
 
 }  // namespace henge

@@ -55,8 +55,9 @@ bool CheckWaitArguments(ReplyWriter& out, const CommandWords& words) {
   return false;
 }
 
-// Returns how many copies an acknowledged write has at least. That is a majority of the owners (T4), or W nodes if an
-// owner serves alone (T7). While N changes, the lowest N counts.
+// Returns the minimum number of copies that an acknowledged write has. That is a majority of the owners (T4), or W if W
+// is lower, because an owner that reaches no majority acknowledges after W copies (T7). While the number of replicas
+// changes, the lowest number counts.
 int64_t CopiesOfWrite(const Ring& ring, const Bucket* bucket) {
   const int64_t owners =
       std::min<int64_t>(std::ssize(ring.Owners(PartitionId(0))), CountByReplicas(ring.state()).begin()->first);
@@ -71,7 +72,7 @@ void AnswerWait(RespSession& session, CommandWords& words) {
   out.Integer(CopiesOfWrite(*ring, FindDatabase(ring->state(), session.state().database)) - 1);
 }
 
-// One of the synced copies is reported as the local one, whichever node has it.
+// Answers WAITAOF. It reports one of a write's synced copies as the local copy, whichever node has that copy.
 void AnswerWaitAof(RespSession& session, CommandWords& words) {
   ReplyWriter out = session.reply();
   const std::optional<int64_t> local = ParseRedisInteger(words[1]);
@@ -104,7 +105,7 @@ void AwaitSites(RespSession& session, SiteWait whole) {
     if (sites >= whole.sites || now >= whole.until) return caller.reply().Integer(sites);
     // As with a blocking command, the commands behind the wait never run, and the client may retry at another node.
     if (port.winds_down || HasHungUp(caller.facts().descriptor)) return caller.End();
-    // A slice that ends early means that further waiting can't help.
+    // If this partial wait returned before its deadline without enough sites, further waiting can't help.
     if (now < slice.until) return caller.reply().Integer(sites);
     AwaitSites(caller, whole);
   };

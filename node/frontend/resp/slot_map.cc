@@ -10,14 +10,16 @@
 namespace henge {
 namespace {
 
-// How long a cached map stays fresh. After a lister dies, the key events of its slots may be lost for this long.
+// How long a cached slot map stays fresh. After a node dies, the keyspace notifications of the slots that it reported
+// may be lost for this long.
 constexpr Duration kSlotMapLife = std::chrono::milliseconds(250);
-// Bounds the roster writes of one refresh. Nodes that reach different members could undo each other's changes forever.
+// The most times that one refresh of the slot map rewrites the SlotRoster. Without a limit, nodes that reach different
+// members could undo each other's changes forever.
 constexpr int kRosterWritesMax = 3;
 constexpr char kSlotRosterNote[] = "slot-roster";
 
-// Returns the first owner of `partition` that is a key of the map `members`, or else its first key. It must not be
-// empty.
+// Returns the first owner of `partition` that is a key of the map `members`. If no owner is, returns the first key of
+// `members`, which must not be empty.
 template <class Members>
 MemberId FirstOwnerAmong(const Members& members, const Ring& ring, PartitionId partition) {
   HENGE_CHECK(!members.empty());
@@ -47,8 +49,9 @@ SlotsOfMembers SlotsOfMasters(const SlotMap& map) {
 
 bool IsMapOfMinority(const SlotMap& map) { return 2 * map.addresses.size() < map.ring->state().members.size(); }
 
-// Returns true if this node is in a minority that reaches no lister. The listers may still serve clients on the other
-// side of the network partition, so the roster must keep them.
+// Returns true if this node is in a minority that reaches none of the roster's listers, the nodes that answer KEYS and
+// SCAN for cluster clients. The listers may still serve clients on the other side of the network partition, so the
+// roster must keep them.
 bool IsCutOffFromListers(const SlotMap& map, const SlotRoster& roster) {
   const auto is_lister_in_reach = [&map](const SlotRoster::Entry& entry) {
     return entry.listed.any() && map.masters.contains(entry.member);
@@ -56,8 +59,9 @@ bool IsCutOffFromListers(const SlotMap& map, const SlotRoster& roster) {
   return IsMapOfMinority(map) && !roster.entries.empty() && std::ranges::none_of(roster.entries, is_lister_in_reach);
 }
 
-// Ensures that at least one lister has a slot in `map`, because clients know only nodes with slots. With few tablets no
-// lister may have one. The first lister then gets one of the highest slots.
+// Ensures that `map` gives a slot to at least one lister, a node that answers KEYS and SCAN for cluster clients.
+// Clients contact only nodes with slots, and with few tablets every lister may be without a slot. The first lister then
+// gets one of the highest slots.
 void KeepListersInMap(const SlotRoster& roster, const PortRuns& runs, SlotMap* map) {
   int slot = kPartitionCount;
   const auto keep = [map, &slot](const SlotsOfMembers& listers) {
@@ -154,7 +158,8 @@ void SlotDirectory::Find(absl::AnyInvocable<void(SlotMapPtr)> done, std::optiona
   });
 }
 
-// Reads the roster only from members that have just answered, so that a frozen member delays the client only once.
+// Reads the SlotRoster, the record of which node lists which slots' keys. It asks only the members that have just sent
+// their addresses, so that a frozen member delays the client only once.
 void SlotDirectory::ReadRoster() {
   const SlotMapPtr& map = MapOfRing();
   if (!map->has_cluster_ports || map->ring->state().level < kLevelOfTablets) return Finish(map);

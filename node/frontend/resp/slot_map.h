@@ -1,7 +1,8 @@
 // The slot map presents the ring to Redis Cluster clients: the members whose Redis port answers, and their slots.
 //
-// It follows the tablets of database 0. The map only saves a hop, because any node serves any key and never replies
-// MOVED. Clients therefore keep old maps. The slot roster ensures that their listings of keys are still complete.
+// The map follows the tablets of database 0. It only saves a hop, because any node serves any key and never replies
+// MOVED. Clients therefore keep old maps. A separate record, the SlotRoster, says which node lists which slots, so that
+// KEYS and SCAN still find all keys for a client with an old map.
 #pragma once
 
 #include <atomic>
@@ -33,7 +34,8 @@ struct SlotMap {
   // are left out, because their plain port would answer for all keys.
   std::map<MemberId, Ranges> masters = {};
   bool has_cluster_ports = false;
-  // The slots whose keys this node lists. The nodes in a client's map, however old, together list each slot once.
+  // The slots whose keys this node returns for KEYS and SCAN. However old a client's map is, the nodes in it together
+  // cover each slot exactly once.
   SlotShare own = {};
   // Overrides `own` for each client library that has fetched a map.
   std::map<std::string, SlotShare> own_by_library = {};
@@ -44,7 +46,8 @@ struct SlotMap {
 };
 using SlotMapPtr = std::shared_ptr<const SlotMap>;
 
-// Builds a map in which each slot goes to its first owner among the masters, usually its sequencer. A pure function.
+// Builds a map in which each slot goes to the first of its owners that is among the map's masters. That owner is
+// usually the slot's sequencer. A pure function.
 SlotMap MakeSlotMap(RingPtr ring, MemberId self, RespAddresses addresses);
 
 // Returns a member's node id in the format of Redis Cluster: 40 hex digits.
@@ -58,15 +61,17 @@ struct MapReader {
   bool is_alone = false;    // True if no connection to this node's cluster port can be using an older map.
 };
 
-// Builds slot maps from the members' addresses and the roster, and caches the last map. Thread-safe. The PortContext
-// owns it.
+// Builds slot maps from the members' addresses and the SlotRoster, and caches the last map. Thread-safe. The
+// PortContext owns it.
 class SlotDirectory {
  public:
-  // Reads the saved roster from `notes`, which blocks. `notes` may be null, and otherwise must outlive the loop.
+  // Reads the saved SlotRoster from the local store `notes`, and blocks while it does. `notes` may be null, and
+  // otherwise must outlive the loop.
   SlotDirectory(Node& node, Clock& clock, RespEndpoint own, std::string_view run_id, MetaStore* notes);
 
-  // Builds a fresh map and passes it to `done` on the control loop. With a `reader`, the members first record the map
-  // in their rosters.
+  // Builds a fresh map and passes it to `done` on the control loop. `reader` describes the client that will get the
+  // map, if any. The members then first record the map in their SlotRoster, because that client may keep using it
+  // indefinitely.
   void Find(absl::AnyInvocable<void(SlotMapPtr)> done, std::optional<MapReader> reader = std::nullopt);
   // Returns the cached map, or null if it has expired.
   SlotMapPtr Recent() const;
@@ -102,7 +107,7 @@ class SlotDirectory {
   RosterKeeper keeper_;
   Search search_;
   bool has_met_majority_ = false;  // True once this process has reached a majority.
-  SlotMapPtr of_ring_;             // The cached result of MakeSlotMap(), before the roster is applied.
+  SlotMapPtr of_ring_;             // The cached result of MakeSlotMap(), before the SlotRoster has adjusted it.
 
   mutable std::mutex mutex_;
   // Protected by mutex_, and written only by the control loop:

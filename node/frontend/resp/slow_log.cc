@@ -8,10 +8,11 @@
 namespace henge {
 namespace {
 
-// Clear() frees a larger buffer, so that idle connections stay small.
+// Clear() frees a buffer above this size, so that idle connections stay small.
 constexpr size_t kRunningBytesKept = 4096;
 
-// Returns how many of a command's words are kept. If there are too many, one place is left for the count of the rest.
+// Returns how many of a command's words the slow log keeps. If there are too many, the entry's last word is reserved
+// for the number of omitted words.
 size_t WordsKeptOf(size_t words) { return words > kSlowWordsMax ? kSlowWordsMax - 1 : words; }
 
 }  // namespace

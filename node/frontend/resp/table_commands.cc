@@ -127,7 +127,7 @@ void WriteCommandDocs(RespSession& session, const KnownCommands& commands) {
     out.Bulk(spec.summary);
     out.Bulk("group");
     out.Bulk(command->group);
-    // All arguments as one, which redis-cli shows as its hint.
+    // The whole syntax is reported as a single argument, whose name redis-cli shows as its hint.
     if (!spec.arguments.empty()) {
       out.Bulk("arguments");
       out.Array(1);

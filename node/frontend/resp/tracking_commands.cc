@@ -91,7 +91,8 @@ std::string ReadTracking(const CommandWords& words, const std::optional<ClientTr
   return "";
 }
 
-// Turns tracking on. It first sends TIME to create the database, because a later creation would invalidate all keys.
+// Turns tracking on. It first runs TIME at a sequencer, which creates the database if it doesn't exist yet. Creating
+// the database later would invalidate all keys that the client has cached.
 void BeginTracking(RespSession& session, ClientTracking wanted) {
   const auto begin = [wanted = std::move(wanted)](RespSession& caller, const CommandReply&) {
     std::optional<ClientTracking>& tracking = caller.state().tracking;
@@ -107,7 +108,7 @@ void BeginTracking(RespSession& session, ClientTracking wanted) {
 }
 
 void AnswerTracking(RespSession& session, CommandWords& words) {
-  // A guest reads no key, so there is nothing to track.
+  // A Sentinel client without a token can read no key, so there is nothing to track.
   if (IsSentinelGuest(session)) return session.reply().Ok();
   if (IsWord(words[2], "off")) {
     EndTracking(session);
@@ -192,7 +193,8 @@ void EndRedirection(RespSession& session, int64_t to, const PortAnswers& answers
     tracking->broken = false;
     return;
   }
-  // Without an answer, the listener may just be unreachable. It must drop all keys once it is reachable again.
+  // Without an answer, the connection that receives the redirected invalidations may just be unreachable. It has missed
+  // some, so it is told to drop all keys once it is reachable again.
   if (answers.empty()) AddInvalid({}, &tracking->invalid);
   tracking->tells_broken = !answers.empty() || !tracking->broken;
   tracking->broken = true;
@@ -231,7 +233,8 @@ constexpr PortCommand kTrackingRows[] = {
 
 }  // namespace
 
-// A client accepts invalidations only from its own user. Other users must not expose key names to it or load it.
+// Accepts invalidations that another connection redirects to `client`, but only if both have the same user. Otherwise
+// one user could reveal key names to another, or flood another's connection.
 bool RedirectHere(RespSession& client, const ChannelCall& question) {
   if (question.names.empty() || question.names.front() != client.user()) return false;
   if (question.op == ChannelCall::Op::kInvalidate) {

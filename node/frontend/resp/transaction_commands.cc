@@ -1,7 +1,7 @@
 // MULTI, EXEC and WATCH.
 //
-// A sequencer runs the key commands of a transaction atomically. The port runs its own commands after that has
-// succeeded, and merges their replies with the others in the original order.
+// A sequencer runs the key commands of a transaction atomically. Once that has succeeded, the port runs the commands
+// that it answers itself, and merges all replies in the original order.
 #include <algorithm>
 
 #include "core/model/messages/resp_value.h"
@@ -73,10 +73,10 @@ struct ExecPlan {
   std::vector<std::optional<size_t>> places = {};
 };
 
-// Returns true if the sequencer should publish the transaction's messages. It does so for a transaction that writes, so
-// that subscribers get messages in the order of the writes. There are two exceptions. After a SELECT, the sequencer
-// would check the role to publish in the wrong database. At an earlier release level, it would count only its own
-// node's subscribers.
+// Returns true if the sequencer, and not the port, should run the transaction's PUBLISH commands. It does so for a
+// transaction that writes, so that subscribers get messages in the order of the writes. There are two exceptions. After
+// a SELECT, the sequencer would check the client's right to publish in the wrong database. Before
+// kLevelOfSharedClients, the sequencer would count only its own node's subscribers.
 bool SequencerPublishes(RespSession& session, const std::vector<PortCall>& calls) {
   const auto selects = [](const PortCall& call) { return SelectedBy(call).has_value(); };
   const auto writes_keys = [](const PortCall& call) {

@@ -11,16 +11,19 @@
 namespace henge {
 namespace {
 
-// A close within this time of the client's last bytes is taken for a half-close, and not for a client's timeout.
+// A close within this time of the client's last bytes counts as a half-close: the client has finished sending, but
+// still reads. A later close suggests that the client has timed out.
 constexpr Duration kHalfCloseGapMax = std::chrono::milliseconds(50);
 
-// The shortest timeout assumed of a client. After a stall this long, even a close right behind the last bytes may mean
-// that the client gave up. Clients that keep sending, or send QUIT, close in that way too.
+// The shortest timeout that a client is assumed to have. After the process has stalled this long, even a close right
+// behind the last bytes may mean that the client gave up. A client that kept sending until its timeout, or then sent
+// QUIT, leaves no gap before its close either.
 constexpr Duration kClientTimeoutMin = std::chrono::milliseconds(300);
 // The client's own commands never block the loop for this long, so a longer delay counts as a stall.
 constexpr Duration kOwnStepTimeMax = std::chrono::seconds(1);
 constexpr Duration kReadAheadTime = std::chrono::milliseconds(150);
-// From this much input on, the client's close may be stuck behind it. It is below the smallest usual TCP window.
+// With this much unread input, the client's close may be stuck behind further data that TCP can't deliver yet. The size
+// is below the smallest usual TCP window.
 constexpr int kBulkInputBytes = 32 << 10;
 
 // How long ago the kernel received the client's last data, and its last packet of any kind.
@@ -81,7 +84,8 @@ void HeldInput::BeginTurn(MonotonicTime now, size_t input_bytes) {
   turn_at_ = now;
 }
 
-// A partial command keeps its delay, because the client's close may be queued behind the rest of that command.
+// Resets the measured delay of the input, unless a command is only partly received. That command still counts as
+// delayed, because the client's close may be queued behind its remaining bytes.
 void HeldInput::EndTurn(Work work) {
   has_work_ = work == Work::kGoesOn;
   if (work == Work::kPartOfCommand) return;

@@ -13,8 +13,9 @@
 
 namespace henge {
 
-// Returns true if the client has closed the socket and left, even if the connection's loop hasn't noticed yet. A recent
-// half-close returns false, and is left to that loop. Any thread may call it.
+// Returns true if the client has closed the socket and left, even if the connection's loop hasn't noticed yet. Returns
+// false after a recent half-close, because that client may still read; the loop decides that case. Any thread may call
+// it.
 bool HasClosedForGood(int socket);
 
 class HeldInput {
@@ -23,7 +24,8 @@ class HeldInput {
   HeldInput(int socket, ClientPresence& client, const ReplyReceipts& receipts)
       : socket_(socket), client_(client), receipts_(receipts) {}
 
-  // Measures how long the input has waited. Call it before each read. `stalled_for` is the loop's known stall.
+  // Measures how long the input has waited. Call it before each read. `stalled_for` is how long the loop is known to
+  // have been stalled.
   void NoteReadable(MonotonicTime now, Duration stalled_for);
   // Records that the client has closed its side. Call it before reading the bytes that arrived with the close.
   void NoteHangUp(MonotonicTime now);
@@ -40,7 +42,8 @@ class HeldInput {
   enum class Verdict : uint8_t {
     kRun,
     kDrop,
-    // Still reading ahead, or waiting to see whether the client's TCP accepts a reply, which shows that it still reads.
+    // The commands must wait. Either the connection is still reading all pending input, or it waits to see whether the
+    // client's TCP acknowledges a reply, which would show that the client still reads.
     kWait,
   };
   // Decides whether the buffered commands may start. `has_output` is true if replies are waiting to be sent.
@@ -57,7 +60,7 @@ class HeldInput {
   bool has_work_ = false;  // True if work has been in progress since turn_at_.
   bool has_hung_up_ = false;
   Duration held_for_{0};
-  bool was_stalled_ = false;  // True if held_for_ passed in a stall, and not in work for this client.
+  bool was_stalled_ = false;  // True if the input was delayed by a stall, and not by this client's earlier commands.
   MonotonicTime reads_ahead_until_ = MonotonicTime::min();
   uint64_t sent_before_ = 0;  // The bytes of replies that had been sent when the last delay ended.
 };

@@ -13,12 +13,14 @@
 namespace henge {
 namespace {
 
-// Memory is reported to the node's limits in multiples of this size, because all threads contend for those.
+// A connection reports its memory use to the node's limits in multiples of this size. That makes updates rare, which
+// matters because all threads contend for the limits' counters.
 constexpr size_t kHeldBytesGrain = 4096;
-// A larger buffer is freed as soon as it is empty.
+// A buffer above this size is freed as soon as it is empty.
 constexpr size_t kKeptBufferBytes = size_t{16} << 10;
 constexpr size_t kUnsentPieceBytes = size_t{64} << 10;
-// Bounds the read-ahead after a stall. It exceeds the usual socket buffers of client and server together.
+// The most input that a connection reads after a stall before it runs any command, to find out whether the client has
+// closed. It exceeds the usual socket buffers of client and server together.
 constexpr size_t kReadAheadBytesMax = size_t{12} << 20;
 constexpr Duration kPortLingerTime = std::chrono::seconds(1);
 constexpr int kKeepAliveIdleS = 60;
@@ -29,8 +31,9 @@ ConnectionFacts FactsOfSocket(uint64_t id, int socket, MonotonicTime now, size_t
   return {id, socket, ends ? TextOfEnd(ends->remote) : "", ends ? TextOfEnd(ends->local) : "", now, listener};
 }
 
-// Replaces the listener's TCP user timeout by keepalives. That timeout would close a client that pauses for seconds
-// with a full window. The protocol has no server pings, so TCP must detect dead clients.
+// Replaces the TCP user timeout that the socket has from the listener with keepalives. That timeout would disconnect a
+// client that stops reading for a few seconds while its receive window is full. The protocol has no server pings, so
+// TCP must still detect dead clients.
 void UseKeepAlive(int socket) {
   const auto set = [socket](int level, int name, int value) { setsockopt(socket, level, name, &value, sizeof(value)); };
   set(IPPROTO_TCP, TCP_USER_TIMEOUT, 0);
@@ -66,13 +69,14 @@ PortConnection::PortConnection(SocketPort& port, SessionHost& host, size_t threa
   session_->ShowCertificate(tls_->ClientName(), tls_->ClientChain());
   figures_.received += socket.received.size();
   session_->Receive(socket.received);
-  Decrypt({});  // The client's end may have come with its handshake.
+  Decrypt({});  // The client's TLS close alert may have arrived with its handshake.
 }
 
 bool PortConnection::wants_input() const {
   if (is_over() || (input_over_ && !lingers_until_.has_value())) return false;
   if (held_.reads_ahead() && session_->unparsed_bytes() < kReadAheadBytesMax) return true;
-  // A blocked client is read without limit, because its close shows only behind everything that it has sent.
+  // The input of a client in a blocking command is read without limit. Its close can be seen only after everything that
+  // it sent before has been read.
   return session_->phase() != PortSession::Phase::kOpen || session_->blocked() ||
          session_->unparsed_bytes() <= std::max(kPortBacklogBytes, unsent_bytes_);
 }
@@ -123,7 +127,8 @@ bool PortConnection::Advance() {
   const bool more = session_->Advance(OutputCapacity());
   Work work = Work::kGoesOn;
   if (!more && !session_->waiting()) work = session_->held_bytes() > 0 ? Work::kPartOfCommand : Work::kNone;
-  // The delay is reset only if commands may run, because a departed client may have more commands in the socket.
+  // EndTurn() forgets that the input was delayed, so it is called only if the commands were allowed to run. A client
+  // that has left may have more delayed commands in the socket.
   if (verdict == HeldInput::Verdict::kRun) held_.EndTurn(work);
   return more;
 }
@@ -209,7 +214,8 @@ void PortConnection::KeepBounds() {
 // replies.
 void PortConnection::Close() {
   receipts_.DropAcknowledged();
-  // Only an acknowledgement or a reset tells whether a client that has closed its side still reads.
+  // The client has closed its side while replies with popped elements are unacknowledged. Wait for a TCP
+  // acknowledgement or reset, which tells whether the elements must be put back.
   if (!receipts_.empty() && HasHungUp(socket_.get())) {
     if (!awaits_receipts_until_.has_value()) awaits_receipts_until_ = port_.clock.Now() + kPortLingerTime;
     if (port_.clock.Now() < *awaits_receipts_until_) return;

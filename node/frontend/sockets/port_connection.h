@@ -22,7 +22,8 @@
 
 namespace henge {
 
-// Either backlog may grow to this size, whatever the size of the other. It is a hard limit before authentication.
+// The backlog of unparsed commands and the backlog of unsent replies may each grow to this size, whatever the size of
+// the other. Before authentication it is a hard limit.
 inline constexpr size_t kPortBacklogBytes = size_t{128} << 10;
 // The time that a new connection has to authenticate. It is long because a person may be typing.
 inline constexpr Duration kStrangerTimeMax = std::chrono::seconds(60);

@@ -34,7 +34,8 @@ class SocketProtocol final : public PortProtocol {
                      });
   }
 
-  // The refusal omits the reason, because clients compare its whole text. The reason is in the log.
+  // Returns the port's fixed refusal without the reason, because clients recognize the error by its exact text. The
+  // reason is in the log.
   std::optional<std::string> Refusal(std::string_view received, std::string_view, bool last) const override {
     if (received.empty() && !last) return std::nullopt;
     return port_.refusal;

@@ -78,8 +78,8 @@ struct SocketPort {
   Node& node;
   Clock& clock;
   UnreadReplies& unread;
-  // Bounds buffered input as `unread` bounds replies. It first closes the connection that has held the most for the
-  // longest.
+  // Limits the buffered input of all connections, as `unread` limits their unsent replies. At the limit, it first
+  // closes the connection that has held the most input for the longest time.
   UnreadReplies& input;
   std::function<SocketMetrics(size_t thread)> metrics;
   std::function<std::unique_ptr<PortSession>(size_t thread, SessionHost&, ConnectionFacts)> open;
@@ -115,8 +115,9 @@ class PortSession {
   virtual bool blocked() const { return false; }
   // Stops the blocking command. Returns false if none runs, or if it was already stopped.
   virtual bool StopWait(ClientWait::Reason /*why*/) { return false; }
-  // Returns the blocking command whose reply ends the output, if that reply may carry popped elements, or else null.
-  // The caller must track whether the reply reaches the client.
+  // Returns the ClientWait of the blocking command whose reply is the last in output(), if that reply may carry popped
+  // elements. Otherwise returns null. The caller must track whether the reply reaches the client, so that lost elements
+  // can be put back.
   virtual std::shared_ptr<ClientWait> TakeDelivery() { return nullptr; }
   // Returns the unsent bytes above which the session is evicted. Sessions that push messages need such a limit.
   virtual size_t unsent_bytes_max() const { return SIZE_MAX; }
@@ -139,8 +140,8 @@ class PortSession {
   void ShowCertificate(std::string name, std::string chain);
   // Returns true if the client must authenticate and has never done so.
   bool is_stranger() const { return stranger_; }
-  // Returns true for an unauthenticated client that has used no command open to such clients. It is closed after a
-  // timeout.
+  // Returns true if the client must authenticate before a timeout, or be disconnected. That applies to an
+  // unauthenticated client, unless it has used a command that is open to clients without a token.
   bool owes_token() const { return stranger_ && !may_stay_; }
   const Caller& caller() { return identity_->By(door_); }
   bool IsAuthenticated();
@@ -170,8 +171,8 @@ class PortSession {
   std::optional<ClientIdentity> identity_;
 };
 
-// Adapts `use`, which takes a subclass of PortSession, to a step. The cast is safe because all sessions of a port have
-// one class.
+// Wraps `use`, which takes the subclass `Session`, in a callback that takes a PortSession. The cast is safe because all
+// sessions of a port have the same class.
 template <class Session, class Use>
 auto StepOf(Use use) {
   return [use = std::move(use)](PortSession& session) mutable { use(static_cast<Session&>(session)); };

@@ -7,8 +7,8 @@ namespace henge {
 namespace {
 
 constexpr size_t kReadBytes = size_t{128} << 10;
-// Bounds the reads of one socket in a turn. It allows a whole large value, so that few commands sit half read in
-// memory.
+// The most reads of one socket in one round of the loop. They suffice for a whole large value, so that few commands sit
+// half read in memory.
 constexpr int kReadsOfTurnMax = 10;
 // The interval of the worker's timer. A late tick reveals that the loop has stalled.
 constexpr Duration kPortTickInterval = std::chrono::milliseconds(200);
@@ -142,8 +142,8 @@ void PortWorker::CloseEvicted() {
   }
 }
 
-// Schedules by timer, because a timer runs only once in a turn. Other work then runs between the parts of a long
-// pipeline.
+// Schedules the connection to be served again. It uses a timer, because timers fire only once in each round of the
+// loop. Other work can then run between the parts of a long pipeline.
 void PortWorker::ServeSoon(uint64_t id, Entry& entry) {
   if (std::exchange(entry.due, true)) return;
   if (due_.empty()) loop_.RunAt(port_.clock.Now(), [this] { ServeDue(); });

@@ -58,7 +58,7 @@ class PortWorker final : public SessionHost, private SocketWatcher {
   void EndAll();
   // Returns null if the connection has ended.
   Entry* Find(uint64_t id);
-  // Gives a connection its turn. This may destroy that connection or others.
+  // Lets a connection run its commands and send its replies. This may destroy that connection or others.
   void Serve(uint64_t id, Entry& entry);
   void ServeSoon(uint64_t id, Entry& entry);
   void ServeDue();
@@ -83,7 +83,8 @@ class PortWorker final : public SessionHost, private SocketWatcher {
   bool sweep_armed_ = false;
   MonotonicTime sweep_at_;
   uint64_t ticks_ = 0;
-  bool awaits_clients_ = false;  // True if some connection needs a turn at the next tick.
+  // True if some connection must be served at the timer's next tick, to check whether its client has left.
+  bool awaits_clients_ = false;
   State state_ = State::kOpen;
   std::promise<void> finished_;
 

@@ -20,9 +20,10 @@ ReplyReceipts::~ReplyReceipts() {
   if (open_.empty()) return;
   socklen_t size = sizeof(error_);
   if (error_ == 0) getsockopt(socket_, SOL_SOCKET, SO_ERROR, &error_, &size);
-  // Find the last byte that the client may have read. Without an error, the kernel still sends everything after the
-  // close. EPIPE means a reset after the client's own close, which acknowledged all it had received. After any other
-  // error, the client may have read bytes that it didn't acknowledge.
+  // Find the last byte that the client may have read. Without an error that is the last byte written, because the
+  // kernel keeps sending after the close. EPIPE means a reset after the client's own close, and that close acknowledged
+  // all that the client had received. After any other error, the client may have read every transmitted byte,
+  // acknowledged or not.
   uint64_t maybe_read = sent_;
   if (error_ != 0) maybe_read = SentBeyond(error_ == EPIPE ? SIOCOUTQ : SIOCOUTQNSD);
   for (; !open_.empty() && open_.back().end > maybe_read; open_.pop_back()) open_.back().wait->NoteReplyLost();

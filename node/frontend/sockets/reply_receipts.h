@@ -1,8 +1,8 @@
 // ReplyReceipts tracks replies that carry popped elements until the client's TCP has acknowledged them. If such a reply
 // certainly was not read, its elements are given back (docs/internals/design/0071-blocking-commands.md).
 //
-// A PortConnection owns it, on its loop, and the socket outlives it. It tracks at most one reply more than are unsent
-// in the connection and its socket.
+// A PortConnection owns it, on its loop, and the socket outlives it. Its memory is bounded: apart from one, each
+// tracked reply is still in the buffers of the connection or of its socket.
 #pragma once
 
 #include <cstddef>

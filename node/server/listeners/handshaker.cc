@@ -74,8 +74,8 @@ class Handshake final : public SocketWatcher, public std::enable_shared_from_thi
       return absl::OkStatus();
     }
     absl::Status status = open_.tls->Receive(bytes, &open_.received);
-    // A client may send its requests and close right behind the handshake. The socket's next owner sees that close
-    // again.
+    // A client may send its requests and close right behind the handshake. That close is no error here, because the
+    // socket's next owner sees it again after reading the requests.
     if (absl::IsCancelled(status) && IsSecured()) status = absl::OkStatus();
     if (status.ok() && IsSecured()) status = open_.tls->Send(std::exchange(greeting_.to_send, {}));
     unsent_ += open_.tls->TakeOutput();

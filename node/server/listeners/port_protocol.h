@@ -17,7 +17,7 @@
 
 namespace henge {
 
-// Connections that the listener has to close. Their hosts may be put on probation.
+// Abusive connections that the listener has to close. It may also delay new connections from their hosts for a while.
 struct Misuse {
   std::set<TcpEnds> connections;
   const char* what;  // The offence, worded to complete "a client at HOST ...".
@@ -30,7 +30,8 @@ class PortProtocol {
 
   // Takes over a non-blocking connection. It counts against the listener's limits until its descriptor is closed.
   virtual void Take(AcceptedConnection accepted) = 0;
-  // Returns true if a client that closed its side before Take() may still be waiting for replies to complete requests.
+  // Returns true if the protocol answers a client that has sent whole requests and closed its sending side before
+  // Take().
   virtual bool ServesHalfClosed() const { return false; }
 
   // Returns the bytes to send at once on a connection that exceeds the limits. This method and Refusal() are used only
@@ -41,7 +42,7 @@ class PortProtocol {
   virtual std::optional<std::string> Refusal(std::string_view received, std::string_view why, bool last) const = 0;
 
   // Returns abusive connections for the listener to close, if the protocol can't close them itself. The listener calls
-  // it by next_look() at the latest.
+  // this method no later than the time that next_look() returns.
   virtual std::vector<Misuse> FindMisuse() { return {}; }
   virtual std::optional<MonotonicTime> next_look() const { return std::nullopt; }
 };

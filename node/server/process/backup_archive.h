@@ -1,4 +1,4 @@
-// Creates the archive for a node's backups that its settings name: a directory, or a bucket in S3.
+// Creates the storage for a node's backups. The node's settings select either a directory or a bucket in S3.
 #pragma once
 
 #include <memory>

@@ -47,7 +47,8 @@ absl::StatusOr<NodePorts> BindNodePorts(const NodePortParts& parts, NodeConfig* 
   if (!config->site_listen.empty()) {
     HENGE_ASSIGN_OR_RETURN(BoundAddress sites, parts.own_name.Listen(config->site_listen, BindAddress));
     config->site_listen = sites.address;
-    // The link port may face the internet, so it has a client port's limits and can't use up the members' descriptors.
+    // The port for other sites may face the internet. It gets the limits of a client port, so that its connections
+    // can't use up the descriptors needed for the cluster's members.
     const ListenerLimits for_sites = LimitsForClients(std::midpoint(files.client_bound, files.peer_bound),
                                                       config->connections_per_host_max, !config->site_tls.empty());
     ports.site = std::make_unique<Listener>(std::move(sites), for_sites, parts.clock, parts.tracer, on_broken);

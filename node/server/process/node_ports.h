@@ -34,7 +34,8 @@ struct NodePortParts {
   Tracer& tracer;
 };
 
-// Binds all ports. Updates `config` with the bound addresses and with the stores' shares of the open files.
+// Binds all ports. Updates `config` with the bound addresses and with the number of files that the stores may keep
+// open.
 absl::StatusOr<NodePorts> BindNodePorts(const NodePortParts& parts, NodeConfig* config);
 
 }  // namespace henge

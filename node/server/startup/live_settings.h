@@ -1,4 +1,4 @@
-// The settings that a running node reloads on SIGHUP, which the schema marks as reloadable.
+// The settings that a running node reloads on SIGHUP. The schema marks these settings as reloadable.
 //
 // Thread-safe; the main thread owns it. It outlives the nodes of the process, so a node that restarts within the
 // process keeps the reloaded values.

@@ -12,7 +12,8 @@ inline constexpr int kShardsDefaultMax = 8;
 
 inline int ShardCount(const NodeConfig& config) {
   if (config.shards > 0) return config.shards;
-  // Half of the cores are left for gRPC, commits and RocksDB. More loops would also make the batches smaller.
+  // Half of the cores are left for gRPC, commits and RocksDB. With more shards, each shard would also have fewer writes
+  // to batch together.
   return std::clamp(static_cast<int>(UsableCores()) / 2, 1, kShardsDefaultMax);
 }
 

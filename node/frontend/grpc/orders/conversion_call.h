@@ -1,4 +1,5 @@
-// The call of henge.v1.Admin that converts a bucket.
+// The call of henge.v1.Admin that converts a bucket to another placement of its keys, such as from one partition to all
+// nodes.
 #pragma once
 
 #include "core/runtime/executor.h"

@@ -14,11 +14,12 @@ class Node;
 // Serves `request`. Fills in `reply` and then runs `done`.
 void OrderSitesOf(Node& node, const v1::SitesRequest& request, Duration budget, v1::SitesReply* reply, Closure done);
 
-// Creates the bucket of `request` with `create`, and shares it in the same change of the cluster state. `done` gets a
-// state version that includes this change.
+// Creates the bucket of `request` by applying `create`, and shares the bucket with the other sites in the same change
+// of the cluster state. `done` gets a state version that includes this change.
 void CreateSharedBucketOf(Node& node, const v1::ChangeBucketRequest& request, StateChange create, Duration budget,
                           absl::AnyInvocable<void(absl::StatusOr<StateVersion>)> done);
-// Gives a shared bucket a Redis database number with `change`. Fails if that would displace data at another site.
+// Applies `change`, which gives a Redis database number to a bucket that sites share. Fails if that would displace a
+// database with data at another site.
 void RenumberSharedBucketOf(Node& node, const v1::ChangeBucketRequest& request, StateChange change, Duration budget,
                             absl::AnyInvocable<void(absl::StatusOr<StateVersion>)> done);
 

@@ -1,7 +1,7 @@
 // CommandBudget bounds the memory that the large commands of all connections take, from their first bytes to their
 // replies.
 //
-// The port owns the budget, which is thread-safe. Each Share belongs to one connection.
+// The port owns the budget, which is thread-safe. Each connection holds its portion of the budget in a Share.
 #pragma once
 
 #include <algorithm>
@@ -13,8 +13,8 @@
 
 namespace henge {
 
-// Commands up to this size don't count against the budget. It leaves space for the largest value, because other limits
-// make such commands wait instead of failing them.
+// Commands up to this size don't count against the budget, and so never fail for lack of it. The size allows for a
+// command with the largest value. Other limits bound the memory of such commands, by making them wait.
 inline constexpr size_t kLargeCommandBytes = kTypedValueBytesMax + (size_t{64} << 10);
 
 class CommandBudget {

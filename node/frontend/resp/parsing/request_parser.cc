@@ -12,7 +12,7 @@ namespace henge {
 namespace {
 
 constexpr int64_t kWordsReservedMax = 16;
-// These two limits keep a connection's spare vectors below 5 KiB.
+// These two limits keep the vectors that a connection saves for reuse below 5 KiB in total.
 constexpr size_t kSpareCommandsMax = 32;
 constexpr size_t kSpareWordsMax = 4;
 
@@ -51,8 +51,8 @@ bool TakeInlineWord(std::string_view& rest, std::string* word) {
   return !quote.has_value();
 }
 
-// Appends `bytes` to `word`. Near the end it reserves the exact size, because doubling could waste half the memory.
-// `left` counts the bytes that the word still lacks, including `bytes`.
+// Appends `bytes` to `word`. `left` counts the bytes that the word still lacks, including `bytes`. When the word is
+// nearly complete, this reserves its exact final size, because doubling the capacity could waste half the memory.
 void AppendToBulk(std::string_view bytes, size_t left, std::string* word) {
   const bool grows = word->size() + bytes.size() > word->capacity();
   if (grows && left <= 4 * word->size()) word->reserve(word->size() + left);

@@ -16,7 +16,7 @@
 
 namespace henge {
 
-// Bounds an inline command, and a line that gives a length.
+// The maximum size of an inline command, and of a header line such as "$5" or "*3".
 inline constexpr size_t kRespLineBytesMax = size_t{64} << 10;
 // A longer bulk string is a protocol error, as in Redis.
 inline constexpr int64_t kRespBulkBytesMax = int64_t{512} << 20;
@@ -45,8 +45,9 @@ class RequestParser {
 
   // Releases the budget of the commands that Next() has returned. Call it once they have all completed.
   void ReleaseBudget() { parsed_.Release(); }
-  // Releases the budget of a partial command that has not grown since the last call. The command claims it again when
-  // more bytes arrive. The port's input limit still counts its bytes.
+  // Returns the memory that a partly received command has reserved in the CommandBudget, if the command has not grown
+  // since the last call. The command reserves it again when more bytes arrive. Meanwhile its bytes still count against
+  // the port's limit on buffered input.
   void ReleaseBudgetIfStalled() {
     if (std::exchange(words_bytes_seen_, words_bytes_) == words_bytes_) begun_.Release();
   }
