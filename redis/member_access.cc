@@ -18,8 +18,8 @@ namespace {
 // The default of Redis's set-max-intset-entries.
 constexpr size_t kSortedIntegersOfSet = 512;
 
-// A scan's reply stays below this size, unless its first member is larger. Each member counts kScannedMemberBytes
-// extra.
+// A scan's reply stays below this size, unless its first member alone is larger. Each member counts with its own size
+// plus kScannedMemberBytes.
 constexpr size_t kMemberScanBytesMax = size_t{2} << 20;
 constexpr size_t kScannedMemberBytes = 16;
 

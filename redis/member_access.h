@@ -1,7 +1,7 @@
 // Helpers that the commands of hashes, sets and sorted sets share to find, list, sample, scan and remove members.
 //
-// Each function charges its work. A function that fails has replied or aborted. A returned list is empty after an
-// abort.
+// Each function charges the command's work budget. A function that fails has written an error reply or aborted the
+// command. Once the command is aborted, a returned list is empty.
 #pragma once
 
 #include <bit>

@@ -9,10 +9,11 @@
 namespace henge {
 namespace {
 
-// A key's position is its segment followed by 45 bits of its hash. That fits the 53 bits that Lua keeps of a number.
+// A key's position in a scan is its segment number (8 bits) followed by 45 bits of its hash. The total fits the 53 bits
+// that a Lua number holds exactly.
 constexpr int kPositionHashBits = 45;
-// Each page examines all selected names, so pages may exceed COUNT to keep their number low. They stay well below the
-// 8,000 values that Lua can unpack.
+// Making one page of a scan examines all candidate names. So a page may exceed COUNT, to finish in about kPagesOfNames
+// pages. An enlarged page stays well below the 8,000 values that Lua can unpack.
 constexpr size_t kPagesOfNames = 16;
 constexpr size_t kEnlargedPageNamesMax = 2000;
 

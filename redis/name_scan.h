@@ -21,7 +21,8 @@ struct KeyPage {
   std::vector<std::string> names = {};  // In ascending order.
 };
 
-// Returns one page of keys, or nullopt after an abort. With a count of INT64_MAX, that page has all keys.
+// Returns one page of keys, or nullopt if the command has been aborted. With a count of INT64_MAX, that page has all
+// keys.
 std::optional<KeyPage> ScanKeys(CommandCall& call, const ScanArguments& scan);
 
 // Writes the cursor and the array header of a scan's reply. The caller then writes the elements.

@@ -1,5 +1,5 @@
-// Reads and changes the members of a list or a stream, and charges that work. Handlers call this on the sequencer's
-// loop.
+// Reads and changes the members of a list or a stream, and charges the command's work budget for it. Command handlers
+// call these functions on the sequencer's loop.
 #pragma once
 
 #include <initializer_list>
@@ -18,16 +18,17 @@ void VisitRanks(CommandCall& call, std::string_view key, RankSpan ranks, bool ba
 std::vector<const Element*> MembersAtRanks(CommandCall& call, std::string_view key, RankSpan ranks,
                                            size_t most = SIZE_MAX, bool backwards = false);
 
-// Both return false after an abort.
+// Both return false if the command has been aborted.
 bool WriteRankedMember(CommandCall& call, std::string_view key, KeyType type, std::string_view name,
                        std::string_view value, Keyspace::Winner winner = Keyspace::Winner::kNewest);
 bool EraseRankedMember(CommandCall& call, std::string_view key, std::string_view name);
 
-// The most members that are removed one by one. More would use up most of a command's work steps.
+// The most members that are removed one by one. Removing more would use up most of a command's work budget.
 inline constexpr size_t kSinglyErasedMembersMax = 200'000;
 
-// Removes the members in `spans`, which must ascend. If they are more than kSinglyErasedMembersMax and more than half
-// of the key, it deletes the key and rewrites the rest instead. That merges as DEL does.
+// Removes the members in `spans`, which must ascend. If that is more than kSinglyErasedMembersMax members and more than
+// half of the key's members, it deletes the whole key and writes the remaining members again. A merge with concurrent
+// writes then treats the removal like a DEL.
 void EraseRanks(CommandCall& call, std::string_view key, std::initializer_list<RankSpan> spans);
 
 }  // namespace henge

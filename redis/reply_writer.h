@@ -1,4 +1,4 @@
-// Writes replies in RESP2 or RESP3, by appending to the caller's string. Pure.
+// Writes replies in RESP2 or RESP3, by appending to the caller's string. Does no I/O.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// Arithmetic on times, sums and ranges that several groups of commands share. A function that fails has replied.
+// Arithmetic on times, sums and ranges that several groups of commands share. A function that fails has written the
+// error reply.
 #pragma once
 
 #include <cstddef>

@@ -47,7 +47,8 @@ void RunListPop(CommandCall& call) {
   PopItems(call, call.key(), kEnd, count);
 }
 
-// Returns whether the key is a list. A command that has already blocked keeps waiting if the key gets another type.
+// Returns whether the key is a list, or nullopt after a WRONGTYPE reply. A command that has already blocked gets no
+// such error: it keeps waiting if the key gets another type.
 std::optional<bool> FindListToPop(CommandCall& call, std::string_view key) {
   if (call.has_waited) return call.keys.TypeOf(key) == KeyType::kList;
   return call.FindToWrite(key, KeyType::kList);

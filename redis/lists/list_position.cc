@@ -8,7 +8,8 @@ namespace {
 
 constexpr size_t kDigitBytes = 8;
 constexpr uint64_t kMiddleDigit = uint64_t{1} << 63;
-// The step away from a neighbour if there is only one. Halving the gap instead would use up a digit in 64 insertions.
+// The distance of a new position's digit from its neighbour's, if the new item has a neighbour on one side only.
+// Halving the free range instead would use up a 64-bit digit in 64 insertions.
 constexpr uint64_t kDigitStride = uint64_t{1} << 44;
 
 uint64_t DigitAt(std::string_view position, size_t at) {
@@ -23,7 +24,8 @@ void AppendDigit(uint64_t digit, std::string* position) {
   for (size_t i = kDigitBytes; i-- > 0;) position->push_back(static_cast<char>(digit >> (8 * i)));
 }
 
-// Appends the last digit and the writer. No position ends with a zero, so another one always fits below it.
+// Completes a position by appending its last digit and the writer's id. The id's lowest bit is set: no position ends
+// with a zero, so another position always fits just below it.
 std::string EndPosition(std::string prefix, uint64_t digit, uint64_t writer) {
   AppendDigit(digit, &prefix);
   AppendDigit(writer | 1, &prefix);

@@ -34,8 +34,8 @@ bool IsFunctionName(std::string_view name) {
 
 bool AreEqualNames(std::string_view a, std::string_view b) { return absl::EqualsIgnoreCase(AbslText(a), AbslText(b)); }
 
-// Spreads a table of named arguments, the only argument, over the stack. Like the next three functions, it returns the
-// text of an error, or null.
+// Unpacks register_function's only argument, a table of named arguments, onto Lua's stack. Returns the text of an
+// error, or null on success, as do the next three functions.
 const char* SortNamedArguments(lua_State* lua) {
   constexpr std::string_view kNames[] = {"function_name", "callback", "description", "flags"};
   lua_settop(lua, kFunctionFlagList);

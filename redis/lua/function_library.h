@@ -1,4 +1,5 @@
-// A library of Redis functions: a Lua text whose body registers the functions. Pure; any thread.
+// A library of Redis functions: a Lua text whose body registers the functions. The code here does no I/O, and may run
+// on any thread.
 #pragma once
 
 #include <optional>
@@ -39,11 +40,12 @@ struct LibraryText {
   std::string_view code;
 };
 
-// Splits a library at its first line, "#!lua name=...". An error's message is the text of the reply.
+// Splits a library's text into its first line, "#!lua name=...", and its code. On failure, the status message is the
+// error reply for the client.
 absl::StatusOr<LibraryText> ReadLibraryText(std::string_view text);
 
-// Returns the word that replaces the function's name in the FCALL that a sequencer gets. It includes the library's
-// text. An empty `library_text` means that no such function exists.
+// Returns the argument that replaces the function's name when the client's node forwards FCALL to a sequencer. The
+// argument holds both the name and the library's text. An empty `library_text` means that no such function exists.
 std::string ResolvedFunction(std::string_view name, std::string_view library_text);
 inline bool IsResolvedFunction(std::string_view word) { return word.find('\n') != std::string_view::npos; }
 

@@ -14,7 +14,7 @@ namespace henge {
 namespace {
 
 constexpr int kJsonDepthMax = 1000;
-// The most positions that a sparse array may have for each of its values.
+// The limit on an encoded array's highest index, as a multiple of the number of values in the array.
 constexpr int kJsonSparsenessMax = 100;
 constexpr size_t kJsonEscapeBytes = 6;
 constexpr size_t kJsonScalarBytes = 24;

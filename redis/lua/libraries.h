@@ -7,7 +7,7 @@ namespace henge {
 
 // Fills the globals with the base, coroutine, table, string, math and bit libraries, made safe and bounded.
 void OpenStandardLibraries(lua_State* lua);
-// Forgets the numbers that tostring has given to objects during a run.
+// Forgets the serial numbers that tostring has shown in place of objects' addresses while a script ran.
 void ForgetObjectNames(lua_State* lua);
 // Sets find, match, gmatch and gsub in the table on top of the stack.
 void SetPatternFunctions(lua_State* lua);

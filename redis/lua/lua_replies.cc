@@ -23,8 +23,8 @@ void PushReplyElements(lua_State* lua, const RespValue& reply) {
   if (map || set) WrapInTable(lua, map ? "map" : "set");
 }
 
-// Converts a script's result, and charges for what it builds: tables may share subtables, so a small value can make a
-// huge reply.
+// Converts a script's result into a reply, and charges the script's work budget for the reply's size. Tables may share
+// subtables, so a small Lua value can make a huge reply.
 class ScriptResultReader {
  public:
   explicit ScriptResultReader(lua_State* lua) : lua_(lua) {}

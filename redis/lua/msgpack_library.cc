@@ -8,7 +8,8 @@
 namespace henge {
 namespace {
 
-// As in Redis, a table nested deeper than this is packed as nil. That ends cycles.
+// As in Redis, a table nested deeper than this is packed as nil. So a table that contains itself causes no endless
+// recursion.
 constexpr int kPackDepthMax = 16;
 constexpr int kUnpackDepthMax = 1000;
 

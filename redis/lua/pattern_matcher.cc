@@ -11,7 +11,7 @@ namespace {
 // Bounds the recursion over one pattern's repetitions and parentheses, as later versions of Lua do.
 constexpr int kPatternDepthMax = 200;
 
-// Returns whether `byte` matches the escape of '%' and `letter`.
+// Returns whether `byte` matches the pattern item "%<letter>", such as %d for a digit.
 bool FitsEscape(unsigned char byte, unsigned char letter) {
   const bool wanted = absl::ascii_islower(letter);
   switch (absl::ascii_tolower(letter)) {

@@ -22,7 +22,8 @@ void MakeReadOnly(lua_State* lua) {
   lua_setfield(lua, -2, "__index");
   lua_pushcfunction(lua, RefuseChange);
   lua_setfield(lua, -2, "__newindex");
-  lua_pushvalue(lua, -2);  // This makes getmetatable return the stand-in itself.
+  // With __metatable set to the empty proxy table, getmetatable returns the proxy and hides the real metatable.
+  lua_pushvalue(lua, -2);
   lua_setfield(lua, -2, "__metatable");
   lua_setmetatable(lua, -2);
   lua_replace(lua, table);

@@ -8,11 +8,12 @@
 
 namespace henge {
 
-// Replaces the table on top of the stack by its stand-in.
+// Replaces the table on top of the stack by its stand-in: an empty proxy table that forwards reads and refuses writes.
 void MakeReadOnly(lua_State* lua);
 
-// If the value at `index` is a stand-in, RefuseReadOnly raises an error, and UnwrapReadOnly replaces it by the real
-// table, which the caller must hide from the script. Both ignore other values. `index` must be positive.
+// If the value at `index` is a read-only proxy from MakeReadOnly, RefuseReadOnly raises an error, and UnwrapReadOnly
+// replaces the proxy by the real table. The caller must hide the real table from the script. Both functions ignore
+// other values. `index` must be positive.
 void RefuseReadOnly(lua_State* lua, int index);
 void UnwrapReadOnly(lua_State* lua, int index);
 

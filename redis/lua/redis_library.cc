@@ -45,7 +45,8 @@ const char* ReadCommandWords(lua_State* lua) {
   return nullptr;
 }
 
-// Parses ScriptRun::bytes into ScriptRun::value. It doesn't call Lua, so it may have objects with destructors.
+// Parses ScriptRun::bytes into ScriptRun::value. This function may have locals with destructors, because it never calls
+// Lua, whose errors skip destructors.
 void ParseCommandReply(ScriptRun& run) {
   absl::StatusOr<RespValue> reply = ParseRespValue(run.bytes);
   if (!reply.ok()) reply = RespValue{.kind = RespValue::Kind::kError, .text = "ERR " + reply.status().ToString()};
@@ -61,10 +62,11 @@ int LuaRedisCall(lua_State* lua) {
   ScriptRun& run = RunOf(lua);
   run.bytes.clear();
   if (!run.host->Call(run.words, run.protocol, &run.bytes)) LuaSandbox::Stop(lua, "ERR the script was undone");
-  // Estimate the number of values from the lines: a string in a collection takes two.
+  // Estimate the number of values in the reply from its number of lines: each string in a RESP array takes two lines.
   const size_t values = run.bytes.starts_with('$') ? 1 : std::ranges::count(run.bytes, '\r') / 2;
   const size_t parsed_bytes = 2 * run.bytes.size() + values * sizeof(RespValue);
-  // Allow three times the size: for the reply, for what the script makes of it, and for returning that.
+  // Raise the memory limit by three times the parsed size: once for the reply, once for what the script builds from the
+  // reply, and once for the script's own result.
   LuaSandbox::AddCapacity(lua, 3 * parsed_bytes);
   LuaSandbox::RequireCapacity(lua, parsed_bytes);
   LuaSandbox::Spend(lua, 2 * StepsToCopy(run.bytes.size()));
@@ -123,7 +125,8 @@ int LuaSetResp(lua_State* lua) {
   return 0;
 }
 
-// redis.log writes nothing, because a run may be repeated, and the node's log must hold no keys or values.
+// Implements redis.log, which logs nothing here: a script may be run more than once, and the node's log must hold no
+// keys or values.
 int LuaRedisLog(lua_State* lua) {
   if (lua_gettop(lua) < 2) return RaiseRedisError(lua, "redis.log() requires two arguments or more.");
   if (lua_isnumber(lua, 1) == 0) return RaiseRedisError(lua, "First argument must be a number (log level).");

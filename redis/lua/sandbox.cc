@@ -14,13 +14,15 @@ constexpr std::string_view kTooMuchMemory =
 
 constexpr int kInstructionsPerHook = 32;
 constexpr int64_t kStepsPerClockReading = 1024;
-// Once a string or table has this size, a single instruction may be slow, so every hook reads the clock.
+// Once a string or table has this size, a single Lua instruction may be slow. From then on, each call of the debug hook
+// checks the time limit.
 constexpr size_t kLargeBlockBytes = size_t{64} << 10;
-// With huge strings the hook runs more often: before the instructions can have compared more than this many bytes.
+// If a script has huge strings, the debug hook that enforces its limits runs more often: string comparisons can examine
+// at most this many bytes between two calls of the hook.
 constexpr size_t kComparedBytesOfHook = size_t{32} << 20;
 
-// Returns the cost of compiling. It is quadratic in the jumps, because the compiler walks its list of open jumps for
-// each new one.
+// Returns the cost of compiling `code`, in work steps. The cost is quadratic in the number of jumps, because Lua's
+// compiler traverses its list of unresolved jumps for each new jump.
 uint64_t StepsToCompile(std::string_view code) {
   uint64_t jumps = 0;
   for (const std::string_view word : {"and", "or", "break", "elseif"}) {
@@ -47,7 +49,8 @@ bool LuaSandbox::Enter(ScriptRun& run, lua_CFunction body, void* data) {
   clock_due_at_step_ = 0;
   has_large_block_ = false;
   instructions_of_hook_ = kInstructionsPerHook;
-  // Coroutines inherit the hook. The hook also runs on calls, so a stopped script can't begin another pcall.
+  // Coroutines inherit the hook. The hook also runs on each function call, so a script that was stopped can't catch the
+  // error with another pcall and go on.
   lua_sethook(lua_, Hook, LUA_MASKCOUNT | LUA_MASKCALL, kInstructionsPerHook);
   const int status = lua_cpcall(lua_, body, data);
   lua_settop(lua_, 0);
@@ -129,7 +132,8 @@ void* LuaSandbox::Allocate(void* self, void* block, size_t old_bytes, size_t new
       box.has_refused_memory_ = true;
       return nullptr;
     }
-    // The charge includes filling and collecting the block. If it exhausts the budget, the next hook stops the run.
+    // The charged steps cover filling the new block and garbage-collecting it later. If they exhaust the budget, the
+    // next call of the debug hook stops the script.
     box.run_->budget.Spend(4 * (kStepsOfLuaValue + StepsToCopy(more)));
     box.has_large_block_ = box.has_large_block_ || new_bytes >= kLargeBlockBytes;
     if (new_bytes > kComparedBytesOfHook / kInstructionsPerHook) {

@@ -21,7 +21,8 @@ namespace henge {
 
 // The memory that one run may add to the Lua state, including its garbage.
 inline constexpr size_t kScriptMemoryBytesMax = size_t{64} << 20;
-// A long run gets extra memory for the replies of its commands, up to this total.
+// A long run (a script's second try, with wider limits) gets extra memory for the replies of its commands, up to this
+// total.
 inline constexpr size_t kLongScriptMemoryBytesMax = size_t{768} << 20;
 
 // The cost in work steps of a Lua call, and of handling one value in a library.
@@ -69,7 +70,7 @@ class LuaSandbox {
   static void Stop(lua_State* lua, std::string_view error);
   static void Spend(lua_State* lua, uint64_t steps);
   static void RequireCapacity(lua_State* lua, uint64_t bytes);
-  // Raises the memory limit of a long run by up to `bytes`. Does nothing in other runs.
+  // Raises the script's memory limit by up to `bytes`. Has an effect only in a run with wide limits (RunLength::kLong).
   static void AddCapacity(lua_State* lua, uint64_t bytes);
 
   // Like lua_pcall, for a C function that would leak if interrupted. The caller must have bounded its work and memory.

@@ -14,7 +14,8 @@
 namespace henge {
 namespace {
 
-// The keys in Lua's registry of the real table behind the read-only globals, and of the compiled scripts by their code.
+// Two keys in Lua's registry. The first holds the real table behind the read-only globals. The second holds the
+// compiled scripts, indexed by their source code.
 constexpr const char* kGlobalsEntry = "henge.globals";
 constexpr const char* kScriptsEntry = "henge.scripts";
 
@@ -22,7 +23,7 @@ int RefuseUnknownGlobal(lua_State* lua) {
   return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", luaL_checkstring(lua, 2));
 }
 
-// Pops a table, and stores its read-only stand-in as the global `name`.
+// Pops a table, and stores a read-only proxy for it as the global `name`.
 void SetLibrary(lua_State* lua, int globals, const char* name) {
   MakeReadOnly(lua);
   lua_setfield(lua, globals, name);
@@ -66,7 +67,8 @@ int OpenScriptGlobals(lua_State* lua) {
   return 0;
 }
 
-// The handler for a script's errors. It notes the innermost Lua line while the stack frames still exist.
+// Records the script's line at which an error was raised. Lua calls this error handler while the stack frames still
+// exist.
 int NoteErrorPlace(lua_State* lua) {
   lua_Debug frame;
   for (int level = 1; lua_getstack(lua, level, &frame) != 0; ++level) {
@@ -106,7 +108,7 @@ struct ScriptEntry {
   void Refuse(std::string text) { reply = {.kind = RespValue::Kind::kError, .text = std::move(text)}; }
 };
 
-// The host while a library's body runs. Such a body may run no command.
+// The ScriptHost that is used while a function library's top-level code runs. That code may run no Redis command.
 class HostOfLibrary final : public ScriptHost {
  public:
   bool Call(const CommandWords& /*words*/, RespVersion /*protocol*/, std::string* /*reply*/) override { return false; }
@@ -214,7 +216,7 @@ int RenewJsonAndNames(lua_State* lua) {
   return 0;
 }
 
-// Runs the engine's own work in the sandbox, on a budget that no script pays for.
+// Runs the engine's own Lua work in the sandbox, with a separate work budget, so that no script is charged for it.
 bool EnterWithoutScript(LuaSandbox& sandbox, lua_CFunction body) {
   WorkBudget budget;
   ScriptRun run{budget};
@@ -234,7 +236,8 @@ absl::StatusOr<RespValue> ScriptEngine::Run(const ScriptCall& call, ScriptHost& 
   return std::move(entry.reply);
 }
 
-// The body gets the limits of a short run, because it runs again with each call of a function.
+// The library's top-level code gets the tight limits of RunLength::kShort, because that code runs again with each call
+// of one of the library's functions.
 absl::StatusOr<FunctionLibrary> ScriptEngine::ReadLibrary(std::string_view text) {
   HENGE_ASSIGN_OR_RETURN(const LibraryText read, ReadLibraryText(text));
   HostOfLibrary host;

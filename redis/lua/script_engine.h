@@ -24,7 +24,8 @@ namespace henge {
 class LuaSandbox;
 struct ScriptRun;
 
-// These bound the compiled scripts and the garbage between two runs. Beyond either, the engine drops its Lua state.
+// The limits on the compiled scripts and the garbage that the Lua state keeps between two scripts. If either limit is
+// exceeded, the engine discards the state.
 inline constexpr size_t kCompiledScriptBytesMax = size_t{16} << 20;
 inline constexpr int kCompiledScriptsMax = 1000;
 
@@ -50,7 +51,8 @@ class ScriptEngine {
   // reply, if the script must be undone.
   absl::StatusOr<RespValue> Run(const ScriptCall& call, ScriptHost& host, WorkBudget& budget);
 
-  // Runs a library's body to learn which functions it registers. An error's message is the text of the reply.
+  // Runs a library's top-level code to learn which functions it registers. On failure, the status message is the error
+  // reply for the client.
   absl::StatusOr<FunctionLibrary> ReadLibrary(std::string_view text);
 
   size_t used_bytes() const;

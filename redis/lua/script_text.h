@@ -1,4 +1,4 @@
-// Inspects the text of a Lua script without running it. Pure; any thread.
+// Inspects the text of a Lua script without running it. These functions do no I/O, and may run on any thread.
 #pragma once
 
 #include <cstddef>
@@ -17,8 +17,8 @@ inline constexpr const char* kScriptChunkName = "@user_script";
 // Returns the SHA-1 of the script as 40 hex digits in lower case.
 std::string ScriptSha1(std::string_view body);
 
-// Checks a script for SCRIPT LOAD. Returns the text of the error reply if it is too long, or has a bad shebang or
-// syntax.
+// Checks a script for SCRIPT LOAD. Returns the text of an error reply if the script is too long, or has a bad shebang
+// line or a syntax error.
 std::optional<std::string> CheckScript(std::string_view body);
 // Returns the text of the error reply for a compiler's message.
 std::string CompileError(std::string_view message);
@@ -30,8 +30,8 @@ struct ScriptText {
   bool no_writes = false;
 };
 
-// Checks the script's size, and parses a first line such as "#!lua flags=no-writes". An error's message is the text of
-// the reply.
+// Checks the script's size, and parses a first line such as "#!lua flags=no-writes". On failure, the status message is
+// the error reply for the client.
 absl::StatusOr<ScriptText> ReadShebang(std::string_view body);
 
 }  // namespace henge

@@ -17,7 +17,8 @@ namespace {
 constexpr const char* kObjectNames = "henge.object_names";
 constexpr size_t kStepsToFormat = 5 * kStepsOfLuaValue;
 
-// Calls the original function in the guard's own frame, so that errors show the function's name and the script's line.
+// Calls the original library function that a guard (a checking wrapper) holds as its upvalue. The call stays in the
+// guard's stack frame, so that errors show the function's name and the script's line.
 int CallGuarded(lua_State* lua) { return lua_tocfunction(lua, lua_upvalueindex(1))(lua); }
 
 size_t StepsToReadValue(lua_State* lua, int index) {
@@ -46,7 +47,7 @@ int GuardReadsTable(lua_State* lua) {
   return CallGuarded(lua);
 }
 
-// Implements pairs. Its upvalue is the guarded `next`.
+// Implements Lua's `pairs`. Its upvalue is the sandbox's wrapper of `next`.
 int LuaPairs(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   lua_pushvalue(lua, lua_upvalueindex(1));
@@ -58,11 +59,12 @@ int LuaPairs(lua_State* lua) {
 int LengthOfTable(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TTABLE);
   const size_t length = lua_objlen(lua, 1);
-  luaL_argcheck(lua, length < INT32_MAX / 2, 1, "array too big");  // A few keys can fake any length.
+  // A sparse table with only a few keys can report a huge length.
+  luaL_argcheck(lua, length < INT32_MAX / 2, 1, "array too big");
   return static_cast<int>(length);
 }
 
-// Replaces unpack, because the original's count of results can overflow (CVE-2025-46817).
+// Replaces Lua's `unpack`, because the original's count of results can overflow (CVE-2025-46817).
 int LuaUnpack(lua_State* lua) {
   const int length = LengthOfTable(lua);
   const int64_t first = luaL_optint(lua, 2, 1);
@@ -85,8 +87,8 @@ int GuardPcall(lua_State* lua) {
   return results;
 }
 
-// Calls the script's xpcall handler, unless the run was stopped. For an error that the hook raised, Lua would run the
-// handler without the hook.
+// Calls the script's xpcall handler, unless the sandbox has stopped the script. The debug hook that enforces the limits
+// is off while Lua handles an error raised by that hook, so the handler could then run forever.
 int HandleUnlessStopped(lua_State* lua) {
   if (!RunOf(lua).stopped.empty()) return 1;
   lua_pushvalue(lua, lua_upvalueindex(1));
@@ -111,7 +113,8 @@ int LuaLoadString(lua_State* lua) {
   return 2;
 }
 
-// Replaces load. It reads all pieces before it compiles them, because no script code may run inside the compiler.
+// Replaces Lua's `load`. Reads all pieces of the source before compiling them, because no script code may run inside
+// the compiler.
 int LuaLoad(lua_State* lua) {
   luaL_checktype(lua, 1, LUA_TFUNCTION);
   lua_settop(lua, 2);
@@ -133,7 +136,8 @@ int LuaLoad(lua_State* lua) {
   return LuaLoadString(lua);
 }
 
-// The collector's settings are shared, so scripts can't change them.
+// Wraps collectgarbage so that a script can't change the garbage collector's settings, which later scripts would
+// inherit.
 int GuardCollectGarbage(lua_State* lua) {
   const std::string_view what = luaL_optstring(lua, 1, "collect");
   if (what == "stop" || what == "restart" || what == "setpause" || what == "setstepmul") {
@@ -183,8 +187,8 @@ int GuardConcat(lua_State* lua) {
   return CallGuarded(lua);
 }
 
-// Charges for the elements that table.insert and table.remove shift when they get a position, that is, `Arguments`
-// arguments.
+// Charges for the elements that table.insert and table.remove have to shift. They shift only if the call names a
+// position, in which case the call has `Arguments` arguments.
 template <int Arguments>
 int GuardShift(lua_State* lua) {
   const int length = LengthOfTable(lua);
@@ -289,7 +293,8 @@ void OpenStandardLibraries(lua_State* lua) {
     lua_pushcfunction(lua, open);
     lua_call(lua, 0, 0);
   }
-  // Remove the unsafe functions. newproxy is the only way to get a finalizer, which would run without the hook.
+  // Remove the unsafe functions. newproxy is the only way to get a finalizer, which would run without the debug hook
+  // that enforces the script's limits.
   for (const char* name : {"dofile", "loadfile", "print", "getfenv", "setfenv", "newproxy"}) {
     lua_pushnil(lua);
     lua_setglobal(lua, name);

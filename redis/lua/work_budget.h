@@ -28,17 +28,18 @@ enum class RunLength : uint8_t {
 inline constexpr int64_t kStepsMax = 50'000'000;
 inline constexpr int64_t kShortStepsMax = 10'000'000;
 inline constexpr int64_t kLongStepsMax = 3'000'000'000;
-// In a long run a script gets kStepsMax steps, plus this many for each step of its commands. So a script that loops
-// without commands ends early.
+// In a long run a script gets kStepsMax steps, plus this many for each step that its Redis commands spend. So a script
+// that loops without running commands is stopped early.
 inline constexpr int64_t kScriptStepsOfKeyStep = 32;
-// A few Lua instructions, such as comparing huge strings, have a cost that no step counts. So scripts also have a time
-// limit. Each step extends that limit by far more than it takes, so that a busy machine alone ends no script.
+// A few Lua instructions, such as comparing huge strings, take time that the step count misses. So scripts also have a
+// time limit. Each step extends that limit by far more than a step takes, so that no script fails merely because the
+// machine is busy.
 inline constexpr Duration kScriptTimeMax = std::chrono::seconds(1);
 inline constexpr Duration kTimeAddedByStep = std::chrono::nanoseconds(100);
 inline constexpr Duration kShortScriptTimeMax = std::chrono::milliseconds(100);
 inline constexpr Duration kLongScriptTimeMax = std::chrono::seconds(25);
-// Each step of a long run's commands adds this much time. Lua 5.1 is slow to tell apart long strings that differ in few
-// bytes, as a queue's jobs do.
+// In a long run, each step that the script's Redis commands spend extends the time limit by this much. The commands may
+// return many long, similar strings, such as the jobs of a queue, and Lua 5.1 is slow to intern those.
 inline constexpr Duration kTimeAddedByKeyStep = std::chrono::microseconds(40);
 inline constexpr size_t kReplyBytesMax = size_t{16} << 20;
 inline constexpr size_t kLongReplyBytesMax = size_t{128} << 20;
@@ -95,7 +96,8 @@ class WorkBudget {
     if (!begun_) begun_ = now;
     Duration allowed = kScriptTimeMax + spent_ * kTimeAddedByStep + on_keys_ * kTimeAddedByKeyStep;
     if (length_ == RunLength::kShort) allowed = short_time_max_;
-    // Slow instructions count few steps, and must not keep a long run from its next pause.
+    // Slow instructions take much time but few steps. So if much time has passed since the last call, make the long
+    // run's next pause due at once.
     if (length_ == RunLength::kLong && now - std::exchange(noted_, now) > kSlowStepsTime) pause_due_ = spent_;
     is_exhausted_ = is_exhausted_ || now - *begun_ > std::min(allowed, kLongScriptTimeMax);
   }

@@ -1,5 +1,5 @@
-// The pub/sub commands for scripts and the SDKs. A message is sent only after the run, so PUBLISH counts its receivers
-// in the keyspace's snapshot of the cluster's subscriptions.
+// The pub/sub commands for scripts and the SDKs. A message is sent only after the script or command has finished. So
+// PUBLISH takes the number of receivers for its reply from a snapshot of the cluster's subscriptions.
 #include <algorithm>
 
 #include "absl/strings/ascii.h"

@@ -25,8 +25,8 @@ constexpr std::string_view kSentinelEventFamilies[] = {"failover-", "replica-", 
 // StackExchange.Redis itself publishes on this channel, to make its other instances query the servers' roles again.
 constexpr std::string_view kReconfigureChannel = "__Booksleeve_MasterChanged";
 
-// Lettuce and node-redis listen on the first four channels, without a sign. StackExchange.Redis reads the last one as
-// the server's maintenance notices.
+// Lettuce and node-redis listen on the first four channels, whose names lack Sentinel's leading + or -.
+// StackExchange.Redis treats messages on the last channel as the server's maintenance notices.
 constexpr std::string_view kObeyedChannels[] = {"failover-end",  "failover-end-for-timeout", "fix-slave-config",
                                                 "switch-master", kReconfigureChannel,        "AzureRedisEvents"};
 constexpr std::string_view kServerPrefixes[] = {"__redis__:",  "__sentinel__:", "__keyspace@",
@@ -47,7 +47,8 @@ bool PassesForKeyEvent(std::string_view channel) {
 }  // namespace
 
 bool IsReservedChannel(std::string_view channel) {
-  // A client in C can receive a longer name through a pattern, and then compares it only up to the first NUL.
+  // A client written in C may receive the channel through a pattern subscription, and compare its name only up to the
+  // first NUL. So check that prefix.
   const std::string_view name = channel.substr(0, channel.find('\0'));
   return IsSentinelEvent(name) || PassesForKeyEvent(channel) || std::ranges::count(kObeyedChannels, name) > 0 ||
          std::ranges::any_of(kServerPrefixes, [name](auto prefix) { return name.starts_with(prefix); });

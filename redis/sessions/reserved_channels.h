@@ -1,5 +1,5 @@
 // The channels on which only nodes may publish, because client libraries obey their messages. On such a message a
-// library may switch to another address, drop its cached keys, or end an expired session. Pure.
+// library may switch to another address, drop its cached keys, or end an expired session.
 #pragma once
 
 #include <string_view>

@@ -73,9 +73,10 @@ class CommandsOfScript final : public ScriptHost {
   std::optional<std::string> slot_error_;
 };
 
-// Returns whether a client could take this error for a redirection. A cluster client would connect to the address in it
-// and present its token there, and the function may come from another client. The test is loose, because some libraries
-// compare only the start of the code, and some skip a leading "ERR".
+// Returns whether a client could mistake this error for a cluster redirection. A cluster client would connect to the
+// address in the error and present its access token there, and another client may have written the function that
+// returned the error. The test is loose, because some libraries compare only the start of the error code, and some skip
+// a leading "ERR".
 bool ReadsAsRedirection(std::string_view error) {
   // The reply turns line ends into spaces, and libraries split at any white space.
   const auto skip_white_space = [&error] {
@@ -145,7 +146,8 @@ void RunScript(CommandCall& call, const ScriptCall& script, bool read_only) {
   const absl::StatusOr<RespValue> result = call.scripts.Run(script, host, call.budget);
   if (call.keys.aborted()) return;
   if (!result.ok()) return call.keys.Exceed(std::string(result.status().message()));
-  // Undo the script. It was written for a single Redis, where this error would not have stopped it halfway.
+  // Undo the script's writes. The script was written for a single Redis server, where a key in another hash slot would
+  // not have stopped it halfway.
   if (host.IsSlotError(*result)) return call.keys.Abort(result->text);
   WriteScriptValue(*result, call.reply);
 }

@@ -1,4 +1,5 @@
-// The sequencer's part of WATCH. The client's connection keeps the versions, and sends them with its transaction.
+// The sequencer's side of WATCH. The client's connection keeps the versions of the watched keys, and sends them with
+// its transaction.
 #include "redis/command_table.h"
 
 namespace henge {

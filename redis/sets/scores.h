@@ -1,4 +1,5 @@
-// Parses scores from a command's words, and writes them to sorted sets. A function that fails has replied.
+// Parses scores from a command's arguments, and writes them to sorted sets. A function that fails has written the error
+// reply.
 //
 // A score is stored as the shortest decimal text that parses back to it. An integer below 2^53 is stored as plain
 // digits.

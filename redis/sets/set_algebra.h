@@ -1,6 +1,6 @@
 // The commands for unions, intersections and differences of sets and sorted sets.
 //
-// An intersection walks only its smallest input, and a difference only its first.
+// An intersection iterates only over its smallest input, and a difference only over its first input.
 #pragma once
 
 #include <cstdint>

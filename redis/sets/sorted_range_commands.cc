@@ -1,5 +1,5 @@
-// The commands on ranges of sorted sets. A range of scores or names is first converted into ranks, so that counts and
-// offsets need no walk.
+// The commands on ranges of sorted sets. A range of scores or names is first converted into ranks, so that counting or
+// skipping members needs no iteration over them.
 #include <algorithm>
 #include <cstdint>
 #include <optional>

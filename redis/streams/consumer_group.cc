@@ -15,7 +15,8 @@ namespace {
 
 constexpr size_t kMendedMembersMax = 256;
 
-// Picks a random block of `ranks`, so that repeated commands reach all members without a stored cursor.
+// Returns a random block of the members in `ranks`, for ConsumerGroup::Mend to check. Repeated commands thus reach all
+// members without a stored cursor.
 std::vector<const Element*> MembersToMend(const StreamKey& stream, RankSpan ranks) {
   if (ranks.empty()) return {};
   ranks.begin += stream.call().keys.Random() % ranks.size() / kMendedMembersMax * kMendedMembersMax;
@@ -130,7 +131,8 @@ int64_t ConsumerGroup::IdleMs(int64_t since_ms) const {
 bool ConsumerGroup::SetPending(const PendingEntry& entry) const {
   const std::optional<PendingEntry> before = FindPending(entry.id);
   if (before && before->consumer != entry.consumer) stream_.Erase(NameOfOwned(*before));
-  // Always write both members, so that both survive a concurrent XACK.
+  // Always write both the pending entry and its index entry by consumer, so that both survive a merge with a concurrent
+  // XACK.
   return stream_.Write(WithStreamId(pending_prefix_, entry.id), entry.Encode()) &&
          stream_.Write(NameOfOwned(entry), "");
 }

@@ -44,7 +44,8 @@ class ConsumerGroup {
   GroupCursor Cursor() const;
   // Sets the cursor, which also creates the group.
   void SetCursor(const GroupCursor& cursor) const;
-  // Removes the group, or what a merge has left of a group that doesn't exist. Creates the stream if it is absent.
+  // Removes the group. Also removes any consumers and pending entries that a merge has left of a group that no longer
+  // exists. Creates the stream if it is absent.
   void Destroy() const;
 
   size_t CountConsumers() const { return ConsumerRanks().size(); }
@@ -53,8 +54,8 @@ class ConsumerGroup {
   // Returns one page of the stored consumers, in the order of their names.
   std::map<std::string_view, ConsumerFacts> ConsumersFrom(uint64_t offset, uint64_t count) const;
   bool HasConsumer(std::string_view consumer) const { return stream_.Find(NameOfConsumer(consumer)) != nullptr; }
-  // Notes that the consumer has just asked for entries. `is_active` says that some have become pending for it. Creates
-  // a new consumer, and publishes the event for that.
+  // Notes that the consumer has just asked for entries. `is_active` says that it got entries that are now pending. If
+  // the consumer doesn't exist, creates it and publishes the keyspace event for that.
   void SeeConsumer(std::string_view consumer, bool is_active) const;
   void SetConsumer(std::string_view consumer, ConsumerTimes times) const;
   // Deletes the consumer and its pending entries. Returns the number of those entries.
@@ -66,12 +67,12 @@ class ConsumerGroup {
   std::vector<PendingEntry> Pending(const PendingQuery& query) const;
   std::optional<PendingEntry> FindPending(StreamId id) const;
   int64_t IdleMs(int64_t since_ms) const;
-  // Both return false after an abort.
+  // Both return false if the command has been aborted.
   bool SetPending(const PendingEntry& entry) const;
   bool ErasePending(const PendingEntry& entry) const;
 
-  // Repairs a bounded part of the owned members after a merge, and writes nothing if they are in order. Commands that
-  // may write call this.
+  // Repairs a bounded portion of the index of pending entries by consumer, which a merge may have left inconsistent.
+  // Writes nothing if the index is correct. Commands that may write call this.
   void Mend() const;
 
  private:
@@ -90,7 +91,8 @@ class ConsumerGroup {
   bool IsIndexed() const { return OwnedRanks().size() == CountPending(); }
 
   PendingEntry PendingOf(const Element& pending) const;
-  // Returns the pending entry that `owned` points to, or nullopt if it was acknowledged or another consumer has it.
+  // Returns the pending entry that `owned`, an entry of the index by consumer, points to. Returns nullopt if the entry
+  // was acknowledged or another consumer has it.
   std::optional<PendingEntry> PendingOfOwned(const Element& owned) const;
 
   StreamKey stream_;

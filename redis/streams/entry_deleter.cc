@@ -15,7 +15,8 @@ std::optional<ReferencePolicy> ParseReferencePolicy(std::string_view word) {
 
 EntryDeleter::EntryDeleter(const StreamKey& stream, ReferencePolicy policy)
     : stream_(stream), policy_(policy), facts_(stream.Facts()) {
-  // Store the facts first. After a merge they may be missing, and the key would then vanish with its last entry.
+  // Store the stream's metadata (StreamFacts) first. After a merge it may be missing, and the key would then vanish
+  // with its last entry.
   stream_.SetFacts(facts_);
   if (policy != ReferencePolicy::kKeepRef) groups_ = GroupsOfStream(stream_);
 }
@@ -46,7 +47,8 @@ size_t EntryDeleter::Trim(size_t among, size_t most) {
   if (policy_ == ReferencePolicy::kAcked) {
     for (const ConsumerGroup& group : groups_) last = std::min(last, ShownCursor(group).last);
   }
-  // Pending members and marks sort after the entries, so removing them doesn't change this rank.
+  // The groups' bookkeeping members sort after the entries, so removing such members doesn't change the first entry's
+  // rank.
   const size_t begin = stream_.EntryRanks().begin;
   size_t deleted = 0;
   for (size_t seen = 0; seen < among && deleted < most && stream_.call().Spend(kStepsOfElement); ++seen) {

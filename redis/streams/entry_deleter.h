@@ -1,6 +1,6 @@
 // Deletes single entries of a stream, and handles the consumer groups that still refer to them.
 //
-// Lives on a handler's stack, on the sequencer's loop, and charges its work.
+// Lives on a command handler's stack, on the sequencer's loop, and charges the command's work budget.
 #pragma once
 
 #include <cstddef>

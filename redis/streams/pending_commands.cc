@@ -110,7 +110,8 @@ struct EntryClaim {
   std::vector<StreamEntry> deleted = {};  // Entries that were pending, but are gone from the stream.
 };
 
-// Claims one entry if it qualifies, and records the outcome in `claim`. Returns false after an abort.
+// Transfers one pending entry to the claiming consumer if the entry meets the options in `claim`, and records the
+// outcome there. Returns false if the command has been aborted.
 bool ClaimEntry(CommandCall& call, const ConsumerGroup& group, StreamId id, EntryClaim* claim) {
   const StreamEntry entry = group.stream().Entry(id);
   const std::optional<PendingEntry> pending = group.FindPending(id);

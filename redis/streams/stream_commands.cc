@@ -74,7 +74,7 @@ size_t TrimStream(const StreamKey& stream, const TrimOptions& options) {
   const size_t limit = has_limit ? static_cast<size_t>(options.limit.value_or(kDefaultTrimLimit)) : SIZE_MAX;
   const ReferencePolicy policy = options.policy.value_or(ReferencePolicy::kKeepRef);
   if (count > 0 && policy != ReferencePolicy::kKeepRef) {
-    // With MAXLEN, later entries are deleted in place of those that the policy keeps.
+    // If the policy protects an entry from deletion, MAXLEN deletes a later entry instead, so it considers all entries.
     count = EntryDeleter(stream, policy).Trim(options.id_min ? count : entries.size(), std::min(count, limit));
     if (count > 0) stream.call().Notify('t', "xtrim", stream.key());
     return count;
@@ -104,8 +104,9 @@ void RunXTrim(CommandCall& call) {
   call.reply.Integer(static_cast<int64_t>(TrimStream({call, call.key()}, options)));
 }
 
-// Returns a number for new ids that no concurrent sequencer of the stream has, or nullopt if there can be no such
-// sequencer. The oldest site has 0, and so makes the same ids as Redis.
+// Returns the number that this sequencer puts into new entry ids, so that they differ from the ids of any sequencer
+// that writes the stream concurrently. Returns nullopt if there can be no such sequencer. The oldest site has the
+// number 0, and so makes the same ids as Redis.
 std::optional<uint32_t> WriterOfIds(const Keyspace::Origin& origin) {
   const uint32_t member = origin.alone.value_or(MemberId()).value();
   if (origin.site.has_value()) return *origin.site + static_cast<uint32_t>(kSiteEntriesMax) * member;

@@ -1,4 +1,4 @@
-// The names and values of a stream's members (docs/internals/FORMAT.md). Pure.
+// Pure functions that encode the names and values of a stream's members (docs/internals/FORMAT.md).
 //
 //   member     name                                    value
 //   facts      0                                       id(last) number(added) id(greatest deleted)

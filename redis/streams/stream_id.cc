@@ -48,7 +48,8 @@ std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<ui
   return id->ms == UINT64_MAX ? std::nullopt : std::optional(StreamId{id->ms + 1, own});
 }
 
-// A writer also owns the numbers that lie multiples of kWriterStep above its own.
+// `writer` is the number that makes a sequencer's entry ids unique. The sequencer may also use that number plus any
+// multiple of kWriterStep.
 uint32_t LaterWriterOfIds(uint32_t writer, StreamId last) {
   constexpr uint64_t kWriterStep = uint64_t{1} << 20;
   const uint64_t of_last = last.sequence >> kSequenceHalfBits;

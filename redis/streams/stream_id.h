@@ -1,4 +1,5 @@
-// The id of a stream's entry, and its syntax in commands. A function that takes a CommandCall has replied if it fails.
+// The id of a stream's entry, and its syntax in commands. A function that takes a CommandCall has written the error
+// reply if it fails.
 #pragma once
 
 #include <compare>
@@ -40,8 +41,9 @@ struct StreamIdRange {
 // Returns the least id that is above `last` and not before the millisecond `ms`, or nullopt if there is none. With a
 // `writer`, the upper 32 bits of the sequence must equal it, so that two sequencers of one stream make different ids.
 std::optional<StreamId> NewStreamId(StreamId last, uint64_t ms, std::optional<uint32_t> writer);
-// Returns the first of `writer`'s numbers that is not below the writer number in `last`. This serves a client that
-// insists on a millisecond in which a former home has made greater ids.
+// Returns the lowest writer number (the upper 32 bits of an id's sequence) that `writer` may use and that is not below
+// the writer number in `last`. This serves XADD "ms-*" for a millisecond in which another site, which served the stream
+// before, has made greater ids.
 uint32_t LaterWriterOfIds(uint32_t writer, StreamId last);
 
 // These parse "ms-sequence", or a bare "ms", which gets the given `sequence`.

@@ -1,7 +1,8 @@
-// A key that is a stream or absent, as one command sees it. Lives on a handler's stack, and charges its work.
+// A key that is a stream or absent, as one command sees it. Lives on a command handler's stack, and charges the
+// command's work budget.
 //
-// A stream's members merge independently, so none may rely on another: the facts may be missing, or older than the
-// entries.
+// A stream's members merge independently, so no member may rely on another. For example, the stream's metadata
+// (StreamFacts) may be missing, or older than the entries.
 #pragma once
 
 #include <cstddef>
@@ -46,9 +47,10 @@ class StreamKey {
   CommandCall& call() const { return call_; }
   std::string_view key() const { return key_; }
 
-  // Returns the stored facts, raised where needed to cover all present entries.
+  // Returns the stream's stored metadata, with the last id and the count of added entries raised where needed to cover
+  // all present entries.
   StreamFacts Facts() const;
-  // Stores the facts, which also creates the stream. Writes nothing if they are unchanged.
+  // Stores the stream's metadata, which also creates the stream. Writes nothing if the metadata is unchanged.
   void SetFacts(const StreamFacts& facts) const;
   StreamExtent Extent() const;
 
@@ -62,7 +64,7 @@ class StreamKey {
   const Element* Find(std::string_view name) const;
   RankSpan Ranks(std::string prefix) const;
   RankSpan Ranks(const std::string& prefix, StreamIdRange range) const;
-  // Both return false after an abort.
+  // Both return false if the command has been aborted.
   bool Write(std::string_view name, std::string_view value, Keyspace::Winner winner = Keyspace::Winner::kNewest) const;
   bool Erase(std::string_view name) const;
 

@@ -8,13 +8,16 @@
 namespace henge {
 namespace {
 
-// The most marks that one command settles in a step. A long outage leaves more than one command could change.
+// The most marks (per-entry delivery notes, see stream_marks.h) that are processed at once. A long outage leaves more
+// marks than one command could change.
 constexpr size_t kSettledStraysMax = 1024;
 
-// A given mark with this value stands for no delivery. It only records where a new group begins on its side.
+// A kGiven member normally records that an entry was delivered. With this value it records no delivery, but only the
+// starting position of a group that was created during a network partition.
 constexpr std::string_view kStartMark = "s";
 
-// Accesses either a stream's stray marks, or one group's marks of one kind.
+// Accesses the marks of one kind. A mark is a member of the stream that records the delivery state of one entry (see
+// stream_marks.h). kStray marks belong to the whole stream, and the other kinds to one group.
 class EntryMarks {
  public:
   explicit EntryMarks(const StreamKey& stream) : stream_(stream), prefix_(StreamPrefix(StreamMember::kStray)) {}
@@ -55,7 +58,8 @@ bool HasMarks(const StreamKey& stream) {
   return !members.empty() && members.At(members.size() - 1).name() >= StreamPrefix(StreamMember::kStray);
 }
 
-// Returns whether the group's cursor alone fails to tell which entries the group has got.
+// Returns whether the group's cursor is not enough to know which entries the group has received, because there are
+// exceptions recorded per entry.
 bool HasGaps(const ConsumerGroup& group) {
   if (!HasMarks(group.stream())) return false;
   return EntryMarks(group.stream()).Count() > 0 || EntryMarks(group, StreamMember::kGiven).Count() > 0 ||
@@ -64,7 +68,8 @@ bool HasGaps(const ConsumerGroup& group) {
 
 bool ServesAlone(const StreamKey& stream) { return stream.call().keys.marks_streams(); }
 
-// Turns up to `most` stray entries into owed ones. Returns the first stray that is left, if any.
+// Takes up to `most` stray entries (those added during a network partition), and marks each as owed to every group that
+// has not received it. Returns the first stray entry that is left, if any.
 std::optional<StreamId> SettleStrays(const StreamKey& stream, size_t most) {
   const EntryMarks strays(stream);
   if (ServesAlone(stream) || strays.Count() == 0) return std::nullopt;
@@ -91,15 +96,17 @@ void ForgetStart(const ConsumerGroup& group, StreamIdRange range = {}) {
   EntryMarks(group, StreamMember::kTaken).Erase(range);
 }
 
-// Returns the ids between a new group's start and its cursor, or nullopt if there are none or the group isn't new. If
-// both homes have created the group, the earlier start counts.
+// Returns the ids between a new group's starting position and its cursor. Returns nullopt if there are none, or if the
+// group is no longer new (all sites know it). If two sites have both created the group, the earlier starting position
+// counts.
 std::optional<StreamIdRange> PassedSinceStart(const ConsumerGroup& group) {
   const std::vector<StreamId> starts = EntryMarks(group, StreamMember::kStart).Ids({}, 1);
   if (starts.empty() || starts.front() >= group.Cursor().last) return std::nullopt;
   return StreamIdRange{StreamIdRange::After(starts.front()).first, group.Cursor().last};
 }
 
-// Returns how many entries of the range are neither taken by a new group nor owed to it.
+// Returns how many entries of the range a new group has missed: they are marked neither as delivered to the group
+// (kTaken) nor as still to be delivered (kOwed).
 size_t CountMissed(const ConsumerGroup& group, StreamIdRange range) {
   const size_t entries = group.stream().Ranks(StreamPrefix(StreamMember::kEntry), range).size();
   const size_t marks =
@@ -111,8 +118,8 @@ bool HasTakenOrOwed(const ConsumerGroup& group, StreamId id) {
   return EntryMarks(group, StreamMember::kTaken).Has(id) || EntryMarks(group, StreamMember::kOwed).Has(id);
 }
 
-// Appends the first entries that CountMissed counts, until `missed` has `most`. It bisects the range, and so skips the
-// other entries quickly.
+// Appends the ids of the range that the group has missed (see CountMissed) to `missed`, until that vector has `most`
+// ids. Bisects the range, and so skips the other entries quickly.
 void FindMissed(const ConsumerGroup& group, StreamIdRange range, size_t most, std::vector<StreamId>* missed) {
   if (missed->size() >= most || CountMissed(group, range) == 0) return;
   const std::string prefix = StreamPrefix(StreamMember::kEntry);
@@ -127,8 +134,9 @@ void FindMissed(const ConsumerGroup& group, StreamIdRange range, size_t most, st
   FindMissed(group, {StreamIdRange::After(middle).first, range.last}, most, missed);
 }
 
-// Marks as owed some of the entries that arrived after a new group's cursor had passed them. Once no more can arrive,
-// it checks the entries one by one, and removes the start and taken marks.
+// Finds entries that arrived from another site after a new group's cursor had passed their ids, and marks some of them
+// as still to be delivered (kOwed). Once no more such entries can arrive, checks all passed entries one by one, and
+// removes the group's kStart and kTaken marks.
 void SettleStart(const ConsumerGroup& group) {
   const StreamKey& stream = group.stream();
   const EntryMarks starts(group, StreamMember::kStart);
@@ -158,7 +166,8 @@ size_t CountMissed(const ConsumerGroup& group) {
   return passed.has_value() ? CountMissed(group, *passed) : 0;
 }
 
-// Takes the owed entries that the cursor has passed. An owed mark stays until its entry has arrived.
+// Appends to `taken` the entries that the cursor has passed but that are marked as still to be delivered (kOwed). If
+// such an entry has not reached this node yet, its mark stays.
 void TakeOwedEntries(const ConsumerGroup& group, size_t most, std::vector<StreamEntry>* taken) {
   const EntryMarks owed(group, StreamMember::kOwed);
   const StreamId last = ServesAlone(group.stream()) ? ShownCursor(group).last : group.Cursor().last;
@@ -173,7 +182,8 @@ void TakeOwedEntries(const ConsumerGroup& group, size_t most, std::vector<Stream
   }
 }
 
-// Takes the entries after the cursor and before `end`.
+// Delivers the entries after the group's cursor and before `end`, by appending them to `taken` until it has `most`
+// entries.
 void TakeLaterEntries(const ConsumerGroup& group, size_t most, std::optional<StreamId> end,
                       std::vector<StreamEntry>* taken) {
   const StreamKey& stream = group.stream();
@@ -203,8 +213,8 @@ size_t EntriesAfter(const StreamKey& stream, StreamId id) {
   return stream.Ranks(StreamPrefix(StreamMember::kEntry), StreamIdRange::After(id)).size();
 }
 
-// Recomputes the group's count of entries read, because each side has counted only its own. The lag depends on this
-// count once the marks are gone.
+// Recomputes the group's count of entries read after a merge, because each side of the network partition has counted
+// only its own deliveries. The group's lag is computed from this count once the per-entry delivery marks are gone.
 void RecountReadEntries(const ConsumerGroup& group) {
   const GroupCursor cursor = group.Cursor();
   const int64_t read = group.stream().Facts().added - static_cast<int64_t>(EntriesAfter(group.stream(), cursor.last));
@@ -219,7 +229,8 @@ void StartCursor(const ConsumerGroup& group, const GroupCursor& cursor) {
   if (!ServesAlone(stream)) return group.SetCursor(cursor);
   const std::vector<StreamId> strays = EntryMarks(stream).Ids({kLeastStreamId, cursor.last}, 1);
   if (strays.empty()) return group.SetCursor(cursor);
-  // The other side may have a group of this name too, so the cursor stays at the last entry that both know.
+  // The other side of the network partition may have a group of this name too. So the stored cursor stays at the last
+  // entry that both sides know, and skips none of the other side's entries after the merge.
   const std::vector<StreamEntry> known = stream.Entries({kLeastStreamId, strays.front()}, 2, /*backwards=*/true);
   group.SetCursor({known.size() == 2 ? known.back().id : kLeastStreamId, std::nullopt});
   EntryMarks(group, StreamMember::kGiven).Add(cursor.last, kStartMark);
@@ -312,7 +323,8 @@ std::optional<int64_t> ShownLag(const ConsumerGroup& group) {
   if (!HasGaps(group) && missed == 0) {
     const std::optional<int64_t> lag = stream.Extent().Lag(cursor);
     if (!lag.has_value() || !stream.call().keys.shares_streams()) return lag;
-    // Each of two homes has counted only the entries that it has delivered itself.
+    // If two sites have served the stream, each has counted only its own deliveries, so the lag may be too high. Cap it
+    // at the number of entries after the cursor.
     return std::min(*lag, static_cast<int64_t>(EntriesAfter(stream, cursor.last)));
   }
   if (ServesAlone(stream)) return static_cast<int64_t>(EntriesAfter(stream, ShownCursor(group).last));
@@ -336,7 +348,8 @@ void MoveCursor(const ConsumerGroup& group, const GroupCursor& cursor) {
       ForgetStart(group);
       NoteStart(group, cursor.last);
     }
-    // After a move back among the given entries, keep the stored cursor: it must not pass the other side's entries.
+    // The new position lies among entries that were delivered during a network partition, ahead of the stored cursor.
+    // Keep the stored cursor, because it must not skip entries that the other side has added.
     if (goes_back && cursor.last > group.Cursor().last) return;
   }
   group.SetCursor(cursor);

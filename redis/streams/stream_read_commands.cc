@@ -85,7 +85,8 @@ bool CheckStreamToRead(CommandCall& call, std::string_view key, const StreamRead
   return group.Exists() || call.Refuse(NoSuchStreamOrGroup(group) + " in XREADGROUP with GROUP option");
 }
 
-// Resolves "+": returns the id just before the last entry. If the stream has no entry, only later entries will count.
+// Resolves XREAD's id "+": returns the id just before the last entry. If the stream has no entry, the command will read
+// only entries that are added later.
 StreamId IdBeforeLastEntry(CommandCall& call, std::string_view key) {
   if (call.keys.TypeOf(key) != KeyType::kStream) return kLeastStreamId;
   const StreamKey stream(call, key);

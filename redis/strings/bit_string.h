@@ -1,4 +1,5 @@
-// Treats a string as bits, the highest bit of each byte first. Bits beyond its end read as 0. Pure.
+// Pure functions that treat a string as bits, the highest bit of each byte first. Bits beyond the string's end read as
+// 0.
 #pragma once
 
 #include <cstdint>

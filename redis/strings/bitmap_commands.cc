@@ -41,7 +41,8 @@ struct FieldBytes {
   std::string bytes;
 };
 
-// Collects changes to some bytes of the command's string, and lengthens it to `size`. Store writes each piece once.
+// Collects changes to some bytes of the command's string, and lengthens the string to `size`. Store() then writes each
+// changed piece of the string only once.
 class BitmapEdit {
  public:
   BitmapEdit(CommandCall& call, bool existed, size_t size)
@@ -176,8 +177,8 @@ void RunBitPos(CommandCall& call) {
   call.reply.Integer(position);
 }
 
-// Runs BITOP. `combine` gets a byte of a source and a byte of the result so far. It applies to the first source only if
-// `unary` is set.
+// Runs BITOP. `combine` gets a byte of a source and a byte of the result so far. The first source is copied as it is,
+// unless `unary` is set, in which case `combine` applies to that source too.
 template <typename Combine>
 void CombineBitmaps(CommandCall& call, Combine combine, bool unary = false) {
   const auto sources = std::span(call.words).subspan(3);

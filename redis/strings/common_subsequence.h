@@ -1,4 +1,4 @@
-// The longest common subsequence of two strings, for LCS. Pure.
+// Computes the longest common subsequence of two strings, for the command LCS.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,9 @@ struct CommonRun {
   int64_t length = 0;
 };
 
-// Returns the runs of a longest common subsequence, the last run first. Among several it picks the same as Redis. It
-// takes one step and one bit of memory for each pair of bytes.
+// Returns the runs of a longest common subsequence, the last run first. If several subsequences are equally long, it
+// picks the same one as Redis. Needs one step of work and one bit of memory for each pair of a byte of `a` and a byte
+// of `b`.
 std::vector<CommonRun> LongestCommonRuns(std::string_view a, std::string_view b);
 
 }  // namespace henge

@@ -18,10 +18,10 @@ inline constexpr size_t kTextBlockBytes = size_t{64} << 10;
 
 class SparseText {
  public:
-  // Copies the string at `key`. The copy is incomplete after an abort.
+  // Copies the string at `key`. The copy is incomplete if the command gets aborted.
   static SparseText CopyOf(CommandCall& call, std::string_view key);
 
-  // Appends `block`. Aborts the run once the kept bytes exceed what one command may write.
+  // Appends `block`. Aborts the command once the pieces that aren't all zeros exceed what one command may write.
   void Append(CommandCall& call, std::string_view block);
   size_t size() const { return size_; }
   // Writes the string to `key`, which must be absent.

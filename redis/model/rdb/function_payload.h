@@ -1,4 +1,4 @@
-// Encodes and decodes function libraries in the format of FUNCTION DUMP and FUNCTION RESTORE. Pure.
+// Pure functions that encode and decode function libraries in the format of FUNCTION DUMP and FUNCTION RESTORE.
 #pragma once
 
 #include <cstddef>
@@ -11,12 +11,12 @@
 
 namespace henge {
 
-// Appends one library in the form that both a payload and an RDB file use.
+// Appends one library in the form that both the reply of FUNCTION DUMP and an RDB file use.
 void AppendRdbLibrary(std::string_view text, std::string* out);
 
 std::string FunctionPayloadOf(std::span<const std::string_view> texts);
-// Returns the libraries' texts, or an error if they exceed `bytes_max` together. An error's message is the text of the
-// reply.
+// Returns the libraries' texts, or an error if they exceed `bytes_max` together. On failure, the status message is the
+// error reply for the client.
 absl::StatusOr<std::vector<std::string>> ReadFunctionPayload(std::string_view payload, size_t bytes_max);
 
 }  // namespace henge

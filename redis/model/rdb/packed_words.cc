@@ -22,8 +22,8 @@ size_t BytesOfBackLength(size_t size) {
   return bytes;
 }
 
-// Strips the end mark of a ziplist or listpack. Both begin with their total size; if that is wrong, the result is
-// empty.
+// Returns a ziplist or listpack without its terminating byte. Both formats begin with their total size; if that size is
+// wrong, the result is empty.
 std::string_view WithoutEndMark(Packing packing, std::string_view bytes) {
   if (packing == Packing::kIntset) return bytes;
   const bool whole = bytes.ends_with(kPackedEnd) && LittleEndianNumber(bytes.substr(0, 4)) == bytes.size();
@@ -92,8 +92,8 @@ std::string PackedWords::TakeOfListpack() {
   } else {
     in_.Fail();
   }
-  // Servers differ in whether a size such as 2^14 - 1 takes an extra group, so stop as soon as the value reaches
-  // `size`.
+  // Skip the entry's trailer, which repeats the entry's size in groups of 7 bits. Redis versions differ in how many
+  // groups they write for a size such as 2^14 - 1, so stop as soon as the decoded number reaches `size`.
   const size_t size = before - in_.remaining();
   size_t told = 0;
   for (size_t i = 0; i < BytesOfBackLength(size) && told < size; ++i) told = told << 7 | (in_.Byte() & 0x7f);

@@ -1,4 +1,5 @@
-// Reads and writes the encodings in which Redis packs the words of a small collection into one string. Pure.
+// Reads and writes the encodings in which Redis packs the words (strings or integers) of a small collection into one
+// string. Does no I/O.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Redis's own format for values, which its RDB files and the payloads of DUMP share. Pure.
+// Constants and pure functions for Redis's own format of values, which both RDB files and the replies of DUMP use.
 //
 // Readers and writers exchange a value as rows of words. Ids are "ms-sequence", and numbers are decimal.
 #pragma once
@@ -11,8 +11,9 @@
 
 namespace henge {
 
-// What a row holds; the comments list its words. A stream's rows come in this order, except that each group is followed
-// by its own consumers and pending entries.
+// The kind of a row, which is a list of strings that describes one item of a value. The comments below list each kind's
+// strings. A stream's rows come in this order, except that each group is followed by its own consumers and pending
+// entries.
 enum class RdbSection : uint8_t {
   kField,   // name, value, and optionally the expiry in Unix milliseconds
   kMember,  // a set's member
@@ -81,7 +82,8 @@ inline constexpr int kRdbVersionOfRedis74 = 12;
 // Valkey's RDB versions start here from Valkey 9 on. Its new types use numbers that mean other types in Redis.
 inline constexpr int kRdbVersionOfValkey9 = 80;
 
-// The consumer that holds the pending entries which XNACK has released. Redis shows them under this name too.
+// The name of the placeholder consumer for pending entries that XNACK has taken away from their consumers. Redis shows
+// such entries under this name too.
 inline constexpr char kConsumerOfReleased[] = "";
 
 // The flags of an entry in a stream's listpack.

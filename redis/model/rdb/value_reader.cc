@@ -16,7 +16,7 @@ namespace {
 
 constexpr char kDamagedPacking[] = "a packed collection is damaged";
 constexpr size_t kRawStreamIdBytes = 16;
-// The most memory for the row of one stream entry. It matches the largest XADD.
+// The most memory for the decoded fields and values of one stream entry. It matches the largest XADD.
 constexpr size_t kEntryRowBytesMax = size_t{128} << 20;
 
 int64_t AsCount(uint64_t number) { return static_cast<int64_t>(std::min<uint64_t>(number, INT64_MAX)); }
@@ -25,7 +25,8 @@ class CollectionDecoder {
  public:
   CollectionDecoder(RdbInput& in, RdbRowSink sink) : in_(in), sink_(sink) {}
 
-  // Callers may read several words inside the braces of `row`, because those are evaluated from left to right.
+  // Passes a row to the sink. A caller may make several reads inside the braced list for `row`, because C++ evaluates
+  // such a list from left to right.
   void Add(RdbSection section, RdbRow row) {
     if (in_.ok()) sink_(section, std::move(row));
   }
@@ -169,8 +170,8 @@ class StreamDecoder : CollectionDecoder {
     return {};
   }
 
-  // Takes `count` times `times` words. It limits `count` first, because a packed word of two bytes takes many times
-  // that in memory, and an entry's row has two strings for each field.
+  // Reads `times` strings for each of a stream entry's `count` fields. Checks `count` against a limit first, because a
+  // packed string of two bytes takes many times that in memory, and each field ends up as two strings.
   std::vector<std::string> TakeWords(PackedWords& words, int64_t count, int times) {
     std::vector<std::string> taken;
     if (count > 0 &&
@@ -223,7 +224,8 @@ class StreamDecoder : CollectionDecoder {
     return position == first_entry_ ? 1 : 0;
   }
 
-  // Reads one group. The group lists all its pending entries, and each consumer then lists the ids of its own.
+  // Reads one consumer group. The format lists all pending entries of the group first, and then, for each consumer, the
+  // ids that are pending for that consumer.
   void ReadGroup(RdbStreamId end) {
     const std::string group = in_.String();
     const RdbStreamId last = Id();
@@ -286,7 +288,7 @@ bool ReadPackedValue(CollectionDecoder& decoder, RdbType type) {
   return true;
 }
 
-// Skips a module's data, in which a mark precedes each number and string.
+// Skips a module's data, in which a type tag precedes each number and string.
 void SkipMarkedData(RdbInput& in) {
   enum Mark : uint8_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
   for (uint64_t mark = in.Length(); mark != kEnd; mark = in.Length()) {

@@ -1,4 +1,4 @@
-// Reads one RDB value, in any encoding that Redis 5 to 8.8 or Valkey up to 9 writes. Pure.
+// Reads one RDB value, in any encoding that Redis 5 to 8.8 or Valkey up to 9 writes. Does no I/O of its own.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,8 @@
 
 namespace henge {
 
-// Takes one row. It may stop the reading by calling RdbInput::Fail().
+// A callback that receives one row (one member, field or entry) of a value. It may stop the reading by calling
+// RdbInput::Fail().
 using RdbRowSink = absl::FunctionRef<void(RdbSection, RdbRow)>;
 
 // Reads a value, and passes its rows to `sink`. `type` is the value's type byte, and `version` is the RDB version of

@@ -16,10 +16,11 @@ namespace henge {
 
 class RdbValueWriter {
  public:
-  // A consumer whose row has no time is written as last seen at `now_ms`.
+  // `now_ms` is written as the last-seen time of each stream consumer that is added without such a time.
   explicit RdbValueWriter(int64_t now_ms) : now_ms_(now_ms) {}
 
-  // Adds a row. All rows must belong to one type, and each must have the words that its section requires.
+  // Adds a row: one member, field or other item of the value. All rows must belong to one type, and each row must have
+  // the strings that RdbSection lists for its `section`.
   void Add(RdbSection section, const RdbRow& row);
   size_t bytes() const { return members_.size(); }
 

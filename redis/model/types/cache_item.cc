@@ -41,7 +41,7 @@ void PackItemHead(const TypedKey& key, const CacheMarks& marks, uint8_t form, By
   out->Varint(marks.cas);
   out->Varint(static_cast<uint64_t>(marks.claimed_until_ms));
   out->Varint(marks.flags);
-  // A list derives the positions of its next items from the newest stamp.
+  // A list derives the positions of its next items from the key's newest write timestamp, so that timestamp is stored.
   if (IsCollection(key.type())) out->Varint(key.head.newest);
 }
 

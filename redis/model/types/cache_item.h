@@ -1,7 +1,8 @@
-// Packs and unpacks cache items. An item is the type, the CacheMarks and the value of a cache's key as bytes
-// (docs/internals/FORMAT.md, "Caches"). Copies of a cache never merge, so an item has none of a head's stamps.
+// Packs and unpacks cache items. An item is the encoded type, metadata (CacheMarks) and value of one key of a cache
+// (docs/internals/FORMAT.md, "Caches"). The copies of a cached key are never merged, so an item omits the per-write
+// timestamps that a merge would need.
 //
-// Pure functions.
+// These functions do no I/O.
 #pragma once
 
 #include <string>

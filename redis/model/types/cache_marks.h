@@ -11,8 +11,8 @@ struct CacheMarks {
   uint32_t flags = 0;            // The opaque flags that a Memcached client stored with the value.
   bool stale = false;            // The value was invalidated, and is kept for clients that prefer it to waiting.
   bool placeholder = false;      // The key has no value yet.
-  // The key was read before a write that Memcached would do in place. Such a write must keep that fact, but every write
-  // resets the CacheHistory.
+  // True if the key was read before a write that Memcached would do in place. Memcached still reports such a key as
+  // read. The CacheHistory can't keep that fact, because every write resets it.
   bool was_read = false;
 
   bool operator==(const CacheMarks&) const = default;

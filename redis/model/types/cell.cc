@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kPartHeaderBytes = 24;
 
-// Accumulates the increments of several parts.
+// Adds up the increments that several parts of a cell (a mergeable counter) hold.
 struct Addends {
   void Add(const CellPart& part, std::span<const SubtotalReset> resets) {
     const std::pair subtotal(part.writer, part.since);
@@ -27,8 +27,8 @@ struct Addends {
     fraction = sum.Text();
   }
 
-  // Adds the sum to the number in `text`. A text that is not a suitable number stays, and so hides the increments that
-  // were concurrent with it.
+  // Adds the sum to the number in `text`. If `text` is not a number to which the sum can be added, `text` stays
+  // unchanged, and the increments have no visible effect.
   void AddTo(std::string* text) const {
     int64_t integer = 0;
     if (fraction.empty() && absl::SimpleAtoi(*text, &integer) && absl::StrCat(integer) == *text) {
@@ -48,7 +48,8 @@ double ScoreOfPart(const CellPart& part) {
   return score;
 }
 
-// Returns the stamp of the newest plain value that any bound among `parts` follows.
+// Returns the greatest `since` of the conditional scores (ZADD GT, LT or NX) among `parts`. That is the timestamp of
+// the newest unconditional write that those scores have replaced.
 uint64_t ReplacedBefore(std::span<const CellPart> parts) {
   uint64_t stamp = 0;
   for (const CellPart& part : parts) {
@@ -63,7 +64,8 @@ size_t EndOfValues(std::span<const CellPart> parts) {
   return end;
 }
 
-// Returns the score that wins if concurrent scores are applied in stamp order. The last part must be a bound.
+// Returns the score that wins if the concurrent writes in `parts` are applied in timestamp order. The last part must be
+// a conditional score (ZADD GT, LT or NX).
 const CellPart& WinningScoreOf(std::span<const CellPart> parts) {
   const uint64_t replaced_before = ReplacedBefore(parts);
   const CellPart* winner = nullptr;
@@ -77,11 +79,13 @@ const CellPart& WinningScoreOf(std::span<const CellPart> parts) {
   return winner == nullptr ? parts.back() : *winner;
 }
 
-// Returns whether the increments in `parts` form a new life that began after `expiry` had passed. Only a writer that
-// has not seen the earlier parts begins a new life; any other writer records the life that it found. Releases before
-// 0.6 record no life. For their parts, an inherited older expiry shows that the writer saw the earlier parts.
+// Returns whether the increments in `parts` created the field anew after `expiry` had passed, rather than continuing
+// the old counter. A writer that saw the old counter records that counter's creation time in CellPart::life. Releases
+// before 0.6 don't record it; there, an expiry that is older than the increments shows that the writer saw the old
+// counter.
 bool BeginAfter(const FieldExpiry& expiry, std::span<const CellPart> parts) {
-  // Stamps that ran ahead of the clock can't be compared with a time.
+  // If the expiry's own write timestamp is not before the expiry time, the timestamps have run ahead of the wall clock,
+  // and can't be compared with that time.
   if (expiry.at_ms == 0 || expiry.stamp >= StampAt(expiry.at_ms)) return false;
   const uint64_t begun = std::ranges::min_element(parts, {}, &CellPart::alive_since)->alive_since();
   const auto inherits = [begun](const CellPart& part) { return part.expiry.stamp != 0 && part.expiry.stamp < begun; };
@@ -96,7 +100,8 @@ void DropVoidRenewals(Cell* cell) {
   cell->RemoveParts([first](const CellPart& part) { return part.kind == PartKind::kRenewal && part.since < first; });
 }
 
-// Returns the text of the last part, which must be a value, merged with the concurrent parts of its kind.
+// Returns the text of the last of `parts`, merged with the concurrent parts of the same PartKind. The last part must
+// hold a value, not increments.
 std::string NewestValueOf(std::span<const CellPart> parts) {
   const CellPart& newest = parts.back();
   if (newest.is_bound()) return WinningScoreOf(parts).bytes;
@@ -114,7 +119,7 @@ std::string NewestValueOf(std::span<const CellPart> parts) {
 
 }  // namespace
 
-// Clamps the time, because an expiry may lie beyond the range of stamps.
+// Clamps the time, because an expiry may lie beyond the range of hybrid clock timestamps.
 uint64_t StampAt(int64_t unix_ms) {
   constexpr int64_t kLatestMs = UINT64_MAX >> HybridClock::kLogicalBits;
   return static_cast<uint64_t>(std::clamp<int64_t>(unix_ms, 0, kLatestMs)) << HybridClock::kLogicalBits;
@@ -131,8 +136,8 @@ size_t Cell::bytes() const {
   return sum;
 }
 
-// A bound replaces only the increments that its writer has seen. Concurrent increments count as if they had come after
-// the bound (S33).
+// A conditional score (ZADD GT, LT or NX) replaces only the increments that its writer has seen. Concurrent increments
+// count as if they had come after that score (S33).
 size_t Cell::FirstCounted() const {
   size_t first = EndOfValues(parts);
   if (first == 0 || !parts[first - 1].is_bound()) return first;
@@ -165,7 +170,8 @@ size_t Cell::FirstLiving() const {
 uint64_t Cell::LifeToRecord() const {
   const auto has_expiry = [](const CellPart& part) { return part.expiry.stamp != 0; };
   if (std::ranges::none_of(parts, has_expiry)) return 0;
-  // A folded sum has lost its first stamp, so the lowest stamp, 1, stands in for it.
+  // A kSum part, which combines old increments, has lost the timestamp of the first of them. The lowest timestamp, 1,
+  // is used instead.
   return std::max<uint64_t>(std::ranges::min_element(parts, {}, &CellPart::alive_since)->alive_since(), 1);
 }
 
@@ -193,7 +199,8 @@ void Cell::Compute(std::span<const SubtotalReset> resets) {
   addends.AddTo(&*computed);
 }
 
-// The sum reuses a part's identity and is not a new write, so a concurrent removal of the cell removes the sum too.
+// The kSum part takes over the timestamp and the writer of one of the parts that it replaces. It therefore doesn't
+// count as a new write, and a concurrent removal of the cell removes the sum too.
 void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
   const auto folds = [settled](const CellPart& part) { return part.adds() && part.writer.era < settled; };
   std::optional<CellPart> sum;
@@ -205,8 +212,8 @@ void Cell::Fold(Era settled, std::span<const SubtotalReset> resets) {
     if (!folds(part)) continue;
     addends.Add(part, resets);
     const FieldExpiry expiry = std::max(part.expiry, sum.has_value() ? sum->expiry : FieldExpiry());
-    // The sum avoids a renewal's identity: another site's next renewal removes that renewal, and would remove the sum
-    // with it.
+    // Avoid taking the timestamp and writer from a kRenewal part (a change of expiry). Another site's next change of
+    // expiry removes the part with that timestamp and writer, and would then remove the sum.
     if (!has_increments || part.kind != PartKind::kRenewal)
       sum = CellPart{.stamp = part.stamp, .writer = part.writer, .kind = PartKind::kSum, .place = part.place};
     has_increments = has_increments || part.kind != PartKind::kRenewal;

@@ -13,7 +13,8 @@ constexpr size_t kLongValueBytes = 1024;
 constexpr size_t kGrownPageBytesMax = size_t{64} << 10;
 constexpr size_t kJournalStepsKept = 4;
 
-// Returns the stamp of the member's last plain value, or 0 if it has none. `member` may be null.
+// Returns the timestamp of the member's last unconditional write (no increment, and no ZADD GT, LT or NX), or 0 if
+// there is none. `member` may be null.
 uint64_t LastPlainWriteOf(const Element* member) {
   Cell cell;
   if (member != nullptr) member->Unpack(&cell);
@@ -104,7 +105,8 @@ void Collection::SetPart(const HeadWrite& write, std::string_view name, PartKind
   const PageNumber number = old != nullptr ? old->page() : PageFor(may_share ? name.size() + value.size() : SIZE_MAX);
   const uint64_t place = !copies.empty() ? copies.back()->place() : head_.head.NewPlace(members().type());
   for (const Element* const copy : copies) {
-    // A long value that moves leaves its old copy behind, because a repair may bring only the old page.
+    // A long value that moves to another page leaves its old copy behind. Otherwise a replica that receives only the
+    // old page from a repair would lose the member.
     if (copy == old || (!keeps_single_copies_ && value.size() > kLongValueBytes && IsPlainValue(*copy))) continue;
     Write(copy->page(), name, copy, [&write](Head& page, Cell* cell) { page.Empty(write, cell); });
   }
@@ -125,7 +127,8 @@ void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t 
   const Element* const old = copies.empty() ? nullptr : copies.back();
   const PageNumber number = old != nullptr ? old->page() : PageFor(name.size());
   const uint64_t place = old != nullptr ? old->place() : head_.head.NewPlace(members().type());
-  // A page can't see the member's parts in other pages, so the life is computed from the joined cell.
+  // A page knows nothing of the member's copies in other pages. So compute the member's creation time (CellPart::life)
+  // from the merge of all copies.
   Cell joined;
   if (copies.size() > 1 && write.records_lives) members().Find(name)->Unpack(&joined);
   Write(number, name, old, [&](Head& page, Cell* cell) {
@@ -137,8 +140,8 @@ void Collection::AddPart(const HeadWrite& write, std::string_view name, int64_t 
   });
 }
 
-// Drops the member's subtotals that a value in another page has replaced. Their own page can't see that value, and
-// would continue or fold them.
+// Drops the member's increments that a value in another page has overwritten. The page that holds the increments knows
+// nothing of that value, and would otherwise carry them over into later sums.
 void Collection::DropReplacedSubtotals(std::string_view name) {
   Cell joined;
   members().Find(name)->Unpack(&joined);
@@ -168,7 +171,8 @@ void Collection::Clear(const HeadWrite& write) {
   journal_.emplace_back(Grow());
 }
 
-// An undone write leaves its stamp in the page. That is harmless, because the page's later stamps are greater.
+// An undone write leaves the page's newest timestamp raised. That is harmless, because later writes to the page get
+// greater timestamps anyway.
 void Collection::Write(PageNumber number, std::string_view name, const Element* old,
                        absl::FunctionRef<void(Head&, Cell*)> change) {
   Head& page = RecordOf(number).head;
@@ -270,7 +274,9 @@ void Collection::GrowTo(PageNumber last) {
   while (life_.pages <= last) Grow();
 }
 
-// Notes the resets of cleared subtotals. The clear stamp alone hides a subtotal only until its writer adds to it (T12).
+// Records the current subtotal (one writer's sum of increments) of each deleted counter in `hidden`. The delete's
+// timestamp alone is not enough: if that writer adds again, its whole subtotal gets a newer timestamp and would come
+// back (T12).
 void Collection::NoteResets(PageNumber number, std::span<const Element::Ptr> hidden) {
   Cell cell;
   for (const Element::Ptr& element : hidden) {

@@ -1,4 +1,5 @@
-// The part of Collection that reads its records, hands changed records out, and sweeps and folds them.
+// The methods of Collection that load its records, hand out the changed records, and rid records of deleted members and
+// old writers.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -84,8 +85,8 @@ void Collection::Pack(PageNumber number, std::vector<Element::Ptr> shown) {
   elements.reserve(page.fields.size());
   for (auto& [field, cell] : page.fields) {
     const KeyType type = TypeOfField(field);
-    // Repairs go record by record, so a page may arrive before its head. A part of another type that the head has not
-    // seen is kept, because the key may be about to get that type.
+    // Repairs go record by record, so a page may arrive before the key's main record (the head). Keep data of another
+    // type if the head doesn't know of its write yet, because the key may be about to get that type.
     const auto is_hidden = [&](const CellPart& part) {
       return type == members().type() ? part.stamp <= head.cleared : head.HasSeen(part);
     };
@@ -113,8 +114,8 @@ void Collection::Pack(PageNumber number, std::vector<Element::Ptr> shown) {
   outdated_.clear();
 }
 
-// Before any join, the pages must note the resets of cleared subtotals. The join may replace those subtotals by later
-// ones.
+// GrowTo makes every page record the state of its deleted counters (SubtotalReset). That must precede the merge, which
+// may replace those counters by later versions.
 void Collection::LendFields() {
   GrowTo(static_cast<PageNumber>(pages_.size() - 1));
   Unpack(0);
@@ -130,8 +131,8 @@ void Collection::CountPages() {
   head.pages = static_cast<PageNumber>(pages_.size() - 1);
 }
 
-// All pages become unread. The new head may hide members, or may come with a version of a page that was begun here
-// without a read.
+// All pages must be read again. The merged main record may have deleted members, or the store may now hold another
+// version of a page that was created in memory without a read.
 void Collection::TakeFields() {
   const Head& head = head_.head;
   CountPages();

@@ -1,7 +1,7 @@
 // An exact decimal number, for increments with fractions. Unlike floating-point sums, its sums don't depend on the
 // order of the additions, so all sites get the same digits (S33).
 //
-// A pure value.
+// A value type that does no I/O.
 #pragma once
 
 #include <cstddef>

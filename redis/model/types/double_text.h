@@ -1,4 +1,4 @@
-// The text of a floating-point number in a reply. Pure.
+// Formats a floating-point number for a reply.
 #pragma once
 
 #include <string>

@@ -11,8 +11,8 @@
 namespace henge {
 namespace {
 
-// Flags in the byte of a packed part's kind. The first says that the part's bytes are the element's value, and so are
-// not stored twice.
+// Flags in the byte that encodes a CellPart's kind. The first flag says that the part's bytes equal the element's
+// value, and so are not stored twice.
 constexpr uint8_t kPartIsTheValue = 0x80;
 constexpr uint8_t kPartHasExpiry = 0x40;
 constexpr uint8_t kPartHasFraction = 0x20;
@@ -49,7 +49,7 @@ char* PackPart(const Cell& cell, const CellPart& part, char* to) {
 
 }  // namespace
 
-// Packs the newest part first, so that place() reads only the first varint.
+// Encodes the cell's newest part first, so that place() has to read only the first varint.
 Element::Ptr Element::Make(KeyType type, std::string_view name, const Cell& cell, PageNumber page) {
   const std::string_view value = cell.text();
   size_t parts_bytes = 0;
@@ -83,7 +83,7 @@ double Element::score() const {
 
 uint64_t Element::place() const { return ByteReader(parts()).Varint(); }
 
-// Reuses the strings of `cell`, so that a walk over a page allocates little.
+// Reuses the strings of `cell`, so that unpacking all elements of a page allocates little.
 void Element::Unpack(Cell* cell) const {
   size_t count = 0;
   for (ByteReader in(parts()); in.remaining() > 0; ++count) {

@@ -1,6 +1,6 @@
 // An element is one member of a collection in memory. Its name, its value and its cell's parts share one allocation.
 //
-// Immutable. Its page owns it, and indexes point to it.
+// An element is immutable. Its page owns it, and indexes point to it.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@ namespace henge {
 
 struct Cell;
 
-// Numbers the records that hold a collection. The head is page 0.
+// The number of one of the records that hold a collection. The key's main record (the head) is page 0.
 using PageNumber = uint32_t;
 
 class Element {

@@ -16,7 +16,8 @@ constexpr size_t kUnfoldedResetsMax = 128;
 
 bool IsClosedRange(const SubtotalReset& reset) { return reset.since >= SubtotalReset::kClosed; }
 
-// Merges adjacent closed ranges, and drops the resets within them. A writer's ranges sort after its resets.
+// Merges adjacent closed ranges (see SubtotalReset::kClosed), and drops the other entries of `resets` that those ranges
+// cover. A writer's ranges sort after its other entries.
 void DropClosedResets(std::vector<SubtotalReset>* resets) {
   std::vector<SubtotalReset> ranges;
   for (const SubtotalReset& range : *resets) {
@@ -38,8 +39,8 @@ void DropClosedResets(std::vector<SubtotalReset>* resets) {
   std::ranges::sort(*resets);
 }
 
-// Returns whether `part` supersedes `other`, which has the same identity. A folded sum supersedes any other kind, a
-// renewal too. Otherwise the greater part is the later one.
+// Returns whether `part` supersedes `other`, which has the same timestamp and writer. A kSum part supersedes a part of
+// any other kind, including kRenewal. Otherwise the part that compares greater is the later one.
 bool IsLaterForm(const CellPart& part, const CellPart& other) {
   const bool is_sum = part.kind == PartKind::kSum;
   return is_sum == (other.kind == PartKind::kSum) ? other < part : is_sum;
@@ -85,7 +86,8 @@ uint64_t Head::NextStamp(const HeadWrite& write) {
 uint64_t Head::PeekStamp(int64_t now_ms) const { return std::max(newest + 1, StampAt(now_ms)); }
 
 CellPart Head::NewPart(const HeadWrite& write, PartKind kind) {
-  // A head from a backup may know eras that this partition has yet to reach (T20).
+  // A record restored from a backup may name eras (rounds of tombstone collection) that this partition has yet to
+  // reach. The new part must not seem older than those (T20).
   const CellWriter writer{std::max(write.writer.era, settled.first), write.writer.id};
   NoteSeen(writer, NextStamp(write));
   return {.stamp = newest, .writer = writer, .kind = kind};
@@ -126,7 +128,8 @@ void Head::Clear(const HeadWrite& write, uint64_t up_to) {
 }
 
 void Head::Create(const HeadWrite& write, KeyType new_type, int64_t expires_at) {
-  // The new expiry must not revive what was written elsewhere under the old one.
+  // Invalidate all writes from before the old expiry time. Otherwise the new expiry would revive data that another node
+  // wrote to the expired key.
   if (HasExpired(write.now_ms)) {
     cleared = std::max(cleared, StampAt(expiry.second));
     newest = std::max(newest, cleared);
@@ -146,7 +149,8 @@ void Head::Raise(const HeadWrite& write, PartKind kind, std::string text) {
   const bool goes_on = !string.empty() && string.parts.back().kind == kind;
   uint64_t since = goes_on ? string.parts.back().since : cleared;
   if (!write.records_lives) since = kind == PartKind::kBits ? std::max(cleared, since) : cleared;
-  // The text includes the parts that count, so its life is as old as the oldest of theirs.
+  // The new text includes the bits or registers of all merged parts, so it takes the oldest creation time (`life`)
+  // among them.
   uint64_t life = goes_on && write.records_lives ? string.parts.back().life : 0;
   for (const CellPart& part : string.parts) {
     if (part.CountsBeside(string.parts.back())) life = std::min(life, part.life);
@@ -192,7 +196,7 @@ void Head::AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* ce
     part.total += old.total;
     part.bytes = old.bytes;
   }
-  if (part.life == part.since) part.life = 0;  // `since` already tells when the life began.
+  if (part.life == part.since) part.life = 0;  // `since` already gives the field's creation time.
   if (!fraction.empty()) part.bytes = (Decimal::Of(part.bytes) + Decimal::Of(fraction)).Text();
   cell->RemoveParts([&part](const CellPart& old) { return old.adds() && old.writer == part.writer; });
   cell->parts.push_back(std::move(part));
@@ -203,8 +207,9 @@ void Head::Add(const HeadWrite& write, int64_t delta, std::string_view fraction)
   AddTo(write, delta, /*place=*/0, &string, fraction);
 }
 
-// A value gets the new expiry in place, and a join takes the later expiry. A counter gets a separate renewal part,
-// because its next increment would overwrite an expiry in the subtotal.
+// A field with a value gets the new expiry within that value's part, and a merge takes the more recently set expiry. A
+// counter gets a separate kRenewal part, because the next increment would overwrite an expiry that was stored with the
+// increments.
 void Head::Renew(const HeadWrite& write, int64_t expires_at, Cell* cell) {
   cell->DropFormerLives();
   if (const size_t first = cell->FirstCounted(); first > 0) {
@@ -295,7 +300,8 @@ bool Head::ClearUpTo(uint64_t stamp) {
 }
 
 void Head::CloseSubtotals(uint64_t writer, std::span<const Element::Ptr> elements) {
-  // `open` holds the first stamps of the writer's continuing subtotals, for each era in which the writer has a reset.
+  // `open` holds the start timestamps of the subtotals (sums of increments) that the writer may still add to. It has an
+  // entry for each era in which the writer appears in `resets`.
   std::map<CellWriter, std::set<uint64_t>> open;
   for (const SubtotalReset& reset : resets) {
     if (reset.writer.id == writer && !IsClosedRange(reset)) open[reset.writer].insert(newest + 1);

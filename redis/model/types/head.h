@@ -1,8 +1,9 @@
-// A head is the value of one record of a typed bucket (docs/internals/design/0070-typed-buckets.md). It holds a whole
-// key, unless the key is a collection with further pages.
+// A head is the value of a key's main record in a typed bucket (docs/internals/design/0070-typed-buckets.md). It holds
+// the whole key, unless the key is a collection that continues in further records, called pages.
 //
-// A pure value. Join is commutative, associative and idempotent, and each write makes a head that includes the one
-// before. A write's stamp is its Unix time in the form of a hybrid clock, raised above all earlier stamps of the key.
+// A value type that does no I/O. Join, the merge of two heads, is commutative, associative and idempotent, and each
+// write makes a head that includes the previous head. A write's stamp is its Unix time as a hybrid clock timestamp,
+// raised above all earlier stamps of the key.
 #pragma once
 
 #include <cstddef>
@@ -27,29 +28,36 @@ namespace henge {
 struct HeadWrite {
   CellWriter writer;
   int64_t now_ms = 0;
-  bool records_lives = true;  // Parts may record their `life`, because all readers of the record have kLevelOfLives.
+  // True if the write may store creation times (CellPart::life), because every node that reads the record has release
+  // level kLevelOfLives.
+  bool records_lives = true;
 };
 
-// Everything in a head except its fields. A copy of it is small, so a write is cheap to undo.
+// Everything in a key's main record (a Head) except its fields. This is small, so it is cheap to save a copy for
+// undoing a write.
 struct HeadCore {
   uint64_t newest = 0;   // The greatest stamp of any write.
-  uint64_t cleared = 0;  // The clear stamp: no part with a stamp up to this one counts (T12).
+  uint64_t cleared = 0;  // The timestamp of the last delete (the clear stamp). Nothing written up to it counts (T12).
   // The next two are last-writer-wins registers: pairs of a stamp and a value, where the greater stamp wins.
   std::pair<uint64_t, KeyType> created = {};  // The type of the newest creation (T19).
   std::pair<uint64_t, int64_t> expiry = {};   // The expiry in Unix time; 0 = never (T18).
-  // A sequencer has seen `expiry` pass. The key is then absent whatever a clock says, until a newer expiry revives it.
+  // True once a sequencer has seen the time in `expiry` pass. The key is then absent whatever any clock says, until a
+  // more recently set expiry revives it.
   bool lapsed = false;
-  // The newest stamp seen from each writer, sorted by writer. A part that was seen but is missing was removed (T34).
+  // The newest write timestamp seen from each writer, sorted by writer. If this list covers a write whose CellPart is
+  // missing, a merge knows that the part was removed (T34).
   absl::InlinedVector<std::pair<CellWriter, uint64_t>, 1> seen;
-  // An era and a stamp. The head includes all writes from before that era, and none has a greater stamp (T13).
+  // An era (a round of tombstone collection) and a timestamp. This record includes all writes from before that era, and
+  // none of them has a greater timestamp. So `seen` need not list their writers (T13).
   std::pair<Era, uint64_t> settled = {};
-  Era written;                        // The era of the last write.
-  Era born;                           // The partition's floor era at the time when the key had no record.
+  Era written;  // The era (round of tombstone collection) in which the key was last written.
+  Era born;     // The oldest era that the partition still accepted when the key was last found to have no record.
   std::vector<SubtotalReset> resets;  // In ascending order, with at most one for each subtotal.
-  uint64_t places = 0;                // The highest `place` that was given to a field.
-  // Members may lie in the pages from 1 to `pages`. `filled` serves readers that load no pages: it holds the stamp and
-  // the type of the newest write to a page, or zeros if all pages are empty. Only these two fields can decrease, and a
-  // join may raise them again without harm (T15).
+  uint64_t places = 0;  // The highest CellPart::place (position in creation order) given to a hash's field.
+  // Members may lie in the further records (pages) numbered from 1 to `pages`. `filled` tells a reader that loads no
+  // pages whether the pages have members: it holds the timestamp and the type of the newest write to a page, or zeros
+  // if all pages are empty. These two are the only fields that a write can lower. A merge may raise them again, which
+  // does no harm (T15).
   PageNumber pages = 0;
   std::pair<uint64_t, KeyType> filled = {};
   Cell string;
@@ -76,7 +84,7 @@ struct Head : HeadCore {
   std::vector<std::pair<std::string_view, std::string_view>> FieldsInOrder() const;
   int64_t expires_at_ms() const { return expiry.second; }
   bool HasExpired(int64_t now_ms) const { return lapsed || (expiry.second != 0 && expiry.second <= now_ms); }
-  // Returns whether this head includes the write of `part`, or a later clear.
+  // Returns whether this record already reflects the write of `part`, or a later delete of the key.
   bool HasSeen(const CellPart& part) const;
 
   // Creates the key, which must be absent. A write of the string or of a cell must follow.
@@ -84,49 +92,51 @@ struct Head : HeadCore {
   void SetText(const HeadWrite& write, std::string text);
   // Writes a text that only sets bits or raises registers. `kind` is kBits or kRegisters.
   void Raise(const HeadWrite& write, PartKind kind, std::string text);
-  // Call this after the write that created the string. `former` is the stamp of the key's previous creation. Bits that
-  // two sides set in a new key then join, even if only one side used the key before (T54).
+  // Call this after the write that created the string. `former` is the timestamp of the key's previous creation. If
+  // both sides of a network partition create the key and set bits, a merge then keeps the bits of both, even if only
+  // one side had used the key before (T54).
   void NoteNewString(uint64_t former);
-  // Like SetText, but keeps the string's further pieces.
+  // Like SetText, but keeps the rest of a long string, which lies in further records.
   void Overwrite(const HeadWrite& write, std::string text);
   // Increments the string by `delta`, plus `fraction`, which is empty or a Decimal.
   void Add(const HeadWrite& write, int64_t delta, std::string_view fraction = {});
   void SetExpiry(const HeadWrite& write, int64_t expires_at);
   void Delete(const HeadWrite& write);
-  // Hides an expired key. The contents stay, because another side may have renewed the key.
+  // Hides an expired key. The contents stay, because another site, or the other side of a network partition, may have
+  // extended the expiry.
   void Lapse(const HeadWrite& write);
   // Deletes an expired key. A later write elsewhere, with a new expiry, survives the deletion.
   void Expire(const HeadWrite& write);
 
-  // These two write to a cell of this head that the caller holds. To remove a cell, call NextStamp and Empty; that does
-  // not raise the clear stamp (T17).
+  // These two write to `cell`, a member of this record that the caller holds outside `fields`. To remove a member, call
+  // NextStamp and Empty. That leaves `cleared` unchanged, so concurrent writes of other members survive (T17).
   void Assign(const HeadWrite& write, PartKind kind, std::string value, uint64_t place, Cell* cell);
   void AddTo(const HeadWrite& write, int64_t delta, uint64_t place, Cell* cell, std::string_view fraction = {});
   // Gives a field an expiry. It writes no value, because a value could survive a concurrent removal (S28).
   void Renew(const HeadWrite& write, int64_t expires_at, Cell* cell);
-  // Empties a cell that is removed, replaced or moved. Notes resets for the subtotals that other writers may continue
-  // (T12).
+  // Empties a cell that is removed, replaced or moved. Adds other writers' current sums of increments to `resets`, so
+  // that only their later increments will count (T12).
   void Empty(const HeadWrite& write, Cell* cell);
   uint64_t NextStamp(const HeadWrite& write);
   uint64_t PeekStamp(int64_t now_ms) const;
   uint64_t NewPlace(KeyType of) { return of == KeyType::kHash ? ++places : 0; }
-  // Notes in the head that `part` was written to a further page.
+  // Notes in the key's main record that `part` was written to one of the key's further records (pages).
   void NotePaged(const HeadWrite& write, KeyType of, const CellPart& part);
 
   void Join(const Head& other);
   // Removes the parts with stamps up to `stamp`, which must be below `newest`. Returns whether any may have existed,
   // here or in a page.
   bool ClearUpTo(uint64_t stamp);
-  // Notes which subtotals the writer with this id has ended, and drops their resets. `elements` are the fields that the
-  // caller holds outside `fields`.
+  // Drops the entries of `resets` for the subtotals (sums of increments) that `writer` will never add to again, and
+  // records those subtotals as closed ranges instead. `elements` are the fields that the caller holds outside `fields`.
   void CloseSubtotals(uint64_t writer, std::span<const Element::Ptr> elements);
   // Resolves concurrent creations with different types: removes the older type's data. Returns whether there was any
   // (T19).
   bool DropHiddenType();
-  // Returns whether the head tracks so many writers or resets that it should be folded.
+  // Returns whether `seen` or `resets` has grown so large that Fold should be called.
   bool IsCrowded() const;
-  // Sums up the subtotals of the writers before `era`, and forgets those writers. The head must already include
-  // everything that they will ever write (T13, T14).
+  // Combines the increments of all writers from before `era` into one sum per counter, and forgets those writers. This
+  // record must already include everything that those writers will ever write (T13, T14).
   void Fold(Era era);
 
   // Encodes the head as in docs/internals/FORMAT.md, "Typed keys". `elements` are encoded as further fields.
@@ -140,7 +150,8 @@ struct Head : HeadCore {
   void NoteReset(const SubtotalReset& reset);
   void Clear(const HeadWrite& write, uint64_t up_to);
   void JoinCell(const Head& other, const Cell& theirs, Cell* mine) const;
-  // Drops the entries that the clear stamp and the settled era make redundant, and recomputes the cells' texts.
+  // Drops the entries of `seen` and `resets` that `cleared` and `settled` make redundant, and recomputes the cells'
+  // texts.
   void Tidy();
 };
 

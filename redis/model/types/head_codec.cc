@@ -1,4 +1,5 @@
-// Encodes and decodes heads as described in docs/internals/FORMAT.md, "Typed keys".
+// Encodes and decodes a Head, the value of a typed key's record, as described in docs/internals/FORMAT.md, "Typed
+// keys".
 
 #include <algorithm>
 
@@ -10,23 +11,24 @@
 namespace henge {
 namespace {
 
-// The formats of a head. The encoder picks the lowest one that can hold the head.
+// The format numbers of an encoded Head. The encoder picks the lowest format that can hold the data.
 constexpr char kHashHeadFormat = 1;
 constexpr char kTypedHeadFormat = 2;
 constexpr char kPagedHeadFormat = 3;
-// This flag is added to the format of a head that has lapsed.
+// This flag is added to the format number if a sequencer has seen the key expire (Head::lapsed).
 constexpr char kLapsedHeadFlag = 4;
-// This flag is added to the kind of a part that has an expiry.
+// This flag is added to the kind byte of a CellPart that has an expiry.
 constexpr uint8_t kExpiringPartFlag = 8;
-// The first flag marks increments with a fraction. The second stands for the kind's own bit 3 (value 8), which
-// kExpiringPartFlag occupies.
+// Two more flags of a CellPart's kind byte. The first marks increments with a fraction. The second stands for bit 3
+// (value 8) of the PartKind number, because kExpiringPartFlag occupies that bit.
 constexpr uint8_t kFractionPartFlag = 16;
 constexpr uint8_t kHighKindFlag = 32;
-// This flag is added to the kind of a part that records its `life`.
+// This flag is added to the kind byte of a CellPart that stores a creation time (CellPart::life).
 constexpr uint8_t kLifePartFlag = 64;
 constexpr size_t kHeadCoreBytes = 64;
 
-// Writes each stamp as its distance from the newest one. A writer is written in full once, and later by its index.
+// Encodes a Head. Each timestamp is written as its distance from the newest timestamp. A CellWriter is written in full
+// once, and after that by its index.
 class HeadEncoder : public ByteWriter {
  public:
   HeadEncoder(std::string* out, uint64_t newest) : ByteWriter(out), newest_(newest) {}

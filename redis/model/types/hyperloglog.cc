@@ -91,8 +91,8 @@ std::optional<std::string> EncodeSparseHll(const uint8_t* registers) {
   return text;
 }
 
-// The series sigma and tau of Otmar Ertl's estimator. Sigma takes the share of registers that are empty, and tau the
-// share of registers that are not full.
+// The series sigma and tau of Otmar Ertl's estimator. Sigma's argument is the fraction of registers that are empty, and
+// tau's is the fraction of registers that are not full.
 double ErtlSigma(double share) {
   double sum = share;
   double before = -1;

@@ -1,4 +1,4 @@
-// A HyperLogLog in the string format of Redis, so that it can be moved between the two. Pure.
+// A HyperLogLog in the string format of Redis, so that a value can be moved between Henge and Redis. Does no I/O.
 //
 //   string := "HYLL" encoding(1) unused(3) cached_count(8) registers
 //   dense (encoding 0):  6 bits for each register, the lowest bit first

@@ -10,7 +10,8 @@ namespace {
 
 constexpr size_t kNodeEntriesMax = 64;
 constexpr size_t kNodeEntriesMin = 16;
-// A node's capacity grows by this many entries instead of doubling, because nodes are a third of a collection's memory.
+// A node's capacity grows by this many entries instead of doubling. Spare capacity is costly, because the nodes make up
+// a third of a collection's memory.
 constexpr size_t kNodeGrowth = 8;
 constexpr size_t kEntriesOfCacheLine = 64 / sizeof(RankTree::Entry);
 

@@ -10,7 +10,8 @@ namespace {
 constexpr size_t kElementSlackBytes = 16;  // An element's pointer in its page, plus the allocator's rounding.
 constexpr size_t kTreeEntryBytes = 22;
 
-// Returns the join of a member's copies. Moves the copy with the newest part to the end of `copies`.
+// Merges the copies that one member has in several pages, and returns the result. Moves the most recently written copy
+// to the end of `copies`.
 Element::Ptr JoinCopies(ShownMembers::Copies& copies, ShownMembers::ResetsOf resets_of) {
   Cell all;
   Cell one;
@@ -38,8 +39,8 @@ size_t MemoryOf(const Element& element) {
 }
 
 void ShownMembers::HideExpired(int64_t by_ms) {
-  // If the clock has gone back, show the fields that are not expired by it. They are still stored, so the next load
-  // would show them anyway.
+  // If the clock has gone back, show the hidden fields again whose expiry now lies in the future. They are still
+  // stored, so the next load of the key would show them anyway.
   while (hidden_ != nullptr && hidden_->ExpiringAt(hidden_->expiring() - 1).expires_at_ms() > by_ms)
     ShowAgain(hidden_->ExpiringAt(hidden_->expiring() - 1));
   for (size_t left = index_.CountExpired(by_ms); left > 0; --left) {

@@ -35,12 +35,12 @@ class ShownMembers {
   void HideExpired(int64_t by_ms);
   void ShowExpired(int64_t by_ms);
 
-  // A member's elements in all pages. The last copy has the newest part.
+  // One member's elements in all pages that hold it. The most recently written copy is last.
   using Copies = absl::InlinedVector<const Element*, 2>;
   Copies CopiesOf(std::string_view name) const;
 
-  // Exchange replaces the copy `old` by `fresh`. Both have the same name, or one is null. It returns the member's
-  // previous join, if any, which the index has dropped.
+  // Exchange replaces the member's copy `old` by `fresh`. Both have the same name, or one is null. If the index held an
+  // element merged from several copies of the member, Exchange removes that element and returns it.
   using ResetsOf = absl::FunctionRef<std::span<const SubtotalReset>(PageNumber)>;
   Element::Ptr Exchange(const Element* old, const Element* fresh, ResetsOf resets_of);
 

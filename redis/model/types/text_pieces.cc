@@ -27,7 +27,8 @@ void CopyOverlap(std::string_view part, size_t part_offset, size_t into_offset, 
   if (first < end) part.copy(into->data() + (first - into_offset), end - first, first - part_offset);
 }
 
-// Moves all but the first piece out of the head. The head must be short, because each batch with a piece includes it.
+// Moves all but the string's first piece out of the key's main record. That record must be short, because it is
+// replicated along with every write of any piece.
 void TruncateHead(const HeadWrite& write, TypedKey* key) {
   const std::string_view text = key->head.string.text();
   if (text.size() <= kPieceBytes) return;

@@ -1,8 +1,9 @@
 // Stores a long string in pieces, so that a change of a few bits writes only one page
 // (docs/internals/design/0072-collections.md).
 //
-// Pure functions. The head holds the first piece. Each further piece is a member of the key's collection, named by its
-// number. Bytes that no piece covers are zeros. The key must be a string, and its collection, if any, must be complete.
+// These functions do no I/O. The key's main record holds the first piece. Each further piece is a member of the key's
+// collection, named by its number. Bytes that no piece covers are zeros. The key must be a string, and all its pages
+// must have been read.
 #pragma once
 
 #include <cstddef>

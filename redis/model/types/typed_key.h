@@ -1,5 +1,5 @@
-// The whole state of one key of a typed bucket, as a sequencer holds it: the head, and a Collection if the key has had
-// members.
+// The whole state of one key of a typed bucket, as a sequencer holds it: the key's main record (the head), and a
+// Collection if the key has had members.
 //
 // A pure value. It can't be copied or moved, because the collection points to it.
 #pragma once
@@ -20,9 +20,11 @@ struct TypedKey : TypedRecord {
 
   std::unique_ptr<Collection> collection;
 
-  // Returns the key's type, or kNone once the key has lapsed. It doesn't compare the expiry with a clock.
+  // Returns the key's type, or kNone once the key has been marked as expired (Head::lapsed). It doesn't compare the
+  // expiry with a clock.
   KeyType type() const { return head.lapsed ? KeyType::kNone : HeldType(); }
-  // Returns the type of the stored contents. A lapsed key keeps this type until it is cleared.
+  // Returns the type of the stored contents. A key that is marked as expired keeps this type until its contents are
+  // deleted.
   KeyType HeldType() const;
   bool hides_fields() const { return collection != nullptr && collection->hidden() != nullptr; }
   bool hides_all_fields() const { return hides_fields() && collection->members().empty(); }
@@ -39,25 +41,26 @@ struct TypedKey : TypedRecord {
   void Create(const HeadWrite& write, KeyType new_type, int64_t expires_at);
   void Delete(const HeadWrite& write);
   void Expire(const HeadWrite& write);
-  // Folds a page, like Head::Fold. Returns false and does nothing if the page is not crowded or `era` is already
-  // settled.
+  // Compacts a page by combining the increments of the writers from before `era`, like Head::Fold. Returns false and
+  // does nothing if the page tracks few writers, or was already compacted up to `era`.
   bool Fold(PageNumber number, Era era);
 
   struct Absorbed {
-    bool joined = false;  // Several versions were joined, so no stored record holds the result yet.
+    bool joined = false;  // True if several versions were merged, so that no stored record holds the result yet.
     bool type_conflict = false;
   };
-  // With kKeep, loaded pages stay loaded unless the head brings a new clear or type. The caller must then have heard of
-  // all writes to the pages (S25).
+  // What AbsorbHead does with the key's loaded pages. With kKeep they stay loaded, unless the merge brings a new delete
+  // of the key or a new type. kKeep requires that the caller was notified of all writes to the pages (S25).
   enum class Pages : uint8_t { kReadAgain, kKeep };
-  // Joins those versions of the head's record that the key doesn't include yet.
+  // Merges in the versions of `record`, the key's main record, that this object doesn't include yet.
   absl::StatusOr<Absorbed> AbsorbHead(const Object& record, int64_t now_ms, Pages pages = Pages::kReadAgain);
   // Returns the page's record, or null if it is not in memory.
   TypedRecord* FindRecord(PageNumber page) {
     if (page == 0) return this;
     return collection == nullptr ? nullptr : collection->FindPage(page);
   }
-  // Passes the head and each changed page to `take`. Every batch with a page must include its head (T16).
+  // Passes the key's main record and each changed page to `take`. A page must always be replicated in one batch with
+  // the main record (T16).
   void TakeChanges(Collection::Taker take) {
     collection == nullptr ? take(0, *this, {}) : collection->TakeChanges(take);
   }

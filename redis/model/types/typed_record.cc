@@ -16,15 +16,17 @@ uint64_t EndOfLifeBefore(const Head& head, const Head& other) {
   return other.created.first >= end && other.created.first > head.expiry.first ? end : 0;
 }
 
-// Returns whether the join must keep the expiry of `other`, which has written after the delete. The deleted key's
-// expiry, which `other` never saw, must not end those writes.
+// Returns whether a merge must keep the expiry of `other`, a version of the key that was written after the delete in
+// `deleted`. The writer of `other` never saw the expiry in `deleted`, so that expiry must not apply to its writes.
 bool OutlivesExpiry(const Head& deleted, const Head& other) {
   const bool is_unseen = deleted.expiry.first > other.expiry.first && deleted.expires_at_ms() != other.expires_at_ms();
   return is_unseen && deleted.cleared > deleted.expiry.first && other.newest > deleted.cleared &&
          deleted.type() == KeyType::kNone;
 }
 
-// Joins `theirs` into `head`. Returns whether the result depends on which versions have met, and so must be minted.
+// Merges `theirs` into `head`, and applies the rules for keys that had expired or were deleted. Returns whether one of
+// those rules changed the result. Another merge order could then give another result, so this result must be stored as
+// a new version.
 bool JoinLives(const Head& theirs, Head* head) {
   const uint64_t end = std::max(EndOfLifeBefore(*head, theirs), EndOfLifeBefore(theirs, *head));
   std::optional<int64_t> kept_expiry;
@@ -38,9 +40,9 @@ bool JoinLives(const Head& theirs, Head* head) {
   return head->ClearUpTo(end) || kept_expiry.has_value();
 }
 
-// Returns whether `head` is a dead record from before `other` created the key again. Owners erase dead records at
-// different times, so the two can meet as siblings. The dead head is the older one, even if a fast clock has stamped
-// it. A head with pages is never erased.
+// Returns whether `head` is a deleted or expired version from before `other` created the key again. Owners erase such
+// versions at different times, so the two can meet as siblings. `head` is then the older version, even if a fast clock
+// gave it a later timestamp. A version that still has pages is never erased, and so never qualifies.
 bool IsOfFormerLife(const Head& head, const Head& other, int64_t now_ms) {
   return head.written < other.born && head.pages == 0 && (head.type() == KeyType::kNone || head.HasExpired(now_ms));
 }

@@ -1,6 +1,7 @@
-// A key of a typed bucket as a client sees it. Scans and explain use this to read records without a sequencer.
+// A key of a typed bucket as a client sees it. Scans and `henge explain` use this type to read records without a
+// sequencer.
 //
-// Pure.
+// The code here does no I/O.
 #pragma once
 
 #include <cstddef>
@@ -24,17 +25,18 @@ constexpr std::string_view NameOf(KeyType type) { return kKeyTypeNames[static_ca
 
 constexpr bool IsCollection(KeyType type) { return type >= KeyType::kHash; }
 
-// The most pages that a collection may have beside its head.
+// The most pages that a collection may have in addition to its main record.
 inline constexpr uint32_t kPagesMax = (uint32_t{1} << 24) - 1;
 
 struct TypedValue {
   KeyType type = KeyType::kNone;
   std::string text = {};
-  // The members that lie in the head. A hash's fields are in the order of creation; other members are sorted by name.
+  // The members that lie in the key's main record. A hash's fields are in the order of creation; other members are
+  // sorted by name.
   std::vector<std::pair<std::string, std::string>> fields = {};
   int64_t expires_at_ms = 0;  // 0 = never
-  uint32_t pages = 0;      // Further members may lie in the pages from 1 to this one. An absent key may have pages too.
-  bool in_pieces = false;  // `text` is only the beginning of a string, whose rest lies in the pages.
+  uint32_t pages = 0;  // Further members may lie in the pages numbered 1 to `pages`. An absent key may have pages too.
+  bool in_pieces = false;      // `text` is only the beginning of a string, whose rest lies in the pages.
   bool fields_expire = false;  // At least one of `fields` has an expiry.
 
   bool operator==(const TypedValue&) const = default;
@@ -43,8 +45,8 @@ struct TypedValue {
   }
 };
 
-// Returns the value that the joined siblings of `record` show. An expired value is returned until a sequencer deletes
-// it.
+// Merges the siblings of `record`, and returns the resulting value. An expired value is still returned until a
+// sequencer deletes it.
 absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms);
 
 }  // namespace henge
