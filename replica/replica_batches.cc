@@ -8,8 +8,8 @@
 namespace henge {
 namespace {
 
-// Collects the results of several operations, then calls `done` with the first error. It needs one Take for each
-// Expect, and one more Take from the caller once all operations have begun.
+// Collects the results of several operations, then calls `done` with the first error. Call Expect() before each
+// operation and Take() with its result. Call Take() once more when all operations have begun.
 class StatusCollector {
  public:
   explicit StatusCollector(absl::AnyInvocable<void(absl::Status)> done) : done_(std::move(done)) {}
@@ -99,8 +99,8 @@ void Replica::Impl::MergeAll(const Place& place, Merges merges, absl::AnyInvocab
   store_.HoldBases(std::move(to_read), [this, place, root, merges = std::move(merges), done = std::move(done)](
                                            const absl::Status& held, ReplicaStore::BaseAt base_at) mutable {
     if (!held.ok()) return done(held);
-    // Another write changed the root during the reads, so the overwrites may be stale. Start again, and read all
-    // records.
+    // Another write changed the partition's Merkle root during the reads. The records that were to be overwritten
+    // without a read may have changed too, so start again and read all records.
     if (!merges.overwrites.empty() && store_.NewestRoot(place.partition) != root) {
       merges.overwrites.clear();
       return MergeAll(place, std::move(merges), std::move(done));
@@ -115,7 +115,8 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
                              absl::AnyInvocable<void(absl::Status)> done) {
   const auto all = std::make_shared<StatusCollector>(std::move(done));
   const int64_t now_ms = WallMs();
-  std::vector<ReapPlaces::Place> places;  // Reaping's places for the records that are overwritten, not merged.
+  // Where and when tombstone collection must look at the records that are overwritten rather than merged.
+  std::vector<ReapPlaces::Place> places;
   const RecordKey* overwritten = nullptr;
   size_t merged = 0;
   writes_own_batch_ = merges.own;

@@ -1,4 +1,5 @@
-// Bounds the bytes that the partition copies of one round have in flight, and chooses the size of their pages.
+// Limits the bytes in flight while one round of anti-entropy copies whole partitions from a peer, and chooses the size
+// of the pages in which the records are fetched.
 //
 // Each page costs the peer a seek in every level of its store, so large partitions are fetched in a few large pages at
 // a time. Small partitions mostly wait for a sync, so many are fetched at once. The window starts small and grows while

@@ -25,7 +25,8 @@ void HintKeeper::ServeRange(ScanRequest request, PeerHandler::ReplyFn reply) {
   const RecordRange range = request.range.value_or(RecordRange());
   absl::Status status = CheckRecordKey(*ring_, {partition, range.bucket, range.start.substr(0, kKeyBytesMax)});
   if (status.ok()) status = CheckEpoch(*ring_, partition, request.epoch);
-  // The caller's era serves only to detect that this node is behind. An era below the floor is no reason to refuse.
+  // The caller's era (its last round of tombstone collection) serves only to detect that this node has missed a round.
+  // The request carries no records, so an outdated era is no reason to refuse it.
   if (status.ok()) status = CheckAge(partition, std::max(request.era, EraOf(partition)));
   if (!status.ok()) {
     ++shelf_.figures().fenced;
@@ -44,7 +45,8 @@ void HintKeeper::ServeRange(ScanRequest request, PeerHandler::ReplyFn reply) {
     if (!page.ok()) return reply(std::move(page).status());
     ScanReply listed{.items = {}, .cursor = std::move(page->cursor), .done = page->done, .era = era};
     for (auto& [key, hint] : page->items) {
-      // A hint with an era below the floor came back with an old copy of the disk, and may hold an erased value (P24).
+      // Skip a hint from before `floor`, the oldest round of tombstone collection that is still accepted. Such a hint
+      // came back with an old copy of the disk, and may hold a value that has since been deleted and erased (P24).
       if (hint.era >= floor.value()) listed.items.push_back({std::move(key.record), std::move(hint.object)});
     }
     reply(PeerReply(std::move(listed)));

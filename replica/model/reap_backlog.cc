@@ -13,7 +13,8 @@ constexpr size_t kBacklogScaleStep = 4;
 
 void ReapBacklog::NoteFullRound(size_t records) {
   had_full_round_ = true;
-  // Searching for records and pausing between rounds take time too, so a round must be well ahead of the writers.
+  // Enlarge the rounds unless this round handled at least four times as many records as arrived meanwhile. The margin
+  // covers the search for records and the pauses between rounds.
   if (4 * arrivals_ > records) scale_ = std::min(kBacklogScaleStep * scale_, kBacklogScaleMax);
 }
 

@@ -1,8 +1,9 @@
-// Sizes the reaping rounds of one partition, so that they keep ahead of its writers
-// (docs/internals/design/0015-reaping.md).
+// Chooses the size of one partition's rounds of reaping (tombstone collection), so that records are erased faster than
+// clients delete them (docs/internals/design/0015-reaping.md).
 //
-// Pure. The partition's leader keeps one while its rounds are full. Rounds run one after another, and each takes
-// several round trips however few records it has. So rounds must grow with the write rate.
+// Does no I/O. The node that leads the partition's rounds keeps a ReapBacklog while the rounds reach their size limit.
+// Rounds run one after another, and each takes several round trips however few records it has. So rounds must grow with
+// the write rate.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +19,11 @@ class ReapBacklog {
   // Counts a deleted or expiring record that has been stored in the partition.
   void NoteArrival() { ++arrivals_; }
   void NoteRoundBegin() { arrivals_ = 0; }
-  // Notes a round that was full with `records` records, and left others for the next round.
+  // Notes that a round reached its size limit with `records` records, and left further records for the next round.
   void NoteFullRound(size_t records);
   // Notes a failed round. Later rounds shrink, because the calls may have been too large for a slow link.
   void NoteFailure();
-  // Notes that the reaper has come to the end of the partition.
+  // Notes that the search for erasable records has reached the end of the partition.
   void NoteEnd();
 
   // Returns the most records for the next round. `usual` is that limit without a backlog.
@@ -33,7 +34,7 @@ class ReapBacklog {
  private:
   size_t scale_ = 1;             // A round takes this many times the usual number of records.
   uint64_t arrivals_ = 0;        // The calls of NoteArrival() since the last round began.
-  bool had_full_round_ = false;  // A round was full since the last NoteEnd().
+  bool had_full_round_ = false;  // True if a round has reached its size limit since the last NoteEnd().
 };
 
 }  // namespace henge

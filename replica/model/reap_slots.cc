@@ -8,7 +8,7 @@ namespace henge {
 
 void ReapSlots::Expect(size_t records, MonotonicTime now) {
   if (waiting_ == 0) {
-    // Idle time earns no credit.
+    // Time in which no records waited must not count towards `credit_`, or a burst would follow each pause.
     slot_begun_ = std::max(slot_begun_, now - kSlotTime);
     waiting_peak_ = 0;
   }

@@ -1,8 +1,9 @@
-// Spreads the reads and erasures of a shard's reaping rounds over time, because clients' requests wait while they run.
+// Spreads the reads and erasures of a shard's reaping (tombstone collection) over time, because clients' requests wait
+// while that work runs.
 //
-// Pure; owned by the ReapMember. Records are released in time slices of a few milliseconds: one wake-up and one write
-// for a few dozen records cost much less than one for each record. A busy loop has long turns. A slice then releases
-// the records of all the elapsed time, so clients can't starve the rounds.
+// Owned by the ReapMember; does no I/O. Records are released for processing in time slices of a few milliseconds: one
+// wake-up and one write for a few dozen records cost much less than one for each record. On a busy event loop a slice
+// may begin late. It then releases the records for all the elapsed time, so clients can't starve the reaping.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +17,8 @@ class ReapSlots {
   static constexpr Duration kSlotTime = std::chrono::milliseconds(4);
   // The most records in one time slice. They occupy the loop for several milliseconds.
   static constexpr size_t kSlotRecordsMax = 2048;
-  // All waiting records are released within this time, however low the usual rate is. Other leaders may run faster.
+  // All waiting records are released within this many seconds, however low this node's usual rate is, because other
+  // nodes may lead their rounds at a higher rate.
   static constexpr double kSecondsForAll = 0.2;
 
   // Announces records that the caller will pass to Take().

@@ -1,4 +1,5 @@
-// Derives from a record what a replica notes when it writes it: its kind for the key counts, and when to reap it. Pure.
+// Derives the two facts that a replica notes when it writes a record: the record's kind, for the key counts, and the
+// time from which it may be garbage-collected.
 #pragma once
 
 #include "core/model/versions/record_summary.h"
@@ -8,8 +9,8 @@
 namespace henge {
 
 inline RecordTraits TraitsOfRecord(const Object& record) {
-  // A head with only empty pages is due at once: a value has replaced a collection, and the sequencer may die before it
-  // has swept the pages (T15).
+  // A key whose further records (pages) hold only deleted members is due for garbage collection at once. A value has
+  // replaced a collection there, and the sequencer may die before it has emptied those pages (T15).
   if (HoldsEmptyPages(record)) return {KeyKind::Of(record), 0};
   return {KeyKind::Of(record), ReapPlaces::DueOf(record)};
 }

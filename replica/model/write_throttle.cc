@@ -8,11 +8,12 @@
 namespace henge {
 namespace {
 
-// The limit is lifted if the records still grow after this many periods at the lowest rate. Something other than load
-// then holds the rounds up, such as a member's full disk, and slower writers don't help.
+// The rate limit is lifted if the bucket's record count still grows after this many periods at the lowest rate.
+// Something other than load then holds up tombstone collection, such as a member's full disk, and slowing the writers
+// doesn't help.
 constexpr int kFutilePeriodsMax = 4;
-// Caps the time that writes owe. After one command deletes a million keys, the next must still run before its client
-// gives up.
+// The most delay that past writes can impose on later writes. After one command deletes a million keys, the next
+// command must still run before its client gives up.
 constexpr Duration kDebtMax = std::chrono::seconds(30);
 constexpr Duration kSmallRetryAfterMin = std::chrono::milliseconds(20);
 // Large writes are retried rarely: a script reveals its size only by running, so each refusal wastes a run.
@@ -27,7 +28,8 @@ double PerSecond(uint64_t count_of_period) {
 
 }  // namespace
 
-// Returns the records that were dead kOverduePeriods ago, minus all that were erased or written again since.
+// Returns how many records have been dead (deleted or expired) for kOverduePeriods periods: those that were dead then,
+// minus all that were erased or written again since.
 uint64_t WriteThrottle::OverdueRecords() const {
   if (history_.size() <= kOverduePeriods) return 0;
   const uint64_t cleared = Growth(history_.front().cleared, history_.back().cleared);
@@ -41,10 +43,10 @@ void WriteThrottle::NoteCounts(const Counts& counts) {
   const double written_rate = PerSecond(std::exchange(taken_, 0));
   const bool is_behind = OverdueRecords() >= kOverdueRecordsMin;
   const double cleared_rate = PerSecond(Growth(before.cleared, counts.cleared));
-  // Once the rounds work again, slower writers help again.
+  // Once tombstone collection makes progress again, throttling is worth another try.
   if (!is_behind || cleared_rate >= kRateMin) futile_periods_ = 0;
-  // Tighten only while dead and total records both grow. A shrinking backlog or more live keys is no reason to
-  // throttle.
+  // Lower the rate only while both the dead records and all records grow in number. If the dead records shrink, or only
+  // the live keys grow, throttling is not needed.
   if (is_behind && counts.dead > before.dead && counts.records > before.records) return Tighten(written_rate);
   if (!rate_.has_value()) return;
   const bool catches_up_fast = 2 * Growth(counts.dead, before.dead) > Growth(before.cleared, counts.cleared);

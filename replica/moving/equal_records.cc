@@ -1,5 +1,6 @@
-// The part of FormerRecords that erases the records of a partition that has moved away, if all its holders have them.
-// It takes one pass, and need not send those records (P28).
+// The methods of FormerRecords that erase this node's records of a partition that has moved away, if all of the
+// partition's current holders have the same records. This takes one pass over the partition, and those records need not
+// be sent (P28).
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -12,16 +13,18 @@ namespace henge {
 namespace {
 
 constexpr size_t kPassPageBytes = size_t{256} << 10;
-// Bounds the list of one segment's records. A larger segment is handed over record by record.
+// The most memory for listing the records of one segment (1/256 of a partition). A larger segment is handed over record
+// by record.
 constexpr size_t kPassListBytesMax = size_t{4} << 20;
-// Bounds the same list when a whole partition is dropped, which can't skip a segment. A partition of 10^8 keys stays
-// below it.
+// The most memory for listing one segment's records when a whole partition is dropped. It is higher, because a drop
+// can't skip a segment. A partition of 10^8 keys stays below it.
 constexpr size_t kDropListBytesMax = size_t{64} << 20;
-// If a segment has fewer records, sending them is cheaper than asking the holders for their lists.
+// If a segment has fewer records than this, sending them to the partition's holders is cheaper than asking the holders
+// which records they have.
 constexpr size_t kRecordsWorthListing = 3;
 // Bounds the erasures in one step, because clients' requests wait while they run.
 constexpr size_t kErasuresAtOnce = 256;
-// What an erasure costs in the budget, which counts copied bytes: a fixed price, plus one byte for every
+// The cost of an erasure in the rate limit for moves, which counts copied bytes: a fixed price, plus one byte for every
 // kReadBytesForEach bytes that were read.
 constexpr uint64_t kErasurePriceBytes = 128;
 constexpr uint64_t kReadBytesForEach = 4;
@@ -31,10 +34,10 @@ constexpr uint64_t kReadBytesForEach = 4;
 struct FormerRecords::EqualPass {
   PartitionId partition;
   Segments& segments;
-  PartitionTree tree;           // The partition's tree at the start of the pass.
-  uint64_t root = tree.root();  // The expected root: that of `tree` without the records erased since.
-  bool holders_list = true;     // False once a holder has failed to list records, as an earlier release does.
-  uint8_t segment = 0;          // The segment that is being read.
+  PartitionTree tree;           // The partition's Merkle tree at the start of the pass.
+  uint64_t root = tree.root();  // The expected Merkle root: that of `tree` without the records erased since.
+  bool holders_list = true;  // False once a holder has failed to list its records, as nodes of an earlier release do.
+  uint8_t segment = 0;       // The segment that is being read.
   size_t listed_bytes = 0;
   std::vector<ListedRecord> listed = {};  // The records of `segment` that were read so far.
   std::vector<ListedRecord> proved = {};  // The records that all holders are known to have.
@@ -113,7 +116,8 @@ Task<bool> FormerRecords::ShareSegment(EqualPass* pass) {
     pass->whole.root ^= record.hash;
     pass->whole.bytes += record.key.key.size() + record.bytes;
     ++pass->whole.records[{record.key.bucket, record.kind}];
-    // The drop must be announced for promises, entries and linearizable keys, because the voters of terms track them.
+    // The Voter, which takes part in the sequencers' elections, keeps state in memory about term promises, batch
+    // entries and linearizable keys. So it must be told when such a record is dropped.
     if (ring_->ConflictOf(record.key.bucket) == ConflictPolicy::kNone) pass->announced.push_back(record.key);
   }
   co_await ProveSegment(pass);
@@ -135,10 +139,12 @@ Task<void> FormerRecords::ProveSegment(EqualPass* pass) {
   const auto& left = pass->segments.left;
   const auto told =
       std::ranges::lower_bound(left, pass->segment, {}, [](const auto& one) { return one.first.segment; });
-  // A segment that has changed since the start, or is only partly listed, has a different hash and can't be proved.
+  // If the segment has changed since the pass began, or is only partly listed, its hash differs from the Merkle leaf.
+  // Then nothing shows that the holders have its records.
   if (told == left.end() || told->first.segment != pass->segment || hash != pass->tree.leaf(pass->segment)) co_return;
   if (told->second != hash) {
-    // Under load the holders soon have later writes in every segment, but most of its records are still the same.
+    // The holders' hash of the segment differs. Under load that soon holds for every segment, although most records are
+    // still the same, so compare record by record.
     if (records.size() < kRecordsWorthListing || !pass->holders_list) co_return;
     LeafAsk ask{.partition = pass->partition, .lists_records = true};
     ask.parameters.cluster = ring_->cluster();

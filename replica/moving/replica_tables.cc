@@ -7,14 +7,15 @@
 
 namespace henge {
 
-// Returns whether the record may skip the merge and go into a table file. Only a merge checks versions that this store
-// minted (P7), and tells the voter of terms about promises and entries.
+// Returns whether a copied record may be ingested in a table file instead of being merged. Only the merge path checks
+// versions that this store itself created (P7), and notifies the Voter of the sequencers' term promises and batch
+// entries.
 bool Replica::Impl::FitsTable(const RecordKey& key, const Object& object) const {
   const auto is_own = [this](const VersionVector::Entry& entry) {
     return entry.actor.store == minter_.store && entry.actor.lifetime == minter_.lifetime;
   };
-  // A table file adds nothing to the sites' journal. Only a recovering owner may omit entries: marks replace them
-  // (S12).
+  // Ingesting a table file adds nothing to the journal of changes for other sites. Only an owner that is recovering may
+  // skip the journal, because it notes instead that whole segments must be compared with the other sites (S12).
   const bool needs_entry = ring_->state().FindShared(key.bucket) != nullptr && IsOwner(key.partition) &&
                            (recovery_ == nullptr || !recovery_->IsRecovering(key.partition));
   return !needs_entry && key.bucket != kPromiseBucket && CheckKey(key).ok() && !object.empty() &&
@@ -35,15 +36,16 @@ void Replica::Impl::AddToTable(CopyTable::Page page, std::vector<ScannedRecord> 
     ObserveStamp(ring_->ConflictOf(record.key.bucket), *object);
     if (const auto place = ReapPlaces::PlaceOf(record.key, *object); place.has_value())
       table->to_reap.push_back(*place);
-    // As after a merge, the reaper must make sure that the siblings of a shared typed key get joined (S26).
+    // If a typed key that sites share has siblings, queue it for the Reaper, which has the siblings merged into one
+    // version. The merge path does the same (S26).
     const Bucket* const shared = ring_->state().FindShared(record.key.bucket);
     if (shared != nullptr && shared->typed && object->siblings().size() > 1)
       table->to_reap.push_back({record.key.partition, SegmentOf(record.key.bucket, record.key.key)});
   }
 }
 
-// Repeats a merge's checks in the step that hands the table to the store, because the pages may have waited long (P22,
-// P33).
+// Checks the disk space, the layout epoch and the age of the copied pages again, just before the store gets the table,
+// because the pages may have waited long since they were fetched (P22, P33).
 void Replica::Impl::Ingest(CopyTable table, TableFn done) {
   const bool has_capacity = CheckDisk(engine_.disk_class(), WriteClass::kCopy).ok() && !store_.IsIngesting();
   std::bitset<kPartitionCount> refused;

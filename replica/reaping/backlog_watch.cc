@@ -46,7 +46,8 @@ BacklogWatch::CountsOfBuckets BacklogWatch::CountWatchedBuckets() const {
     counts.surely_dead += keys.records - std::min(keys.live + keys.undecided, keys.records);
     counts.cleared += keys.cleared;
   }
-  // While the rounds wait for a member or a site, slower writers would not help.
+  // Skip buckets with few dead records, and buckets whose tombstone collection waits for an unreachable member or site.
+  // Slowing the writers would not help there.
   std::erase_if(all, [this](const auto& one) {
     return one.second.surely_dead < WriteThrottle::kOverdueRecordsMin || find_reapable_(one.first) == nullptr;
   });

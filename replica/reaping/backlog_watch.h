@@ -1,6 +1,7 @@
-// Watches the dead records in this node's store, and keeps the throttles of a shard's writes up to date.
+// Watches the number of deleted and expired records in this node's store, and adjusts the throttles that slow a shard's
+// writes while such records pile up.
 //
-// Loop-affine, owned by the Reaper. It has no timer while all buckets have few dead records.
+// Owned by the Reaper, and used only on its loop. No timer runs while all buckets have few such records.
 #pragma once
 
 #include <functional>
@@ -19,7 +20,7 @@ namespace henge {
 
 class BacklogWatch {
  public:
-  // Returns the bucket if all members and sites that its rounds need are reachable, and null otherwise.
+  // Returns the bucket if all members and sites that its tombstone collection needs are reachable, and null otherwise.
   using FindReapable = std::function<const Bucket*(BucketId)>;
 
   // All referenced objects must outlive the watch.

@@ -1,5 +1,5 @@
-// The interface through which a Reaper erases records of shared buckets. Only a joint round of all sites may erase them
-// (S16, S18).
+// The interface through which a Reaper erases the deleted and expired records of buckets that several sites share. Such
+// records may be erased only in a joint round, in which all sites take part (S16, S18).
 //
 // Implemented by sites/; called on the shard's loop.
 #pragma once
@@ -12,10 +12,11 @@
 
 namespace henge {
 
-// The result of a joint round.
+// The result of a joint round: a round of tombstone collection at all sites together.
 struct JointEnd {
   bool done = false;
-  std::vector<bool> proved = {};  // If `done`: whether each record of the round was proved.
+  // If `done`: for each record of the round, whether all owners at all sites were shown to hold it in the same form.
+  std::vector<bool> proved = {};
   ReapWait wait = {};
 };
 
@@ -25,9 +26,11 @@ class JointLeader {
 
   // Returns whether the links to all other sites are open.
   virtual bool ReachesAllSites() const = 0;
-  // Returns whether a round is worth trying: this is the first site, and all other sites are reachable.
+  // Returns whether a joint round is worth trying: this is the first site, which leads all such rounds, and all other
+  // sites are reachable.
   virtual bool MayBegin() const = 0;
-  // Runs a joint round for `records`. Only the first site may call this.
+  // Runs a round of tombstone collection for `records` at all sites together. Only the first site, which leads these
+  // rounds, may call this.
   virtual Task<JointEnd> Lead(PartitionId partition, std::vector<ReapRecord> records) = 0;
   // Queues the record to be shipped to the other sites again.
   virtual void ShipAgain(const RecordKey& key, size_t bytes) = 0;

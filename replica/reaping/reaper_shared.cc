@@ -1,4 +1,5 @@
-// The part of Reaper that finds the work in shared buckets. Only the first site leads their rounds (S18).
+// The methods of Reaper that find the records to erase or merge in buckets that several sites share. Only the first of
+// the sites leads the reaping of such buckets (S18).
 #include <algorithm>
 
 #include "core/base/check.h"
@@ -15,7 +16,8 @@ int64_t WholeMs(Duration time) { return std::chrono::duration_cast<std::chrono::
 
 }  // namespace
 
-// Only the first site has a record's siblings joined. Other sites check again later, in case they become the first.
+// Only the first of the sites asks its sequencer to merge a record's siblings. Any other site looks at the record again
+// later, in case it has become the first site by then.
 void Reaper::ConsiderSiblings(const RecordKey& key, const StoredRecord& stored, Found* found) {
   const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
   const bool joins = ring_->state().sites.is_first();
@@ -30,7 +32,8 @@ void Reaper::ConsiderShared(const RecordKey& key, const StoredRecord& stored, co
   const uint8_t segment = SegmentOf(key.bucket, key.key);
   const int64_t now_ms = env_.clock.WallNow().time_since_epoch().count();
   if (!ring_->state().sites.is_first()) {
-    // The first site may have erased its copy already. Shipping the record again makes that site reap it once more.
+    // The first site, which leads the erasure of shared records, may have erased its own copy already. Sending it the
+    // record again makes it start another erasure, which removes this site's copy too.
     const int64_t since_ms = std::max(stored.written_at_ms, ReapPlaces::DueOf(object).value_or(0));
     if (std::abs(now_ms - since_ms) >= WholeMs(options_.remind_after)) joint_->ShipAgain(key, stored.object.size());
     return books_.places.Note(ReapPlaces::Place{key.partition, segment, now_ms + WholeMs(options_.remind_after)});
@@ -54,17 +57,20 @@ void Reaper::ResumeDeferred() {
   for (const auto& [partition, segments] : std::exchange(deferred_, {})) books_.places.Add(partition, segments);
 }
 
-// A failed joint round defers only the shared records. The partition's local records don't wait for other sites.
+// If the round with the other sites fails, only the records of shared buckets are postponed. The partition's other
+// records are erased without waiting for other sites.
 Task<void> Reaper::ReapShared(PartitionId partition, Records records) {
   JointEnd end;
   if (!stopped_) end = co_await joint_->Lead(partition, records);
-  HENGE_CHECK(!end.done || end.proved.size() == records.size());  // Each record has its own proof (S16).
+  // The round must report for each record whether all sites hold the same version (S16).
+  HENGE_CHECK(!end.done || end.proved.size() == records.size());
   for (size_t i = 0; i < records.size(); ++i) {
     const uint8_t segment = SegmentOf(records[i].bucket, records[i].key);
     if (!end.done) {
       Defer(partition, segment);
     } else if (!end.proved[i]) {
-      // A few busy records must not delay the rest of the partition.
+      // The sites' copies of this record differ, probably because it is still being written. Retry only its segment, so
+      // that the rest of the partition is not delayed.
       books_.places.Note(ReapPlaces::Place{partition, segment});
       joint_->ShipAgain({partition, records[i].bucket, records[i].key}, records[i].bytes);
     }

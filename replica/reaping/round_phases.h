@@ -1,6 +1,8 @@
-// Takes the members of this cluster through the phases of a round of reaping, one phase at a time.
+// Leads the members of this cluster through the phases of a round of reaping (tombstone collection), one phase at a
+// time.
 //
-// Loop-affine, owned by the Reaper of the partition's first owner. Local and joint rounds both use it.
+// Owned by the Reaper of the partition's first owner, and used only on its loop. It serves both the rounds within one
+// cluster and the rounds that all sites run together.
 #pragma once
 
 #include <functional>
@@ -18,7 +20,8 @@
 
 namespace henge {
 
-// Returns whether a member takes part in rounds. A removed member keeps no hints, and never will again (P19).
+// Returns whether a member takes part in rounds of tombstone collection. A removed member doesn't: it keeps no hints
+// that could bring an erased value back, and never will again (P19).
 inline bool TakesPart(const Member& member) { return member.status != MemberStatus::kRemoved; }
 
 struct PhaseEnd {
@@ -44,7 +47,8 @@ class RoundPhases {
   void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
   void Stop() { stopped_ = true; }
 
-  // Claims the partition for a round. Returns false if a round is in progress there, which a second one would abort.
+  // Reserves the partition for a round. Returns false if a round is already in progress there, because a second round
+  // would abort it.
   bool Enter(PartitionId partition) { return in_round_.insert(partition).second; }
   void Leave(PartitionId partition) { in_round_.erase(partition); }
 
@@ -56,7 +60,8 @@ class RoundPhases {
   Task<PhaseEnd> Run(ReapRequest request);
 
  private:
-  // Asks the other members first and this node last (see MayLead).
+  // Runs the phase in which the owners show that they hold equal records. Asks this node last, because the others'
+  // replies may reveal that this node's disk is an old copy (see MayLead).
   Task<PhaseEnd> Prove(ReapRequest request);
   Task<PhaseEnd> AskAll(ReapRequest request, std::vector<MemberId> missing);
   std::vector<MemberId> AskedIn(const ReapRequest& request) const;
