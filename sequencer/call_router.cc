@@ -21,14 +21,18 @@ using std::chrono::milliseconds;
 
 // The initial backoff between two passes over the owners.
 constexpr Duration kFirstPause = milliseconds(5);
-// If the sender can try another node, the request begins no further pass after this long.
+// If the sender can try another node, this node stops after this long instead of trying the partition's owners once
+// more.
 constexpr Duration kPassesForImpatient = milliseconds(100);
-// For this long a job skips silent owners. An attempt there would leave the job in doubt before another owner can run
-// it alone (T7). An owner always skips them, because its own election finds out who answers. So does a waiter, which
-// would stay there so long that the reachable owner forgets the outage.
+// For this long after its arrival, a job is not sent to owners that have stopped answering. An attempt there would
+// leave the job's outcome unknown before a reachable owner could run the job without a majority (T7).
+//
+// In two cases such owners are skipped for good. One is that this node could be the sequencer itself: its election
+// finds out who answers. The other is a blocking command: it would wait at the silent owner so long that the reachable
+// owner would forget the outage.
 constexpr Duration kSilentOwnersSpared = milliseconds(2500);
-// A call stays with a busy owner for this many passes. Then it moves on, and the holders decide whether to replace that
-// owner.
+// A call is retried at an owner that reports being busy up to this many times. Then the call goes to the next owner,
+// and an election decides whether that one replaces the busy sequencer.
 constexpr int kPassesAtBusyOwner = 3;
 // Bounds the lock requests in flight on one shard.
 constexpr uint64_t kLockCallsMax = 16'384;
@@ -38,7 +42,8 @@ bool MayRunAlone(const SequencedCall& call) {
   return call.typed && call.request.consistency.mode == QuorumMode::kSloppy;
 }
 
-// Returns whether the reply ends the search: either a quorum has decided, or the sender must slow down.
+// Returns whether the reply ends the search for a sequencer: either a quorum has decided the request, or the sender
+// must slow down.
 bool IsFinal(const ClientReply& reply) { return reply.facts.needed > 0 || reply.retry_after_ms > 0; }
 
 MonotonicTime FirstSent(const ClientRequest& request, MonotonicTime now) {
@@ -52,8 +57,8 @@ MonotonicTime WaitUntil(const SequencedCall& call, MonotonicTime now) {
                   call.deadline - std::min((call.deadline - now) / 5, kTimeToGrantMax));
 }
 
-// Returns whether the owner serves without a term, and asks for permission to run the job that way. It needs permission
-// because no other owner could tell afterwards whether the job ran (T8).
+// Returns whether the owner's reply asks for permission to run the job without a majority of the owners. The owner
+// needs permission, because no other owner could find out afterwards whether the job ran (T8).
 bool AsksToRunAlone(const SequencedCall& call) { return call.typed && absl::IsFailedPrecondition(call.reply.status); }
 
 }  // namespace
@@ -122,7 +127,8 @@ void CallRouter::End(SequencedCall& call) {
   if (misses.has_value()) reply = {{}, *std::move(misses)};
 }
 
-// A client that can try other nodes gets a miss only if this node can't reach a majority.
+// A client that can try other nodes gets a cache miss in place of an error only if this node can't reach a majority of
+// the owners.
 bool CallRouter::MayMiss(const SequencedCall& call) {
   return call.request.op == ClientOp::kQuery && call.hops == 0 && !call.request.wait && !core_.draining &&
          core_.voter.caches().Of(call.key.bucket) != nullptr &&
@@ -162,8 +168,8 @@ CallRouter::Next CallRouter::AfterAttempt(SequencedCall& call, MemberId owner, S
   if (IsFinal(reply) || (AsksToRunAlone(call) && !MayRunAlone(call) && call.hops > 0)) return Next::kReply;
   absl::Status failure = std::exchange(reply, {}).status;
   absl::Status& why = search->why;
-  // If this node's disk is as full as the sequencer's, winning the term wouldn't help, so the full disk stays the
-  // error.
+  // If an earlier owner refused because its disk is full, and this node's disk is full too, winning the election would
+  // not have helped. So keep reporting the full disk, not the lost election.
   const bool lost_election = is_own && absl::IsUnavailable(failure);
   if (lost_election && !why.ok() && why == core_.local.AdmitWrite(/*tombstone=*/false)) return Next::kNextOwner;
   search->loads = search->loads || failure == StillLoadingError();
@@ -248,7 +254,8 @@ PreferenceList CallRouter::OwnersToTry(const SequencedCall& call) {
   const PartitionId partition = call.key.partition;
   const std::span<const MemberId> listed = core_.ring->Owners(partition);
   const bool fit = IsFit(partition);
-  // The sender of a forwarded request has tried the owners before this one.
+  // This node goes first if it is the sequencer already, or if the request was forwarded: the sender has then tried the
+  // owners that precede this node.
   const bool first = fit && (call.hops > 0 || terms_.Of(partition) != nullptr);
   const MonotonicTime now = core_.env.clock.Now();
   const auto rank = [&](MemberId owner) {

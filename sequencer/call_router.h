@@ -1,4 +1,5 @@
-// Finds the sequencer for a request: this node, if it holds the term or can win it, or another owner (T6).
+// Finds the sequencer for a request: this node, if it is the partition's sequencer or can be elected, or else another
+// owner (T6).
 //
 // Owned by the Sequencer, on its loop. All nodes try the owners in the same order, so they agree on one sequencer while
 // they reach the same owners. If an attempt of a write may have been applied, the router waits until that attempt can
@@ -49,14 +50,15 @@ class CallRouter {
   std::optional<MonotonicTime> AfterPass(SequencedCall& call, Search* search);
   // Returns the client's error for a call that no owner has run. `why` is the most informative error of its attempts.
   absl::Status Refusal(const SequencedCall& call, const absl::Status& why) const;
-  // Ends this node's term if it can't reach a majority. A write would otherwise run in that term, and stay in doubt.
+  // Gives up this node's term as the partition's sequencer if it is not connected to a majority of the owners.
+  // Otherwise a write would run here, fail to replicate, and have an unknown outcome.
   void EndTermIfCutOff(PartitionId partition);
   // Returns whether the call reads a cache for a client of this node, so that it may end as a miss.
   bool MayMiss(const SequencedCall& call);
   PreferenceList OwnersToTry(const SequencedCall& call);
   // Returns whether this node could be the partition's sequencer.
   bool IsFit(PartitionId partition) const;
-  // Returns whether a job that arrived at `begun` skips this owner.
+  // Returns whether a job that arrived at `begun` skips this owner because the owner has stopped answering.
   bool Spares(const SequencedCall& call, MemberId owner, MonotonicTime begun) const;
   // Returns OK if another attempt may begin, or else the reason why not.
   absl::Status CheckGoesOn(const SequencedCall& call) const;

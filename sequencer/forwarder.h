@@ -1,4 +1,5 @@
-// Makes one attempt of a request at another owner, and notes whether the attempt leaves the request in doubt (T6, T8).
+// Forwards one attempt of a request to another owner, and notes whether the attempt may have been applied without a
+// reply (T6, T8).
 //
 // Owned by the CallRouter, on its loop.
 #pragma once
@@ -26,7 +27,7 @@ class Forwarder {
     MemberId owner;
     int pass = 0;
     MonotonicTime wait_until;
-    bool alone = false;  // If true, the owner may run a write without a term.
+    bool alone = false;  // If true, the owner may run a write without having been elected by a majority.
   };
   // Sends `call` to the attempt's owner, and fills in its reply, which must be empty. The caller keeps the call alive.
   Task<void> Forward(SequencedCall* call, Attempt attempt);

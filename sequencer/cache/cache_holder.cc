@@ -64,9 +64,10 @@ void CacheHolder::Add(const Bucket& bucket) {
                                        {bucket.id, memory_->UsageOf(bucket.id), memory_->shards, now().tick, on_loss}});
 }
 
-// Empties the partitions whose copies may be stale, because stale copies must stay a minority of the owners (T25). A
-// new owner therefore starts empty, and so do all owners of a list that has shrunk. If this node has skipped a cluster
-// state, either may have happened.
+// Empties the partitions whose cached copies may be stale after a change of owners, because stale copies must stay on a
+// minority of the owners (T25). A node empties a partition that it doesn't own, so a new owner starts empty. All owners
+// empty a partition that has fewer owners than before. A node that has skipped a cluster state can rule out neither
+// case, and empties each changed partition.
 void CacheHolder::EmptyMovedPartitions(const Ring& before) {
   const bool skipped = ring_->version().value() > before.version().value() + 1;
   for (uint16_t p = 0; p < kPartitionCount; ++p) {
@@ -214,7 +215,7 @@ void CacheHolder::EmptyTarget(BucketId bucket, PartitionId target) {
 
 void CacheHolder::AddMetrics(FigureList* sum) {
   for (auto& [bucket, cache] : caches_) {
-    // The copy of a conversion has no name yet.
+    // Skip the bucket that a running conversion is filling: it has no name yet to label the metrics with.
     if (cache.dropped || ring_->state().FindBucket(bucket)->name.empty()) continue;
     cache.metrics.keys = cache.table.listed_size();
     cache.metrics.bytes = cache.table.bytes();

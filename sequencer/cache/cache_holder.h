@@ -1,7 +1,8 @@
-// The holder's side of caches. It keeps one shard's table of each cache in line with the cluster state
-// (docs/internals/design/0080-caches.md).
+// Stores this node's copies of cached keys. It keeps one table per cache for one shard, and creates, configures and
+// empties the tables as the cluster state changes (docs/internals/design/0080-caches.md).
 //
-// Owned by the Voter, which checks the terms; runs on the shard's loop. It does nothing while there is no cache.
+// Owned by the Voter, which checks the sequencer's term of each request first. Runs on the shard's loop, and does
+// nothing while there is no cache.
 #pragma once
 
 #include <cstdint>
@@ -50,13 +51,14 @@ class CacheHolder {
   CacheHolder(MemberId self, ShardEnvironment environment, RingPtr ring)
       : self_(self), env_(environment), ring_(std::move(ring)) {}
 
-  // Must be called before the first request. Until then the holder keeps no cache.
+  // Must be called before the first request. Until then this object keeps no cache.
   void Start(std::shared_ptr<CacheMemory> memory, ChangeFn on_change);
   void UpdateRing(RingPtr ring);
   // Registers `freed`, which may be null, to be called for each paged collection that leaves a table.
   void OnPagesFreed(std::function<void(const RecordKey&)> freed) { on_pages_freed_ = std::move(freed); }
 
-  // Returns the cache, or null if the cluster state has no such cache. The pointer is valid until the next wait.
+  // Returns the cache, or null if the cluster state has no such cache. The pointer is valid until the caller next
+  // suspends or returns to the event loop.
   HeldCache* Of(BucketId bucket);
   // Returns the id from CacheMemory::Process(), or 0 until there is a cache.
   uint64_t process() const { return process_; }
@@ -64,10 +66,12 @@ class CacheHolder {
 
   // Returns ABORTED if the batch writes to a cache that this node has yet to learn of.
   absl::Status CheckKnows(const CacheBatch& batch) const;
-  // Applies the batch to the tables. `trusted` means that the batch has this node's layout epoch, and that this node
-  // has lost no promise.
+  // Applies the batch to the tables. `trusted` means that the sender and this node agree on the partition's owners (the
+  // layout epoch), and that this node remembers every term that it has promised. An untrusted batch only removes older
+  // copies.
   void Take(PartitionId partition, const CacheBatch& batch, bool trusted);
-  // Returns the body of the reply to the partition's last batch: empty, or kLacksPages and the keys that lack pages.
+  // Returns the body of the reply to the partition's last batch. It is empty, unless this node lacks pages of some
+  // large collections in the batch; then it is kLacksPages followed by those keys.
   std::string TakeAnswer(PartitionId partition);
   CacheCopy CopyOf(const CacheKeys::Key& key, Term term);
   CachePatch PagesOf(const CachePageQuestion& question);
@@ -75,7 +79,8 @@ class CacheHolder {
 
   CacheContents Answer(const CacheQuestion& question);
 
-  // These three serve the leader of a cache's split (T62). ReadItems() may return only the first of the `keys`.
+  // These three serve the node that leads the split of a cache's tablet (a range of hash slots) into two (T62).
+  // ReadItems() may return only a prefix of `keys`.
   std::vector<CopiedKey> ReadItems(BucketId bucket, std::span<const CopiedKey> keys);
   void StoreItems(BucketId bucket, PartitionId target, std::span<CopiedKey> items);
   void EmptyTarget(BucketId bucket, PartitionId target);

@@ -23,8 +23,8 @@ class CacheMemory {
     return usage;
   }
 
-  // Returns an id that tells this process from the member's earlier ones, whose caches are gone. The first call derives
-  // it from `random`.
+  // Returns an id that distinguishes this process from the node's earlier processes, whose cached data is gone. The
+  // first call derives the id from `random`.
   uint64_t Process(uint64_t random) {
     const std::lock_guard lock(mutex_);
     if (process_ == 0) process_ = random | 1;

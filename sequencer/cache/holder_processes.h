@@ -1,4 +1,5 @@
-// Remembers the process id that each member has last named in a vote. A new process has an empty cache.
+// Remembers the process id that each member last reported in an answer to this sequencer. A new id shows that the
+// member has restarted, and so has an empty cache.
 //
 // Owned by the SequencerCore, on its loop.
 #pragma once
@@ -30,8 +31,8 @@ class HolderProcesses {
   }
   uint64_t changes() const { return changes_; }
 
-  // Returns whether this read should ask all `owners`. Most reads ask only a majority, and could miss a restart
-  // forever.
+  // Returns whether this read should ask all `owners`, which is true at regular intervals. Other reads ask only a
+  // majority, and might never notice that one of the remaining owners has restarted.
   bool TakeTurnToAskAll(std::span<const MemberId> owners, MonotonicTime now) {
     if (std::ranges::all_of(owners, [&](MemberId owner) { return now < next_turns_[owner]; })) return false;
     for (const MemberId owner : owners) next_turns_[owner] = now + kTurnPause;

@@ -52,7 +52,8 @@ std::optional<JobResult> RunAsMisses(const SequencedRequest& request, int64_t no
                                      CacheMetrics& metrics) {
   const CommandJob& reads = request.job;
   if (reads.wait.has_value()) return std::nullopt;
-  // The role is lowered to kRead, so that the reply never tells the client to compute the value.
+  // The client's role is lowered to kRead, so that the reply never grants the client the right to compute and store the
+  // missing value.
   HENGE_CHECK(!reads.databases.empty());
   const JobDatabase& selected = reads.databases[0];
   const JobDatabase database{selected.number, selected.bucket, std::min(selected.role, Role::kRead)};

@@ -1,5 +1,5 @@
-// Answers a read of a cache without its owners. Every key is a miss, which is never wrong. Runs on the sequencer's
-// loop.
+// Answers a read of a cache when the key's owners are unreachable. Every key is reported as a miss, which is always a
+// valid answer for a cache. Runs on the sequencer's loop.
 #pragma once
 
 #include <optional>

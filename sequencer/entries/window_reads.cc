@@ -11,7 +11,8 @@ namespace {
 
 using WindowAnswer = Completion<absl::StatusOr<PeerReply>>;
 
-// The first timeout is short, because a read may be lost. The last one suffices for the largest entry on a slow link.
+// The timeouts of the first and the last attempt to read another node's entry (a stored batch). The first is short,
+// because a request may be lost. The last suffices for the largest entry on a slow link.
 constexpr Duration kFirstFetchTimeout = std::chrono::milliseconds(250);
 constexpr Duration kLastFetchTimeout = std::chrono::seconds(16);
 constexpr int kFetchTimeoutGrowth = 4;

@@ -81,7 +81,8 @@ void KeyQueues::Answer(KeyTurn& turn, const absl::Status& status, std::vector<Se
   for (size_t i = 0; i < answered; ++i) {
     CommandResult result = status.ok() ? std::move(turn.results()[i]) : CommandResult{NotRun(status)};
     if (absl::IsResourceExhausted(status)) result.reply.retry_after_ms = kLargeValuesRetryAfterMs;
-    // Set() runs on a copy, because the caller resumes inside it and may replace `turn`.
+    // Call Set() on a copy of the Completion, because the waiting coroutine resumes inside Set() and may replace the
+    // call's `turn`.
     Completion<CommandResult>(*calls[i]->turn).Set(std::move(result));
   }
 }
@@ -106,7 +107,7 @@ void KeyQueues::WakeNext(const RecordKey& key, const KeyState& state) {
   if (found == locks_.end()) return;
   Lock& lock = found->second;
   if (lock.timer.has_value()) core_.env.executor.Cancel(*std::exchange(lock.timer, std::nullopt));
-  // All waiters must learn if the key's value is not a lock, or if the lock's queue is gone.
+  // Wake all waiters if the key holds a value that is not a lock, or if the key's state no longer lists any waiter.
   if (state.has_value() ? state.holder == 0 : state.waiters.empty()) return Wake(key, SIZE_MAX);
   const int64_t due_ms = state.has_value() ? state.ends_ms : state.waiters.front().ends_ms;
   lock.timer = core_.env.executor.RunAt(MonotonicTime(std::chrono::milliseconds(due_ms)), [this, key] {
@@ -128,7 +129,7 @@ void KeyQueues::Wake(const RecordKey& key, size_t sleepers_max) {
   for (Completion<bool>& one : woken) one.Set(true);
 }
 
-// The wake-up is posted, because the replica is in the middle of a batch.
+// The wake-up is posted to the event loop, because the replica calls this in the middle of writing a batch.
 void KeyQueues::OnChanged(const RecordKey& key) {
   if (locks_.empty() || !locks_.contains(key) || waiting_.contains(key)) return;
   core_.env.executor.Post([this, key] { Wake(key, SIZE_MAX); });

@@ -1,4 +1,5 @@
-// Queues the calls that wait for a linearizable key on this shard: for the key's next turn, or for its lock.
+// Queues the calls that wait for a linearizable key on this shard: for the key's lock, or for its next turn (one cycle
+// of loading the key, running commands and storing the result).
 //
 // Owned by the Sequencer, on its loop. The calls that arrive during one turn of a key share the next turn. A key has a
 // queue only while a call waits for it.
@@ -23,10 +24,12 @@ class KeyQueues {
  public:
   KeyQueues(SequencerCore& core, TermTable& terms) : core_(core), terms_(terms) {}
 
-  // Runs `call` under this node's term. A kLock that is queued waits for its lock, until `wait_until`.
+  // Runs `call` with this node as the sequencer. A kLock call that finds the lock taken waits for it until
+  // `wait_until`.
   Task<CommandResult> Run(SequencedCallPtr call, MonotonicTime wait_until);
 
-  // Notes a new record of `key` in the replica. If another sequencer wrote it, the lock's waiters must move there.
+  // Notes that the replica has stored a new record of `key`. If another sequencer wrote the record, wakes the lock's
+  // waiters so that they move to that sequencer.
   void OnChanged(const RecordKey& key);
   // Wakes all lock waiters, so that they check their locks again.
   void WakeAll();
@@ -38,12 +41,13 @@ class KeyQueues {
   };
   struct Lock {
     std::list<Sleeper> sleepers;
-    std::optional<TimerId> timer;  // Fires when the holder's TTL or the first waiter's place expires.
+    // Fires when the TTL of the lock's holder ends, or when the first waiter's place in the queue expires.
+    std::optional<TimerId> timer;
   };
 
   Task<CommandResult> RunInTurns(SequencedCallPtr call, MonotonicTime wait_until);
-  // Runs a kUnlock. It also ends the holder's waiting calls, which would otherwise take the lock for a client that has
-  // gone.
+  // Runs a kUnlock call. Also ends the same client's calls that still wait for this lock, which would otherwise take
+  // the lock for a client that has gone.
   Task<CommandResult> Unlock(SequencedCallPtr call);
   Task<void> Work(RecordKey key);
   void Answer(KeyTurn& turn, const absl::Status& status, std::vector<SequencedCallPtr>* waiting);
@@ -54,7 +58,7 @@ class KeyQueues {
 
   SequencerCore& core_;
   TermTable& terms_;
-  // The calls that wait for the next turn, for each key with a turn in progress.
+  // The calls that wait for the next KeyTurn, for each key on which a KeyTurn is running.
   absl::node_hash_map<RecordKey, std::vector<SequencedCallPtr>> waiting_;
   std::map<RecordKey, Lock> locks_;
   std::multiset<std::pair<uint64_t, RecordKey>> unlocking_;  // The holder and the key of each kUnlock in flight.

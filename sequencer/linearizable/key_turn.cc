@@ -14,11 +14,13 @@
 namespace henge {
 namespace {
 
-// These two bound the records that all turns of a shard hold, and the replies of one turn.
+// The most bytes of records that all running KeyTurns of a shard may hold, and the most bytes of replies of one
+// KeyTurn.
 constexpr size_t kHeldBytesMax = size_t{32} << 20;
 constexpr size_t kTurnReplyBytesMax = size_t{4} << 20;
 
-// Returns the time since which a quorum of the owners remembers every write to the key. `now` must follow all replies.
+// Returns the time since which a quorum of the owners remembers every write to the key. `now` must be taken after all
+// replies in `votes` have arrived.
 MonotonicTime RememberedSince(const Votes& votes, PartitionId partition, MonotonicTime now) {
   std::vector<MonotonicTime> times;
   for (const auto& [member, reply] : votes.answers) {
@@ -95,7 +97,8 @@ Task<absl::Status> KeyTurn::Run() {
     NoteQuorum(votes);
     if (!messages_.empty()) core_.publish(std::move(messages_));
   } else {
-    // The term must end, because this node may hold a record of it that no quorum has.
+    // Give up the term as sequencer, because this node may now hold a record from that term that no quorum has, and
+    // must not serve that record.
     terms_.End(key_.partition, term_, votes.promised);
   }
   co_return votes.status;
@@ -129,7 +132,7 @@ absl::Status KeyTurn::TakeAnswers(const Votes& votes) {
   uint64_t age_ms = UINT64_MAX;
   for (const auto& [member, reply] : votes.answers) {
     HENGE_ASSIGN_OR_RETURN(KeyState theirs, KeyState::FromBytes(reply.object));
-    // The youngest copy's age counts, so that one jumping clock can't expire a lock.
+    // Use the smallest age that any owner reports for the record, so that one owner's clock jump can't expire a lock.
     if (theirs.ballot == state_.ballot) age_ms = std::min(age_ms, reply.age_ms);
     if (theirs.ballot > state_.ballot) {
       state_ = std::move(theirs);
@@ -138,7 +141,8 @@ absl::Status KeyTurn::TakeAnswers(const Votes& votes) {
     }
     recalled_.insert(recalled_.end(), reply.recalled.begin(), reply.recalled.end());
   }
-  // The record is from a later term or from a backup. The term ends, so that new versions continue above it (T20).
+  // The record is from a later term or from a backup, so its number is above all that this term has issued. End the
+  // term, so that the next term numbers its versions above the record's (T20).
   if (const uint64_t newest = std::max(state_.ballot, state_.version);
       newest > terms_.Of(key_.partition)->last_ballot) {
     terms_.End(key_.partition, term_, TermOf(newest));
@@ -155,8 +159,9 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
   TermTable::Held& held = *terms_.Of(key_.partition);
   CommandContext context{.now = Now(), .bucket_ttl_ms = core_.ring->state().FindBucket(key_.bucket)->ttl_ms};
   const size_t settled = first_use_ ? 0 : state_.writes.size();
-  // A minority may hold a different record. A write under a new ballot keeps that record from overturning this read, or
-  // the verdict on a retry (T22).
+  // On the key's first use in this term, a minority of the owners may hold a different record. Write the state again
+  // under a new ballot, so that such a record can't later contradict this read, or the decision on whether a retried
+  // write had run (T22).
   bool writes = first_use_ && (state_.ballot != 0 || !Retried().empty());
   writes = state_.Expire(context.now.running_ms) || writes;
   bool stores = false;
@@ -216,8 +221,8 @@ CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context
   return result;
 }
 
-// Every write in the key's history is either in the key's record or remembered by a quorum
-// (docs/internals/design/0060-linearizable-keys.md).
+// Every write that has taken effect is either listed in the key's record or remembered by a quorum, so this search
+// finds it (docs/internals/design/0060-linearizable-keys.md).
 std::optional<CommandResult> KeyTurn::FindEarlierAttempt(const SequencedCall& call) {
   if (!MustRunOnce(call.request.op)) return std::nullopt;
   std::optional<RecentWrite> ran = core_.voter.writes().Find(call.write_id);

@@ -24,12 +24,12 @@ class KeyTurn {
   KeyTurn(const KeyTurn&) = delete;
   KeyTurn& operator=(const KeyTurn&) = delete;
 
-  // Runs the turn. After an error the calls have no results, and the ones that may have been applied are marked in
-  // doubt.
+  // Loads the key, runs the calls and stores the result. After an error the calls have no results, and each call that
+  // may have been applied has its `in_doubt` flag set.
   Task<absl::Status> Run();
 
   const std::vector<SequencedCallPtr>& calls() const { return calls_; }
-  // Returns the results of the first calls. The other calls didn't fit into this turn.
+  // Returns the results for a prefix of calls(). The remaining calls didn't fit, and must run in the key's next turn.
   std::vector<CommandResult>& results() { return results_; }
   const KeyState& state() const { return state_; }
 
@@ -38,8 +38,8 @@ class KeyTurn {
   absl::Status TakeOwnRecord(absl::StatusOr<ReadReply> read);
   std::vector<OpId> Retried() const;
   absl::Status TakeAnswers(const Votes& votes);
-  // Runs the calls, and returns the vote that makes their results valid. Returns nullopt if the quorum read has done
-  // that.
+  // Runs the calls, and returns the request that a quorum must accept before their results are valid. Returns nullopt
+  // if the calls changed nothing and the preceding quorum read has validated the results.
   std::optional<VoteRequest> RunCommands(bool was_read);
   CommandResult RunOne(SequencedCall& call, const CommandContext& context);
   CommandResult Apply(const SequencedCall& call, const CommandContext& context);

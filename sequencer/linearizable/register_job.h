@@ -1,6 +1,6 @@
 // Runs Redis commands on a single key of a linearizable bucket. Such a key is always a string.
 //
-// Pure, except for the runner's cache of compiled scripts.
+// Does no I/O, and changes nothing but its arguments and the runner's cache of compiled scripts.
 #pragma once
 
 #include <vector>

@@ -16,8 +16,9 @@ uint64_t HashOfAbsentKey(const RecordKey& key) { return Hash64(key.key, key.buck
 
 AbsentVersion AbsentVersion::Of(uint64_t tombstone_stamp, const RecordKey& key, uint64_t floor, uint64_t exchange) {
   const uint64_t tombstone = tombstone_stamp == 0 ? 0 : 1 + Hash64("tombstone", tombstone_stamp) % kTombstoneHashes;
-  // The floor is added rather than hashed, so that successive floors of one partition never collide. The partition's
-  // hash still tells a split's targets from its source.
+  // The floor (the partition's progress in erasing tombstones) is added rather than hashed, so that successive floors
+  // never give the same value. Adding the partition's hash makes the value change when a split moves the key to another
+  // partition.
   return {static_cast<uint32_t>(tombstone), static_cast<uint16_t>(floor + Hash64("floor", key.partition.value())),
           static_cast<uint16_t>(key.bucket.value() + Hash64("exchange", exchange))};
 }

@@ -1,6 +1,6 @@
-// Lets WATCH tell whether an absent key was created and deleted again, even if its tombstone has since been erased.
+// Lets WATCH detect that an absent key was created and deleted again, even if its tombstone has since been erased.
 //
-// Pure values. One shard's sequencer owns the table.
+// These types do no I/O. Each shard's sequencer owns one AbsentKeys table.
 #pragma once
 
 #include <cstddef>
@@ -14,9 +14,11 @@ namespace henge {
 
 // The version of an absent key under WatchUse::kTransaction (docs/internals/FORMAT.md). Each field is a short hash.
 struct AbsentVersion {
-  // Hashes the stamp of the key's delete, or is 0 without one. In a cache it is a unique number instead.
+  // A hash of the timestamp of the key's delete, or 0 if the key has no tombstone. In a cache it is a unique number
+  // instead.
   uint32_t tombstone = 0;
-  uint16_t floor = 0;   // Hashes the partition's floor. No later tombstone is erased while the floor stays.
+  // A hash of the partition's floor, a counter that must rise before any later tombstone is erased.
+  uint16_t floor = 0;
   uint16_t bucket = 0;  // Hashes the bucket's id and its last SWAPDB.
 
   static AbsentVersion Of(uint64_t tombstone_stamp, const RecordKey& key, uint64_t floor, uint64_t exchange);
@@ -33,7 +35,8 @@ class AbsentKeys {
   static constexpr size_t kKeysKept = 32'768;
 
   bool empty() const { return newer_.empty() && older_.empty(); }
-  // Finds an entry only if `tenure` made it, because another sequencer may have created the key in between.
+  // Returns the key's version only if it was noted in the same `tenure` (one unbroken period as the partition's
+  // sequencer). Between two tenures, another sequencer may have created the key.
   std::optional<AbsentVersion> Find(const RecordKey& key, uint64_t tenure) const;
   void Note(const RecordKey& key, uint64_t tenure, AbsentVersion version);
   void Forget(const RecordKey& key);

@@ -7,7 +7,7 @@
 namespace henge {
 namespace {
 
-// The estimated memory of one job in `jobs_`, which is half empty at times, and in `order_`.
+// The estimated memory of one job's entries in `jobs_` and `order_`. It allows for the hash table being half empty.
 constexpr size_t kLoggedJobBytes = 128;
 
 }  // namespace
@@ -132,8 +132,8 @@ std::vector<uint64_t> BatchLog::CacheBallotsInDoubt(PartitionId partition, Term 
   return ballots;
 }
 
-// This relies on a term's batch reaching no disk before two holders know of it: its sequencer, and a holder that stores
-// it (T30).
+// This is correct only because the sequencer stores a batch after another holder has stored it. So any batch that is on
+// a disk is known to at least two holders, and one of them is among all holders but one (T30).
 bool ShowsJobLost(std::span<const JobTrace> traces, size_t holders, bool maybe_alone) {
   if (traces.empty()) return false;
   const JobTrace most = std::ranges::max(traces);

@@ -1,6 +1,7 @@
-// One shard's memory of recent batches: the results of their jobs, and the keys of each term's last batch (T8).
+// Remembers one shard's recent batches of writes, so that a retried job doesn't run twice. It keeps the results of the
+// batches' jobs, and the keys of each term's last batch (T8).
 //
-// A pure value on the shard's loop. It is bounded, and reports how far back it is complete.
+// Used on the shard's loop; does no I/O. Its memory is bounded, and it reports since when it has forgotten nothing.
 #pragma once
 
 #include <chrono>
@@ -32,9 +33,10 @@ class BatchLog {
 
   struct Job {
     std::string result;
-    uint64_t tenure = 0;  // The tenure in which this shard has run the job, or 0 if it has not.
-    Term term;            // The term of the batch in which this shard has taken the job.
-    uint32_t notes = 0;   // The number of times that the job appears in `order_`.
+    // The tenure (unbroken period as sequencer) in which this shard has run the job, or 0 if it has not run the job.
+    uint64_t tenure = 0;
+    Term term;           // The term of the batch with which this shard has stored the job.
+    uint32_t notes = 0;  // The number of times that the job appears in `order_`.
     JobTrace trace = JobTrace::kNone;
   };
 
@@ -50,11 +52,11 @@ class BatchLog {
 
   // Returns the job, or null if nothing is known of it. The pointer is valid until the next change.
   const Job* Find(OpId id) const;
-  // Returns the keys of the last batch of each term before `term`. No earlier batch is in doubt, because a batch is
-  // sent only once a majority has its predecessor.
+  // Returns the keys whose last write may not have reached a majority: those of the last batch of each term before
+  // `term`. No earlier batch can be affected, because a batch is sent only once a majority has its predecessor.
   std::vector<RecordKey> InDoubt(PartitionId partition, Term term) const;
-  // Returns, for each key of InDoubt(), the cache ballot of its batch. The ballot is 0 if the batch has changed no
-  // cache.
+  // Returns, for each key of InDoubt(), the CacheBatch::ballot of the batch that wrote the key. The ballot is 0 if that
+  // batch changed no cache.
   std::vector<uint64_t> CacheBallotsInDoubt(PartitionId partition, Term term) const;
   // Returns the time since which the log has forgotten nothing.
   MonotonicTime complete_since() const { return since_; }

@@ -61,7 +61,7 @@ absl::StatusOr<RecordBatch> RecordBatch::Decode(std::string_view bytes, Partitio
   batch.stores = flags % kArrivedBatchFlag == 1;
   batch.arrived = flags >= kArrivedBatchFlag;
   const size_t records = in.Count(kBatchItemHeaderBytes);
-  // The extra capacity is for the entry record, which a holder appends.
+  // Reserve one more place, because the receiver appends the entry record, in which it stores the batch itself.
   if (records > 0) batch.records.reserve(records + 1);
   batch.records.resize(records);
   for (ScannedRecord& record : batch.records) record = {ReadBatchKey(partition, &in), std::string(in.String())};

@@ -1,5 +1,6 @@
-// The bodies of the votes on typed keys (core/model/messages/vote_message.h), as plain values. All keys of a message
-// lie in the vote's partition. docs/internals/FORMAT.md, "Typed keys", describes the encoding.
+// The bodies of the messages that a sequencer of typed keys exchanges with a partition's holders
+// (core/model/messages/vote_message.h). All keys of a message lie in one partition. docs/internals/FORMAT.md, "Typed
+// keys", describes the encoding.
 #pragma once
 
 #include <cstddef>
@@ -17,10 +18,10 @@
 
 namespace henge {
 
-// The most keys in one kLoad.
+// The most keys that one kLoad request may ask a holder for.
 inline constexpr size_t kLoadKeysMax = 128;
 
-// The body of a kBatch, a kAlone or an entry.
+// The records that a sequencer replicates together. This is the body of a kBatch or kAlone request, or of an Entry.
 struct RecordBatch {
   uint64_t number = 0;  // The batch's sequence number within its term.
   bool stores = false;  // True if the batch stores a new value, and so needs free disk space.
@@ -28,7 +29,8 @@ struct RecordBatch {
   // The encoded result of each job, for retries (T8). A result is empty if it was too large to keep.
   std::vector<std::pair<OpId, std::string>> results = {};
   CacheBatch caches = {};
-  bool arrived = false;  // True if the records come from another site, with heads before their pages (S31).
+  // True if the records come from another site. Each key's main record then precedes the key's pages (S31).
+  bool arrived = false;
 
   std::string Encode() const;
   static absl::StatusOr<RecordBatch> Decode(std::string_view bytes, PartitionId partition);
@@ -44,9 +46,11 @@ struct LoadRequest {
 
 struct LoadReply {
   uint64_t root = 0;  // The holder's Merkle root of the partition.
-  Era floor;          // The partition's floor before the records were read.
-  // The records of the first keys, at least one. nullopt means that the record matches the request's digest. An empty
-  // string means that there is no record.
+  // The oldest era (round of tombstone collection) that the holder accepted for the partition before it read the
+  // records.
+  Era floor;
+  // The records for a prefix of the requested keys, at least one. nullopt means that the record matches the request's
+  // digest. An empty string means that there is no record.
   std::vector<std::optional<std::string>> objects = {};
 
   std::string Encode() const;
@@ -60,24 +64,26 @@ struct LoadReply {
 // What a holder knows of a job. The values are sent on the wire.
 enum class JobTrace : uint8_t {
   kNone = 0,
-  kRun = 1,        // it has run the job as a term's sequencer; another holder may have stored the batch
-  kRunAlone = 2,   // it has run the job without a term
-  kTaken = 3,      // it has stored the batch
-  kCommitted = 4,  // it has applied the batch of an entry, so the job counts (T41)
-  // The holder has run the job for an entry. Once a later term is open, that entry is applied on a majority or nowhere.
-  // This value is never sent.
+  kRun = 1,       // The holder ran the job as the elected sequencer. Another holder may have stored the batch.
+  kRunAlone = 2,  // The holder ran the job without a majority.
+  kTaken = 3,     // The holder has stored the job's batch.
+  // The holder has applied the job's batch after a majority stored it, so the job has taken effect (T41).
+  kCommitted = 4,
+  // The holder ran the job as the sequencer, in a batch that is applied only once a majority has stored it. By the time
+  // a later term serves, that batch is applied either on a majority or nowhere. This value is never sent.
   kRunPending = 5,
 };
 
 struct RecallReply {
   uint64_t root = 0;
   JobTrace trace = JobTrace::kNone;
-  Term term = {};                        // The term of the job's batch, if `trace` is kTaken.
-  Term former = {};                      // The last term before the caller's that has sent a recall to this holder.
+  Term term = {};  // The term of the job's batch, if `trace` is kTaken.
+  // The last term before the caller's whose sequencer has asked this holder about earlier jobs and batches.
+  Term former = {};
   std::string result = {};               // The job's result as in RecordBatch, if `trace` is kTaken or kCommitted.
   std::vector<RecordKey> in_doubt = {};  // The keys written by batches that may lack a majority.
-  // For each key in `in_doubt`, the cache ballot of its batch, or 0. Only holders of caches set it, from
-  // kLevelOfCacheGaps on.
+  // For each key in `in_doubt`, the CacheBatch::ballot of the batch that wrote it, or 0. Only holders of caches set
+  // this, and only from release level kLevelOfCacheGaps on.
   std::vector<uint64_t> cache_ballots = {};
 
   std::string Encode() const;

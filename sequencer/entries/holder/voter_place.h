@@ -1,4 +1,4 @@
-// What a shard gives its sequencer. A plain value.
+// The references that a shard passes to its sequencer and its Voter.
 #pragma once
 
 #include <functional>
@@ -11,7 +11,7 @@
 
 namespace henge {
 
-// The other parts of its shard that a voter needs. All outlive it.
+// The other components of a shard that its Voter needs. All of them outlive the Voter.
 struct VoterPlace {
   MemberId self;
   StoreId store;

@@ -1,5 +1,5 @@
-// One key of a cache in memory, with its item, in a single allocation. A large collection also has pages. Owned by its
-// CacheTable.
+// One key of a cache in memory, with its item (the encoded value and metadata), in a single allocation. A large
+// collection keeps its members in separate pages. The entry is owned by its CacheTable.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,8 @@ class CacheEntry {
   };
   using Ptr = std::unique_ptr<CacheEntry, Deleter>;
 
-  // Allocates an entry for `change`. `base` is null, or holds the pages of the copy on which the change's patch builds.
+  // Allocates an entry for `change`. If the change carries only some pages of a collection, `base` holds the earlier
+  // copy's pages, which supply the rest. Otherwise `base` is null.
   static Ptr Make(const CacheChange& change, uint64_t new_ballot, CacheTick now,
                   std::unique_ptr<CachePages> base = nullptr);
   // Returns the memory of an entry whose key and item have `bytes`: the allocator's size class plus the index's
@@ -53,7 +54,7 @@ class CacheEntry {
   uint64_t ballot = 0;
   int64_t expires_at_ms = 0;  // 0 = never
   CacheTick used = 0;
-  CacheTick shared = 0;  // The last use that was reported to all holders.
+  CacheTick shared = 0;  // The time of the last use that the sequencer reported to all holders of the key.
   bool was_read = false;
 
  private:

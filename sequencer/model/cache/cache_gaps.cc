@@ -15,7 +15,8 @@ void CacheGaps::NoteOfOther(const CacheProgress& progress) {
   known.greatest = std::max(known.greatest, progress.ballot);
 }
 
-// A node that is behind but advancing needs no repair: it will either take the batches or see a gap.
+// A node that is behind but advancing needs no repair yet: it will either receive the remaining batches, or notice that
+// one is missing and count that in `gaps`.
 std::bitset<kPartitionCount> CacheGaps::EndRound() {
   std::bitset<kPartitionCount> missed;
   for (auto& [partition, known] : partitions_) {

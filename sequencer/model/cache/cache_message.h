@@ -23,9 +23,10 @@ struct CachePage {
   static auto Fields(auto& m) { return std::tie(m.number, m.members); }
 };
 
-// Some pages of a large collection, whose members lie in pages instead of in its item (T64).
+// Some pages of a large cached collection. Such a collection keeps its members in pages, so that a write replicates
+// only the changed pages (T64).
 struct CachePatch {
-  uint64_t base = 0;   // The ballot of the copy that has the other pages, or 0 if there is none.
+  uint64_t base = 0;   // The ballot (version) of the earlier copy that supplies the other pages, or 0 if there is none.
   uint32_t count = 0;  // The collection's total number of pages. 0 means that the item holds the whole value.
   std::vector<CachePage> pages = {};
 
@@ -36,7 +37,8 @@ struct CachePatch {
   static absl::StatusOr<CachePatch> Decode(std::string_view bytes);
 };
 
-// The body of a kFetchPages. The reply is a CachePatch, which is empty unless the callee is `holder` and has the copy.
+// The body of a kFetchPages request, which asks `holder` for pages of a large collection. The reply is a CachePatch. It
+// is empty unless the receiver is `holder` and has the requested copy.
 struct CachePageQuestion {
   MemberId holder;
   RecordKey key;
@@ -48,8 +50,8 @@ struct CachePageQuestion {
   static absl::StatusOr<CachePageQuestion> Decode(std::string_view bytes);
 };
 
-// A holder that lacks pages answers a batch with this text, followed by a CacheKeys of those keys and the batch's
-// ballot.
+// The prefix of a holder's reply to a batch if the holder lacks pages of some large collections in the batch. A
+// CacheKeys follows, which lists those keys, each with the batch's ballot.
 inline constexpr std::string_view kLacksPages = "pages";
 
 struct CacheChange {
@@ -66,16 +68,16 @@ struct CacheWrites {
   BucketId bucket;
   bool flushes = false;  // If true, all keys of the partition are deleted before `changes` apply.
   std::vector<CacheChange> changes = {};
-  // The ballot of the previous batch for this cache, partition and term, or 0 if there was none. Set from
-  // kLevelOfCacheGaps on.
+  // The ballot of the previous batch for this cache, partition and term, or 0 if there was none. It lets a holder
+  // notice a missed batch. Set only from release level kLevelOfCacheGaps on.
   std::optional<uint64_t> previous = {};
 };
 
 // The part of a batch that changes caches.
 struct CacheBatch {
   uint64_t ballot = 0;
-  // The holders' process ids, as the sequencer knew them when it made the batch. No other process may create a key from
-  // this batch (T26).
+  // The holders' process ids, as the sequencer knew them when it made the batch. A process that is not listed must not
+  // store values from this batch, because it may have lost a newer value in its restart (T26).
   std::vector<uint64_t> processes = {};
   std::vector<CacheWrites> writes = {};
 
@@ -83,7 +85,8 @@ struct CacheBatch {
   static CacheBatch Read(PartitionId partition, ByteReader* in);
 };
 
-// A list of keys, each with a number: the ballot of the caller's own copy in a kFetch, or the frequency in a kTouch.
+// A list of keys, each with a number. In a kFetch request the number is the ballot of the caller's own copy. In a
+// kTouch request it is the key's LFU counter.
 struct CacheKeys {
   struct Key {
     RecordKey name;
@@ -104,7 +107,7 @@ struct CacheCopy {
   static auto Fields(auto& m) { return std::tie(m.ballot, m.expires_at_ms, m.item, m.has_older); }
 };
 
-// The reply to a kFetch. It covers the request's first keys, at least one.
+// The reply to a kFetch request. It covers a prefix of the requested keys, at least one.
 struct CacheCopies {
   std::vector<CacheCopy> copies = {};
 
@@ -122,7 +125,8 @@ struct CacheQuestion {
   uint32_t from = 0;  // The segment of the ring at which the listing of keys begins.
   uint32_t keys = 0;  // The approximate number of keys to list.
   bool asks_partitions = false;
-  // If not 0, the reply lists the partitions that had a batch within this many seconds. Used from kLevelOfCacheGaps on.
+  // If not 0, the reply lists the partitions that had a batch within this many seconds. Used only from release level
+  // kLevelOfCacheGaps on.
   uint32_t recent_s = 0;
 
   std::string Encode() const;
@@ -135,7 +139,7 @@ struct CacheQuestion {
 // How far a holder has followed the batches of one partition.
 struct CacheProgress {
   PartitionId partition;
-  uint64_t ballot = 0;  // The greatest ballot that the holder has taken.
+  uint64_t ballot = 0;  // The greatest ballot (term and sequence number) of a batch that the holder has received.
   uint64_t gaps = 0;    // Counts the batches that the holder didn't store, or before which it may have missed one.
 
   static auto Fields(auto& m) { return std::tie(m.partition, m.ballot, m.gaps); }

@@ -5,7 +5,8 @@
 
 namespace henge {
 
-// jemalloc documents four size classes for each doubling, and a further page for a large allocation.
+// Follows jemalloc's documented behaviour: four size classes for each doubling of the size, and one extra memory page
+// for a large allocation.
 size_t AllocatedBytes(size_t bytes) {
   constexpr size_t kSystemPageBytes = 4096;
   const size_t step = std::max<size_t>(std::bit_floor(bytes - 1) / 4, 16);

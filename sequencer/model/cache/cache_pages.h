@@ -21,7 +21,8 @@ class CachePages {
   bool complete() const { return pages_.size() == count_; }
   size_t memory() const { return memory_; }
 
-  // Stores the patch's pages under `ballot`. This object must hold the pages of the patch's base, or be empty.
+  // Stores the patch's pages under `ballot`. This object must be empty, or hold the pages of the copy that `patch.base`
+  // names.
   void Apply(const CachePatch& patch, uint64_t ballot);
   // Returns the pages from `next` on that were stored after the ballot `since`. Stops after the page that exceeds
   // `bytes_max`. Advances `next` past these pages, to count() at the end.

@@ -17,13 +17,15 @@ constexpr size_t kEvictionSample = 12;
 // These two bound the entries that one call of Tidy() visits.
 constexpr int kCacheTidySteps = 512;
 constexpr int kCacheFlushSteps = 16'384;
-// Several sequencers may each have promised the last free capacity. A holder that can't evict therefore exceeds its
-// bound by this much, or by an eighth if that is more.
+// Several sequencers may each have accepted a write for the same last free bytes of a node. A node that can't evict may
+// therefore exceed the cache's memory limit by this much, or by an eighth of the limit if that is more.
 constexpr size_t kCacheSlackBytes = size_t{4} << 20;
-// The sequencer reports uses about this many times per lifetime of a key, which bounds the error at the other holders.
+// The sequencer reports a key's use to the other holders about this many times within the idle time after which keys
+// are evicted. That keeps the holders' LRU order close to the sequencer's.
 constexpr CacheTick kTouchesOfLife = 8;
 constexpr CacheTick kTouchPauseMax = 30 * kCacheTicksPerSecond;
-// A step of this size holds up a loop for a few milliseconds, and needs little memory compared with its cache.
+// The most bytes of a large collection that are loaded or copied in one step. Such a step holds up the event loop for a
+// few milliseconds. A small cache uses smaller steps, at most 1/kStepsOfCacheMin of its memory limit.
 constexpr size_t kCacheStepBytesMax = size_t{128} << 10;
 constexpr size_t kStepsOfCacheMin = 16;
 
@@ -106,7 +108,8 @@ void CacheTable::Take(PartitionId partition, uint64_t ballot, const CacheWrites&
                       CacheTime now) {
   Partition& known = partitions_[partition];
   const bool is_newest = ballot > known.top;
-  // A term's first batch counts as a gap, because it doesn't say how the previous term ended.
+  // A term's first batch counts as a possibly missed write (a gap), because it doesn't name the last batch of the
+  // previous term.
   const bool follows = !writes.previous.has_value() || (known.top != 0 && writes.previous == known.top);
   if (ballot != known.top && !(may_store && is_newest && follows)) ++known.gaps;
   known.taken_at = now.tick;
@@ -138,7 +141,8 @@ void CacheTable::Store(uint64_t number, Place old, const CacheChange& change, ui
     held = CacheEntry::Make(change, ballot, now.tick);
     return held->Touch(now.tick, frequency);
   }
-  // The old pages are reused only if they are the patch's base, because any page of another copy may be outdated (T64).
+  // Reuse the old entry's pages only if that entry is the copy that the patch builds on (`patch.base`). Any page of
+  // another copy may be outdated (T64).
   const bool is_base = held->ballot == change.patch.base && !IsVoid(*old.at);
   const size_t before = bytes_;
   std::unique_ptr<CachePages> pages;
@@ -148,7 +152,8 @@ void CacheTable::Store(uint64_t number, Place old, const CacheChange& change, ui
   Put(number, std::move(entry), before - bytes_, now);
 }
 
-// Inserts `entry`, and evicts at most its own size. After the bound was lowered, Tidy() frees the rest.
+// Inserts `entry`, and evicts at most as many bytes as the entry adds. If the cache stays above its memory limit
+// because the limit was lowered, Tidy() frees the rest.
 void CacheTable::Put(uint64_t number, CacheEntry::Ptr entry, size_t freed, CacheTime now) {
   const size_t size = entry->memory();
   const size_t before = bytes_ + freed;
@@ -248,7 +253,8 @@ void CacheTable::FreeFlushed() {
   }
 }
 
-// Frees the expired entries of one sample. As in Redis, it asks to continue if more than a tenth of them had expired.
+// Frees the expired entries of one sample. Returns true if more than a tenth of the sample had expired; as in Redis,
+// another sample should then follow at once.
 bool CacheTable::FreeExpired(CacheTime now) {
   Entries& entries = trees_[1].entries;
   auto at = entries.lower_bound(expiry_hand_);
@@ -275,7 +281,8 @@ bool CacheTable::Tidy(CacheTime now) {
   return steps == kCacheTidySteps;
 }
 
-// A shard below its share of the bound leaves eviction to the other shards, unless they may have nothing evictable.
+// A shard that uses less than its equal share of the node's memory limit leaves eviction to the other shards. The
+// exception is a policy that spares keys without an expiry, because the other shards may then have nothing to evict.
 bool CacheTable::MustEvict(size_t more) const {
   return usage_->bytes() + more > settings_.bytes_max &&
          (bytes_ + more > settings_.bytes_max / shards_ || !MayEvict(/*expires=*/false));

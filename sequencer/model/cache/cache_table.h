@@ -40,7 +40,8 @@ struct CacheTime {
 
 class CacheTable {
  public:
-  // kPagesFreed is reported for each paged collection that leaves the table, for whatever reason.
+  // Why an entry left the table. kPagesFreed is reported in addition for each collection with pages, whatever the
+  // reason.
   enum class Loss : uint8_t { kEvicted, kExpired, kPagesFreed };
   using LossFn = std::function<void(Loss, PartitionId, std::string_view key)>;
 
@@ -52,7 +53,8 @@ class CacheTable {
   const CacheSettings& settings() const { return settings_; }
   const std::shared_ptr<CacheUsage>& usage() const { return usage_; }
   size_t size() const { return trees_[0].entries.size() + trees_[1].entries.size(); }
-  // listed_size() and bytes() leave out the tablets that the cache doesn't list.
+  // listed_size() and bytes() leave out the partitions that don't serve the cache now: the targets of an unfinished
+  // split, and the source of a finished one.
   size_t listed_size() const { return size() - unlisted_size_; }
   size_t bytes() const { return bytes_; }
 
@@ -70,19 +72,23 @@ class CacheTable {
   // Returns whether `bytes` more would fit after evicting all that the policy allows.
   bool HasRoomFor(size_t bytes) const;
 
-  // Applies a batch, after which the table has no older copy of its keys. Stores the new values only if `may_store` is
-  // true, the batch's ballot exceeds all earlier ones, and the values fit.
+  // Applies a batch, after which the table has no older copy of the batch's keys. Stores the new values only if
+  // `may_store` is true, the batch's ballot exceeds all earlier ballots, and the values fit. Otherwise the keys are
+  // just removed.
   void Take(PartitionId partition, uint64_t ballot, const CacheWrites& writes, bool may_store, CacheTime now);
   void Empty(PartitionId partition);
-  // Empties the former tablets. Until a split completes, the copies in its targets neither evict other keys nor get
-  // evicted.
+  // Adapts the table to the cache's current tablets (ranges of hash slots, one per partition), and empties the
+  // partitions of former tablets. Until a split completes, the keys copied to its target partitions neither evict other
+  // keys nor get evicted.
   void FollowTablets(const TabletMap& tablets);
-  // Stores copies in a split's target, under a ballot below all terms. Returns false and changes nothing if a sequencer
-  // has already written there. A patch with any base builds on the copy in the table.
+  // Stores keys that a split copies to the partition `target`, under a ballot below those of all sequencers. Returns
+  // false and changes nothing if a sequencer has already written there. A patch whose `base` is not 0 builds on the
+  // table's current copy, whatever that copy's ballot is.
   bool TakeCopies(PartitionId target, CacheWrites writes, CacheTime now);
   // Marks the partition as in use, because the sequencer may write keys there that only other holders have so far.
   void NoteFetch(PartitionId partition) { partitions_[partition].in_use = true; }
-  // Frees some entries that are flushed, expired or above the bound. Returns whether more work is due at once.
+  // Frees some entries that are flushed or expired, or evicts some if the cache exceeds its memory limit. Returns
+  // whether more work is due at once.
   bool Tidy(CacheTime now);
 
   CacheContents Answer(const CacheQuestion& question) const;
@@ -102,9 +108,9 @@ class CacheTable {
     Entries::iterator at;
   };
   struct Partition {
-    uint64_t top = 0;        // The greatest ballot taken so far.
+    uint64_t top = 0;        // The greatest ballot of any batch received so far.
     uint64_t gaps = 0;       // See CacheProgress::gaps.
-    CacheTick taken_at = 0;  // When the last batch was taken.
+    CacheTick taken_at = 0;  // When the last batch was received.
     uint32_t entries = 0;
     uint32_t older = 0;  // The number of entries from terms before that of `top`.
     bool in_use = false;
@@ -125,7 +131,8 @@ class CacheTable {
   void Store(uint64_t number, Place old, const CacheChange& change, uint64_t ballot, CacheTime now);
   // Erases the entry at `place`. If `pages` is not null, the entry's pages move there.
   Entries::iterator Erase(Place place, std::unique_ptr<CachePages>* pages = nullptr);
-  // Adds to the totals that include the partition. To subtract, pass numbers that are negative modulo 2^64.
+  // Adds `entries` and `bytes` to those of the table's totals in which `partition` counts. To subtract, pass numbers
+  // that are negative modulo 2^64.
   void Count(const Partition& partition, bool expiring, size_t entries, size_t bytes);
   void SetListed(PartitionId partition, bool is_listed);
   void BeginFlush(PartitionId partition, uint64_t ballot);
