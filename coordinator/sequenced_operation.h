@@ -1,5 +1,5 @@
-// The coordinator's part in a request that a sequencer serves: it turns the request into a command, and hands that to
-// the sequencer. Runs on the shard's loop.
+// The coordinator's work on a request that a sequencer (the leader of a partition) serves. The coordinator turns the
+// request into a command, and hands that command to the sequencer. Runs on the shard's loop.
 #pragma once
 
 #include "coordinator/coordinator_core.h"
@@ -8,9 +8,9 @@
 
 namespace henge {
 
-// Rewrites `request` as a command for the sequencer. A context stands for the version that it covers, so a put or a
-// delete with a context becomes a compare-and-set. Returns INVALID_ARGUMENT for a blind put, and for a quorum other
-// than a majority.
+// Rewrites `request` as a command for the sequencer. The context from a client's earlier read names a version of the
+// key, so a put or a delete with a context becomes a compare-and-set on that version. Returns INVALID_ARGUMENT for a
+// blind put (one that would add a sibling value), and for a quorum other than a majority.
 absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request);
 
 // Runs an operation on a linearizable key.
@@ -19,7 +19,8 @@ Task<ClientReply> RunSequenced(CorePtr core, ClientRequest request, CheckedReque
 // Validates a job, and prepares it for LocalSequencer::Serve. Returns false if the job is refused; `call->reply` then
 // holds the error.
 bool PrepareJob(CoordinatorCore& core, Via via, MonotonicTime now, SequencedCall* call);
-// Fills in the facts of a job's reply, after the sequencer has served the job.
+// Fills in the ReplyFacts of a job's reply, such as the version of the cluster state, after the sequencer has served
+// the job.
 void NoteFactsOfJob(const CoordinatorCore& core, SequencedCall* call);
 
 }  // namespace henge

@@ -16,7 +16,8 @@ namespace henge {
 inline namespace v0 {
 namespace {
 
-// The meta commands follow Memcached, which reads a longer lifetime as a Unix time.
+// The longest duration that an option may have. The META commands follow Memcached, which reads a longer lifetime as a
+// Unix time.
 constexpr std::chrono::days kCacheTimeMax{30};
 constexpr Millis kFirstCachePause{5};
 constexpr Millis kCachePauseMax{200};
@@ -43,8 +44,9 @@ struct CachedValue {
   std::optional<std::string> value;
 };
 
-// Renews the claim to compute `key` until `stop` is requested. Shortly before the waiting callers would time out, it
-// lets one of them take over. From then on it only keeps the key alive, and the first value to be stored wins.
+// Renews this caller's exclusive right to compute `key` until `stop` is requested. Shortly before the waiting callers
+// would time out, it lets one of them compute too. From then on it only keeps the key from expiring, and the first
+// value to be stored wins.
 void RenewClaim(const std::stop_token& stop, const Redis& redis, const std::string& key, const std::string& unchanged,
                 const ComputeOptions& options) {
   const auto yields_at = std::chrono::steady_clock::now() + options.wait_timeout - 2 * options.compute_timeout;
@@ -85,7 +87,8 @@ absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
       const bool stored =
           fresh.ok() &&
           redis_.Execute({"META.SET", key, *fresh, unchanged, absl::StrCat("T", options.ttl.count())}).ok();
-      // Drop the claim, so that other callers need not wait. If this fails too, the claim expires.
+      // Deleting the key gives up the right to compute it, so that other callers need not wait. If the delete fails
+      // too, that right expires by itself.
       if (!stored && !found.value.has_value()) redis_.Execute({"META.DELETE", key, unchanged});
       if (fresh.ok() || !found.value.has_value()) return fresh;
     }

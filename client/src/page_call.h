@@ -42,7 +42,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
 
  private:
   static constexpr bool kIsRange = std::is_same_v<Request, v1::RangeRequest>;
-  // A page gets this multiple of the attempt timeout of a call for one key.
+  // The timeout of an attempt at a page is this multiple of the timeout of an attempt at a single key.
   static constexpr int kPageTimeout = 2;
   static constexpr SteadyDuration kPageTrialTimeout = std::chrono::milliseconds(100);
   static constexpr SteadyDuration kBusyPause = std::chrono::milliseconds(20);
@@ -81,7 +81,8 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
         });
   }
 
-  // Sends a range to the node that would serve a get of its prefix, and a scan to any node.
+  // Chooses the node to ask. A range query goes to the node that would serve a get of its prefix, and a scan goes to
+  // any node.
   std::shared_ptr<Connection> Choose(Topology& topology) {
     Connection* chosen = nullptr;
     const RingViewPtr view = topology.view();
@@ -94,12 +95,12 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     return chosen->shared_from_this();
   }
 
-  // Returns how long a node may take before another is asked. A node returns a partial page by then, so no work is
-  // lost.
+  // Returns how long a node may take before another node is asked. A slow but live node returns a partial page within
+  // that time, so its work is not lost.
   SteadyDuration AttemptTimeout(const RetryPolicy& policy) const {
     if (policy.patience <= Millis::zero()) return SteadyDuration::max();
     SteadyDuration first = kPageTimeout * policy.patience;
-    // A page sent to a node that has been silent only probes whether it is back, so its timeout is short.
+    // If the node has not been answering, this request mainly tests whether the node is back, so its timeout is short.
     if (kIsRange && !node_->Serves(asked_at_)) first = std::min(first, kPageTrialTimeout + node_->round_trip());
     return BackoffAfter(moves_, first, kPatienceDoublingsMax);
   }
@@ -144,7 +145,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
   Request request_;
   std::shared_ptr<Connection> node_;  // The node of the current attempt.
   SteadyTime asked_at_;
-  Call route_;                 // For a range, a stand-in get by which the node is chosen.
+  Call route_;  // For a range query: a get of the prefix that is never sent, and only serves to choose the node.
   bool is_shortened_ = false;  // True if this attempt times out before the page's deadline.
   int attempts_ = 0;
   int moves_ = 0;  // attempts that took too long

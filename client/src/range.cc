@@ -1,4 +1,5 @@
-// Implements ReadRange and OrderedRange. An owner of the hash tag serves each page, and validates all options.
+// Implements ReadRange and OrderedRange. A replica of the hash tag's partition serves each page, and validates all
+// options.
 #include "henge/range.h"
 
 #include <algorithm>
@@ -14,7 +15,7 @@ namespace henge {
 inline namespace v0 {
 namespace {
 
-// Bounds the keys in a page of an OrderedRange, whatever the range's limit is.
+// Maximum number of keys in one page of an OrderedRange, whatever the range's limit is.
 constexpr uint64_t kOrderedPageKeysMax = 1000;
 
 v1::RangeRequest RangeRequestOf(std::string_view prefix, const RangeOptions& options) {

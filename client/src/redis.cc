@@ -1,7 +1,8 @@
-// Redis commands, each batch as one call of Kv.Execute.
+// Runs Redis commands. Each batch of commands is one call of Kv.Execute.
 //
-// The client has no table of commands, so it can't tell reads from writes. While an earlier attempt is unanswered, the
-// client marks the next one as a retry. A node runs a retry only if its commands just read.
+// The client has no table of commands, so it can't distinguish reads from writes. While an earlier attempt is
+// unanswered, the client flags the next attempt as a retry. A node refuses a retry that contains a write, so no write
+// runs twice.
 #include "henge/redis.h"
 
 #include <algorithm>
@@ -40,8 +41,8 @@ RedisResult RedisRefusal(absl::Status why, size_t commands) {
   return {std::move(why), Outcome::kNotApplied, std::vector<RedisValue>(std::max<size_t>(commands, 1))};
 }
 
-// Returns how long the request may block. Only its first command can, because a node returns before a later blocking
-// one.
+// Returns how long the request may block. Only its first command can block: when a node reaches a later blocking
+// command, it replies without running that command.
 SteadyDuration WaitTimeOfRequest(const v1::ExecuteRequest& request) {
   const auto& words = request.commands(0).words();
   if (request.transaction()) return {};
@@ -66,7 +67,8 @@ void StartExecute(sdk::IoLoop& loop, sdk::Connection& node, const v1::ExecuteReq
   ExecuteCall::Run(loop, time, start, std::move(done));
 }
 
-// Sends an empty request to find out whether a silent node is back. A real write would be left in doubt if it isn't.
+// Sends an empty request to find out whether an unresponsive node is back. A real write is unfit for this test: if the
+// node is still down, the write's outcome would be unknown.
 void ProbeNode(const NodePtr& node) {
   StartExecute(node->loop(), *node, {}, kExecuteProbeTime, [node](const absl::Status& status, v1::ExecuteReply&) {
     if (status.ok()) node->NoteAnswer(SteadyClock::now());
@@ -121,7 +123,8 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     int open = 0;            // attempts in flight
     int silences = 0;        // attempts that took too long
     absl::Status lost = {};  // why an attempt has ended without an answer
-    bool writes = false;     // True once a node has refused a retry, which shows that the batch writes.
+    // True once a node has refused a retry. Nodes refuse only retries that write, so the batch contains a write.
+    bool writes = false;
     std::vector<const sdk::Connection*> tried = {};
     SteadyDuration wait = {};    // How long the first command may block.
     SteadyDuration waited = {};  // How far blocking has extended the deadline.
@@ -148,8 +151,8 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     return chosen->shared_from_this();
   }
 
-  // Asks another node if this one stays silent. The first attempt stays open, because only its reply counts if the
-  // batch writes.
+  // Asks another node if `node` doesn't answer in time. The first attempt is not cancelled: if the batch writes, other
+  // nodes refuse the retry, and only the first node can reply.
   void AskAnotherIfSilent(sdk::Engine& engine, const NodePtr& node, SteadyTime now) {
     const Millis patience = engine.options().retry.patience;
     if (patience <= Millis::zero()) return;

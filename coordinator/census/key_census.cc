@@ -46,7 +46,8 @@ absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
     if (owned > 0) of_owners.push_back(totals);
   }
   if (copies == 0) return absl::UnavailableError("no owner of the database answers: start those that are missing");
-  // If each owner holds all keys, the median ignores a minority of owners that lag behind.
+  // If each answering owner holds the whole bucket, the result is the median of their counts. It ignores a minority of
+  // owners that lag behind.
   if (copies == of_owners.size() * kPartitionCount) {
     std::ranges::stable_sort(of_owners, {}, &KeyTotals::live);
     return of_owners[of_owners.size() / 2];

@@ -41,7 +41,8 @@ struct HeldKeys {
 std::optional<uint64_t> AgreedKeys(const Ring& ring, const Bucket& bucket, const std::map<MemberId, HeldKeys>& held);
 
 // Estimates the number of the bucket's keys from the counts of the members in `held`. The estimate is exact if all
-// replicas are equal and, for a spread bucket, all members have answered. Returns UNAVAILABLE if `held` has no owner.
+// replicas are equal and, for a bucket that is spread over the nodes, all members have answered. Returns UNAVAILABLE if
+// no member in `held` owns a partition of the bucket.
 absl::StatusOr<KeyTotals> EstimateKeys(const Ring& ring, const Bucket& bucket,
                                        const std::map<MemberId, KeyTotals>& held);
 

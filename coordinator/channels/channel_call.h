@@ -39,7 +39,7 @@ struct ChannelCall {
     kPublish = 0,
     kWake = 1,     // Announces that the sender has a subscriber again.
     kCount = 2,    // Counts the subscribers of each of `names`.
-    kList = 3,     // Lists the names with subscribers that match the pattern `names[0]`.
+    kList = 3,     // Lists the channels that have subscribers and match the pattern `names[0]`.
     kAddress = 4,  // Asks for the addresses of the Redis ports.
     // The operations on scripts need release level 4.
     kKeepScripts = 5,  // Stores the scripts whose texts are `names`.
@@ -50,18 +50,20 @@ struct ChannelCall {
     kRoster = 9,        // Exchanges RosterNotes, in `names[0]` of the call and of the answer.
     kSubscribers = 10,  // Delivers `news`.
     // PortQuestions answers the operations below. In them, `session` is the id of a client.
-    kSummary = 11,  // Returns a MemberSummary as the answer's first name.
-    // Lists the clients that match the filters and values in `names`. The answer's name holds the lines.
+    kSummary = 11,  // Returns an encoded MemberSummary in `names[0]` of the answer.
+    // Lists the clients that match the filters and values in `names`. The answer's `names[0]` holds the lines for
+    // CLIENT LIST.
     kListClients = 12,
     // Kills the clients that match the filters in `names`, except client `session`, and counts them.
     kKillClients = 13,
-    // Unblocks the client, with an error if `names` is not empty. The answer counts the client if it was blocked.
+    // Unblocks the client, with an error if `names` is not empty. The answer's count is 1 if the client was blocked.
     kUnblockClient = 14,
-    kFindClient = 15,  // Counts the client if it exists and its user is `names[0]`.
-    // Acts like kFindClient, and tells the client to drop the keys that follow `names[0]`, or all keys if none follow.
+    kFindClient = 15,  // Answers with a count of 1 if the client exists and its user is `names[0]`.
+    // Acts like kFindClient, and tells the client to drop from its local cache the keys that follow `names[0]`, or all
+    // keys if none follow.
     kInvalidate = 16,
-    // Returns at most `sequence` entries of the slow log as names, and counts all entries. A name in the call selects
-    // one user's entries.
+    // Returns at most `sequence` entries of the slow log in the answer's `names`, and counts all entries. If the call
+    // has a `names[0]`, only that user's entries are included.
     kListSlowCommands = 17,
     kResetSlowLog = 18,
     kConfigure = 19,  // Applies the settings and values in `names`.
@@ -69,8 +71,8 @@ struct ChannelCall {
   };
 
   Op op = Op::kPublish;
-  // Identify the batch of a kPublish. The sequence rises within a session, so the receiver can drop a batch that it has
-  // already seen, or that arrives after a later one.
+  // These two fields identify the batch of messages in a kPublish. The sequence rises within a session, so the receiver
+  // can drop a duplicate batch, or a batch that a later batch has overtaken.
   uint64_t session = 0;
   uint64_t sequence = 0;
   std::vector<ChannelMessagePtr> messages = {};
@@ -89,7 +91,8 @@ struct ChannelCall {
 };
 
 struct ChannelAnswer {
-  // True if the receiver has no subscriber. It promises to send kWake if it gets one within kQuietTime.
+  // True if the answering member has no subscribers, so the caller may stop sending messages for kQuietTime. If the
+  // member gains a subscriber within that time, it sends kWake.
   bool quiet = false;
   bool too_many = false;              // True if the result of kList or kMonitor was too large.
   std::vector<uint32_t> counts = {};  // Holds one count for each message or name of the call.

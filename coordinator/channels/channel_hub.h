@@ -1,8 +1,9 @@
 // ChannelHub runs pub/sub across the members, and carries the other questions that their Redis ports ask each other.
 //
-// A message goes to each member that may have subscribers. A member without subscribers answers "quiet", and gets no
-// messages for kQuietTime. If it gains a subscriber sooner, it wakes the senders before it confirms the subscription,
-// or else waits until that time has passed. Delivery therefore needs no durable state about other members.
+// A message goes to each member that may have subscribers. A member without subscribers answers "quiet", and the sender
+// then skips that member for kQuietTime. If the member gains a subscriber sooner, it tells the senders to resume before
+// it confirms the subscription. If a sender is unreachable, the member waits until kQuietTime has passed. Delivery
+// therefore needs no durable state about other members.
 //
 // Owned by the node; control loop only. A callback may run inside the call, and must not call the hub.
 #pragma once
@@ -100,11 +101,11 @@ class ChannelHub : public ControlService {
   void List(ChannelKind kind, std::string pattern, Done<absl::StatusOr<std::set<std::string>>> done,
             ChannelScope scope = ChannelScope::kCluster);
   void FindAddresses(Done<RespAddresses> done);
-  // Sends a SentinelBoard's note to `member`, and passes its answer to `done`. A member without a board answers "".
-  // Needs release level 5.
+  // Sends `note`, an encoded SentinelNote with this node's view of the Sentinel master, to `member`, and passes the
+  // answer to `done`. A member without a Redis port answers "". Needs release level 5.
   void AskSentinel(MemberId member, std::string note, Done<absl::StatusOr<std::string>> done);
-  // Sends a RosterKeeper's note to this node and to `members`, and passes their answers to `done`. Needs release level
-  // 5.
+  // Sends `note`, an encoded RosterNote about which node answers KEYS for which slots, to this node and to `members`.
+  // Passes their answers to `done`. Needs release level 5.
   void AskRosters(std::string note, const std::set<MemberId>& members, Done<std::map<MemberId, std::string>> done);
   // Runs the script operation `op` on all members, and stores on this node the scripts that they return. Below release
   // level 4 it runs only on this node.
@@ -121,9 +122,9 @@ class ChannelHub : public ControlService {
   using Answers = std::map<MemberId, ChannelAnswer>;
   struct Peer {
     std::shared_ptr<ChannelLink> link;  // Null until the first message is published.
-    // Until this time the peer may withhold messages, since this node has answered "quiet".
+    // Until this time the peer may send no messages, because this node has told the peer that it has no subscribers.
     MonotonicTime spares_until{};
-    // Identify the last batch received from the peer.
+    // These two fields identify the last batch of messages received from the peer.
     uint64_t session = 0;
     uint64_t sequence = 0;
   };
@@ -146,9 +147,9 @@ class ChannelHub : public ControlService {
   SubscriberTable table_;
   SubscriberDirectory directory_;
   PortQuestions questions_{self_, env_, is_dead_};
-  // The number of peers that are being woken.
+  // The number of peers that are being told to resume sending, because this node has a subscriber again.
   size_t waking_ = 0;
-  std::vector<Closure> confirmations_;  // Confirm subscriptions once `waking_` is 0.
+  std::vector<Closure> confirmations_;  // The callbacks that confirm subscriptions. They run once `waking_` is 0.
   RespEndpoint endpoint_;
   ScriptStore* scripts_ = nullptr;  // Null without a Redis port.
   bool shares_scripts_ = false;

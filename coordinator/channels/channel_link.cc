@@ -9,7 +9,8 @@ namespace henge {
 namespace {
 
 constexpr size_t kChannelBatchBytes = size_t{1} << 20;
-// Timeout of one batch. It is longer than publishers wait, so that a short pause of the member loses no message.
+// Timeout of one batch of messages. It is longer than the kChannelTimeout that publishers wait, so that a short pause
+// of the receiving member loses no message.
 constexpr Duration kChannelBatchTime = std::chrono::seconds(5);
 // After this many consecutive timeouts the member counts as failed rather than slow, and batches are not retried.
 constexpr int kChannelTimeoutsMax = 24;

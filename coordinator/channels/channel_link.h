@@ -18,14 +18,15 @@
 
 namespace henge {
 
-// How long a member that has no subscribers gets no messages, unless it wakes the sender.
+// How long a sender skips a member that has reported no subscribers, unless that member asks it to resume earlier.
 inline constexpr Duration kQuietTime = std::chrono::seconds(1);
 // How long a client waits for a member that doesn't answer.
 inline constexpr Duration kChannelTimeout = std::chrono::seconds(1);
 // Capacity of the queue to one member. A full queue accepts only messages whose publishers wait for the delivery.
 inline constexpr size_t kChannelQueueBytesMax = size_t{16} << 20;
 
-// Sums the receivers of one publisher's messages over all members. `done` runs when the last hold is released.
+// Sums the receivers of one publisher's messages over all members. `holds` is a reference count: one for the publisher,
+// and one for each awaited delivery. `done` runs when Release() brings it to 0.
 struct Publication {
   using Done = absl::AnyInvocable<void(std::vector<int64_t> receivers)>;
 
@@ -45,7 +46,8 @@ class ChannelLink : public std::enable_shared_from_this<ChannelLink> {
   ChannelLink(ShardEnvironment environment, MemberId member, Counter& dropped)
       : env_(environment), member_(member), session_(env_.random.Next64()), dropped_(dropped) {}
 
-  // Queues `messages`, unless the member is quiet. `publication` is null if no publisher waits for the counts.
+  // Queues `messages`, unless the member has recently reported that it has no subscribers. `publication` is null if no
+  // publisher waits for the numbers of receivers.
   void Send(const std::vector<ChannelMessagePtr>& messages, const std::shared_ptr<Publication>& publication);
   // Resumes sending, because the member has a subscriber again.
   void Wake();
@@ -74,8 +76,11 @@ class ChannelLink : public std::enable_shared_from_this<ChannelLink> {
   size_t in_flight_ = 0;  // The number of messages in the current batch. They are at the front of `queue_`.
   int timeouts_ = 0;      // The number of consecutive calls that have timed out.
   MonotonicTime quiet_until_{};
-  bool woken_ = false;   // True if a Wake() came after the batch was sent. A "quiet" answer may then be out of date.
-  bool silent_ = false;  // True while the member is late. Publishers don't wait for it until it answers again.
+  // True if Wake() was called after the current batch was sent. If the batch's answer reports no subscribers, that
+  // report may be out of date.
+  bool woken_ = false;
+  // True while the member's answer is overdue. Publishers don't wait for the member until it answers again.
+  bool silent_ = false;
 };
 
 }  // namespace henge

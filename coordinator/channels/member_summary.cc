@@ -19,7 +19,7 @@ std::optional<uint64_t> KeysOfDatabase(const ClusterSummary& summary, const Ring
     const auto at = held.find(owner);
     return at != held.end() && at->second.live == 0;
   };
-  // Below this level a node can't ask other members, so its own copy has to suffice.
+  // Below kLevelOfSharedClients a node can't ask other members for their counts, so one owner's count has to suffice.
   const bool asks_members = ring.state().level >= kLevelOfSharedClients;
   for (size_t i = 0; i < bucket.tablets.size(); ++i) {
     const auto owners = ring.Owners(bucket.tablets[i].partition);

@@ -32,7 +32,8 @@ struct MemberSummary {
   uint64_t blocked_clients = 0;
   uint64_t tracking_clients = 0;
   uint64_t subscribed_clients = 0;
-  std::vector<Keys> keys = {};  // The member's own copies in each Redis database that it knows.
+  // The number of keys that the member itself stores, for each Redis database that it knows.
+  std::vector<Keys> keys = {};
   Expiries expiries = {};
 
   static auto Fields(auto& m) {
@@ -43,10 +44,12 @@ struct MemberSummary {
 // The summary of each member that has answered.
 using ClusterSummary = std::map<MemberId, MemberSummary>;
 
-// Estimates the number of a database's keys. Returns nullopt only if a majority of the owners of each tablet reports no
-// keys. Tools that copy a Redis skip each database that INFO omits, so a doubtful one is reported with 0 keys.
+// Estimates the number of a database's keys. Returns nullopt, which omits the database from INFO, only if a majority of
+// the owners of each tablet reports no keys. Tools that copy a Redis skip each database that INFO omits, so a database
+// that may have keys is reported with 0 keys instead.
 std::optional<uint64_t> KeysOfDatabase(const ClusterSummary& summary, const Ring& ring, const Bucket& bucket);
-// Estimates how many of the database's `keys` have an expiry, from their share in the members' copies.
+// Estimates how many of the database's `keys` have an expiry, from the fraction of expiring keys that the members
+// report.
 ExpiringKeys ExpiringKeysOfDatabase(const ClusterSummary& summary, BucketId bucket, uint64_t keys);
 
 }  // namespace henge

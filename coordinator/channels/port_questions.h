@@ -1,4 +1,5 @@
-// PortQuestions lets one Redis port answer for the clients and the keys of all members, by asking their ports.
+// PortQuestions lets one node answer Redis commands such as CLIENT LIST and INFO for the whole cluster, by asking the
+// Redis ports of all members.
 //
 // A question needs no quorum and never fails: its result covers the members that have answered in time. Below
 // kLevelOfSharedClients it covers only this node.
@@ -51,7 +52,8 @@ class PortQuestions {
 
   // Sends `question` to all members, or only to the member `only` if that is set.
   void Ask(const ChannelCall& question, std::optional<MemberId> only, Done done);
-  // Collects the summaries of all members. Callers that arrive during a round share the next round.
+  // Collects each member's counts for INFO. Callers that arrive while a collection is running wait for the next
+  // collection, and share its result.
   void Summarize(absl::AnyInvocable<void(ClusterSummary)> done);
   // Answers `question` for this node alone.
   void Answer(const ChannelCall& question, PortAnswerFn done);
@@ -66,7 +68,7 @@ class PortQuestions {
   CountKeys count_keys_ = [](auto done) { done(MemberSummary()); };
   PortService* port_ = nullptr;  // Null without a Redis port.
   std::vector<MemberId> peers_;
-  // Summaries don't wait for a member until this time, since its last call timed out.
+  // For each member whose last call timed out: the time until which Summarize() doesn't wait for that member.
   std::map<MemberId, MonotonicTime> silent_until_;
   bool tells_expiries_ = false;  // True if summaries for other members include the counts of expiring keys.
   bool summarizing_ = false;

@@ -21,8 +21,8 @@ void RosterKeeper::Read(const std::set<MemberId>& members, ChannelHub::Done<Cens
 }
 
 void RosterKeeper::Write(SlotRoster roster, const std::set<MemberId>& members, ChannelHub::Done<Census> done) {
-  // The version rises by the number of members reached, so this change beats a concurrent one by a member that is cut
-  // off.
+  // The version rises by the number of reachable members. This change therefore beats a concurrent change by a member
+  // that is cut off and reaches fewer members.
   Adopt({.stamp = {stamp_.version + members.size(), host_.run}, .roster = std::move(roster)});
   Exchange(Note(/*with_roster=*/true), members, std::move(done));
 }

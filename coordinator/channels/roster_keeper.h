@@ -1,5 +1,6 @@
-// RosterKeeper holds a member's copy of the slot roster. The members compare their copies whenever a client needs the
-// roster, and the copy with the greatest stamp wins.
+// RosterKeeper holds a member's copy of the slot roster, which records which node answers KEYS and SCAN for which hash
+// slots. The members compare their copies whenever a client needs the roster, and the copy with the greatest version
+// (RosterStamp) wins.
 //
 // Owned by the Redis port, and outlives the loop; control loop only.
 #pragma once
@@ -22,7 +23,7 @@ class RosterKeeper {
     std::function<bool()> has_clients;
     std::function<void()> on_change;  // Runs after the roster has changed.
   };
-  // What an exchange has learned about the members that answered.
+  // What a Read() or Write() has learned about the members that answered.
   struct Census {
     PortRuns runs = {};
     bool others_have_clients = false;
@@ -36,8 +37,9 @@ class RosterKeeper {
   // Serializes the roster for the member's next process, which passes it to Restore() before any other call.
   std::string Save() const { return Note(/*with_roster=*/true); }
   void Restore(const std::string& saved);
-  // Read() and Write() exchange rosters with `members`, and need release level 5. When `done` runs, roster() is the
-  // newest roster among them, so a concurrent change may have replaced the one written.
+  // Read() and Write() compare this node's roster (the assignment of slots to nodes for KEYS and SCAN) with those of
+  // `members`. Both need release level 5. When `done` runs, roster() is the newest of these rosters, so a concurrent
+  // change may have replaced the roster passed to Write().
   void Read(const std::set<MemberId>& members, ChannelHub::Done<Census> done);
   void Write(SlotRoster roster, const std::set<MemberId>& members, ChannelHub::Done<Census> done);
 

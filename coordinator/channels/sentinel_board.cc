@@ -54,8 +54,8 @@ bool SentinelBoard::LacksPreviousNotes(const std::set<MemberId>& members) const 
   return std::ranges::any_of(members, [this](MemberId one) { return !previous_.contains(one) && host_.reaches(one); });
 }
 
-// Fetches the missing notes ahead of need. A client turns to this member only when its usual sentinel hangs, and then
-// it is too late to ask that sentinel for its note.
+// Fetches the state of each reachable member that has never reported it, before any client needs it. A client turns to
+// this member only when its usual sentinel hangs, and then it is too late to ask the hanging member.
 void SentinelBoard::FetchPreviousNotes() {
   if (fetching_ || !LacksPreviousNotes(hub_.LivingPeers())) return;
   fetching_ = true;
@@ -98,7 +98,8 @@ void SentinelBoard::Ask(const std::shared_ptr<Round>& round, MemberId member, co
 void SentinelBoard::TakeAnswer(Round& round, MemberId member, const absl::StatusOr<std::string>& answer) {
   round.missing.erase(member);
   if (!answer.ok()) {
-    // An unknown member that is unreachable stays unknown, so that its note is fetched once it is reachable.
+    // An unreachable member that has never answered gets no entry. FetchPreviousNotes() then asks it as soon as it is
+    // reachable.
     if (previous_.contains(member) || host_.reaches(member)) previous_[member].last_call_failed = true;
     return;
   }
@@ -135,8 +136,10 @@ SentinelBoard::Notes SentinelBoard::WithPreviousNotes(const Round& round) const 
   for (const auto& [member, previous] : previous_) {
     if (!round.missing.contains(member) || !host_.reaches(member)) continue;
     const bool is_master = member == master_.member;
-    if (is_master && previous.last_call_failed) continue;  // Stands() then relies on the other members' notes.
-    // A replica that hasn't heard of the reader would fail the reader's check of its role.
+    // Stands() then goes by whether the other members reach the master.
+    if (is_master && previous.last_call_failed) continue;
+    // A reader is a client that is being sent to the replicas, and it checks their roles. A member that hasn't answered
+    // may not have heard of the reader, and would fail that check, so it is not offered as a replica.
     const bool is_fit = !previous.last_call_failed && (is_master || !round.has_reader);
     notes[member] = {.address = previous.address,
                      .serves = previous.serves && is_fit,

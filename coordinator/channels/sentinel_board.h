@@ -1,14 +1,15 @@
 // SentinelBoard decides which member Sentinel's clients treat as the master, and which as its replicas.
 //
-// Any member serves any key, so two masters do no harm, and no consensus is needed. But each change makes clients
-// reconnect. The members therefore keep the latest appointment in memory, and exchange it whenever a client asks. An
-// appointment stands until the master reports that it serves no keys, or until no answering member can reach it. Only a
-// member that hears from a majority makes a new appointment. So neither a restart nor the end of a network partition
-// brings a former master back.
+// Any member serves any key, so two masters do no harm, and no consensus is needed. But each change of the master makes
+// clients reconnect. The members therefore keep the latest appointment of a master in memory, and exchange it whenever
+// a client asks. An appointment stays valid until the master reports that it serves no keys, or until no answering
+// member can reach the master. Only a member that hears from a majority makes a new appointment. So neither a restart
+// nor the end of a network partition brings a former master back.
 //
-// Clients give a sentinel little time. While the appointment stands and a majority has answered, the board therefore
-// uses a late member's previous note. It fetches the notes that it lacks as soon as any member is asked. A new
-// appointment waits until all members have answered or timed out.
+// Clients give a sentinel little time. While the appointment is valid and a majority has answered, the board therefore
+// doesn't wait for a late member, and uses the state that this member reported last. To have these states at hand, each
+// member fetches the missing ones as soon as any member gets a question. A new appointment waits until all members have
+// answered or timed out.
 //
 // Owned by the Redis port, and outlives the loop; control loop only.
 #pragma once
@@ -47,7 +48,8 @@ struct SentinelNote {
   bool reaches_master = false;
   std::string address = {};
   bool serves = false;
-  std::string reader = {};            // In a question: the client that is being sent to the replicas, if any.
+  // In a question: the client, if any, that has asked for the replicas in order to read from them.
+  std::string reader = {};
   std::string sentinel_address = {};  // The address of the member's sentinel port, if it has one.
 
   static auto Fields(auto& m) {
@@ -67,7 +69,7 @@ struct SentinelRoles {
 };
 
 struct SentinelQuestion {
-  std::string reader = {};  // The client that is being sent to the replicas, if any.
+  std::string reader = {};  // The asking client, if it wants the replicas in order to read from them. Otherwise empty.
   bool makes_first_appointment = true;
 };
 
@@ -88,16 +90,16 @@ class SentinelBoard {
   SentinelBoard(const SentinelBoard&) = delete;
   SentinelBoard& operator=(const SentinelBoard&) = delete;
 
-  // Asks the members, and passes the resulting roles to `done`. Below release level 5 no master is appointed: the best
-  // member that answers is reported as master.
+  // Asks the members, and passes the resulting roles to `done`. Below release level 5 the members remember no master:
+  // each call picks one among the members that answer.
   void Find(SentinelQuestion question, ChannelHub::Done<SentinelRoles> done);
   const MasterAppointment& master() const { return master_; }
 
  private:
-  // The note of each member. A member without a Redis port has an empty note.
+  // The state that each member has reported. A member without a Redis port reports an empty SentinelNote.
   using Notes = std::map<MemberId, SentinelNote>;
 
-  // One exchange of notes, shared by its calls and its timer.
+  // One round of asking all members for their state. The round's calls and its timer share this struct.
   struct Round {
     enum class Phase : uint8_t { kAwaitingMajority, kInGracePeriod, kOverdue, kFinished };
 

@@ -8,12 +8,12 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kRosterNoteVersion = 1;
-// Bounds the number of libraries in the roster, since clients choose their names. Clients of further libraries get the
-// common listers.
+// Maximum number of client libraries that are tracked separately. A limit is needed because clients choose the names of
+// their libraries. Clients of further libraries get the default assignment of slots, from Listers().
 constexpr size_t kAudiencesMax = 32;
 
-// Divides the slots that have no lister evenly among `listers`. It ignores the ring, so that nodes with different rings
-// agree.
+// Divides the unassigned slots evenly among `listers`, the nodes that answer KEYS and SCAN. It ignores which node owns
+// a slot, so that nodes with different versions of the cluster state get the same result.
 void DealOutUnlistedSlots(SlotsOfMembers* listers) {
   HENGE_CHECK(!listers->empty());
   SlotSet unlisted = SlotSet().set();
@@ -71,7 +71,8 @@ SlotsOfMembers SlotRoster::ListersFor(const Audience& audience, const PortRuns& 
   if (known.empty()) return Listers(runs);
   SlotsOfMembers listers = Listers(known);
   if (!listers.empty()) return listers;
-  // The known nodes have returned from an absence, and no client has fetched a map since.
+  // All reachable nodes that these clients know were missing from the last slot map: they have returned since. They
+  // share the slots evenly.
   for (const auto& [member, run] : known) listers.try_emplace(member);
   DealOutUnlistedSlots(&listers);
   return listers;
@@ -98,8 +99,9 @@ void SlotRoster::NoteAudience(const std::string& library, bool forgets, const Sl
   };
   if (forgets) audience->forgets = true;
   audience->known = in_map(audience->known);
-  // No node is in all maps of this library, so the nodes of its first map are the best choice. An old node is missing
-  // only from the maps of its absences. A newer node is also missing from all maps before it joined.
+  // If no node is in all slot maps that this library's clients have received, the nodes of its first map are the best
+  // choice. Such a node is missing only from the maps made while it was down. A newer node is also missing from all
+  // maps made before it joined.
   if (audience->known.empty()) audience->known = in_map(audience->first);
   if (audience->known.empty() || audience->forgets) audience->known = std::move(all);
 }

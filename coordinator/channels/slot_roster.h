@@ -1,10 +1,10 @@
-// The slot roster records which node lists which slots for clients of Redis Cluster
+// The slot roster records which node answers KEYS and SCAN for which hash slots, for clients of Redis Cluster
 // (docs/internals/design/0079-slot-roster.md).
 //
-// Such a client sends KEYS to the nodes of its slot map, however old the map is. The slots therefore stay with the
-// nodes that are in every map that clients have received. These nodes are the listers.
+// Such a client sends KEYS to the nodes of its slot map, however old the map is. To give every client all keys, the
+// slots are assigned only to nodes that are in every map that clients have received. These nodes are the *listers*.
 //
-// Pure values.
+// All types here are plain values without I/O.
 #pragma once
 
 #include <bitset>
@@ -37,35 +37,42 @@ struct SlotRoster {
   struct Entry {
     MemberId member;
     uint64_t run = 0;
-    // A lower rank means that the member has been in all maps for longer. 0 if the last map lacked the member.
+    // The member's seniority: a lower rank means that it has been in every slot map sent to clients for longer. 0 if
+    // the last map lacked the member.
     uint64_t rank = 0;
     SlotSet listed = {};
-    SlotSet ever = {};  // Every slot that the member has ever listed, or has had in a map.
+    // Every slot for which the member has ever answered KEYS and SCAN, or that a slot map has ever given to it.
+    SlotSet ever = {};
 
     bool operator==(const Entry&) const = default;
     static auto Fields(auto& m) { return field::List(m.member, field::Fixed(m.run), m.rank, m.listed, m.ever); }
   };
 
-  // The clients of one client library. Their maps may lack the listers, if all listers have been away at some time.
+  // The clients of one client library. They are tracked separately because their slot maps may contain none of the
+  // nodes that now answer KEYS and SCAN, if each of those nodes has been down at some time.
   struct Audience {
     std::string library;               // Empty for the clients that name no library.
     bool forgets = false;              // True if the clients drop a node whose connection breaks.
-    std::vector<MemberId> first = {};  // The nodes of the first map that the clients received.
-    std::vector<MemberId> known = {};  // The nodes that may list slots for these clients.
+    std::vector<MemberId> first = {};  // The nodes of the first slot map that these clients received.
+    // The nodes that these clients should have in their slot maps. Only they get slots for these clients' KEYS and
+    // SCAN.
+    std::vector<MemberId> known = {};
 
     bool operator==(const Audience&) const = default;
     static auto Fields(auto& m) { return field::List(m.library, m.forgets, m.first, m.known); }
   };
 
   std::vector<Entry> entries = {};
-  bool lasting = false;  // True if some client may hold a map without holding a connection.
+  bool lasting = false;  // True if some client may keep a slot map while it has no connection.
   std::vector<Audience> audiences = {};
 
-  // Assigns each slot to one lister. Returns an empty map if no member of `runs` was in the last map.
+  // Assigns each slot to the one node that answers KEYS and SCAN for it. The result is empty if no member of `runs` was
+  // in the last slot map sent to a client.
   SlotsOfMembers Listers(const PortRuns& runs) const;
   // Like Listers(), but chooses among the nodes that `audience` knows, if any of them is reachable.
   SlotsOfMembers ListersFor(const Audience& audience, const PortRuns& runs) const;
-  // Returns true if every lister has restarted or is unreachable, and so has lost its connections.
+  // Returns true if every node that answers KEYS and SCAN for some slots has restarted or is unreachable, and so has
+  // lost its clients' connections.
   bool HasLostAllListers(const PortRuns& runs) const;
   SlotSet SlotsEverOf(MemberId member) const;
   // Records `map` before a client receives it. `map` must cover all slots, and each of its members must be in `runs`
@@ -80,18 +87,18 @@ struct SlotRoster {
 
 struct RosterStamp {
   uint64_t version = 0;
-  uint64_t author = 0;  // The run of the member that wrote the roster.
+  uint64_t author = 0;  // Identifies the process that wrote this version, by the number that it has in PortRuns.
 
   auto operator<=>(const RosterStamp&) const = default;
   static auto Fields(auto& m) { return field::List(m.version, field::Fixed(m.author)); }
 };
 
-// The message by which two Redis ports compare their rosters. It serves as question and as answer.
+// The message by which two nodes compare their copies of the SlotRoster. It serves as request and as reply.
 struct RosterNote {
   uint64_t run = 0;
   bool has_clients = false;  // True if the sender has clients at its cluster port.
   RosterStamp stamp = {};
-  std::optional<SlotRoster> roster = {};  // Present if the receiver may lack this roster.
+  std::optional<SlotRoster> roster = {};  // The sender's copy. Present only if the receiver's copy may be older.
 
   std::string Encode() const;
   static absl::StatusOr<RosterNote> Decode(std::string_view bytes);

@@ -129,9 +129,9 @@ absl::Status SubscriberDirectory::Receive(MemberId from, const ChannelCall& call
   return absl::OkStatus();
 }
 
-// Records one count of another member. The names may exceed `bytes_max_`, because members accept subscriptions
-// concurrently and some may have a larger budget. Beyond a margin of one half, this node leaves new names out of its
-// counts. Their subscribers still get all messages.
+// Records another member's subscriber count for one channel or pattern. The memory of these names may exceed
+// `bytes_max_`, because members accept subscriptions concurrently and some may have a larger limit. Beyond 1.5 times
+// `bytes_max_`, this node leaves new names out of its counts. The subscribers of those names still get all messages.
 void SubscriberDirectory::Hear(const ChannelCount& count, Heard* heard) {
   Counts::key_type name(count.kind, count.name);
   if (count.subscribers == 0) {

@@ -2,9 +2,9 @@
 // without waiting.
 //
 // Each member sends the changes of its own counts to all others, one call at a time, and retries a call until it is
-// answered. A receiver that has missed the previous call refuses the next one, and then gets all counts. A member with
-// subscribers also calls at each tick, and the others drop its counts when these calls stop. A member without
-// subscribers sends nothing.
+// answered. A receiver that has missed a call refuses the next call, and the sender then sends all its counts. A member
+// with subscribers also sends a heartbeat every kDirectoryTick, and the others drop its counts when the heartbeats
+// stop. A member without subscribers sends nothing.
 //
 // Owned by the ChannelHub; control loop only, except for latest().
 #pragma once
@@ -33,16 +33,17 @@ inline constexpr int kDirectorySilentTicksMax = 5;
 
 class SubscriberDirectory {
  public:
-  // `bytes_max` bounds the memory of the subscribed names of all members together.
+  // `bytes_max` limits the memory of the channel names and patterns that the clients of all members subscribe to.
   SubscriberDirectory(MemberId self, ShardEnvironment environment, size_t bytes_max)
       : self_(self), env_(environment), bytes_max_(bytes_max) {}
 
-  // Returns the memory that the other members' names leave for those of this node.
+  // Returns how many bytes this node's subscribed channel names and patterns may take, after those of the other
+  // members.
   size_t bytes_left() const { return bytes_max_ - std::min(bytes_max_, heard_bytes_); }
 
   void UpdateMembers(const ClusterState& state);
-  // Announces a newly started process. The other members drop the counts of its predecessor, and send their own at
-  // once.
+  // Announces that this node's process has just started. The other members drop the subscriber counts of its previous
+  // process, and send their own counts at once.
   void Greet();
   // Returns the latest snapshot of the cluster's counts. Any thread may call it.
   SubscriberCountsPtr latest() const { return latest_.load(std::memory_order_acquire); }
@@ -79,10 +80,10 @@ class SubscriberDirectory {
   void Flush();
   void TickLater();
   void Tick();
-  // Empties `heard`, and returns the names that it held.
+  // Empties `heard`, and returns the channels and patterns for which it had counts.
   std::vector<ChannelCount> TakeNames(Heard& heard);
   void Hear(const ChannelCount& count, Heard* heard);
-  // Publishes a new snapshot in which the sums of `names` are up to date.
+  // Publishes a new snapshot in which the cluster-wide subscriber counts of `names` are up to date.
   void Recount(std::vector<ChannelCount> names);
 
   const MemberId self_;
@@ -90,13 +91,14 @@ class SubscriberDirectory {
   const size_t bytes_max_;
   size_t heard_bytes_ = 0;  // The memory of all names in `heard_`.
   SubscriberCounts own_;
-  std::vector<ChannelCount> unflushed_;  // Buffers the changes of one turn, so that they share a snapshot and a call.
-  uint64_t version_ = 0;                 // Rises with each change of `own_`.
+  // Buffers the changed counts during one iteration of the event loop, so that they share one snapshot and one call.
+  std::vector<ChannelCount> unflushed_;
+  uint64_t version_ = 0;  // Rises with each change of `own_`.
   uint64_t session_ = 0;
   uint64_t sequence_ = 0;
   std::map<MemberId, Feed> feeds_;  // Empty below kLevelOfSharedClients.
   std::map<MemberId, Heard> heard_;
-  // Each closure waits until the members have its version of `own_`.
+  // Each closure runs once the other members have received the version of `own_` that is paired with it.
   std::deque<std::pair<uint64_t, Closure>> waiters_;
   bool ticking_ = false;
   std::atomic<SubscriberCountsPtr> latest_{std::make_shared<const SubscriberCounts>()};

@@ -18,7 +18,8 @@
 
 namespace henge {
 
-// Maximum length of a channel name. It is large enough for the event channel of the longest key.
+// Maximum length of a channel name. It is large enough for the keyspace notifications of the longest key, whose channel
+// name contains the key.
 inline constexpr size_t kChannelNameBytesMax = size_t{8} << 10;
 inline constexpr size_t kChannelPatternBytesMax = 256;
 // Maximum number of distinct patterns on one node. Each message is compared with all of them.
@@ -29,8 +30,8 @@ inline constexpr size_t kSubscribersBytesMax = size_t{128} << 20;
 // Maximum total size of the names that one node returns from List().
 inline constexpr size_t kChannelListBytesMax = size_t{8} << 20;
 
-// Returns the memory of one subscription, or of one name that another member's subscribers use. Either takes two copies
-// of the name and three tree nodes.
+// Returns the memory of one subscription to the channel or pattern `name`. The same figure applies to an entry that
+// counts another member's subscribers. Both take two copies of the name and three tree nodes.
 inline size_t BytesOfSubscription(const std::string& name) {
   constexpr size_t kTreeNodesBytes = 224;
   return 2 * name.size() + kTreeNodesBytes;
@@ -62,8 +63,8 @@ class SubscriberTable {
   size_t subscribers() const { return subscribers_.size(); }
   size_t names(ChannelKind kind) const { return by_name_[static_cast<size_t>(kind)].size(); }
 
-  // Subscribes to all `names`, or to none if that would exceed a limit. `all_names_bytes_max` bounds the memory of all
-  // distinct names on this node.
+  // Subscribes to all `names`, or to none if that would exceed a limit. `all_names_bytes_max` limits the memory of all
+  // distinct channel names and patterns on this node.
   absl::StatusOr<SubscriptionSteps> Add(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
                                         std::vector<std::string> names, size_t all_names_bytes_max = SIZE_MAX);
   // Ends the subscriptions to `names`, or all subscriptions of `kind` if `names` is empty.

@@ -19,11 +19,14 @@
 namespace henge {
 namespace {
 
-// Timeout of a listen. It suffices to wait in vain for each silent owner, and then for an owner that serves alone.
+// Timeout of the step WaitStep::kListen. It is long enough to try each unresponsive replica in vain, and then to wait
+// for a replica that serves without a majority.
 constexpr Duration kListenBudget = std::chrono::seconds(15);
-// Timeout of a leave. It can be short, because the command's place in the line soon expires by itself.
+// Timeout of the step WaitStep::kLeave, which takes the command out of the queue of waiters. It can be short, because
+// the command's place in that queue soon expires by itself.
 constexpr Duration kLeaveBudget = std::chrono::seconds(1);
-// A reply that takes less time than this is sent even to a client that has closed its sending side, as netcat does.
+// A client that has closed its sending side, as netcat does, may be gone or may still be reading. It gets the reply if
+// the command takes less than this time.
 constexpr Duration kPromptReplyTime = std::chrono::seconds(1);
 constexpr Duration kGiveBackBudget = std::chrono::seconds(60);
 
@@ -101,7 +104,9 @@ BlockingRun::BlockingRun(DispatchCall& call, const Bucket& bucket, RoutedJob rou
     if (listening_.has_value()) {
       std::exchange(listening_, std::nullopt)->Set(std::nullopt);
     } else {
-      SendAside(WaitStep::kLeave);  // Ends a claim that has arrived ahead of its turn.
+      // A kClaim step may be waiting at the sequencer for earlier waiters to go first. Leaving the queue ends that
+      // step.
+      SendAside(WaitStep::kLeave);
     }
   });
 }
@@ -192,7 +197,7 @@ Task<JobResult> BlockingRun::Try(WaitStep step) {
   call_.RenewDeadline();
   ClientRequest envelope = Prepare(step);
   if (step == WaitStep::kFirst) call_.NameClient(&envelope);
-  CommandJob job = routed_.job;  // A copy, because a leave may change `routed_.job` meanwhile.
+  CommandJob job = routed_.job;  // A copy, because sending kLeave meanwhile would change the step in `routed_.job`.
   SequencedReply reply;
   do {
     NameJob(core_, &envelope);

@@ -1,5 +1,6 @@
-// BlockingRun runs one blocking command as a series of jobs. It listens until the sequencer calls the command, and then
-// claims its turn (docs/internals/design/0071-blocking-commands.md).
+// BlockingRun runs one blocking command, such as BLPOP, as a series of requests (jobs) to the partition's sequencer.
+// The command queues as a waiter, long-polls until the sequencer says that its turn has come, and then runs again
+// (docs/internals/design/0071-blocking-commands.md).
 //
 // Lives in the request's coroutine, on the dispatcher's loop.
 #pragma once
@@ -16,7 +17,7 @@ namespace henge {
 // The state that a blocking command keeps when another bucket replaces its bucket, so that its client notices nothing.
 struct BlockedState {
   MonotonicTime begun;
-  // The fields below are set by the first step, if it finds nothing to return.
+  // The fields below are set when the command first runs, if it finds nothing to return and has to wait.
   std::optional<WaitResult> place = {};
   std::string timed_out = {};  // The reply to send if the wait times out.
 };
@@ -36,19 +37,21 @@ class BlockingRun {
  private:
   using Answer = Completion<std::optional<SequencedReply>>;
 
-  // Try() and Listen() run one step. The result has `wait` if the command must keep waiting, or else its reply.
+  // Try() runs the command, and Listen() long-polls for its turn. The result has `wait` set if the command must keep
+  // waiting, and otherwise holds the command's reply.
   Task<JobResult> Try(WaitStep step);
   Task<JobResult> Listen(MonotonicTime until);
-  // Waits until the bucket's pause has ended. The result has a reply only if that wait fails.
+  // Waits until the bucket is no longer paused for a flush, a conversion or a split. The result holds an error reply if
+  // that wait fails, and no reply otherwise.
   Task<JobResult> AwaitSuccessor();
   JobResult ResultOf(SequencedReply reply, bool may_have_written);
-  // Returns the command's reply, or gives back the elements that it has taken if the client has gone. `at_once` is true
-  // if the command has not kept its client waiting.
+  // Returns `reply` for the client. If the client has gone, puts back the elements that the command has popped, and
+  // returns an error instead. `at_once` is true if the command has not kept its client waiting.
   Task<std::string> Deliver(std::string reply, bool at_once);
 
-  // Sets the step of the job, and returns its envelope.
+  // Sets `step` in the command's job, and returns the request that carries the job to the sequencer.
   ClientRequest Prepare(WaitStep step);
-  // Sends `step` in the background. The step must write nothing, since nobody has to await its end.
+  // Sends `step` in the background. The step must not write, because the caller may never look at its outcome.
   Answer SendAside(WaitStep step);
   // Returns the reply that ends the wait, or nullopt while the command may keep waiting.
   std::optional<std::string> ReplyIfStopped(const std::string& timed_out);

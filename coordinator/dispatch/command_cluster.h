@@ -39,9 +39,11 @@ class CommandCluster {
   virtual void CreateDatabase(int number, absl::AnyInvocable<void(absl::Status)> done) = 0;
   // Creates the bucket of the Redis functions unless it exists. After OK the dispatcher's ring has the bucket.
   virtual void CreateFunctionBucket(absl::AnyInvocable<void(absl::Status)> done) = 0;
-  // Runs SwapDriver::Flush. If the result is true, the dispatcher's ring has the bucket's successor.
+  // Flushes `bucket` by replacing it with an empty bucket (SwapDriver::Flush). If the result is true, the dispatcher's
+  // cluster state already has the new bucket.
   virtual void SwapForEmpty(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done) = 0;
-  // Runs SwapDriver::Exchange. After OK the dispatcher's ring has the new numbers.
+  // Swaps the numbers of two databases (SwapDriver::Exchange). After OK the dispatcher's cluster state has the new
+  // numbers.
   virtual void ExchangeNumbers(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
 
@@ -53,15 +55,19 @@ struct DispatchCore {
   RingPtr ring;
   bool draining = false;
   HotKeys hot_keys = {};
-  // Scratch space for the keys of commands. Its contents are valid only until the next suspension.
+  // Scratch space for the keys of commands. All requests share it, so its contents are valid only until the next
+  // co_await.
   std::vector<std::string_view> keys = {};
-  std::shared_ptr<const FunctionCatalog> functions = {};  // The functions as last read. May be null.
+  // The Redis function libraries as this dispatcher last read them. May be null.
+  std::shared_ptr<const FunctionCatalog> functions = {};
   MonotonicTime functions_read_at = {};
-  // Identify blocking commands in JobWait: this dispatcher's random id, and the number of its latest wait.
+  // These two fields give each blocking command a unique id in JobWait: this dispatcher's random id, and the number of
+  // its latest blocking command.
   uint64_t wait_sender = 0;
   uint64_t last_wait = 0;
-  std::map<uint64_t, std::shared_ptr<ClientWait>> waits = {};  // The waits in progress, by number.
-  TaskScope jobs = {};  // Runs the jobs that are concurrent with each other or with a wait.
+  // The blocking commands in progress, by their number in JobWait.
+  std::map<uint64_t, std::shared_ptr<ClientWait>> waits = {};
+  TaskScope jobs = {};  // Owns the background coroutines that send jobs, for requests that don't await them directly.
 };
 
 }  // namespace henge

@@ -17,8 +17,8 @@
 namespace henge {
 namespace {
 
-// Returns the envelope for an operation's job. It keeps the op id and the key, by which the sequencer recognizes an
-// earlier attempt.
+// Returns the request that carries an SDK operation's commands to the sequencer. The request keeps the operation's id
+// and key, by which the sequencer recognizes a retry.
 ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bucket, const RecordKey& route) {
   const bool mutates = IsMutation(request.op);
   return {.op = mutates ? ClientOp::kCommand : ClientOp::kQuery,
@@ -113,7 +113,8 @@ ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Statu
   return reply;
 }
 
-// Only the key's former partition could tell the outcome of an attempt from before the conversion.
+// Returns true if `request` retries a write whose earlier attempt may have run before the bucket's keys were moved to
+// other partitions. Only the key's former partition knew that attempt's outcome, so the retry must not run.
 bool CommandDispatcher::MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const {
   const auto converted = converted_at_.find(bucket.lasting_id());
   return converted != converted_at_.end() && MayHaveRunBy(request, converted->second);
@@ -160,7 +161,7 @@ Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientReq
   size_t route = 0;
   std::vector<std::string> replies;
   SequencedReply answer;
-  // A sequencer may answer the commands of a get in several steps.
+  // A get consists of several commands, and a sequencer may answer only some of them. The loop sends the rest again.
   for (bool more = true; more;) {
     const ClientRequest envelope = EnvelopeOfOperation(request, place.bucket, routes[route]);
     answer = co_await SendJob(&core_, &envelope, &*job, deadline, std::exchange(waited, Duration{0}));
@@ -184,7 +185,7 @@ Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientReq
   }
   place.now_ms = wall_ms();
   if (answer.status.ok()) {
-    answer.retry_after_ms = 0;  // An SDK would take a delay for a sign of overload.
+    answer.retry_after_ms = 0;  // An SDK would mistake a delay for a sign of overload.
     AnswerOperation(request, place, replies, &answer);
   } else if (request.retry && IsMutation(request.op)) {
     NoteEarlierAttempt(&answer);

@@ -1,5 +1,6 @@
-// CommandDispatcher serves the Redis commands of clients. It finds their bucket, divides them into jobs for the
-// sequencers, and assembles the replies. It also turns SDK operations on single keys of typed buckets into jobs.
+// CommandDispatcher serves the Redis commands of clients. It finds their bucket, groups them into one job for each
+// partition, sends each job to the partition's sequencer (its leader), and assembles the replies. It also turns SDK
+// operations on single keys of typed buckets into jobs.
 //
 // The node owns one dispatcher for each shard, which runs on that shard's loop. Each serves the keys of all shards.
 #pragma once
@@ -32,12 +33,14 @@ class CommandDispatcher {
   using ReplyFn = absl::AnyInvocable<void(CommandReply)>;
   void Handle(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited, ReplyFn reply);
 
-  // Returns true if the bucket of `request` is typed.
+  // Returns true if `request` is for a typed bucket (one with Redis types), and so belongs to HandleOperation().
   bool Takes(const ClientRequest& request) const;
-  // Serves an SDK operation. Takes(request) must be true, and the Door must have admitted the request.
+  // Serves an SDK operation. Takes(request) must be true, and the request must have passed the access checks of the
+  // class Door.
   void HandleOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
 
-  // Returns the shard's hot keys. The dispatcher records the keys of commands, and the shard those of other requests.
+  // Returns the tracker of the shard's most used keys. The dispatcher records the keys of Redis commands in it, and the
+  // shard records the keys of other requests.
   HotKeys& hot_keys() { return core_.hot_keys; }
 
   void UpdateRing(RingPtr ring);
@@ -51,8 +54,8 @@ class CommandDispatcher {
   // Makes one attempt at an operation. Returns nullopt if its bucket was paused and the caller should try again.
   Task<std::optional<ClientReply>> TryOperation(const ClientRequest* asked, MonotonicTime deadline, Duration waited);
   bool MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const;
-  // Returns the routes to try, in order: the former partitions in which an earlier attempt may have run, and then the
-  // key's current partition (T60).
+  // Returns the request's key as stored in each partition to try, in order. First come the partitions that held the key
+  // before a split, if an earlier attempt may have run there. The key's current partition comes last (T60).
   std::vector<RecordKey> RoutesOf(const ClientRequest& request, const Bucket& bucket) const;
   // Returns true if `request` is the retry of a write whose earlier attempt may have run at or before `time`.
   bool MayHaveRunBy(const ClientRequest& request, MonotonicTime time) const;
@@ -60,7 +63,8 @@ class CommandDispatcher {
 
   DispatchCore core_;
   bool any_typed_ = false;
-  // When this dispatcher learned of each bucket's last conversion, by lasting id. The conversion happened no later.
+  // When this dispatcher learned of each bucket's last conversion to another layout, by Bucket::lasting_id(). The
+  // conversion happened at or before that time.
   std::map<BucketId, MonotonicTime> converted_at_;
   // When this dispatcher learned of the last split that took a tablet out of each partition.
   std::map<PartitionId, MonotonicTime> split_at_;

@@ -1,7 +1,7 @@
 // CommandRights holds the access rights of a CommandRequest's client. The request's buckets become known only as its
-// commands run, so the Door can't check the rights in advance.
+// commands run, so the node's request gate (the class Door) can't check the rights in advance.
 //
-// The Door creates it, and the request owns it; any thread.
+// The Door creates this object, and the request owns it. Any thread may use it.
 #pragma once
 
 #include <string_view>

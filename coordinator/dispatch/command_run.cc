@@ -56,7 +56,8 @@ Task<CommandReply> CommandRun::Run() {
   }
   if (commands.empty()) commands.emplace_back();
   while (next() < commands.size() && reply_bytes_ < kRequestReplyBytesMax && !wait_failed_) {
-    // A blocking command starts a new request, so that its wait doesn't hold back the replies before it.
+    // The request ends before a blocking command, so that the wait doesn't hold back the earlier replies. The caller
+    // sends the remaining commands as a new request.
     if (next() > 0 && Blocks(commands[next()])) break;
     FindBucket();
     const RoutedList plain = PlainCommands();
@@ -128,15 +129,16 @@ std::optional<std::string> CommandRun::Refusal(const CommandSpec* spec, const Co
 CommandRun::RoutedList CommandRun::PlainCommands() {
   RoutedList plain;
   if (bucket_ == nullptr || bucket_->linearizable()) return plain;
-  // The role is capped so that commands for administrators run alone, where the audit log records them.
+  // The role is capped at kWrite, which leaves out the commands for administrators. They go through RunAlone(), whose
+  // check of the rights writes the audit log.
   const Role role = std::min(call_.rights().RoleIn(bucket_->name), Role::kWrite);
   plain.reserve(std::min(request_.commands.size() - next(), kWaveCommandsMax));
   std::vector<std::string_view>& keys = call_.core().keys;
   keys.clear();
   size_t bytes = 0;
   bool one_route = true;
-  // A wave keeps all its replies in memory at once, which limits its length. A wave of reads can stop early, so it may
-  // be longer if it has few jobs.
+  // Commands that go to several partitions at once keep all their replies in memory together, so their number is
+  // limited. The limit is waived for reads in a bucket with few partitions: reads can stop early, and run again later.
   bool may_stop_early = bucket_->tablets.size() <= kWaveCommandsMax;
   size_t long_replies = 0;
   for (size_t i = next(); i < request_.commands.size(); ++i) {
@@ -209,7 +211,7 @@ Task<void> CommandRun::RunBlocking(Routed command) {
   BlockingRun run(call_, *bucket_, std::move(routed), request_.wait);
   if (!blocked_.has_value()) blocked_.emplace().begun = call_.core().env.clock.Now();
   std::optional<std::string> reply = co_await run.Run(&*blocked_);
-  if (!reply.has_value()) co_return;  // The command stays next, and Run() retries it.
+  if (!reply.has_value()) co_return;  // The command has no reply yet, so Run() retries it.
   Answer(*std::move(reply));
   wait_failed_ = !call_.reply().status.ok();
 }
@@ -220,8 +222,9 @@ Task<void> CommandRun::AwaitResumption(const Bucket* paused) {
   if (!resumed.ok()) Answer(call_.Fail(resumed));
 }
 
-// Runs a command on all keys of a database. Such a command reads the stores directly, so no sequencer tells it of a
-// swap or a split. It only reads or deletes, so it can run again if one of these has made it fail.
+// Runs a command on all keys of a database. Such a command reads the stores directly, so no sequencer makes it wait
+// while the bucket is replaced or a tablet splits. The command only reads or deletes, so it can safely run again if
+// such a change has made it fail.
 Task<void> CommandRun::RunOnDatabase(DatabaseCommand command) {
   HENGE_CHECK(bucket_ != nullptr);
   const Bucket* paused = IsPaused(ring_->state(), bucket_->id) ? bucket_ : nullptr;
@@ -254,7 +257,8 @@ Task<void> CommandRun::RunAlone() {
   if (std::optional<std::string> refusal = Refusal(spec, words); refusal.has_value())
     co_return Answer(*std::move(refusal));
   if (bucket_ == nullptr) {
-    // Run() checks the command again afterwards: the database may turn out to have another name, and so other roles.
+    // Run() checks the client's rights again afterwards: the database's bucket may turn out to have another name than
+    // assumed, and roles are granted by name.
     const absl::Status opened = co_await OpenBucket();
     if (!opened.ok()) Answer(call_.Fail(opened));
     co_return;
@@ -279,8 +283,8 @@ Task<void> CommandRun::RunAlone() {
     const Routed only{spec, *route};
     co_await RunInOneJob(std::span(&only, 1));
   } else if (IsPaused(ring_->state(), bucket_->id)) {
-    // The parts of a command stay in the bucket in which it starts. A paused bucket may be losing its database number,
-    // so the command waits (T63).
+    // All parts of a multi-key command must run in the same bucket. A paused bucket may be losing its database number
+    // to a SWAPDB, so the command waits for the end of the pause before it starts (T63).
     co_await AwaitResumption(bucket_);
   } else if (spec->Has(CommandSpec::kSplits)) {
     Answer(co_await RunInParts(&call_, bucket_, spec, std::move(words)));
@@ -289,7 +293,8 @@ Task<void> CommandRun::RunAlone() {
   }
 }
 
-// Runs the request as one transaction. The sequencer checks the roles for any other database that it selects.
+// Runs the request as one transaction. If the transaction selects another database, the sequencer checks the client's
+// role in that database.
 Task<void> CommandRun::RunTransaction() {
   if (std::optional<std::string> denial = Denial("exec", Role::kRead); denial.has_value())
     co_return Answer(*std::move(denial));

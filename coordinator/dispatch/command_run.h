@@ -21,7 +21,7 @@ namespace henge {
 
 // A request starts no further command once its replies have reached this size.
 inline constexpr size_t kRequestReplyBytesMax = size_t{1} << 20;
-// Maximum total size of the commands that share a job.
+// Maximum total size of the commands that are sent to a partition together, as one job.
 inline constexpr size_t kSharedJobBytesMax = size_t{1} << 20;
 
 // Returns the bucket that `request` names, or null if `state` has no such bucket.
@@ -35,7 +35,7 @@ class CommandRun {
   Task<CommandReply> Run();
 
  private:
-  // A command that can share a job with its neighbours.
+  // A command that can be sent to its partition in one job with the commands before and after it.
   struct Routed {
     const CommandSpec* spec;
     std::string_view route;
@@ -54,7 +54,8 @@ class CommandRun {
   // return nullopt if the command may run.
   std::optional<std::string> Refusal(const CommandSpec* spec, const CommandWords& words);
   std::optional<std::string> Denial(std::string_view command, Role role);
-  // Returns the consecutive commands, from the next one on, that an ordinary job can run without further preparation.
+  // Returns the consecutive commands, from the next unanswered one on, that can be sent to their partitions as they
+  // are. It stops at a command that is invalid, blocks or needs other special handling.
   RoutedList PlainCommands();
 
   // The functions below may finish without adding a reply. Run() then looks the bucket up again, and retries.
@@ -65,7 +66,7 @@ class CommandRun {
   Task<void> RunBlocking(Routed command);
   Task<void> RunInOneJob(std::span<const Routed> commands);
   Task<void> RunInWave(std::span<const Routed> commands);
-  // Returns true if `command` only reads. No other command may run twice.
+  // Returns true if `command` only reads, and so may safely run twice.
   static bool OnlyReads(const Routed& command) {
     return command.spec->role < Role::kWrite && command.spec->keys.counted_at == 0;
   }

@@ -12,16 +12,16 @@
 
 namespace henge {
 
-// DBSIZE counts keys one by one in a bucket with at most this many records. The limit is lower for a spread bucket,
-// where each key may cost a round trip.
+// DBSIZE counts keys one by one in a bucket with at most this many records. The limit is lower for a bucket that is
+// spread over many partitions, where each key may cost a round trip.
 inline constexpr uint64_t kExactSizeTogetherMax = 10'000;
 inline constexpr uint64_t kExactSizeSpreadMax = 200;
-// A flush deletes the keys of a spread bucket one by one only up to CoordinatorOptions::flush_deletes_max divided by
-// this number.
+// A flush deletes keys one by one only if there are at most CoordinatorOptions::flush_deletes_max of them. For a bucket
+// that is spread over many partitions, that limit is divided by this number.
 inline constexpr int kSpreadFlushDivisor = 10;
 
-// Runs one such command, and returns its reply. The caller must have checked the words and the role. The pointers must
-// stay valid until the task has ended.
+// Runs one command on all keys of a database, and returns its reply. The caller must have checked the command's
+// arguments and the client's rights. The pointers must stay valid until the task has ended.
 using DatabaseCommand = Task<std::string> (*)(DispatchCall* call, const Bucket* bucket, const CommandWords* words);
 
 // Returns the function that runs `spec`, or null for a command that a sequencer runs.

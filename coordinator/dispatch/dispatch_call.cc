@@ -81,7 +81,8 @@ void DispatchCall::AllowLongJob() {
 
 Task<absl::Status> DispatchCall::AwaitSuccessor(const CommandJob* job) {
   const auto may_wait = [this, job] {
-    // A client that has only closed its sending side still waits through a short pause.
+    // A client that has only closed its sending side may still read the reply. Its non-blocking command therefore waits
+    // through a short pause of the bucket.
     const bool is_there = job->wait.has_value() || client_ == nullptr ? ClientWaits() : !IsAbandoned();
     return is_there && (MayWait() || core_.env.clock.Now() < deadline_);
   };

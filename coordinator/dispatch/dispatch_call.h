@@ -40,16 +40,20 @@ class DispatchCall {
   CommandReply& reply() { return reply_; }
 
   MonotonicTime deadline() const { return deadline_; }
-  // Records that a step has succeeded. A client without its own budget gets the default budget anew for each step, so
-  // that a long pipeline or FLUSHDB can finish.
+  // Records that a step of the request, such as one job or one page of keys, has succeeded. If the client has set no
+  // timeout, each step gets the default timeout anew, so that a long pipeline or FLUSHDB can finish. `exclusive` is
+  // false if the step was served without a majority.
   void NoteProgress(bool exclusive);
-  // Returns the time at which the client's whole budget ends, however long the budget is.
+  // Returns the time at which the client's own timeout ends. Unlike deadline(), it is not capped by the node's maximum
+  // timeout.
   MonotonicTime ends_at() const { return ends_at_; }
-  // Gives this step and each later one the default budget, but no time beyond ends_at(). Commands that block use it.
+  // Gives the current step and each later step the default timeout, but no time beyond ends_at(). Blocking commands use
+  // it.
   void RenewDeadline();
-  // Gives the present step the time of a long job, unless the client has a budget of its own.
+  // Extends the current step's deadline to the node's maximum timeout, unless the client has set a timeout of its own.
   void AllowLongJob();
-  // Returns the request's time in queues on the first call, and 0 afterwards: only the first job has waited.
+  // Returns how long the request has been queued in this node on the first call, and 0 on later calls. That time is
+  // thus charged only to the request's first job.
   Duration TakeWaited() { return std::exchange(waited_, Duration{0}); }
 
   bool for_redis_port() const;
@@ -57,7 +61,8 @@ class DispatchCall {
   // the client is still waiting.
   bool MayWait() const;
   bool ClientWaits() const;
-  // Returns true if the present step was delayed and its client has left meanwhile. The step must then not write (T51).
+  // Returns true if the request was delayed and its client has left meanwhile. The request must then not write: the
+  // client may have sent the command again elsewhere (T51).
   bool IsAbandoned() const { return client_ != nullptr && client_->HasLeft(core_.env.clock.Now() - ready_at_); }
   // Attaches the client to `envelope`, so that the sequencer can check whether it has left before a write begins.
   void NameClient(ClientRequest* envelope) const {
@@ -69,11 +74,11 @@ class DispatchCall {
   Task<bool> PauseToRepeat(absl::Status why);
 
   // Waits until none of the buckets of `job` is paused on this node, and for at least one poll interval. Call it when
-  // the sequencer has answered Need::kSuccessor.
+  // the sequencer has answered Need::kSuccessor, which means that the bucket is paused or has been replaced.
   Task<absl::Status> AwaitSuccessor(const CommandJob* job);
 
-  // Records the failure, and returns it as an error reply. If `in_doubt`, the reply never has a code that makes Redis
-  // clients retry the command by themselves (T40).
+  // Records the failure, and returns it as an error reply. `in_doubt` means that the command may have taken effect. The
+  // reply then never has an error code that makes Redis clients retry the command by themselves (T40).
   std::string Fail(const absl::Status& why, bool in_doubt = false);
   // Returns the error reply for a write of several steps, one of which has failed with the reply `error`.
   std::string FailInPart(std::string_view error);
@@ -105,7 +110,8 @@ class DispatchCall {
 // Returns the deadline of a request that has been in this node for `waited`. A `budget` of 0 selects the default.
 MonotonicTime CommandDeadline(const DispatchCore& core, Duration budget, Duration waited);
 absl::Status DrainingError();
-// Returns the error for a tablet that has split under a command on all keys. Such a command then runs again.
+// Returns the error for a command on all keys, if a tablet has split while the command was running. The command then
+// runs again.
 absl::Status TabletSplitError();
 // Waits until none of the buckets of `job` is paused on this node. Fails once `may_wait` returns false or the node
 // drains.

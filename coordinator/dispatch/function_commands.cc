@@ -57,8 +57,8 @@ Task<absl::StatusOr<NewLibraries>> ReadNewLibraries(DispatchCall* call, std::vec
   co_return libraries;
 }
 
-// Returns true at the cluster port. A client of Redis Cluster sends each change to all nodes, so it may find its own
-// change already made.
+// Returns true if the client is connected to the Redis Cluster port. Such a client sends each change of the functions
+// to all nodes, so this node may find the change already made.
 bool MayRepeat(const DispatchCall& call) { return call.slots() != nullptr; }
 
 absl::Status AddNewLibraries(const NewLibraries& added, bool replaces, bool may_repeat, Libraries* libraries) {

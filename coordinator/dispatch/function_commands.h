@@ -16,11 +16,11 @@ namespace henge {
 // Runs a FUNCTION command, and returns its reply.
 Task<std::string> RunFunctionCommand(DispatchCall* call, const CommandWords* words);
 
-// Returns true if the command needs the stored libraries, so that no sequencer can run it as it is. `words` must have
-// passed CheckWords.
+// Returns true if the command needs the stored function libraries, which the dispatcher must fetch before it can send
+// the command to a sequencer. `words` must have passed CheckWords.
 bool LacksLibrary(const CommandSpec& spec, const CommandWords& words);
-// Adds the text of its library to each FCALL in `commands`. Stops at a FUNCTION command, or once it has added more than
-// `bytes_max`. Returns an error reply if the libraries can't be read.
+// Adds to each FCALL in `commands` the source text of the called function's library. Stops at a FUNCTION command, or
+// after adding more than `bytes_max`. Returns an error reply if the libraries can't be read.
 Task<std::optional<std::string>> AddLibraries(DispatchCall* call, std::span<CommandWords> commands, size_t bytes_max);
 
 }  // namespace henge

@@ -20,8 +20,8 @@
 
 namespace henge {
 
-// How long a dispatcher uses the functions that it has read. A change waits this long before it replies, so that later
-// calls see it on every node.
+// How long a dispatcher caches the Redis functions that it has read. A command that changes functions waits this long
+// before it replies, so that later calls see the change on every node.
 inline constexpr Duration kFunctionsKeptFor = std::chrono::milliseconds(100);
 inline constexpr size_t kLibrariesBytesMax = size_t{8} << 20;
 

@@ -18,8 +18,8 @@ namespace {
 constexpr char kMoveBackScript[] = R"(
 if redis.call('lrem', KEYS[2], ARGV[2], ARGV[3]) == 1 then redis.call(ARGV[1], KEYS[1], ARGV[3]) end)";
 
-// Makes a group's entries unread again. ARGV holds the group and the entries' ids. If the group has read further, the
-// entries stay pending, where XAUTOCLAIM finds them.
+// Makes stream entries unread again for a consumer group. ARGV holds the group and the entries' ids. If the group has
+// read later entries meanwhile, these entries stay pending, and XAUTOCLAIM finds them.
 constexpr char kUnreadScript[] = R"(
 for _, fields in ipairs(redis.call('xinfo', 'groups', KEYS[1])) do
   local group = {}

@@ -1,5 +1,5 @@
-// Undoes a blocking command whose reply has not reached its client (docs/internals/design/0071-blocking-commands.md).
-// The function is pure.
+// Builds the commands that undo a blocking command whose reply has not reached its client
+// (docs/internals/design/0071-blocking-commands.md). The function has no side effects.
 #pragma once
 
 #include <string_view>

@@ -12,8 +12,9 @@
 namespace henge {
 namespace {
 
-// A held job must begin within this time of the last check that its client is there, because the client may give up and
-// send the command again. The time doubles with each attempt, so that a slow sequencer gets enough.
+// A write that is resent after an outage must begin within this time of the last check that its client is still there.
+// Later, the client may have given up and sent the command again. The time doubles with each attempt, so that a slow
+// sequencer gets enough.
 constexpr Duration kHeldJobBeginTime = std::chrono::milliseconds(300);
 
 bool IsOverloadReply(const ClientReply& reply) { return !reply.status.ok() && reply.retry_after_ms > 0; }
@@ -22,9 +23,9 @@ bool IsPassingReply(const ClientReply& reply) { return IsPassing(reply.status) |
 
 bool AddsEachTime(const CommandWords& words) { return FindKeyCommand(words[0])->Has(CommandSpec::kAddsEachTime); }
 
-// Returns true if a write with an unknown outcome may be held until the outcome is known. Many clients retry a command
-// after their own timeout. A command that would then add twice is not held, and reports its unknown outcome at once
-// (T40).
+// Returns true if the reply to a write with an unknown outcome may be delayed until the outcome is known. During such a
+// delay many clients time out and send the command again. A command that adds something each time it runs would then
+// add twice, so it reports its unknown outcome at once (T40).
 bool MayAwaitOutcome(const CommandJob& job, const ClientReply& reply) {
   return WasNeverAlone(reply.status) && (job.transaction || std::ranges::none_of(job.commands, AddsEachTime));
 }
@@ -55,7 +56,8 @@ Completion<PartitionService> BeginProbe(DispatchCore& core, const ClientRequest&
 // Waits until the job's partition answers. Returns false if the wait has to end first.
 Task<bool> AwaitPartition(DispatchCall* call, const ClientRequest* envelope, const CommandJob* job) {
   DispatchCore& core = call->core();
-  // A blocking command in doubt is awaited even without its client: an element that it has popped must be given back.
+  // If a blocking command may have run, the wait continues even after its client has left: an element that the command
+  // has popped must be put back.
   const bool needs_client = !envelope->retry || !job->wait.has_value();
   const auto may_wait = [call, needs_client] { return call->MayWait() && (!needs_client || call->ClientWaits()); };
   while (may_wait()) {
@@ -65,8 +67,8 @@ Task<bool> AwaitPartition(DispatchCall* call, const ClientRequest* envelope, con
       if (!may_wait()) co_return false;
     } while (!probe.is_set());
     const PartitionService served = co_await probe;
-    // Only a majority can tell an unknown outcome. The client's next commands shouldn't wait for a majority, unless
-    // this command blocks anyway.
+    // Only a majority of the replicas can say whether the earlier attempt took effect, and this answer came without
+    // one. The wait ends so that it doesn't hold up the client's next commands, unless this command blocks anyway.
     if (served == PartitionService::kAlone && envelope->retry && !job->wait.has_value()) co_return false;
     if (served != PartitionService::kNone) co_return true;
   }
@@ -83,7 +85,7 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
                              MonotonicTime first_sent, SequencedReply failure) {
   DispatchCore& core = call->core();
   SequencedReply reply = std::move(failure);
-  // Jobs for a cache are never held: its client can fetch the data from the source instead of waiting.
+  // A job for a cache never waits through an outage: its client can fetch the data from the original source instead.
   const Bucket* const bucket = core.ring->state().FindBucket(envelope.bucket);
   const bool holds = bucket != nullptr && !bucket->cache.has_value();
   Duration begin_time = TakesLong(*job) ? core.options.budget_max / 2 : kHeldJobBeginTime;
@@ -108,7 +110,8 @@ Task<SequencedReply> HoldJob(DispatchCall* call, ClientRequest envelope, const C
     begin_time = std::min(2 * begin_time, budget);
   }
   if (envelope.retry && !reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
-  // An overload is transient, unlike a full disk, which has the same code. UNAVAILABLE tells the two apart.
+  // An overloaded node and a full disk both report RESOURCE_EXHAUSTED. Only the overload is transient, so it becomes
+  // UNAVAILABLE, for which the client gets TRYAGAIN.
   if (IsOverloadReply(reply) && call->for_redis_port()) reply.status = absl::UnavailableError(reply.status.message());
   co_return reply;
 }

@@ -13,19 +13,23 @@
 namespace henge {
 namespace {
 
-// A listing continues past the wanted segments until it has this many matching keys, or has read kPassedKeysUsual keys.
+// When a script or a transaction asks for the keys of some segments, later segments are listed too. That ends at this
+// many matching keys, or after kPassedKeysUsual keys have been read.
 constexpr size_t kSelectedKeysUsual = 1000;
 constexpr size_t kPassedKeysUsual = 50'000;
-// A script that scans past its listing gets this many times as many segments, so that it is rerun only a few times.
+// If a script's SCAN runs past the keys that were listed for it, the script is rerun with a larger list. The list's
+// range of segments grows by this factor, so that few reruns are needed.
 constexpr uint32_t kSelectionGrowth = 8;
 constexpr size_t kSelectionPatternsMax = 64;
-// A listing with more keys takes so long to send and to sort that its job counts as a long job.
+// A list of more keys takes so long to send and to sort that the job that carries it gets the higher limits of
+// CommandJob::is_long.
 constexpr size_t kShortListingKeysMax = 20'000;
 
 Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int number, CommandJob* job) {
   const std::string name = DatabaseName(call->core().ring->state(), number);
   absl::Status status = call->rights().Check({"select", Role::kRead, name});
-  // A database is created only if the job could reach it, which needs the same home partition.
+  // A missing database is created only if the job could use it, which requires it to lie in the same partition as the
+  // selected database.
   if (status.ok() && selected->tablets.home() == HomeOfBucket(name)) status = co_await call->OpenDatabase(number);
   if (!status.ok()) co_return status;
   const Bucket* other = FindDatabase(call->core().ring->state(), number);
@@ -37,7 +41,8 @@ Task<absl::Status> AddDatabase(DispatchCall* call, const Bucket* selected, int n
   co_return absl::OkStatus();
 }
 
-// Returns the selection for a job that was given the listing `had`, and now asks for `wanted`. The result covers both.
+// Returns which keys to list for a job that already got the keys selected by `had`, and now asks for `wanted`. The
+// result covers both selections.
 KeySelection Widened(const KeySelection& had, KeySelection wanted) {
   if (had.patterns.empty() || had.patterns.size() >= kSelectionPatternsMax) wanted.patterns.clear();
   for (const std::string& pattern : had.patterns) {
@@ -56,7 +61,8 @@ absl::Status ListingTooLarge(size_t keys_max, size_t bytes_max) {
                    " bytes of their names: run one page of SCAN in each script, or send the command alone"));
 }
 
-// Lists the keys that `database->listed` selects. It may extend the end of that range.
+// Lists the keys that `database->listed` selects into `database->listing`. It may list further segments, and then
+// raises `listed.end`.
 Task<absl::Status> AddListing(DispatchCall* call, JobDatabase* database) {
   const RingPtr ring = call->core().ring;
   const Bucket* bucket = ring->state().FindBucket(database->bucket);

@@ -1,5 +1,5 @@
-// Adds to a job what its sequencer has asked for: another database, or a listing of keys. Runs on the dispatcher's
-// loop.
+// Adds to a job what the sequencer needs to run its script or transaction: another database, or a list of a database's
+// keys. Runs on the dispatcher's loop.
 //
 // All pointers must stay valid until the task has ended.
 #pragma once
@@ -10,16 +10,16 @@
 
 namespace henge {
 
-// Limits on the number and the total size of the keys listed for a script or a transaction. The kSelection limits apply
-// if the sequencer's result has a listing mark. A cache, or a sequencer that serves alone, gives no mark. The lower
-// kListing limits then apply, and count all keys of the database.
+// Limits on the number and the total size of the keys that are listed for a script or a transaction. Usually the
+// sequencer asks for only some keys, sets JobResult::listing_mark, and the kSelection limits apply. In a cache, or
+// without a majority, the sequencer asks for all keys of the database, and the lower kListing limits apply.
 inline constexpr size_t kListingKeysMax = 10'000;
 inline constexpr size_t kListingBytesMax = size_t{1} << 20;
 inline constexpr size_t kSelectionKeysMax = 400'000;
 inline constexpr size_t kSelectionBytesMax = size_t{64} << 20;
 
-// Adds to `job` what `result` asks for. Each need is met at most once, so a job can't ask forever. Only a listing may
-// be renewed.
+// Adds to `job` what the sequencer's `result` asks for. Fails if the sequencer asks for the same thing twice, so that a
+// job can't loop forever. Only a list of keys may be requested again.
 Task<absl::Status> MeetNeed(DispatchCall* call, const Bucket* selected, const JobResult* result, CommandJob* job);
 
 }  // namespace henge

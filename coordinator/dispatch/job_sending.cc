@@ -13,9 +13,10 @@ namespace {
 constexpr std::chrono::milliseconds kClientDelayMax(2000);
 constexpr std::chrono::milliseconds kRepeatMarginMax(500);
 
-// Wraps `done` so that it runs after the delay that a successful write asks of its client. Such delays let a bucket's
-// copy (T61) or the reaping catch up. The dispatcher waits instead of the sequencer, because other nodes would take a
-// waiting sequencer for a silent one.
+// Wraps `done` so that it runs only after the delay that the reply to a successful write asks for. Such delays slow
+// clients down, so that the copying of a bucket (T61) or the garbage collection of tombstones can catch up. The
+// dispatcher waits instead of the sequencer, because other nodes would mistake a waiting sequencer for an unresponsive
+// one.
 JobDone AfterClientDelay(DispatchCore* core, SequencedCallPtr call, MonotonicTime deadline, JobDone done) {
   return [core, call = std::move(call), deadline, done = std::move(done)](SequencedCall& ended) mutable {
     if (!ended.reply.status.ok() || ended.reply.retry_after_ms == 0) return done(ended);
@@ -32,7 +33,7 @@ bool KnowsBucketsOf(const CommandJob& job, const ClusterState& state) {
   });
 }
 
-// Sends a copy of the envelope and the job. `since` is the time since the envelope was first sent.
+// Sends a copy of `job`, in a copy of the request `envelope`. `since` is the time since the job was first sent.
 Completion<SequencedReply> SendCopy(DispatchCore& core, const ClientRequest& envelope, const CommandJob& job,
                                     Duration since, MonotonicTime deadline, Duration waited) {
   auto call = std::make_shared<SequencedCall>();

@@ -21,7 +21,8 @@
 namespace henge {
 namespace {
 
-// Maximum number of listings for one job. FLUSHALL needs one for each database, and a takeover invalidates them all.
+// Maximum number of times that keys are listed for one job. FLUSHALL needs one list for each database, and a change of
+// the sequencer invalidates all lists.
 constexpr int kListingsOfJobMax = 4 * kRedisDatabases;
 
 void TakeReplies(std::vector<std::string> replies, RoutedJob* routed) {
@@ -63,8 +64,8 @@ void FailJob(DispatchCall& call, const absl::Status& why, bool in_doubt, RoutedJ
   TakeReplies(std::move(errors), routed);
 }
 
-// Runs the remaining commands of `routed` in `successor`. They are routed anew, since a conversion or a split may have
-// put their keys into several partitions.
+// Runs the remaining commands of `routed` in `successor`, the bucket that now holds their keys. The commands are
+// grouped by partition anew, since a conversion or a split may have put their keys into several partitions.
 Task<void> RunInSuccessor(DispatchCall* call, const Bucket* successor, RoutedJob* routed) {
   std::vector<CommandWords> commands = std::exchange(routed->job.commands, {});
   std::vector<RoutedJob> jobs;
@@ -111,8 +112,8 @@ bool SplitForFullDisk(const ClientReply& reply, CommandJob* job, std::vector<Com
   return true;
 }
 
-// Returns true if a bucket of `job` is paused or dropped. A listing reads the stores directly, so no sequencer tells it
-// of a flush or a conversion.
+// Returns true if a bucket of `job` is paused or dropped, as by a flush or a conversion. The listing of keys needs this
+// check, because it reads the stores directly, so no sequencer reports such a change to it.
 bool MeetsSwap(const ClusterState& state, const CommandJob& job) {
   return std::ranges::any_of(job.databases, [&state](const JobDatabase& database) {
     // A database that the job can't reach has no bucket.
@@ -177,8 +178,8 @@ void JobWave::TakeResult(RoutedJob* routed, JobResult result) {
   TakeReplies(std::move(result.replies), routed);
 }
 
-// The last call resumes the coroutine that owns this wave, which may destroy the wave. The completion is therefore
-// copied.
+// Counts one job as ended. Setting `ended_` after the last job resumes the coroutine that owns this JobWave, and that
+// coroutine may destroy the JobWave. Set() is therefore called on a copy of `ended_`.
 void JobWave::EndJob() {
   HENGE_CHECK(open_ > 0);
   if (--open_ == 0) Completion<bool>(ended_).Set(true);
@@ -213,7 +214,8 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
     if (!reply.status.ok()) reply = co_await HoldJob(&call_, envelope, &job, sent, std::move(reply));
     if (SplitForFullDisk(reply, &job, &held_back)) continue;
     absl::StatusOr<JobResult> result = ResultOfJob(job, &reply);
-    // A node that knows of a swap refuses the job before a sequencer sees it.
+    // A node that knows that the bucket was replaced answers NOT_FOUND before a sequencer sees the job. The job then
+    // goes on to the new bucket.
     const bool did_nothing = !routed->writes || reply.outcome == MutationOutcome::kNotApplied;
     if (absl::IsNotFound(result.status()) && did_nothing &&
         HasGivenWay(core->ring->state(), job.databases[0].bucket, bucket_.name)) {
@@ -229,8 +231,8 @@ Task<void> JobWave::Advance(RoutedJob* routed, ClientRequest envelope, std::opti
     }
     if (result->need != JobResult::Need::kSuccessor) {
       call_.NoteProgress(result->exclusive);
-      // The job keeps only its first command: a listing is valid only for the command that asked for it, and a long job
-      // holds a single command.
+      // The job keeps only its first command, and the others are sent later. A list of keys is valid only for the
+      // command that asked for it, and a job with `is_long` may hold only one command.
       if (result->need != JobResult::Need::kDatabase && RepliesOwed(job) > 1) {
         held_back.insert(held_back.begin(), std::make_move_iterator(job.commands.begin() + 1),
                          std::make_move_iterator(job.commands.end()));
@@ -273,14 +275,15 @@ Task<bool> JobWave::FollowSuccessor(RoutedJob* routed) {
   if (status.ok() && goal_ == Goal::kFirstReplies) co_return false;
   const Bucket* const successor = state.FindBucket(bucket_.name);
   if (status.ok() && successor != nullptr && successor->lasting_id() == bucket_.lasting_id()) {
-    // FLUSHDB on a cache's tablet has no key by which it could be routed to the halves of a split.
+    // FLUSHDB on a cache's tablet names no key, so it can't be routed to the two tablets that a split has made.
     if (bucket_.cache.has_value() && job.commands.front().front() == "flushdb") {
       FailJob(call_, TabletSplitError(), /*in_doubt=*/false, routed);
       co_return false;
     }
     if (!successor->tablets.HasTabletsOf(bucket_.tablets)) {
       Bucket present = *successor;
-      present.key_events = bucket_.key_events;  // Keeps a flush's key events turned off.
+      // A flush turns keyspace notifications off in `bucket_`, and they must stay off.
+      present.key_events = bucket_.key_events;
       co_await RunInSuccessor(&call_, &present, routed);
       co_return false;
     }
@@ -347,8 +350,8 @@ Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const Com
     co_await RunWave(call, bucket, &jobs);
     for (RoutedJob& job : jobs) {
       std::string& reply = job.replies.front();
-      // The limits of a job apply to each slot, not to a whole tablet (T56). A part that its sequencer has refused had
-      // no effect, so it is retried slot by slot.
+      // The size limits of a job are meant for each hash slot, but this part held the keys of a whole tablet (T56). If
+      // the sequencer has refused the part, it had no effect, and is retried slot by slot.
       const bool was_refused = reply.starts_with("-ERR") && call->reply().status.ok() && !job.spent.empty();
       if (was_refused && !by_slot && bucket->tablets.is_ranged())
         reply = co_await RunInParts(call, bucket, spec, std::move(job.spent.front()), /*by_slot=*/true);

@@ -1,5 +1,5 @@
-// A wave runs the jobs of one request concurrently, and supplies what their sequencers ask for. It runs on the
-// dispatcher's loop.
+// A *wave* sends the jobs of one request concurrently, each to the sequencer of its partition. If a sequencer asks for
+// another database or a list of keys, the wave supplies it. It runs on the dispatcher's loop.
 //
 // All pointers must stay valid until the wave or the task has ended.
 #pragma once
@@ -25,11 +25,11 @@ struct RoutedJob {
   std::string route;
   CommandJob job;  // Holds the commands that have no reply yet.
   bool writes = false;
-  bool shares_read = true;  // True if every command may share its read with equal ones.
+  bool shares_read = true;  // True if every command is a read whose reply may also serve identical concurrent reads.
   std::vector<std::string> replies = {};
   std::vector<CommandWords> spent = {};  // The commands that have run, for CommandReply::spent.
-  // True if the job follows its database number to the new bucket after a SWAPDB. Only whole commands do so: the parts
-  // of one command must stay in one bucket (T63).
+  // True if, after a SWAPDB, the job continues in the bucket that now has its database number. False for the parts of a
+  // split multi-key command, which must all run in one bucket (T63).
   bool follows_number = false;
   bool has_lost_number = false;  // True if a SWAPDB has stopped the job. FinishPipeline() runs its remaining commands.
 
@@ -41,7 +41,8 @@ struct RoutedJob {
 class JobWave {
  public:
   enum class Goal : uint8_t {
-    kFirstReplies,  // Each job gets at least one reply, or none if another bucket has replaced its bucket.
+    // Each job runs until at least one of its commands has a reply. It gets no reply if its bucket has been replaced.
+    kFirstReplies,
     kAllReplies,
   };
 
@@ -54,7 +55,7 @@ class JobWave {
 
  private:
   void FillEnvelope(const RoutedJob& routed, ClientRequest* envelope) const;
-  // Makes the first attempt at a job. The job moves into the call, and OnReply() moves it back.
+  // Makes the first attempt at a job. `routed->job` is moved into the SequencedCall, and OnReply() moves it back.
   void Send(RoutedJob* routed);
   void OnReply(RoutedJob* routed, SequencedCall& sent);
   void TakeResult(RoutedJob* routed, JobResult result);
@@ -63,8 +64,8 @@ class JobWave {
   // Sends the job until at least one more command has a reply. `first` is the reply to `envelope`, if it was already
   // sent.
   Task<void> Advance(RoutedJob* routed, ClientRequest envelope, std::optional<SequencedReply> first);
-  // Waits for the end of a pause, and redirects the job to the successor of its bucket. Returns true if the caller
-  // should send the job again.
+  // Waits until the job's bucket is no longer paused. If another bucket has replaced it, redirects the job to that
+  // bucket. Returns true if the caller should send the job again.
   Task<bool> FollowSuccessor(RoutedJob* routed);
   void EndJob();
 
@@ -78,18 +79,18 @@ class JobWave {
   Completion<bool> ended_;
 };
 
-// Runs `jobs` as a wave with Goal::kAllReplies.
+// Sends `jobs` concurrently, and waits until all their commands have replies (Goal::kAllReplies).
 Task<void> RunWave(DispatchCall* call, const Bucket* bucket, std::vector<RoutedJob>* jobs);
 // Holds for each command of a pipeline the index of its job, and its index within that job.
 using CommandPlaces = std::vector<std::pair<size_t, size_t>>;
-// Returns the replies of a pipeline whose wave has ended with Goal::kAllReplies. If a SWAPDB has stopped some jobs,
-// their commands run in the new bucket. All later reads run there again too, so that none of them shows the former
-// bucket (T63).
+// Returns the replies of a pipeline in the client's order, after its `jobs` have run with Goal::kAllReplies. If a
+// SWAPDB has stopped some jobs, their remaining commands run in the database's new bucket. All later reads of the
+// pipeline are repeated in the new bucket, so that none of them shows the former bucket (T63).
 Task<std::vector<std::string>> FinishPipeline(DispatchCall* call, std::vector<RoutedJob>* jobs,
                                               const CommandPlaces* places);
 
-// Runs a command with the trait kSplits, and returns its reply. It uses one job for each route or, if `by_slot`, for
-// each slot.
+// Runs a multi-key command that may be split (the trait kSplits), and returns its reply. It sends one job for each
+// partition or, if `by_slot`, for each hash slot.
 Task<std::string> RunInParts(DispatchCall* call, const Bucket* bucket, const CommandSpec* spec, CommandWords words,
                              bool by_slot = false);
 

@@ -30,7 +30,7 @@ void KeyWalk::SkipOtherSlots() {
   if (share == nullptr || bucket_.tablets.is_together() || done()) return;
   const uint32_t from = segment_ / kPartitionSegments;
   const std::optional<Tablet> present = bucket_.tablets.TabletIn(PartitionId(static_cast<uint16_t>(from)));
-  if (!present.has_value()) return;  // The tablet has just split; the scan finds its successors.
+  if (!present.has_value()) return;  // The tablet has just split, and the scan will find the two new tablets by itself.
   const uint32_t slot = share->NextFrom(present->first_slot);
   const uint32_t next = slot < kPartitionCount ? bucket_.tablets.PartitionOfSlot(slot).value() : kPartitionCount;
   if (next != from) GoTo(next * kPartitionSegments);
@@ -43,8 +43,9 @@ void KeyWalk::GoTo(uint32_t segment) {
   query_.cursor = SealScanCursor(cursor, call_.core().ring->cluster());
 }
 
-// Waits until a complete cut from another site has been applied, so that the walk doesn't see a part of it (S32). A
-// scan bypasses the sequencer, so a small job does the waiting.
+// Waits until a consistent set of writes that has arrived from another site is completely applied, so that the scan
+// doesn't see half of a transaction (S32). Only the sequencer waits for this, and a scan bypasses the sequencer, so the
+// function sends it a dummy WATCH.
 Task<absl::Status> KeyWalk::AwaitStagedCut() {
   const bool has_one_writer = bucket_.role == SiteRole::kReader || bucket_.role == SiteRole::kOnlyWriter;
   if (!has_one_writer || !bucket_.tablets.is_together()) co_return absl::OkStatus();
@@ -100,11 +101,13 @@ Task<KeyWalk::Page> KeyWalk::ReadPage() {
   core.cluster.Scan(query_, [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
   absl::StatusOr<ScanResultPage> page = co_await read;
   if (!page.ok()) co_return page.status();
-  // A scan names its bucket by name, and another bucket may have taken that name meanwhile.
+  // The query identifies the bucket by name. If the bucket was dropped meanwhile, the page may come from another bucket
+  // that has taken the name.
   if (core.ring->state().IsDropped(bucket_.id)) co_return absl::NotFoundError("the bucket was dropped");
   call_.NoteProgress(/*exclusive=*/!page->below_quorum);
   query_.cursor = std::move(page->cursor);
-  // Pages stay small while they meet other buckets of the partition, because small pages skip those more cheaply.
+  // Buckets may share a partition. The page size doesn't grow while pages end among another bucket's records, because
+  // small pages skip those records more cheaply.
   const uint32_t bytes_max = page->passed_others ? query_.bytes_max : kPageBytesMax;
   query_.bytes_max = std::min(2 * query_.bytes_max, bytes_max);
   segment_ = page->segments_done;

@@ -1,9 +1,10 @@
-// KeyWalk lists the keys of a database page by page, from quorum scans or from the holders of a cache. In a sloppy
-// bucket it continues without a majority, unless the bucket is shared, together and has one writer. If the call covers
-// only some slots, it lists only their keys.
+// KeyWalk lists the keys of a database page by page, from quorum scans or, for a cache, from the memory of its
+// replicas. In a sloppy bucket it continues without a majority. The exception is a bucket that lies in one partition,
+// is shared between sites, and is written by only one site. If the request covers only some hash slots, only their keys
+// are listed.
 //
 // Lives in a request's coroutine, on the dispatcher's loop. Keys come tablet by tablet, in the order of their segments.
-// The walk of a cache fails if the tablet that it is reading splits.
+// Listing a cache fails if the tablet being read splits.
 #pragma once
 
 #include <cstdint>

@@ -43,7 +43,8 @@ bool ReadBatcher::TryToAdd(ArrivedRequest* arrived) {
   if (spec == nullptr) return false;
   const Bucket* const bucket = BucketOfRequest(request, core_.ring->state());
   if (bucket == nullptr || !bucket->typed || arrived->rights->RoleIn(bucket->name) < Role::kRead) return false;
-  // A read that runs twice would publish its miss twice.
+  // A batched read may run twice. If the bucket publishes "keymiss" events, a read of a missing key would then publish
+  // two.
   if ((bucket->key_events & KeyEventBit('m')) != 0) return false;
   core_.keys.clear();
   AppendKeys(*spec, request.commands.front(), &core_.keys);
@@ -59,11 +60,12 @@ bool ReadBatcher::TryToAdd(ArrivedRequest* arrived) {
     requests_.Spawn(Serve(std::move(batch)));
     return true;
   }
-  // The job uses the ring of its first read, but a later read may depend on a newer ring.
+  // The batch is routed by the cluster state that its first read saw. A later read may depend on a newer state, and
+  // then can't join.
   if (open->second->ring != core_.ring) return false;
   std::vector<Read>& reads = open->second->reads;
-  // A second read of the same key stays out: the coordinator runs equal reads of a hot key only once, which is cheaper
-  // still.
+  // A second read of the same key doesn't join the batch. Outside a batch, the coordinator runs identical reads of a
+  // hot key only once, which is even cheaper.
   if (std::ranges::find(reads, key_hash, &Read::key_hash) != reads.end()) return false;
   reads.reserve(kReadsMax);
   reads.push_back({std::move(*arrived), spec, key_hash});
@@ -96,7 +98,8 @@ Task<void> ReadBatcher::Serve(Batch batch) {
     Answer(batch, batch.reads[answered], std::move(reply), now);
   }
   if (answered < batch.reads.size()) paused_until_ = now + kPauseAfterFailure;
-  // This task waits for the reads that run alone, so that a node that shuts down answers them first.
+  // Reads that the batch has not answered run again individually. This task waits for them, so that a node that shuts
+  // down answers them first.
   std::vector<Completion<bool>> ends(batch.reads.size() - answered);
   for (const Completion<bool>& end : ends)
     core_.jobs.Spawn(RunAndTell(serve_alone_(std::move(batch.reads[answered++].arrived)), end));

@@ -1,4 +1,5 @@
-// ReadBatcher combines into one job the single reads that several connections send to the same partition in one turn.
+// ReadBatcher combines single reads that several connections send to the same partition, within one iteration of the
+// event loop, into one job for the sequencer.
 //
 // The job begins after all its reads have arrived, so each read sees every write that was acknowledged before it (T4).
 // A read that gets no reply within kTimeout runs again by itself, and only that run reports a failure. A key that is
@@ -72,7 +73,8 @@ class ReadBatcher {
   DispatchCore& core_;
   TaskScope& requests_;
   const std::function<Task<void>(ArrivedRequest)> serve_alone_;
-  // The batches that still accept reads: until the turn ends or they are full. Each lives in the frame of its task.
+  // The batches that still accept reads. A batch closes when it is full, or when the current iteration of the event
+  // loop ends. Each batch lives in the frame of its coroutine.
   absl::flat_hash_map<Destination, Batch*> open_;
   std::optional<MonotonicTime> paused_until_;
 };

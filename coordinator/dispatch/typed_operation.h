@@ -1,8 +1,9 @@
-// Turns a get, put or other operation on a key of a typed bucket into a job, and the job's replies into a ClientReply.
-// The functions are pure.
+// Translates an SDK operation on a key of a typed bucket, such as a get or a put, into a job of Redis commands, and the
+// job's replies into a ClientReply. The functions have no side effects.
 //
-// Each mutation is one command or transaction, so that the sequencer runs it once for all attempts (T8). The
-// context of a get holds the key's version for WATCH. Only a mutation with if_unchanged compares it.
+// Each write becomes a single command or transaction, so that the sequencer runs it only once however often it is
+// retried (T8). The context that a get returns holds the key's version, as WATCH reports it. Only a write with
+// `if_unchanged` checks that version.
 #pragma once
 
 #include <cstdint>

@@ -26,8 +26,8 @@ size_t SilentOwners(const Ring& ring, PartitionId partition, const CacheAnswers&
   return std::ranges::count_if(ring.Owners(partition), [&answers](MemberId owner) { return !answers.contains(owner); });
 }
 
-// Returns the partitions that may hold keys. A partition is skipped only if all its owners report it unused, under this
-// node's version of the cluster state.
+// Returns the partitions that may hold keys of the cache. A partition is skipped only if all its owners report it
+// unused, and have the same version of the cluster state as this node.
 std::vector<PartitionId> PartitionsToFlush(const Ring& ring, CacheAnswers answers) {
   std::erase_if(answers, [&ring](const auto& answer) { return answer.second.version != ring.version(); });
   std::vector<bool> in_use(kPartitionCount);
@@ -52,7 +52,7 @@ using SegmentKeys = std::set<std::pair<uint32_t, std::string>>;
 absl::StatusOr<SegmentKeys> HeldCacheKeys(const Ring& ring, const Bucket& cache, const CacheAnswers& answers,
                                           uint32_t* segment) {
   const auto first = static_cast<uint16_t>(*segment / kPartitionSegments);
-  // A page ends with its tablet, because the next tablet may lie in any partition.
+  // A page of keys never extends past its tablet, because the next tablet need not lie in the next partition.
   const uint32_t limit = cache.tablets.is_ranged() ? (first + 1) * kPartitionSegments : kRingSegments;
   CacheContents all{.end = limit};
   for (const auto& [member, contents] : answers) all.Add(contents);
@@ -83,8 +83,8 @@ Task<absl::StatusOr<KeyTotals>> CountCache(DispatchCall* call, const Bucket* cac
   co_return EstimateKeys(*call->core().ring, *cache, held);
 }
 
-// The members' lists give only candidates. The sequencer is asked for each key's type, since only it can tell whether a
-// copy is still valid.
+// The keys that the members list are only candidates, because a member's copy may be stale. Only the sequencer knows
+// which keys still exist, so it is asked for each key's type.
 Task<absl::StatusOr<std::vector<ScanRecord>>> ListCache(DispatchCall* call, const Bucket* cache, uint32_t keys,
                                                         uint32_t* segment) {
   const Completion<CacheAnswers> asking =

@@ -1,4 +1,5 @@
-// Counts, lists and flushes a cache, which has no records to scan (docs/internals/design/0080-caches.md).
+// Counts, lists and flushes the keys of a cache. They lie only in memory, so a scan of the stores doesn't find them
+// (docs/internals/design/0080-caches.md).
 //
 // Runs on the dispatcher's loop. The pointers must stay valid until the task has ended.
 #pragma once
@@ -16,8 +17,8 @@ Task<absl::StatusOr<KeyTotals>> CountCache(DispatchCall* call, const Bucket* cac
 // segment that was not listed.
 Task<absl::StatusOr<std::vector<ScanRecord>>> ListCache(DispatchCall* call, const Bucket* cache, uint32_t keys,
                                                         uint32_t* segment);
-// Deletes the keys of the cache, and returns the reply. A together cache is emptied completely, whatever slots the call
-// covers.
+// Deletes the keys of the cache, and returns the reply. A cache that lies in a single partition is emptied completely,
+// even if `call` covers only some hash slots.
 Task<std::string> FlushCache(DispatchCall* call, const Bucket* cache);
 
 }  // namespace henge

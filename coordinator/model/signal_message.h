@@ -35,7 +35,7 @@ struct WatchScope {
 struct SignalPoll {
   uint64_t subscription = 0;  // A random id that the caller draws.
   WatchScope scope;
-  uint64_t session = 0;   // The session of the last answer, or 0 in the first poll.
+  uint64_t session = 0;   // The `session` of the member's last answer, or 0 in the first poll.
   uint64_t sequence = 0;  // The sequence number of the last answer.
   bool ends = false;      // True if the caller ends the subscription.
 
@@ -49,7 +49,9 @@ struct SignalPoll {
 };
 
 struct SignalAnswer {
-  uint64_t session = 0;  // If this differs from the poll's session, earlier changes may have been missed (T29).
+  // Identifies an unbroken series of answers. If it differs from the poll's session, the member may have failed to
+  // report some changes (T29).
+  uint64_t session = 0;
   uint64_t sequence = 0;
   std::vector<std::string> keys;
 
@@ -60,7 +62,8 @@ struct SignalAnswer {
   bool IsWellFormed() const;
 };
 
-// Replaces the partition tag of a stored key with the wildcard tag, which stands for all tablets in a scope's prefix.
+// Replaces the partition tag at the start of a stored key with the wildcard "{}{}". A watched prefix that begins with
+// the wildcard matches keys in all tablets.
 inline std::string InAnyTablet(std::string stored) { return stored.replace(0, kPartitionTagBytes, "{}{}"); }
 
 }  // namespace henge

@@ -1,7 +1,8 @@
-// WatchedKeys holds the current values of the keys in one scope, in the order of their changes.
+// WatchedKeys holds the current values of the keys that one watch covers, in the order of their changes.
 //
-// It is a pure value. A watcher is only a cursor into it, so a slow watcher takes no memory: it skips the values that
-// were replaced meanwhile. A watcher that falls behind the oldest retained delete gets a new snapshot (T29).
+// It is a plain value without I/O. A watcher is only a cursor into it, so a slow watcher takes no memory, and just
+// skips the values that were replaced meanwhile. Only recent deletes are kept. A watcher that may have missed a
+// discarded delete gets a new snapshot (T29).
 #pragma once
 
 #include <cstddef>
@@ -45,7 +46,7 @@ class WatchedKeys {
   // The position of one watcher.
   struct Cursor {
     enum class Stage : uint8_t { kNew, kInSnapshot, kCurrent } stage = Stage::kNew;
-    uint64_t told = 0;  // The number of the last change that the watcher has passed.
+    uint64_t told = 0;  // The sequence number of the last change that the watcher has received or skipped.
     // The number of the last change before the watcher's snapshot. Deletes up to that change are not reported.
     uint64_t snapshot = 0;
   };
@@ -74,7 +75,8 @@ class WatchedKeys {
   size_t deletes_kept_;
   std::map<std::string, uint64_t> numbers_;  // The number of each key's last change.
   absl::btree_map<uint64_t, std::shared_ptr<const WatchedKey>> changes_;
-  // The numbers of the retained deletes, ascending. Some of their keys may have been written again.
+  // The sequence numbers of the deletes that are still kept, ascending. Some of the deleted keys may have been written
+  // again.
   std::deque<uint64_t> deletes_;
   uint64_t last_ = 0;
   uint64_t forgotten_ = 0;  // The number of the last delete that was discarded.

@@ -16,24 +16,27 @@ namespace henge {
 namespace {
 
 constexpr Duration kRefillRetryPause = std::chrono::milliseconds(250);
-// A node becomes ready without its copies once the refill has made no progress for this long.
+// Once the refill has made no progress for this long, the node reports itself ready although cached keys are still
+// missing.
 constexpr Duration kRefillStallTime = std::chrono::seconds(10);
-// Total time for which the refill of a cache waits for resent keys. A large collection arrives after its job's reply,
-// so some waiting is needed. The limit exists because a node with less memory than the others never holds all keys.
+// Total time for which the refill of a cache waits for keys that it has asked the sequencers to resend. Some waiting is
+// needed, because a large collection arrives after the sequencer's reply. The limit exists because a node with less
+// memory than the others never holds all keys.
 constexpr Duration kLateKeysTimeMax = std::chrono::seconds(30);
 constexpr Duration kLateKeysPause = std::chrono::milliseconds(50);
-// The copy is complete after this many polls have found nothing. It takes two polls to see which copies have stood
-// still.
+// This node's copy of the cache counts as complete after this many polls of the members have found no missed writes. It
+// takes two polls to see that a copy is stuck, and not just briefly behind.
 constexpr int kQuietPolls = 2;
 constexpr Duration kQuickPollPause = std::chrono::milliseconds(100);
 constexpr Duration kPollPause = std::chrono::seconds(2);
-// A node that keeps missing writes is overloaded. After this many consecutive passes its copy counts as complete. It
-// then rests after each further pass for kPassRestFactor times the duration of the pass.
+// A node that keeps missing writes is overloaded. After this many consecutive passes of fetching missing keys, its copy
+// counts as complete anyway. After each further pass the refill then sleeps for kPassRestFactor times the duration of
+// the pass.
 constexpr int kPassesInARowMax = 5;
 constexpr int kPassRestFactor = 9;
 constexpr size_t kResentKeysMax = 512;
-// The limit is lower for a sequencer of release 0.5, which puts all keys of a job into one batch, however large they
-// are.
+// Replaces kResentKeysMax in a cluster of release 0.5. Its sequencers replicate all keys of a job in one message,
+// however large the keys are.
 constexpr size_t kResentKeysOfOlderMax = 16;
 
 std::bitset<kPartitionCount> OwnedPartitionsOf(const Ring& ring, BucketId id, MemberId member) {
@@ -46,7 +49,8 @@ std::bitset<kPartitionCount> OwnedPartitionsOf(const Ring& ring, BucketId id, Me
   return owned;
 }
 
-// Returns true for a cache that clients can use. The target of a conversion has no name yet, and takes no jobs.
+// Returns true for a cache that clients can use. A cache that a conversion is still filling has no name yet, and runs
+// no commands.
 bool IsServedCache(const Bucket* bucket) {
   return bucket != nullptr && bucket->cache.has_value() && !bucket->name.empty();
 }
@@ -136,8 +140,8 @@ Task<void> CacheRefill::Poll(BucketId id) {
       member == parts_.self ? progress.gaps.NoteOwn(one) : progress.gaps.NoteOfOther(one);
     }
   }
-  // A member that has just returned has not reported on the time of its absence, so the next poll asks about all
-  // partitions.
+  // A member that has just returned has not reported the writes from the time when it didn't answer. The next poll
+  // therefore asks about all partitions, and not only the recently written ones.
   const bool has_newcomer = progress.polled_at.has_value() && !std::ranges::includes(progress.answering, answering);
   progress.polled_at = has_newcomer ? std::nullopt : std::optional(now);
   progress.answering = std::move(answering);
@@ -164,8 +168,8 @@ Task<void> CacheRefill::RunPass(BucketId id) {
   }
 }
 
-// The reply to a resend says only that a majority has the keys. The lists are therefore compared again, until this node
-// has them too.
+// The reply to Resend() says only that a majority of the replicas has the keys. The members' lists of keys are
+// therefore compared again, until this node has the keys too.
 Task<absl::StatusOr<uint32_t>> CacheRefill::CopyPage(BucketId id, uint32_t segment) {
   const ShardEnvironment& env = parts_.env;
   Progress& progress = running_.at(id);
@@ -176,8 +180,8 @@ Task<absl::StatusOr<uint32_t>> CacheRefill::CopyPage(BucketId id, uint32_t segme
     const MonotonicTime begun = env.clock.Now();
     const absl::StatusOr<std::vector<std::string>> sent = co_await Resend(id, std::move(page->missing));
     if (!sent.ok()) co_return sent.status();
-    // Keys that a majority lists are awaited too: a sequencer reports a key as absent if one of its holders answers
-    // slowly.
+    // A key that a majority of the owners lists is awaited even if it was not resent: a sequencer reports a key as
+    // absent if one of its replicas answers slowly.
     std::set<std::string> awaited = std::move(page->of_majority);
     awaited.insert(sent->begin(), sent->end());
     if (awaited.empty() || progress.waited >= kLateKeysTimeMax) break;
@@ -185,7 +189,8 @@ Task<absl::StatusOr<uint32_t>> CacheRefill::CopyPage(BucketId id, uint32_t segme
     page = co_await ListMissing(id, segment);
     if (!page.ok()) co_return page.status();
     end = std::min(end, page->end);
-    // Any other missing key was written meanwhile, and so is already on its way.
+    // A missing key that is not in `awaited` was written after the first comparison, so it is already on its way to
+    // this node.
     std::erase_if(page->missing, [&awaited](const std::string& key) { return !awaited.contains(key); });
     if (pause > Duration{0}) progress.waited += env.clock.Now() - begun;
     progress.advanced_at = env.clock.Now();

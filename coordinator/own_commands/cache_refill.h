@@ -2,8 +2,8 @@
 // and after it has missed writes (docs/internals/design/0080-caches.md).
 //
 // Owned by the node; runs on the control loop. It compares the members' lists of keys page by page, and has the
-// sequencers write the missing keys again. The copies thus arrive in ordinary batches, and follow the rules for
-// batches.
+// sequencers write the missing keys again. The keys thus arrive by ordinary replication, whose rules keep an old value
+// from replacing a newer one.
 #pragma once
 
 #include <bitset>
@@ -43,15 +43,16 @@ class CacheRefill {
 
  private:
   struct Progress {
-    std::bitset<kPartitionCount> due;  // The partitions that the next pass compares.
+    std::bitset<kPartitionCount> due;  // The partitions in which the next RunPass() looks for missing keys.
     MonotonicTime advanced_at = {};
     Duration waited{0};  // The total time spent waiting for resent keys to arrive.
-    // The dead owners that a pass could not ask, and their partitions. The partitions become due again when one of
-    // these owners returns.
+    // The dead owners that RunPass() could not ask, and their partitions. These partitions are added to `due` again
+    // when one of the owners returns.
     std::set<MemberId> skipped_owners;
     std::bitset<kPartitionCount> skipped;
-    int passes = 0;       // The number of passes since the copy was last complete.
-    int quiet_polls = 0;  // The number of polls without findings since the last pass, up to kQuietPolls.
+    int passes = 0;  // The number of RunPass() calls since this node's copy of the cache was last complete.
+    // The number of polls since the last RunPass() that have found no missed writes, up to kQuietPolls.
+    int quiet_polls = 0;
     // The fields below carry state from one poll to the next.
     CacheGaps gaps;
     std::set<MemberId> answering;
@@ -68,9 +69,10 @@ class CacheRefill {
   const Bucket* FindCache(BucketId id) const;
   // Polls and refills the cache for as long as it exists.
   Task<void> Refill(BucketId id);
-  // Compares and copies the partitions that are due.
+  // Fetches the keys that this node lacks in the partitions of Progress::due.
   Task<void> RunPass(BucketId id);
-  // Marks as due the partitions in which this node has missed writes, or has skipped an owner that has since returned.
+  // Asks the members for their recent writes, and adds to Progress::due the partitions in which this node has missed
+  // some. Also adds the partitions of a dead owner that was skipped and has since returned.
   Task<void> Poll(BucketId id);
   Completion<CacheAnswers> Ask(const CacheQuestion& question) const;
   // Copies one page of keys from `segment` on. Returns the first segment after the page.

@@ -1,6 +1,6 @@
-// ExpirySweep finds the expired keys of databases that publish the event `expired`, and touches them. Their sequencer
-// then deletes them and publishes the event. The sweep is needed because a sequencer has timers only for the keys in
-// its memory (T18).
+// ExpirySweep finds the expired keys of databases that publish the keyspace event `expired`, and makes their sequencer
+// load them. The sequencer then deletes these keys and publishes the event. The sweep is needed because a sequencer has
+// timers only for the keys in its memory (T18).
 //
 // Owned by the node; runs on the control loop. The first live owner of a database sweeps it. If two owners sweep at
 // once, each key still has only one event.

@@ -15,12 +15,12 @@
 namespace henge {
 
 // Makes the sequencers load `keys` of a typed bucket. The sequencers then delete the keys that have expired (T18), and
-// empty the pages of deleted collections (T15).
+// empty the extra records (pages) that deleted collections have left behind (T15).
 Task<absl::Status> TouchKeys(CommandDispatcher* dispatcher, std::string bucket, std::vector<std::string> keys);
 
 // Makes the sequencers send `keys` of a cache to all their owners again, and returns the keys that exist. This doesn't
-// count as a use of the keys. Below kLevelOfWatchUses a key is sent only if an owner has restarted since its last
-// write.
+// count as a use of the keys for eviction. Below the release level kLevelOfWatchUses, a key is sent only if an owner
+// has restarted since the key's last write.
 Task<absl::StatusOr<std::vector<std::string>>> ResendCachedKeys(CommandDispatcher* dispatcher, std::string cache,
                                                                 std::span<const std::string> keys);
 

@@ -22,8 +22,8 @@ bool AreEqualReads(SharedReads::Read a, SharedReads::Read b) {
   return QuestionOfRead(*a.request) == QuestionOfRead(*b.request) && (a.job == nullptr || *a.job == *b.job);
 }
 
-// Returns true for a small, successful reply. Larger replies have to wait for buffer space at their connections, one by
-// one.
+// Returns true if the reply may be copied to the identical reads that wait for it: it must be successful and small. A
+// large reply is not copied, because each read must first wait for buffer space at its own connection.
 bool MayShareReply(const ClientReply& reply, const JobResult* result) {
   size_t bytes = 0;
   for (const std::string& value : reply.values) bytes += value.size();
@@ -61,7 +61,8 @@ std::optional<Completion<SharedReads::Share>> SharedReads::Join(uint64_t hash, R
   Group& group = waiting_->try_emplace(hash, Group{read, deadline}).first->second;
   if (!AreEqualReads(group.question, read)) return std::nullopt;
   Completion<Share> share = group.reads.emplace_back();
-  // The read with the earliest deadline runs, so that no other read waits beyond its own deadline.
+  // The group's first read is the one that runs. It must have the earliest deadline, so that no other read waits beyond
+  // its own deadline.
   if (deadline < group.deadline) {
     group.deadline = deadline;
     std::swap(group.reads.front(), group.reads.back());

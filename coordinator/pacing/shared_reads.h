@@ -1,7 +1,9 @@
-// SharedReads lets equal reads of one turn share one execution, so that a hot key costs little more than its replies.
+// SharedReads lets identical reads that arrive in one iteration of the event loop share one execution, so that a hot
+// key costs little more than its replies.
 //
-// A read that repeats a recent read waits for the end of its turn. Then one read of each group of equal reads runs, so
-// it begins after all of them have arrived. If it fails, or its reply is large, the others run by themselves.
+// A read that repeats a recent read waits for the end of the loop's iteration. Then one read of each group of identical
+// reads runs. It begins after the whole group has arrived, so its result is fresh for all of them. If that read fails,
+// or its reply is large, the others run by themselves.
 //
 // Owned by a Coordinator; runs on its loop.
 #pragma once
@@ -21,8 +23,9 @@ namespace henge {
 
 class SharedReads {
  public:
-  // What a waiting read receives: a copy of another read's `reply`, or no reply if it has to run itself. A read that
-  // runs passes its result to its `followers` through End().
+  // What a waiting read receives: a copy of an identical read's `reply`, or no reply if the read has to run itself. The
+  // read that runs for a group also gets the group's other reads as `followers`, and passes its result to them through
+  // End().
   struct Share {
     std::unique_ptr<SequencedReply> reply;
     std::vector<Completion<Share>> followers;
@@ -37,17 +40,19 @@ class SharedReads {
   };
   // Returns a hash that equal reads share, or 0 for a request that must run by itself.
   static uint64_t HashOf(Read read);
-  // Adds the read to its group, and returns the completion of its Share. Returns nullopt if the read should run at
-  // once.
+  // Adds the read to the group of identical reads. The returned completion later delivers a reply, or tells the read to
+  // run. Returns nullopt if the read should run at once.
   std::optional<Completion<Share>> Join(uint64_t hash, Read read, MonotonicTime now, MonotonicTime deadline);
-  // Reports the reply of a read that has run, and resumes its followers. `result` is set if the read was a job.
+  // Reports the reply of a read that has run, and resumes the identical reads that wait for it. `result` is set if the
+  // read was a job of Redis commands.
   void End(uint64_t hash, Share share, const ClientReply& reply, const JobResult* result = nullptr);
 
  private:
   struct Recent {
     uint64_t hash = 0;
     MonotonicTime came;
-    bool is_small = false;  // True if the read's last reply could be shared.
+    // True if the last reply to this read was successful and small enough to be copied to identical reads.
+    bool is_small = false;
   };
   struct Group {
     Read question;

@@ -1,6 +1,7 @@
 // Merges the pages that several replicas have sent for one range (P56).
 //
-// The function is pure. Each page is complete up to its cursor, so the merge stops at the earliest of the cursors.
+// The function has no side effects. Each page is complete only up to its cursor, so the merge stops at the earliest of
+// the cursors.
 #pragma once
 
 #include <string>
@@ -19,8 +20,8 @@ struct MergedRange {
   bool done = false;
 };
 
-// Merges `pages`. Skips a record that can't be decoded, as its store would have done (P35). Returns INTERNAL if a page
-// has a key or a cursor outside of `range`.
+// Merges `pages`. Skips a record that can't be decoded, just as a replica's store skips a damaged record (P35). Returns
+// INTERNAL if a page has a key or a cursor outside of `range`.
 absl::StatusOr<MergedRange> MergeRangePages(std::vector<ScanReply> pages, const RecordRange& range,
                                             ConflictPolicy conflict);
 

@@ -1,7 +1,8 @@
 // Serves one page of a range (RunRange of get_operation.h).
 //
-// A round reads as many records as fit into the page. If some of them are deleted or expired, further rounds read more.
-// The number of rounds is bounded, so a page may be short or empty. Its cursor then tells how far the read has come.
+// Each round is a quorum read of as many records as fit into the page. If some of the records are deleted or expired,
+// further rounds read more. The number of rounds is limited, so a page may be short or empty. The page's cursor then
+// tells how far the read has come.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -55,8 +56,8 @@ class RangePage {
   }
 
  private:
-  // Runs Read(), and retries a first round that has found no quorum if the request is patient: its client can't ask
-  // another node.
+  // Runs Read(). If the page's first read finds no quorum and the client can't ask another node (`patient`), retries
+  // until the deadline.
   Task<absl::StatusOr<MergedRange>> ReadPatiently() {
     std::optional<Admission::Ticket> place;
     for (int repeats = 0;; ++repeats) {
@@ -86,7 +87,8 @@ class RangePage {
       request.bytes_max = plan_.bytes_max;
       request.era = era;
       request.range = open_;
-      // A move may have swapped the partition's two lists of owners since the request chose its R (P59).
+      // While a partition moves, it has an old and a new list of owners, perhaps of different lengths. The new list may
+      // have taken over since the request chose its read quorum, so the quorum is adjusted (P59).
       plan_.read.quorum = core_->ring->QuorumOfRound(partition, plan_.read.quorum);
       RangeRound round(core_, replicas_, plan_.read, std::move(request));
       const absl::Status status = co_await round.Run();
@@ -100,7 +102,8 @@ class RangePage {
     }
   }
 
-  // Records the facts of `round`. A page reports the facts of its round with the fewest owners.
+  // Records in the reply how many replicas have answered `round`. If the page takes several rounds, the reply describes
+  // the round in which the fewest owners answered.
   void NoteFacts(const RangeRound& round) {
     ReplyFacts& facts = result_.facts;
     const auto owners = static_cast<uint32_t>(round.owners_answered());

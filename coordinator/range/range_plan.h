@@ -23,7 +23,9 @@ struct RangePlan {
   CheckedRequest read;     // The quorum and the deadline, as for a get of the prefix.
   RecordRange keys;        // The keys after the cursor. Its limit is the size of the client's page.
   uint32_t bytes_max = 0;  // The page ends once it holds this many bytes.
-  uint64_t identity = 0;   // A hash of the cluster, the bucket, the bounds and the order.
+  // A hash of the cluster, the bucket, the range's start and end, and the order. A cursor is valid only for the same
+  // hash.
+  uint64_t identity = 0;
 };
 
 // Validates `query`, and returns its plan. Fails as CheckRequest does, with FAILED_PRECONDITION below kLevelOfRanges,

@@ -30,7 +30,8 @@ Task<absl::Status> RangeRound::Run() {
     if (!timed_out && AskMore()) continue;
     const int owners_in_reach = Count(/*owners=*/true, State::kLate, State::kAnswered);
     const int in_reach = owners_in_reach + Count(/*owners=*/false, State::kLate, State::kAnswered);
-    // The round fails only after the punctual owners have answered, so that the error and the facts don't blame them.
+    // Even without hope of a quorum, the round waits for the owners that are not late yet. Otherwise the error would
+    // list healthy owners as not answering.
     const bool is_futile =
         (owners_in_reach == 0 || in_reach < read_.quorum) && Count(/*owners=*/true, State::kAsked, State::kAsked) == 0;
     if (timed_out || is_futile) {
@@ -47,7 +48,8 @@ int RangeRound::Count(bool owners, State from, State to) const {
       sources_, [&](const Source& one) { return one.is_owner == owners && one.state >= from && one.state <= to; }));
 }
 
-// The round waits for an owner that is merely slow, since an owner knows more than any fallback.
+// Returns true if the answers form a quorum. Answers of fallbacks count only once no owner is still awaited: a fallback
+// has only the writes that an owner has missed, so a slow owner knows more.
 bool RangeRound::IsMet() const {
   const int owners = owners_answered();
   if (owners >= read_.quorum) return true;
@@ -64,8 +66,8 @@ void RangeRound::AddOwners() {
   for (const MemberId owner : owners) sources_.push_back({.member = owner, .is_owner = true});
 }
 
-// Adds at most as many fallbacks as there are owners. Hints lie with the first reachable fallbacks, so there is no need
-// to search a large cluster.
+// Adds the fallbacks, the nodes that keep writes (hints) for unreachable owners. It adds at most as many as there are
+// owners: hints are stored at the first reachable fallbacks, so there is no need to search a large cluster.
 void RangeRound::AddFallbacks() {
   std::vector<MemberId> fallbacks = core_->ring->Fallbacks(request_.partition);
   // The ring may have changed since the round began, and no member may count twice.

@@ -1,9 +1,10 @@
 // RangeRound asks the replicas of one partition for their pages of a range, until the answers form a quorum (P57).
 //
 // A round lives in the frame of its request, on the shard's loop. Answers that arrive after its end are dropped. It
-// asks R owners, this node first, and one more owner for each that fails or is late. In a sloppy round, a fallback
-// replaces an owner that has failed or is unreachable, and lists its hints. A page takes longer than a get, so a late
-// page doesn't count as a strike. The round probes that replica instead (P39).
+// asks as many owners as the read quorum needs, this node first, and one more owner for each that fails or is late.
+// With a sloppy quorum, a fallback node replaces an owner that has failed or is unreachable, and lists the hinted
+// writes that it keeps. A page takes longer than a get, so a late page doesn't lower a replica's health rating. The
+// round sends that replica a small probe instead (P39).
 #pragma once
 
 #include <cstddef>
@@ -34,12 +35,15 @@ class RangeRound {
   std::vector<ScanReply> TakePages();
   int owners_answered() const { return Count(/*owners=*/true, State::kAnswered, State::kAnswered); }
   int fallbacks_answered() const { return Count(/*owners=*/false, State::kAnswered, State::kAnswered); }
-  // Returns the newest era among the answers, if it is newer than both the request's era and that of another answer.
-  // The other answer may then come from an old copy, which will refuse a request with the newer era (P24).
+  // Returns the newest era (the number of the partition's last round of tombstone garbage collection) among the
+  // answers, if it is newer than both the request's era and the era of another answer. That other answer may come from
+  // an old disk, and show deleted keys. The caller then asks again with the newer era, which such a replica refuses
+  // (P24).
   std::optional<Era> RaisedEra() const;
 
  private:
-  // Count() depends on the order of the states: the later the state, the more the round relies on the replica.
+  // Count() takes a range of these states, so their order matters: the later the state, the more the round relies on
+  // the replica.
   enum class State : uint8_t {
     kIdle,
     kFailed,
@@ -66,11 +70,11 @@ class RangeRound {
   int Count(bool owners, State from, State to) const;
   void AddOwners();
   void AddFallbacks();
-  // Asks one more replica if the round relies on too few. Returns true if it has asked one.
+  // Asks one more replica if the answered and pending calls are too few for a quorum. Returns true if it has asked one.
   bool AskMore();
   bool AskNext(bool owner);
   void Note(size_t index, absl::StatusOr<PeerReply> reply);
-  // Marks the replicas that are late or unreachable. Returns the time of the next review.
+  // Sets the state of each asked replica that is now late or unreachable. Returns when to call this function again.
   MonotonicTime Review();
   bool IsMet() const;
   std::string Describe() const;

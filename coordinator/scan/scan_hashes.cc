@@ -1,6 +1,7 @@
-// The part of ScanCoordinator that assembles hashes and bitmaps from their pages. It reads the records directly, so it
-// needs no sequencer and takes none of its memory. Each batch that changes a page also writes the key's head. If the
-// head is unchanged after the pages were read, they form a consistent snapshot.
+// The part of ScanCoordinator that assembles large hashes and bitmaps. Such a value is stored as a main record, the
+// *head*, and further records, its *pages*. The scan reads these records directly, so it needs no sequencer and takes
+// no memory there. Each write that changes a page also changes the head. So if the head is unchanged after the pages
+// were read, the pages form a consistent snapshot.
 #include <algorithm>
 #include <utility>
 
@@ -19,10 +20,11 @@ namespace {
 
 // The overhead that each field counts in addition to its name and value.
 constexpr size_t kScannedFieldBytes = 16;
-// Bounds the reads for one key. A hash that fits into a reply has more pages only if its key was once larger.
+// Maximum number of pages (extra records of a large value) that are read for one key. A hash that is small enough for a
+// reply has more pages only if it was once larger.
 constexpr uint32_t kScannedPagesMax = 8192;
-// Bounds on the number of pages that are read at once. The number starts low and doubles, because each page may hold a
-// large value.
+// The least and the greatest number of a hash's pages that are read at once. The number starts low and doubles, because
+// each page may hold a large value.
 constexpr uint32_t kHashWindowMin = 4;
 constexpr uint32_t kHashWindowMax = 64;
 
@@ -42,7 +44,7 @@ absl::Status FailureOfHash(const std::string& key, const absl::Status& why) {
 // Collects the fields of a hash, or the pieces of a bitmap, as its pages arrive.
 class ScannedHash {
  public:
-  // Starts with the key's `head`, which must be that of a key with pages.
+  // Starts with `head`, the key's main record. The key must have further records (pages).
   absl::Status Begin(const Object& head, int64_t now_ms) {
     bytes_ = head.EncodedSize();
     return key_.AbsorbHead(head, now_ms).status();
@@ -54,8 +56,8 @@ class ScannedHash {
       bytes_ += page.EncodedSize();
     }
     if (!IsTooLarge()) return absl::OkStatus();
-    // The encoded size overestimates: records also hold stamps, and perhaps the members of a deleted collection. So the
-    // live fields are counted exactly.
+    // The encoded size overestimates the hash: its records also hold timestamps, and perhaps the members of a deleted
+    // collection. So the sizes of the live fields are summed exactly.
     bytes_ = 0;
     for (const Element* field : All()) bytes_ += field->name().size() + field->value().size();
     return absl::OkStatus();
@@ -152,7 +154,7 @@ Task<absl::StatusOr<std::optional<TypedValue>>> ScanCoordinator::ReadWhole(const
   const absl::StatusOr<std::vector<Object>> after = co_await ReadRecords(scan, key, 0, 1);
   if (!after.ok()) co_return after.status();
   const Bucket* const bucket = ring_->state().FindBucket(key.bucket);
-  // A bitmap that changed meanwhile is returned anyway. Each piece shows the moment at which it was read.
+  // A bitmap that has changed during the read is returned anyway. Its pieces may then come from different moments.
   if (value->in_pieces && ReadTypedValue(after->front(), now_ms).value_or(TypedValue()).in_pieces) {
     value->text = hash.Text();
     value->in_pieces = false;

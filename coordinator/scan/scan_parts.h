@@ -39,15 +39,16 @@ struct ScanCoordinator::Scan {
   bool typed = false;
   TabletMap tablets;
   uint32_t conversions = 0;
-  // The partition tag that begins `prefix` and each stored key of the page. A page has the keys of one listed tablet.
+  // The hash tag of the tablet's partition, with which `prefix` and each stored key of the page begin. A page holds the
+  // keys of only one tablet.
   std::string_view tag;
   MonotonicTime deadline;
 };
 
 size_t WireBytesOf(const ScanRecord& record);
 
-// Converts `value` into a ScanRecord without a key. Returns nullopt if a client would see no value. The members are
-// omitted if `value` has pages, or has fields that expire.
+// Converts `value` into a ScanRecord without a key. Returns nullopt if a client would see no value. A collection's
+// members are omitted if it spans several records (pages), or has fields that expire.
 std::optional<ScanRecord> ShowTyped(TypedValue value, int64_t now_ms, bool with_expired);
 
 }  // namespace henge

@@ -44,7 +44,8 @@ ScanCursor ScanShare::Confine(ScanCursor cursor, const TabletMap& tablets) const
   if (!tablet.has_value()) return cursor;
   if (tablet->first_slot >= end_) return end;
   if (tablet->last_slot >= first_) return cursor;
-  // `cursor.passed` is kept: the share's first tablet may hold keys that the scan had passed before a split.
+  // The cursor skips ahead to the tablet with this scan's first slot. `cursor.passed` is kept: that tablet may come
+  // from a split, and hold keys that the scan has already returned.
   cursor.partition = tablets.PartitionOfSlot(first_).value();
   cursor.in_partition.clear();
   return cursor;

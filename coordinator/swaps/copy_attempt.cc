@@ -14,21 +14,22 @@ namespace henge {
 namespace {
 
 constexpr Duration kCopyRetryPause = std::chrono::milliseconds(250);
-// The pause begins once a round has found at most kChangesOfPauseMax changes, and has copied them within
-// kRoundBeforePauseMax.
+// Clients are paused for the final switch to the copy once a round of copying has found at most kChangesOfPauseMax
+// changed keys, and has copied them within kRoundBeforePauseMax.
 constexpr uint64_t kChangesOfPauseMax = 1024;
 constexpr Duration kRoundBeforePauseMax = std::chrono::seconds(1);
-// Minimum time from a failed pause to the next one. Each pause holds up the bucket's clients.
+// Minimum time from a failed attempt to switch to the copy until the next attempt. Each attempt pauses the bucket's
+// clients.
 constexpr Duration kTimeBetweenPauses = std::chrono::seconds(10);
 constexpr Duration kLastChangesTime = kPauseTimeMax - std::chrono::milliseconds(750);
-// The number of uncopied changes at which an owner starts to slow writes down. After the first pass each round lowers
-// this bound, so that the copy catches up (T61).
+// The number of changed but uncopied keys at which an owner starts to slow writes down. Once all keys have been copied
+// once, each round of copying changes lowers this threshold, so that the copy catches up (T61).
 constexpr uint64_t kBacklogOfFirstPass = 8192;
 constexpr uint64_t kBacklogStep = kChangesOfPauseMax / 2;
-// The owners adjust their write delays only when they are called. A slow round of large values therefore calls them at
-// least this often.
+// The owners adjust how much they slow writes down only when they are asked for changes. While large values make a
+// round of copying slow, the owners are therefore asked at least this often.
 constexpr Duration kTimeBetweenCallsMax = std::chrono::milliseconds(500);
-// Maximum number of rounds of changes between two pages.
+// Maximum number of times that changed keys are fetched and copied between two pages of the initial copy.
 constexpr int kRoundsOfPageMax = 3;
 
 }  // namespace
@@ -106,15 +107,17 @@ Task<absl::Status> CopyAttempt::Track() {
   co_return absl::OkStatus();
 }
 
-// Copies one page of the first pass, and perhaps some changes. Changes wait while they are few, so that a hot key is
-// not copied again and again. Pages get at least a third of the time.
+// Copies one page of the initial pass over all keys, and perhaps some keys that have changed since they were copied.
+// Changed keys are put off while they are few, so that a hot key is not copied again and again. The pages get at least
+// a third of the time.
 Task<absl::Status> CopyAttempt::CopyNextPage() {
   if (absl::Status read = co_await copier_->ReadPage(); !read.ok()) co_return read;
   Clock& clock = parts_.env.clock;
   const MonotonicTime begun = clock.Now();
   const uint64_t least = begun < next_changes_ ? UINT64_MAX : kBacklogOfFirstPass / 2;
   for (int rounds = 0; rounds < kRoundsOfPageMax; ++rounds) {
-    // The call also proves that no owner restarted, perhaps on an old disk, before it sent the page.
+    // An owner that has restarted no longer tracks changes, and fails this call. So the call also proves that the page
+    // didn't come from an owner that restarted, perhaps on an old disk.
     const absl::StatusOr<uint64_t> changes = co_await CopyChanges(SwapStep::kChanges, MonotonicTime::max(), least);
     if (!changes.ok()) co_return changes.status();
     if (*changes < least) break;
@@ -199,8 +202,8 @@ Task<absl::StatusOr<bool>> CopyAttempt::Finish() {
   co_return counts;
 }
 
-// Copies the last changes during the pause. It first makes sure that no member can change a key any more. Only then
-// does a round without changes prove that the copy is complete (T48).
+// Copies the last changed keys while the source is paused. It first makes sure that no member can change a key any
+// more. Only then does an empty list of changes prove that the copy is complete (T48).
 Task<absl::Status> CopyAttempt::CopyLastChanges(uint64_t pause) {
   const MonotonicTime deadline = parts_.env.clock.Now() + kLastChangesTime;
   SwapCall call = plan_.Call(SwapStep::kQuiet);

@@ -1,5 +1,6 @@
-// CopyAttempt is one attempt of a conversion or a split. It copies keys into other partitions while clients change
-// them, and then switches over to the copy (T48, docs/internals/design/0076-swaps.md).
+// CopyAttempt is one attempt to convert a bucket to another layout, or to split a tablet. It copies keys into other
+// partitions while clients keep changing the keys, and then switches over to the copy (T48,
+// docs/internals/design/0076-swaps.md).
 //
 // Lives in a coroutine of its driver, on the control loop. A concurrent second attempt does no harm.
 #pragma once
@@ -17,8 +18,9 @@ class CopyAttempt {
   // `progress` must outlive the attempt.
   CopyAttempt(CopyPlan plan, ConversionProgress* progress);
 
-  // Returns OK once the copy has replaced the source. Retries after failures for as long as it has missed no change and
-  // the cluster state still wants the copy. Returns RESOURCE_EXHAUSTED if a disk has no space for the copy of a split.
+  // Returns OK once the copy has replaced the source. Failed steps are retried, unless the attempt may have missed a
+  // write, or the conversion or split was cancelled. Returns RESOURCE_EXHAUSTED if a disk has no space for the copy of
+  // a split.
   Task<absl::Status> Run();
 
  private:
@@ -34,7 +36,8 @@ class CopyAttempt {
   // If one of the steps below returns FAILED_PRECONDITION, the attempt ends.
   Task<absl::Status> Track();
   Task<absl::Status> CopyNextPage();
-  // Copies one round of changes. Returns true if so few are left that the pause may begin.
+  // Copies the keys that have changed since the last call. Returns true if they were so few that clients may be paused
+  // for the final switch.
   Task<absl::StatusOr<bool>> CatchUp();
   // Fetches a round of changed keys from the owners, and copies them unless there are fewer than `least`. Returns the
   // largest backlog of any owner, counting both the keys fetched and those left. After a failure, no step that has
@@ -54,7 +57,9 @@ class CopyAttempt {
   ChangedKeys changed_;  // The keys that were fetched from the owners and are not copied yet.
   uint64_t backlog_max_;
   MonotonicTime next_pause_;
-  MonotonicTime next_changes_;  // Until this time the first pass copies only pages, and no changes.
+  // Until this time the initial pass over all keys copies no keys that have changed again, so that the pass keeps
+  // advancing.
+  MonotonicTime next_changes_;
 };
 
 }  // namespace henge

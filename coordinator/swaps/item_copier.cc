@@ -110,8 +110,8 @@ Task<absl::Status> ItemCopier::CopyChanged(ChangedKeys* keys, MonotonicTime late
   co_return absl::OkStatus();
 }
 
-// A pass continues only within one term, because only there does each copy build on all copies with a lower ballot
-// (T64).
+// A large collection is copied in several steps, and its copy restarts if the sequencer's term has changed between
+// them. Only within one term does each version include all versions with a lower ballot (T64).
 bool ItemCopier::BeginStep(CopiedKey* item) {
   const auto found = passes_.find(item->key);
   if (found == passes_.end()) return true;
@@ -159,8 +159,9 @@ Task<absl::StatusOr<std::vector<CopiedKey>>> ItemCopier::Read(const ChangedKeys*
     if (!answers.ok()) co_return answers.status();
     const size_t quorum = QuorumOf(*plan_.first_ring, partition);
     const bool agree = AddNewestItems(*std::move(answers), quorum, &items);
-    // With a tablet for each slot, the pause is too short to settle every partition. Only partitions whose owners
-    // differ are settled, here. A batch in doubt shows as such a difference, and its outcome then arrives as a change.
+    // A write that has reached only some owners must be resolved by the sequencer before the copy is used. With a
+    // tablet for each slot, the final pause is too short to do that in every partition. So it is done here, and only
+    // where the owners' copies differ, which such a write always causes. The resolved key is later reported as changed.
     if (!agree && plan_.source.tablets.is_per_slot()) settling.push_back(AskToSettle(partition, /*pause=*/0, deadline));
   }
   auto waiting = AwaitSwapAnswers(std::move(settling));
@@ -177,8 +178,8 @@ Completion<absl::StatusOr<SwapAnswer>> ItemCopier::AskToSettle(PartitionId parti
   return parts_.Ask(plan_.first_ring->Owners(partition).front(), call, deadline);
 }
 
-// The sequencers must settle each batch in doubt, because a cache has no entries that would tell its holders of such a
-// batch.
+// Has the sequencers resolve each write that has reached only some owners. They must be asked, because the replicas of
+// a cache keep no log of pending writes that would reveal such a write.
 Task<absl::Status> ItemCopier::Settle(uint64_t pause, MonotonicTime deadline) {
   if (plan_.source.tablets.is_per_slot()) co_return absl::OkStatus();
   Calls calls;
@@ -192,7 +193,7 @@ Task<absl::Status> ItemCopier::Send(std::vector<CopiedKey> items, MonotonicTime 
   std::map<PartitionId, std::vector<CopiedKey>> by_target;
   for (CopiedKey& item : items) {
     const std::string_view key = ClientKey(plan_.source, item.key.key);
-    // An item whose key the new placement can't hold is lost, as by an eviction.
+    // If the key is not valid in the new bucket, for example too long, the item is dropped, as if it had been evicted.
     if (plan_.copy.has_value() && !CheckKeyFits(*plan_.copy, key).ok()) continue;
     item.key = plan_.copy.has_value() ? StoredKey(*plan_.copy, key) : KeyInTarget(*plan_.split(), plan_.source.id, key);
     const PartitionId target = item.key.partition;
@@ -212,8 +213,9 @@ Task<absl::Status> ItemCopier::Send(std::vector<CopiedKey> items, MonotonicTime 
   co_return stored.status();
 }
 
-// Raises the terms of a split's targets above the source's. An item's CAS value is a ballot of the source, and no later
-// write may get the same value. After a conversion, TenureCaches::NextCas guarantees this instead.
+// Raises the sequencer terms of a split's two new partitions above the term of the source partition. An item's CAS
+// value is a term and a sequence number from the source, and no later write may get the same value. After a conversion,
+// TenureCaches::NextCas guarantees this instead.
 Task<absl::Status> ItemCopier::HandOver(bool is_last, MonotonicTime deadline) {
   if (!is_last || plan_.copy.has_value()) co_return absl::OkStatus();
   TermFence fence(parts_.ring, std::bind_front(&ReplicaCaller::Call, &parts_.members));

@@ -1,7 +1,8 @@
-// ItemCopier copies the items of a cache into the targets of its split or conversion (T62).
+// ItemCopier copies the items of a cache into their new partitions, when a tablet splits or the cache is converted to
+// another layout (T62).
 //
-// Owned by a CopyAttempt; runs on the control loop. Items don't merge, so all owners of a target must accept every
-// call, in the order of the calls.
+// Owned by a CopyAttempt; runs on the control loop. Unlike stored records, two copies of an item can't be merged. All
+// owners of a target partition must therefore accept every call, in the order of the calls.
 #pragma once
 
 #include <cstdint>
@@ -28,24 +29,25 @@ class ItemCopier : public KeyCopier {
 
  private:
   using Calls = std::vector<Completion<absl::StatusOr<SwapAnswer>>>;
-  // The progress of a large collection, which is copied in passes of several steps. Each pass takes the pages that have
-  // changed since the previous pass began, so the last pass is short.
+  // The progress of copying a large collection. Each pass over its pages takes several calls, and copies only the pages
+  // that have changed since the previous pass began, so the last pass is short.
   struct Pass {
     uint64_t since = 0;
-    uint64_t begun = 0;   // The ballot of the pass's first step.
-    uint64_t newest = 0;  // No target has a page with a later ballot.
+    uint64_t begun = 0;   // The collection's version (ballot) at the first call of this pass.
+    uint64_t newest = 0;  // The newest version (ballot) sent so far. No target has a page of a later version.
     uint32_t next_page = 0;
   };
 
-  // Prepares `item` for sending. Returns false if its pages don't match those that the targets have; its copy then
-  // restarts.
+  // Prepares `item` for sending. Returns false if its pages don't build on the pages that the targets already have. The
+  // copying of that key then starts over.
   bool BeginStep(CopiedKey* item);
   // Records that all targets have received `item`. Returns true if its key is now completely copied.
   bool EndStep(const CopiedKey& item);
 
   Completion<absl::StatusOr<SwapAnswer>> AskToSettle(PartitionId partition, uint64_t pause,
                                                      MonotonicTime deadline) const;
-  // Reads some of `keys` as a new term would: the newest copy of each key that a majority holds (T25).
+  // Reads some of `keys` from all owners, by the rule that a newly elected sequencer uses: a key exists only if a
+  // majority holds it, and then its newest copy counts (T25).
   Task<absl::StatusOr<std::vector<CopiedKey>>> Read(const ChangedKeys* keys, MonotonicTime deadline);
   Task<absl::Status> Send(std::vector<CopiedKey> items, MonotonicTime deadline);
 

@@ -1,4 +1,5 @@
-// KeyCopier is the part of a CopyAttempt that reads keys and stores their copies: records, or the items of a cache.
+// KeyCopier reads keys and stores their copies for a CopyAttempt. One implementation copies stored records, and another
+// the items of a cache.
 //
 // Owned by the attempt; runs on the control loop. FAILED_PRECONDITION ends the attempt. After any other error the same
 // step may be retried.
@@ -16,7 +17,8 @@ namespace henge {
 // The source and the targets of one attempt.
 struct CopyPlan {
   const SwapParts& parts;
-  Bucket source;                    // In a split, any one of the buckets that split together.
+  // The bucket that is copied. If several buckets share the tablet that splits, this is any one of them.
+  Bucket source;
   std::optional<Bucket> copy = {};  // The target bucket of a conversion. Unset in a split.
   RingPtr first_ring = parts.ring();
   uint64_t number = parts.env.random.Next64();
@@ -51,11 +53,11 @@ class KeyCopier {
 
   // Copies some keys from the front of `keys`, and removes them from it.
   virtual Task<absl::Status> CopyChanged(ChangedKeys* keys, MonotonicTime latest) = 0;
-  // Called during `pause`, once the source is quiet. After OK, the source's owners know every batch that may have been
-  // committed.
+  // Resolves the writes that have reached only some replicas. Call it during `pause`, once the source runs no more
+  // commands. After OK, the source's owners know every write that may have been committed.
   virtual Task<absl::Status> Settle(uint64_t /*pause*/, MonotonicTime /*deadline*/) { co_return absl::OkStatus(); }
-  // Prepares the targets: after OK their sequencers may serve the copies sent so far. `is_last` is true if the source
-  // runs no more commands.
+  // Prepares the target partitions: after OK, their sequencers may serve the keys copied so far. `is_last` is true if
+  // the source runs no more commands.
   virtual Task<absl::Status> HandOver(bool is_last, MonotonicTime deadline) = 0;
 };
 

@@ -9,7 +9,8 @@
 namespace henge {
 namespace {
 
-// Bounds on one sample. The store orders a partition's records by a hash, so the first records are a fair sample.
+// Limits on the size of one sample. The store orders a partition's records by a hash, so the first records are a fair
+// sample.
 constexpr uint64_t kSampledBytesMax = uint64_t{64} << 20;
 constexpr size_t kSampledRecordsMax = 200'000;
 constexpr uint32_t kSamplePageBytes = uint32_t{256} << 10;
@@ -17,13 +18,14 @@ constexpr Duration kSamplePageTime = std::chrono::seconds(5);
 // A tablet is sampled again after kSampleLife, or once its size has changed by 1/kChangedPartOfTablet.
 constexpr Duration kSampleLife = std::chrono::minutes(10);
 constexpr uint64_t kChangedPartOfTablet = 8;
-// A split copies the whole tablet. It pays only if the smaller target gets at least the size limit divided by this
-// number.
+// A split copies the whole tablet. That is worthwhile only if the smaller new tablet gets at least the tablets' size
+// limit divided by this number.
 constexpr uint64_t kSmallestPartOfLimit = 8;
 
 struct TabletSample {
-  SlotSizes sizes;     // Counts only the buckets that have exactly this tablet.
-  uint64_t bytes = 0;  // Counts all spread buckets in the partition, as the size of a tablet does.
+  SlotSizes sizes;  // The bytes of each slot. Counts only the buckets that have exactly this tablet.
+  // The sampled bytes of all buckets with tablets in the partition. A tablet's size is measured in the same way.
+  uint64_t bytes = 0;
 
   void Add(const ClusterState& state, const Tablet& tablet, const ScannedRecord& record) {
     const Bucket* const bucket = state.FindBucket(ListedBucketOf(record.key.bucket));

@@ -23,7 +23,8 @@ class LargeTablets {
     Tablet tablet;
     uint64_t bytes = 0;  // The size of the partition's records when they were sampled.
     MonotonicTime sampled_at = {};
-    // At most one of `middle` and `large_slot` is set. A tablet has no middle if nearly all its bytes lie in one slot.
+    // `middle` is the slot at which to split the tablet. If nearly all bytes lie in one slot, no split helps, and
+    // `large_slot` describes that slot instead. At most one of the two is set.
     std::optional<uint16_t> middle = {};
     std::optional<LargeSlot> large_slot = {};
   };
@@ -40,8 +41,8 @@ class LargeTablets {
   const std::vector<Finding>& findings() const { return findings_; }
 
  private:
-  // Returns the last update's finding for `tablet`, or null if there is none, or it is too old, or `bytes` differs too
-  // much.
+  // Returns what the last Update() has found for `tablet`. Returns null if it found nothing, if its sample is too old,
+  // or if the present size `bytes` differs too much from the size then.
   const Finding* FindCurrent(const Tablet& tablet, uint64_t bytes) const;
   // Samples the tablet's records, and sets `finding->middle` or `finding->large_slot`.
   Task<absl::Status> Sample(RingPtr ring, Finding* finding) const;

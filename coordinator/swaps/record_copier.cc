@@ -33,8 +33,8 @@ bool IsMajorityOf(std::span<const MemberId> list, std::span<const MemberId> have
 
 }  // namespace
 
-// The probe is a client's scan, which an owner answers only if its copy is complete and doesn't come from an old disk
-// (P15, P24).
+// The probe is an ordinary scan, like a client's. An owner answers such a scan only if its replica is complete and was
+// not restored from an old disk (P15, P24).
 Task<absl::Status> RecordCopier::Probe(PartitionId partition, MonotonicTime deadline) const {
   const ScanRequest probe{.partition = partition,
                           .epoch = plan_.first_ring->Epoch(partition),
@@ -50,7 +50,8 @@ Task<absl::Status> RecordCopier::Probe(PartitionId partition, MonotonicTime dead
   co_return absl::OkStatus();
 }
 
-// Reads one page from all owners rather than from a quorum, since one owner may have served alone.
+// Reads one page from all owners rather than from a quorum, since an owner that was cut off may have accepted writes
+// that no other owner has.
 Task<absl::StatusOr<MergedPage>> RecordCopier::ReadTablet(size_t tablet, std::string cursor) {
   const MonotonicTime deadline = plan_.StepDeadline();
   const PartitionId partition = plan_.partition(tablet);
@@ -81,7 +82,7 @@ Task<absl::StatusOr<MergedPage>> RecordCopier::ReadTablet(size_t tablet, std::st
   co_return merged;
 }
 
-// Small tablets share a page.
+// Reads the next page of records. One page may span several small tablets.
 Task<absl::Status> RecordCopier::ReadPage() {
   read_ = sent_;
   page_.clear();
@@ -227,8 +228,8 @@ RecordCopier::Sending RecordCopier::BeginSending(const Ring& ring, std::vector<C
 }
 
 Task<absl::Status> RecordCopier::Send(std::vector<MergedRecord> records, MonotonicTime deadline) {
-  // Nothing is sent once the attempt has ended: the successor may have begun to reap, and a late copy could revive a
-  // deleted key.
+  // Nothing is sent once the attempt has ended. The new partitions may already be in use and erasing tombstones, so a
+  // late copy could revive a deleted key.
   if (absl::Status goes_on = plan_.CheckGoesOn(); !goes_on.ok()) co_return goes_on;
   const RingPtr ring = parts_.ring();
   const ClusterState& state = ring->state();
@@ -259,8 +260,8 @@ Task<absl::Status> RecordCopier::Send(std::vector<MergedRecord> records, Monoton
       const absl::StatusOr<PeerReply> reply = co_await call;
       if (reply.ok()) have.push_back(holder);
       failure.Update(reply.status());
-      // A full disk fails the step even if a majority has the records: no repair could deliver them later, and the
-      // source will be erased.
+      // A full disk fails the step even if a majority has the records. No repair could deliver the records to the full
+      // replica later, and the source partition will be erased.
       if (absl::IsResourceExhausted(reply.status())) co_return reply.status();
     }
     const bool is_safe = IsMajorityOf(ring->Owners(sending.first.partition), have) &&

@@ -1,5 +1,5 @@
-// RecordCopier copies the records of stored buckets, tombstones included. Records merge, so a copy that arrives late or
-// twice does no harm.
+// RecordCopier copies the records of buckets on disk into new partitions, tombstones included. A replica merges each
+// record with the one that it has, so a copy that arrives late or twice does no harm.
 //
 // Owned by a CopyAttempt; runs on the control loop.
 #pragma once
@@ -35,7 +35,7 @@ class RecordCopier : public KeyCopier {
     std::string cursor = {};
     size_t segment = 0;
   };
-  // The calls in flight that carry records of one partition to its holders.
+  // The calls in flight that carry records to the replicas of one target partition.
   struct Sending {
     RecordKey first;
     std::vector<std::pair<MemberId, Completion<absl::StatusOr<PeerReply>>>> calls = {};
@@ -56,8 +56,8 @@ class RecordCopier : public KeyCopier {
   const CopyPlan& plan_;
   const SwapParts& parts_ = plan_.parts;
   ConversionProgress& progress_;
-  // False if the target has a partition for each slot, which leaves nothing to batch. That is also the only kind of
-  // copy that release 0.4 makes.
+  // True if records are sent in batches. False if the target bucket has a partition for each slot: its records seldom
+  // share a partition, and release 0.4, which makes only such copies, knows no batches.
   const bool sends_batches_ = !plan_.copy.has_value() || !plan_.copy->tablets.is_per_slot();
   TermFence fence_{parts_.ring, std::bind_front(&ReplicaCaller::Call, &parts_.members)};
   Position sent_;

@@ -16,17 +16,20 @@ namespace {
 constexpr Duration kSplitPollInterval = std::chrono::seconds(1);
 // Time between two checks of the tablets' sizes. A split that could not start is retried at the next check.
 constexpr Duration kSplitRetryPause = std::chrono::seconds(5);
-// The pause after a cancelled split is long, because each such split uses up two partitions for good (T59).
+// The wait after a cancelled split is long, because the bucket can never use that split's two target partitions again
+// (T59).
 constexpr Duration kPauseAfterCancelledSplit = std::chrono::seconds(30);
 constexpr Duration kCapacityCheckTimeout = std::chrono::seconds(2);
-// Bounds what a member's answer can make this node allocate.
+// The largest number of shards accepted in a member's answer, so that a bad answer can't make this node allocate much
+// memory.
 constexpr uint64_t kShardsOfMemberMax = 1024;
 
 std::string TabletInWords(const SplitStatus& split) {
   return absl::StrCat("slots ", split.tablet.first_slot, "-", split.tablet.last_slot, " of ", split.bucket);
 }
 
-// Returns the status of a split whose leader is down, if this node is the first live owner and so has to report it.
+// Returns the status of a split whose leading node is down. Only the tablet's first live owner reports that status, so
+// all other nodes get nullopt.
 std::optional<SplitStatus> StatusWithoutLeader(const SwapParts& parts, const Ring& ring, const Bucket& bucket) {
   const Tablet& source = bucket.tablets.split()->source;
   const std::span<const MemberId> owners = ring.Owners(source.partition);
@@ -218,7 +221,8 @@ const Bucket* SplitDriver::ToSplit(const Ring& ring) const {
 
 Task<void> SplitDriver::Lead() {
   const ShardEnvironment& env = parts_.env;
-  // Even the first attempt yields to the loop, so that the shards get the new state before it starts.
+  // Even the first attempt sleeps, for zero time, so that the shards get the new cluster state before the attempt
+  // starts.
   for (Duration pause{0};;) {
     co_await SleepUntil(env.executor, env.clock.Now() + pause);
     const RingPtr ring = parts_.ring();
@@ -252,8 +256,8 @@ Task<void> SplitDriver::Lead() {
   leads_ = false;
 }
 
-// Ends a pause that has outlasted kPauseTimeMax, in case its leader is gone. This is safe at any time: the split's last
-// step names this pause, and fails if it has ended (T47).
+// Resumes a tablet that has been paused for longer than kPauseTimeMax, in case the node that leads the split is gone.
+// This is safe at any time: the split completes only if this same pause is still in effect (T47).
 Task<void> SplitDriver::EndIfLeft(TabletSplit paused) {
   const ShardEnvironment& env = parts_.env;
   for (Duration wait = kPauseTimeMax;; wait = kTimeBetweenAttempts) {

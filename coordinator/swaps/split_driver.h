@@ -1,8 +1,9 @@
-// SplitDriver starts the splits of tablets, and leads them (docs/internals/design/0078-splits.md).
+// SplitDriver decides when a tablet (a range of hash slots in one partition) should split in two, and carries the split
+// out (docs/internals/design/0078-splits.md).
 //
-// Owned by the node; runs on the control loop. The first owner of a tablet watches its size, and leads its split. The
-// first member of the cluster watches whether tablets are too coarse for an even load. While no bucket has tablets, the
-// driver runs no timer.
+// Owned by the node; runs on the control loop. The first owner of a tablet watches the tablet's size, and leads its
+// split. The first member of the cluster watches whether a bucket has too few tablets to load all nodes evenly. While
+// no bucket has tablets, the driver runs no timer.
 #pragma once
 
 #include <cstdint>
@@ -65,8 +66,8 @@ class SplitDriver {
   Task<absl::Status> LearnShards(RingPtr ring);
   std::vector<Candidate> FindTooLarge() const;
   const std::vector<Candidate>& FindTooCoarse(const ClusterState& state);
-  // Starts the split of the first candidate that can split. If `ready` is not OK, only reports that the first candidate
-  // waits.
+  // Starts the split of the first candidate that can split. If `ready` is an error, it starts no split, and status()
+  // reports the error as what the first candidate waits for.
   Task<void> BeginOneOf(RingPtr ring, std::vector<Candidate> candidates, absl::Status ready);
   Task<absl::Status> Begin(RingPtr ring, Candidate candidate);
   Task<absl::Status> CheckCapacity(RingPtr ring, TabletSplit split, bool needs_disk) const;
@@ -85,7 +86,9 @@ class SplitDriver {
   bool leads_ = false;
   std::optional<SplitStatus> led_;
   std::optional<SplitStatus> wanted_;
-  std::vector<Candidate> coarse_;  // The tablets that are too coarse in state version `coarse_in_`.
+  // The tablets that should split to even out the nodes' load, as computed for the cluster state of version
+  // `coarse_in_`.
+  std::vector<Candidate> coarse_;
   StateVersion coarse_in_;
   std::optional<Candidate> begun_;  // The last split that this node has started.
   std::set<uint64_t> watched_pauses_;

@@ -59,7 +59,8 @@ const Bucket* SwapDriver::ToConvert(const Ring& ring, BucketId source) const {
 
 Task<void> SwapDriver::Lead(BucketId source) {
   const ShardEnvironment& env = parts_.env;
-  // Even the first attempt yields to the loop, so that the shards get the new state before it starts.
+  // Even the first attempt sleeps, for zero time, so that the shards get the new cluster state before the attempt
+  // starts.
   for (Duration pause{0};; pause = kTimeBetweenAttempts) {
     co_await SleepUntil(env.executor, env.clock.Now() + pause);
     const RingPtr ring = parts_.ring();
@@ -75,8 +76,8 @@ Task<void> SwapDriver::Lead(BucketId source) {
   leading_.erase(source);
 }
 
-// Ends a pause that has outlasted kPauseTimeMax, in case its leader is gone. This is safe at any time: the swap names
-// this pause, and fails if it has ended (T47).
+// Resumes a bucket that has been paused for longer than kPauseTimeMax, in case the node that paused it is gone. This is
+// safe at any time: the bucket is replaced only if this same pause is still in effect (T47).
 Task<void> SwapDriver::EndIfLeft(BucketId source, uint64_t pause) {
   const ShardEnvironment& env = parts_.env;
   co_await SleepUntil(env.executor, env.clock.Now() + kPauseTimeMax);
@@ -98,7 +99,8 @@ Task<void> SwapDriver::RunFlush(BucketId bucket, absl::AnyInvocable<void(absl::S
       [bucket, pause](const ClusterState& state) { return PauseBucket(state, bucket, BucketId(), pause); });
   absl::Status status = co_await pausing;
   if (!status.ok()) co_return done(false);
-  // All members must confirm the pause. A member that doesn't know it could keep accepting writes for the source (T47).
+  // All members must confirm that the bucket is paused. A member that doesn't know of the pause could keep accepting
+  // writes for the old bucket, and those writes would be lost (T47).
   Task<absl::Status> asking =
       parts_.AskAll({SwapStep::kQuiet, bucket, pause}, parts_.env.clock.Now() + kSwapAnswerTime);
   status = co_await asking;
@@ -117,8 +119,8 @@ Task<void> SwapDriver::RunExchange(NumberExchange sides, absl::AnyInvocable<void
   absl::Status status = co_await pausing;
   if (absl::IsAborted(status) || absl::IsFailedPrecondition(status)) co_return done(std::move(status));
   if (!status.ok()) co_return done(ExchangeLacksMember(status));
-  // Asking about one pause suffices: both came with the same cluster state, so a member that knows one knows both
-  // (T63).
+  // Both databases were paused by the same change of the cluster state. A member that confirms the first pause
+  // therefore knows the second too (T63).
   Task<absl::Status> asking =
       parts_.AskAll({SwapStep::kQuiet, sides[0].bucket, sides[0].pause}, parts_.env.clock.Now() + kSwapAnswerTime);
   const absl::Status known = co_await asking;
@@ -131,7 +133,8 @@ Task<void> SwapDriver::RunExchange(NumberExchange sides, absl::AnyInvocable<void
     const bool has_failed = HasExchangeFailed(parts_.ring()->state(), sides);
     co_return done(has_failed ? absl::AbortedError(status.message()) : absl::UnknownError(status.message()));
   }
-  // A failure is ignored: a member that misses this news still knows the pause, so its clients merely wait.
+  // Tells all members that the numbers are swapped. A failure is ignored: a member that misses this call still sees
+  // both databases as paused, so its clients merely wait.
   Task<absl::Status> telling = parts_.AskAll({SwapStep::kSwapped, sides[0].bucket, NextExchange(sides)},
                                              parts_.env.clock.Now() + kSwapAnswerTime);
   [[maybe_unused]] const absl::Status told = co_await telling;

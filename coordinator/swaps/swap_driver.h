@@ -1,6 +1,6 @@
-// SwapDriver replaces buckets with their successors: an empty bucket for a flush, or a copy with another placement for
-// a conversion (docs/internals/design/0076-swaps.md). It also exchanges the numbers of two databases, using the same
-// pause.
+// SwapDriver replaces a bucket with a new one: an empty bucket for a flush, or a copy with another layout for a
+// conversion (docs/internals/design/0076-swaps.md). It briefly pauses the bucket's clients for the switch. It also
+// exchanges the numbers of two databases for SWAPDB, with the same kind of pause.
 //
 // Owned by the node; runs on the control loop. The first owner of a bucket's first tablet leads its conversion.
 #pragma once
@@ -23,8 +23,8 @@ struct ConversionOrder {
   enum class Action : uint8_t { kLook, kBegin, kCancel };
   Action action = Action::kLook;
   std::string bucket;
-  // The goal of the conversion, not yet validated. If both strings are empty, kBegin spreads the bucket, and kLook
-  // reports any conversion in progress.
+  // The layout to convert to, not yet validated. If both strings are empty, kBegin spreads the bucket over the nodes,
+  // and kLook reports any conversion in progress.
   std::string placement = {};
   std::string tablets = {};
   int shards = 1;  // This node's number of shards.
@@ -34,7 +34,7 @@ struct ConversionReport {
   enum class Phase : uint8_t { kTogether, kCopying, kPaused, kSpread };
   Phase phase = Phase::kTogether;
   ConversionProgress progress = {};
-  // The commands that have crossed slots, summed over the owners that answered.
+  // The commands that have used keys of several hash slots, with their counts summed over the owners that answered.
   std::vector<CrossSlotUse> crossed = {};
   std::vector<std::string> silent = {};  // The names of the owners that did not answer.
   TabletMap tablets = {};                // The bucket's current tablets.
@@ -49,14 +49,14 @@ class SwapDriver {
   void Look();
   void Stop() { parts_.stopped = true; }
 
-  // Replaces `bucket` with an empty successor. `done` gets true on success. It gets false if this call has not replaced
-  // the bucket and never will, so the caller has to delete the keys. After an error the outcome is unknown.
+  // Replaces `bucket` with a new, empty bucket. `done` gets true on success. It gets false if this call has not
+  // replaced the bucket and never will, so the caller has to delete the keys. After an error the outcome is unknown.
   void Flush(BucketId bucket, absl::AnyInvocable<void(absl::StatusOr<bool>)> done);
-  // Exchanges the numbers of two databases, for SWAPDB. After UNKNOWN the outcome is open; any other error means no
-  // effect. ABORTED means that another change came first.
+  // Exchanges the numbers of two databases, for SWAPDB. After the error UNKNOWN, the exchange may or may not take
+  // effect. After any other error it has had no effect. ABORTED means that another change came first.
   void Exchange(const NumberExchange& sides, absl::AnyInvocable<void(absl::Status)> done);
-  // Take() carries out an order, and reports the state of the conversion. It is no error to begin a conversion that is
-  // in progress or finished.
+  // Take() begins, cancels or only inspects a conversion, as `order` says, and passes the conversion's state to `done`.
+  // It is no error to begin a conversion that is in progress or finished.
   using ReportDone = absl::AnyInvocable<void(absl::StatusOr<ConversionReport>)>;
   void Take(ConversionOrder order, ReportDone done);
   // Returns the progress of the conversion of `source`. The result is empty unless this node leads the conversion.

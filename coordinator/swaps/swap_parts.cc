@@ -10,16 +10,18 @@ namespace henge {
 namespace {
 
 constexpr Duration kSwapProposalBudget = std::chrono::seconds(2);
-// Timeout for announcing a swap. It can be short, because the members also learn of the swap by themselves.
+// Timeout for telling the members that a bucket was replaced. It can be short, because they also learn this from the
+// cluster state.
 constexpr Duration kSwappedNewsTime = std::chrono::milliseconds(500);
 
-// Prefixes the error with the member's name. A full queue becomes UNAVAILABLE: it is transient, unlike a full disk,
-// which has the same code.
+// Prefixes the error with the member's name. A full queue and a full disk both report RESOURCE_EXHAUSTED. Only the full
+// queue is transient, so its error becomes UNAVAILABLE.
 absl::Status FailureOfMember(const std::string& name, const absl::Status& why) {
   return {IsQueueFull(why) ? absl::StatusCode::kUnavailable : why.code(), absl::StrCat(name, ": ", why.message())};
 }
 
-// A member that is joining or was removed owns nothing and keeps no hints, so it can't change a key.
+// A member that is joining or was removed owns no partition, and keeps no hinted writes for other members, so it can't
+// change a key.
 bool MayChangeKeys(const Member& member) {
   return member.status != MemberStatus::kJoining && member.status != MemberStatus::kRemoved;
 }

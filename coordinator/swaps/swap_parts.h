@@ -1,5 +1,5 @@
-// SwapParts holds the dependencies of the leader of a swap or a split. They belong to the control loop, and outlive the
-// drivers.
+// SwapParts holds what a node needs to lead the replacement of a bucket or the split of a tablet. These dependencies
+// belong to the control loop, and outlive the SwapDriver and the SplitDriver.
 #pragma once
 
 #include <chrono>
@@ -15,7 +15,8 @@
 
 namespace henge {
 
-// After this time each member proposes to end a pause, in case its leader is gone.
+// Once a bucket or a tablet has been paused for this long, each member proposes to resume it, in case the node that
+// paused it is gone.
 inline constexpr Duration kPauseTimeMax = std::chrono::seconds(3);
 inline constexpr Duration kTimeBetweenAttempts = std::chrono::milliseconds(500);
 
@@ -36,13 +37,13 @@ struct SwapParts {
   Completion<absl::StatusOr<PeerReply>> Call(MemberId member, PeerRequest request, MonotonicTime deadline) const;
   // Sends `call` to `member`. The message of an error names the member.
   Completion<absl::StatusOr<SwapAnswer>> Ask(MemberId member, const SwapCall& call, MonotonicTime deadline) const;
-  // Sends `call` to all members that may run jobs or keep hints, and returns the first error.
+  // Sends `call` to all members that may run commands or keep hinted writes, and returns the first error.
   Task<absl::Status> AskAll(SwapCall call, MonotonicTime deadline) const;
   absl::Status CheckAllAlive() const;
   bool IsPaused(BucketId source, uint64_t pause) const;
-  // Ends the pause: by switching to the successor if `swaps`, or else by resuming the source. Returns true if the
-  // successor has replaced the source. Returns UNAVAILABLE if this node still sees the pause, which may then end either
-  // way.
+  // Ends the pause of the bucket `source`. If `swaps`, the new bucket replaces `source`; otherwise `source` resumes.
+  // Returns true if `source` was replaced. Returns UNAVAILABLE if this node still sees the pause, which may then end
+  // either way.
   Task<absl::StatusOr<bool>> EndPause(BucketId source, uint64_t pause, bool swaps) const;
   // Ends the pause of a split: by completing the split if `completes`, or else by resuming the tablet. Returns true if
   // the split is complete.

@@ -88,8 +88,8 @@ void KeyTracker::OnSignals(int number, const std::vector<std::string>& stored) {
   Invalidate(number, keys);
 }
 
-// Makes the database's clients drop all keys. A client that still waits to begin has cached nothing, and is skipped
-// unless some key has been read.
+// Tells the database's clients to drop all cached keys, because changes may have been missed. A client whose Begin() is
+// still waiting has cached nothing, so it is skipped, unless the tracker has recorded a read in this database.
 void KeyTracker::OnGap(int number) {
   bool any_read = false;
   for (auto key = keys_.lower_bound({number, ""}); key != keys_.end() && key->first.first == number; any_read = true) {

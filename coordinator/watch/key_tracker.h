@@ -1,9 +1,9 @@
 // KeyTracker implements Redis's CLIENT TRACKING: it tells clients when a key that they may have cached has changed, on
 // any node.
 //
-// For each database that a client tracks, it subscribes to the signals of all members (T28). After a gap in the
-// signals, the clients drop all keys (T29). An expiry changes no record and causes no signal, so the tracker reads each
-// key's TTL and sets a timer.
+// For each database that a client tracks, the tracker subscribes at all members to *signals*, which name changed keys
+// (T28). If signals may have been lost, the clients drop all cached keys (T29). An expiry changes no record and causes
+// no signal, so the tracker reads each key's TTL and sets a timer.
 //
 // Owned by the node; control loop only.
 #pragma once
@@ -60,7 +60,7 @@ class KeyTracker {
 
  private:
   struct Tracked {
-    std::set<uint64_t> readers;  // The clients that have read the key. Some may have ended.
+    std::set<uint64_t> readers;  // The clients that have read the key. Some may have stopped tracking since.
     std::optional<TimerId> expiry;
     uint64_t number = 0;  // Identifies the request for the key's TTL.
   };
@@ -70,7 +70,9 @@ class KeyTracker {
     std::map<MemberId, std::shared_ptr<SignalFeed>> feeds;
     std::set<uint64_t> clients;
     std::set<uint64_t> with_prefixes;
-    std::multimap<uint64_t, Closure> waiting;  // The `ready` callbacks that wait for the feeds' first answers.
+    // The `ready` callbacks of Begin(), by client. They wait until each member has first answered the subscription to
+    // changes.
+    std::multimap<uint64_t, Closure> waiting;
   };
 
   Database& Follow(uint64_t id, int database);

@@ -47,7 +47,8 @@ void SignalFeed::OnAnswer(absl::StatusOr<PeerReply> reply) {
     env_.executor.RunAt(env_.clock.Now() + pause, [weak = weak_from_this()] {
       if (const std::shared_ptr<SignalFeed> self = weak.lock()) self->Poll();
     });
-    // The first failure counts as a gap. The read that the gap causes also shows whether this node itself is cut off.
+    // Changes may be missed from the first failure on, so the listener is told at once. A watch then reads its keys
+    // again, which also shows whether this node itself is cut off.
     if (failures_++ == 0) listener_.on_gap();
     return;
   }

@@ -1,6 +1,8 @@
-// SignalFeed is the subscription of one scope at one member. It polls the member for signals in a loop.
+// SignalFeed subscribes at one member to the changes of one watched key or prefix. It long-polls the member in a loop
+// for *signals*: the names of changed keys.
 //
-// Owned by the scope's topic; runs on the control loop. Once the feed is destroyed, its listener gets no more calls.
+// Owned by a WatchTopic or the KeyTracker; runs on the control loop. Once the SignalFeed is destroyed, its listener
+// gets no more calls.
 #pragma once
 
 #include <functional>
@@ -18,7 +20,8 @@ class SignalFeed : public std::enable_shared_from_this<SignalFeed> {
  public:
   struct Listener {
     std::function<void(const std::vector<std::string>& keys)> on_signals;
-    // Runs when signals may have been missed: the member has begun a new session, or has stopped answering (T29).
+    // Runs when changes may have been missed: the member has started the subscription afresh, or has stopped answering
+    // (T29).
     std::function<void()> on_gap;
   };
 

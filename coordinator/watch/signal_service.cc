@@ -43,7 +43,8 @@ void SignalService::Serve(MemberId from, std::string body, MonotonicTime, ReplyF
     subscription.bytes -= BytesOfSignal(key);
     bytes_ -= BytesOfSignal(key);
   }
-  // A poll may already be held if the network has duplicated it. The older one is answered without keys.
+  // An earlier long poll may still be waiting here, if the network has duplicated the request. That poll gets an answer
+  // without keys.
   if (subscription.held) subscription.held(subscription.last.Encode());
   subscription.held = std::move(reply);
   if (!subscription.changed.empty()) Answer(subscription);

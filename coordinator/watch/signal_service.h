@@ -1,8 +1,8 @@
 // SignalService tells the nodes that have watchers which of their keys have changed on this node's disk (T28).
 //
-// Owned by the node; runs on the control loop. A signal carries only a key, whatever has changed the record.
-// Subscriptions are kept in memory. If a subscription is lost, or its signals take too much memory, its next answer has
-// a new session.
+// Owned by the node; runs on the control loop. Each notification, a *signal*, carries only the key, whatever has
+// changed the record. Subscriptions are kept in memory. If a subscription is lost, or its signals take too much memory,
+// its next answer has a new session id, which tells the subscriber that it may have missed changes.
 #pragma once
 
 #include <cstddef>
@@ -33,10 +33,10 @@ class SignalService : public ControlService {
   SignalService(ShardEnvironment environment, WatchedBuckets& watched) : env_(environment), watched_(watched) {}
 
   void Serve(MemberId from, std::string body, MonotonicTime deadline, ReplyFn reply) override;
-  // Signals that these records have changed durably, or that these keys of caches have changed. An empty key stands for
-  // a flush.
+  // Notifies the subscribers that `keys` have changed: durably on disk or, in a cache, in memory. An empty key stands
+  // for a flush of its bucket.
   void OnChanged(const std::vector<RecordKey>& keys);
-  // Fails the polls that are being held, and refuses all later polls.
+  // Fails the long polls that are waiting for changes, and refuses all later polls.
   void Stop();
 
  private:

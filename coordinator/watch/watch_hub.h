@@ -1,7 +1,7 @@
 // WatchHub manages the watchers of one node, for all protocols.
 //
-// Owned by the node; runs on the control loop. Watchers of one scope share a topic. A watcher pulls its changes when it
-// can send them, so nothing queues up for a watcher that doesn't read.
+// Owned by the node; runs on the control loop. Watchers of the same key or prefix share one WatchTopic. A watcher pulls
+// its changes when it can send them to its client, so nothing queues up for a client that doesn't read.
 #pragma once
 
 #include <cstddef>
@@ -26,7 +26,7 @@ struct WatchQuery {
 struct WatchLimits {
   size_t watchers_max = 16'384;
   size_t topics_max = 2048;
-  size_t bytes_max = size_t{64} << 20;  // Bounds the memory of all watched keys and values.
+  size_t bytes_max = size_t{64} << 20;  // Maximum memory of all watched keys and values.
 };
 
 struct WatchMetrics : FigureSet {
@@ -43,12 +43,12 @@ class WatchHub {
  public:
   WatchHub(WatchLimits limits, WatchSources sources, RingPtr ring);
 
-  // Opens a watcher. After each Next() that returned nothing, `wake` runs once when there may be changes. It may call
-  // the hub. Fails with INVALID_ARGUMENT for a bad key, NOT_FOUND for an unknown bucket, FAILED_PRECONDITION if the
-  // cluster version is too low, and RESOURCE_EXHAUSTED at a limit.
+  // Opens a watcher. After each Next() that returned nothing, `wake` runs once when there may be changes. `wake` may
+  // call the hub. Fails with INVALID_ARGUMENT for a bad key, NOT_FOUND for an unknown bucket, FAILED_PRECONDITION if
+  // the cluster version is too low, and RESOURCE_EXHAUSTED at a limit.
   absl::StatusOr<WatcherId> Open(const WatchQuery& query, std::function<void()> wake);
-  // Returns the watcher's next changes, or an error that says why the watch has ended. The caller must still Close()
-  // it.
+  // Returns the watcher's next changes, or an error that says why the watch has ended. Even after an error, the caller
+  // must Close() the watcher.
   absl::StatusOr<WatchNews> Next(WatcherId watcher, size_t bytes_max);
   void Close(WatcherId watcher);
 
@@ -65,7 +65,7 @@ class WatchHub {
     size_t watchers = 0;
     std::set<WatcherId> asleep;
     uint64_t told = 0;  // The topic's count of changes when the watchers were last woken.
-    size_t bytes = 0;   // This group's share of `bytes_`.
+    size_t bytes = 0;   // The memory of this group's topic, as counted in `bytes_`.
   };
   struct Watcher {
     std::shared_ptr<Group> group;

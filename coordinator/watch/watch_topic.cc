@@ -13,13 +13,14 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// How long the first read waits for members that don't answer. If a member answers later, the topic reads again.
+// How long the first read of the watched keys waits for members that don't answer the subscription. If such a member
+// answers later, the keys are read again.
 constexpr Duration kSubscribeTime = milliseconds(200);
 constexpr size_t kTopicReadsMax = 32;
 constexpr Duration kTopicReadTimeout = std::chrono::seconds(1);
 constexpr Duration kTopicScanTimeout = std::chrono::seconds(3);
 constexpr Duration kTopicFailurePause = milliseconds(100);
-// A topic ends once its reads have failed for this long. Its watchers are then better off at another node.
+// The watch ends once its reads have failed for this long. Its clients are then better off at another node.
 constexpr Duration kTopicFailingMax = std::chrono::seconds(3);
 // Minimum delay before an expiring key is read again. The clock that decides the expiry may lag behind the clock that
 // reported it.
@@ -59,7 +60,7 @@ void WatchTopic::UpdateRing(RingPtr ring) {
   for (auto at = feeds_.begin(); at != feeds_.end();) {
     const auto feed = at++;
     if (is_wanted(feed->first) && !has_split) continue;
-    // The feed's last signals may not have arrived, so the scope is read again.
+    // This member's last notifications may not have arrived, so all watched keys are read again.
     scan_wanted_ = true;
     feed->second->End();
     feeds_.erase(feed);
@@ -112,7 +113,8 @@ void WatchTopic::GoOn() {
   const std::shared_ptr<WatchTopic> self = shared_from_this();
   begun_ = begun_ || std::ranges::all_of(feeds_, [](const auto& feed) { return feed.second->tried(); });
   const bool may_read = begun_ && !paused_ && !scanning_;
-  // The keys left stale by one scan are read before the next scan starts. Otherwise frequent gaps would starve them.
+  // The keys that one scan has left to be read individually (`owed_`) are read before the next scan starts. Otherwise
+  // frequent rescans would starve these reads.
   if (may_read && scan_wanted_ && reading_.empty() && owed_.empty()) {
     scan_wanted_ = false;
     const std::vector<std::string> known = scope_.prefix ? keys_.Keys() : std::vector{scope_.key};
@@ -182,8 +184,8 @@ void WatchTopic::EndScan() {
 void WatchTopic::Read(const std::string& key) {
   reading_.insert(stale_.extract(key));
   listed_bytes_ -= BytesOfStale(key);
-  // The read is strict and asks a majority, whatever the bucket's defaults are, so that no later read returns an older
-  // value (P14).
+  // The read asks a majority of the owners and accepts no fallback nodes, whatever the bucket's defaults are, so that
+  // no later read returns an older value (P14).
   const auto majority = static_cast<uint32_t>(ring_->Owners(PartitionOf(key)).size() / 2 + 1);
   ClientRequest get{
       .bucket = bucket_.name,

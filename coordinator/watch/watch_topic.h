@@ -1,7 +1,8 @@
-// WatchTopic keeps the values of one scope current, for all watchers of that scope on this node (T28, T29).
+// WatchTopic keeps the values of one watched key or prefix current, for all its watchers on this node (T28, T29).
 //
-// Owned by the WatchHub; runs on the control loop. It subscribes at the members that may hold the keys. After each
-// signal and each expiry it starts a new read of the key. After a gap in the signals it reads the whole scope again.
+// Owned by the WatchHub; runs on the control loop. It subscribes to changes at the members that may hold the keys. It
+// reads a key again whenever a member reports a change of the key, or the key expires. If reports may have been lost,
+// it reads all watched keys again.
 #pragma once
 
 #include <cstddef>
@@ -21,8 +22,8 @@
 
 namespace henge {
 
-// The means by which a topic reaches the cluster. They outlive the topic. The callbacks run on the control loop, and
-// never inside the call.
+// What a WatchTopic uses to reach the cluster. These objects outlive the topic. The callbacks run on the control loop,
+// and never inside the call that was given them.
 struct WatchSources {
   ShardEnvironment env;
   ReplicaCaller& members;
@@ -72,7 +73,8 @@ class WatchTopic : public std::enable_shared_from_this<WatchTopic> {
   std::map<MemberId, std::shared_ptr<SignalFeed>> feeds_;
   WatchedKeys keys_;
 
-  bool begun_ = false;  // True once all feeds have tried to subscribe, or the time for that has passed.
+  // True once the subscription at each member has succeeded or failed, or the time for that has passed.
+  bool begun_ = false;
   bool scan_wanted_ = true;
   bool scanning_ = false;
   bool scanned_ = false;

@@ -1,4 +1,5 @@
-// WatchedBuckets is the set of buckets whose changes this node signals. Its shards consult it after each write.
+// WatchedBuckets is the set of buckets whose changed keys this node reports to watchers. The node's shards consult the
+// set after each write.
 //
 // Owned by the node. The control loop changes it, and any thread may read it. Has() may return true for a bucket that
 // nobody watches.

@@ -1,4 +1,5 @@
-// Exponential backoff, for any kind of duration. Pure: callers keep the count or the last pause, and add any jitter.
+// Exponential backoff, for any kind of duration. The functions keep no state: callers keep the count of failures or the
+// last pause, and add any jitter.
 #pragma once
 
 #include <algorithm>

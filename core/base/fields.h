@@ -1,4 +1,4 @@
-// Encodes and decodes a message struct from a single list of its fields (docs/internals/FORMAT.md). Pure.
+// Encodes and decodes a message struct from a single list of its fields (docs/internals/FORMAT.md). Does no I/O.
 //
 //   static auto Fields(auto& m) { return field::List(field::Fixed(m.cluster), field::UpTo(m.key, kKeyBytesMax)); }
 //
@@ -92,7 +92,7 @@ struct Fixed {
   T& value;
 };
 
-// Bounds a number's value, or the length of a string or a list. Decoding fails above the bound.
+// Limits a number's value, or the length of a string or a list. Decoding fails above the limit.
 template <class T>
 struct UpTo {
   UpTo(T& bounded, uint64_t bound) : value(bounded), max(bound) {}
@@ -138,8 +138,8 @@ struct OnlyIf {
   T& value;
 };
 
-// Encodes a message's last field, a string or a list, only if it isn't empty. A later release level can thus append a
-// field to an existing message.
+// Encodes a message's last field, a string or a list, only if it isn't empty. A later release can thus append a field
+// to an existing message, and older nodes can decode the message while that field is empty.
 template <class T>
 struct LastIfAny {
   explicit LastIfAny(T& last) : value(last) {}

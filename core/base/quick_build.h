@@ -1,5 +1,6 @@
 // Tells whether this program comes from the quick build, which scripts/demo and scripts/test make. That build behaves
-// like the optimised one, but is slower. The programs therefore mention it wherever a user might judge their speed.
+// like the optimised build, but runs slower. The programs therefore mention the quick build wherever a user might judge
+// their speed.
 #pragma once
 
 #include <string>

@@ -34,7 +34,7 @@ uint64_t LineAt(std::string_view text, size_t at) {
 }
 
 // Appends the \U escape of the first character of `text`. Returns that character's length in bytes, or 0 if it is not
-// UTF-8. Surrogates pass here, because the parser refuses their escapes.
+// UTF-8. Surrogates need no check here, because the TOML parser later refuses their escapes.
 size_t AppendEscape(std::string_view text, std::string* out) {
   constexpr uint32_t kLeast[] = {0, 0, 0x80, 0x800, 0x10000};
   const auto first = static_cast<unsigned char>(text[0]);

@@ -1,4 +1,4 @@
-// Helpers that work around the TOML parser's limits. Pure.
+// Helpers that work around the TOML parser's limits. They have no side effects.
 #pragma once
 
 #include <cstddef>

@@ -22,10 +22,11 @@ struct ComputeOptions {
   std::chrono::seconds ttl{0};  // The value's lifetime. 0 selects the bucket's TTL.
   // This long before the value expires, one caller computes the next value while the others get the current one.
   std::chrono::seconds refresh_before{0};
-  // If the computing caller dies, another takes over after this time. A live caller keeps renewing its claim.
+  // If the caller that computes a value dies, another caller takes over after this time. A live caller keeps renewing
+  // its exclusive right to compute, so a computation may take longer.
   std::chrono::seconds compute_timeout{5};
-  // How long a call waits for another caller's value before it fails with DEADLINE_EXCEEDED. A computing caller renews
-  // its claim for almost as long.
+  // How long a call waits for another caller's value before it fails with DEADLINE_EXCEEDED. Shortly before this time
+  // has passed, a caller that is still computing lets a waiting caller compute too.
   std::chrono::milliseconds wait_timeout{30'000};
 };
 
@@ -34,8 +35,8 @@ class Cache {
  public:
   explicit Cache(Client client, RedisOptions options = {}) : redis_(std::move(client), std::move(options)) {}
 
-  // Returns the value of `key`, and computes it if necessary. `compute` runs on this thread, at most once. Its error is
-  // returned unless the cache has an earlier value.
+  // Returns the value of `key`, and computes it if necessary. `compute` runs on this thread, at most once. If `compute`
+  // fails, the call returns the cache's earlier value, or the error if there is no such value.
   //
   // The computed value is not stored if the cache is unreachable or full, if this client may only read, or if the key
   // was written, deleted or invalidated meanwhile.

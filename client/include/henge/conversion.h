@@ -1,5 +1,6 @@
-// Changes the placement or the number of tablets of a typed bucket while clients keep using it. Once a conversion has
-// begun, the cluster completes it by itself.
+// Converts a typed bucket (one with Redis types) while clients keep using it. A conversion changes whether the keys lie
+// together in one partition or are spread, or into how many tablets (ranges of hash slots) they are divided. Once a
+// conversion has begun, the cluster completes it by itself.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,8 @@ struct BucketLayout {
 };
 
 struct ConversionView {
-  // A command that has used keys of several slots in the last week. A spread bucket would refuse it.
+  // A command that has used keys of several hash slots in the last week. A bucket that is spread over the nodes would
+  // refuse such a call.
   struct CrossSlotCommand {
     std::string name;  // in lower case; "exec" stands for a transaction
     uint64_t calls = 0;
@@ -34,9 +36,9 @@ struct ConversionView {
   uint64_t behind = 0;    // changed records that have yet to be copied
   std::string waits_for;  // What blocks the conversion. Empty while it makes progress.
   std::vector<CrossSlotCommand> cross_slot;
-  std::vector<std::string> silent;  // The names of the owners that have not answered.
+  std::vector<std::string> silent;  // The names of the bucket's replica nodes that have not answered.
   BucketLayout present = {};
-  BucketLayout goal = {};  // Equals `present` if there is nothing to do.
+  BucketLayout goal = {};  // The layout after the conversion. Equals `present` if there is nothing to convert.
 };
 
 // Shows, begins or cancels the conversion of `bucket` to a spread bucket. Beginning one that is running or done is not

@@ -5,7 +5,7 @@
 //   storage.Write(report, lock->token());     // the storage refuses a token below the greatest that it has seen
 //
 // No client can be sure that it still holds a lock: its process may pause between the check and the work. So the
-// resource has to check the token. Each holder of a lock gets a greater one than all before it.
+// protected resource has to check the token. Each holder of a lock gets a greater token than all earlier holders.
 #pragma once
 
 #include <cstdint>
@@ -27,13 +27,14 @@ struct LockOptions {
   std::string bucket = "default";
   // How long the lock outlives a holder that has died or is unreachable. The client renews it every third of this time.
   Millis ttl{10'000};
-  // How long to wait for the lock. Waiters get it in order of arrival. 0 takes only a free lock. Without a value, the
-  // wait has no limit, even while the cluster is unreachable.
+  // How long to wait for the lock. Waiters get the lock in order of arrival. With 0, the call succeeds only if the lock
+  // is free. Without a value, the wait has no limit, even while the cluster is unreachable.
   std::optional<Millis> wait;
   // The value that reads and watches of the lock's key return, such as the holder's name. At most 4 KiB.
   std::string value;
   // Runs once, on an IO thread of the client, if the lock is lost before its release. It runs a tenth of the TTL before
-  // another client can get the lock, unless the key was deleted. It must not block.
+  // another client can get the lock. If someone deletes the lock's key, there is no such warning time. It must not
+  // block.
   std::function<void(const absl::Status& why)> on_lost;
   // Polled about ten times a second while the client waits. Returning true ends the wait with CANCELLED.
   std::function<bool()> cancelled;

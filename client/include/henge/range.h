@@ -1,11 +1,11 @@
-// Ranges: the keys under a hash tag in a versioned bucket, sorted by their bytes.
+// Range queries: they list the keys that share a hash tag, sorted by their bytes. They need a versioned bucket.
 //
 //   henge::OrderedRange newest(*client, "{user7}:order:", {.reverse = true, .limit = 20});
 //   for (const henge::ScanItem& order : newest) ...
 //   if (!newest.status().ok()) ...
 //
-// A range asks only the owners of the tag's partition. It needs a cluster of release 0.6: an older node answers
-// UNIMPLEMENTED, and a cluster that is not upgraded yet FAILED_PRECONDITION.
+// A range query asks only the replicas of the tag's partition. It needs a cluster of release 0.6. An older node answers
+// UNIMPLEMENTED, and a cluster that is not upgraded yet answers FAILED_PRECONDITION.
 #pragma once
 
 #include <cstddef>
@@ -99,8 +99,8 @@ class OrderedRange {
   const absl::Status& status() const { return status_; }
   // After the loop, returns true if the range has no further keys.
   bool done() const { return done_; }
-  // Returns a cursor for a later range. After the loop, it continues after the last key. During the loop, it repeats
-  // the current page.
+  // Returns a cursor from which a later range can resume. After the loop, the cursor points behind the last key. During
+  // the loop, it points to the start of the current page, so some keys would come again.
   const std::string& cursor() const { return options_.cursor; }
 
  private:

@@ -48,15 +48,15 @@ struct RedisValue {
 };
 
 struct RedisResult {
-  // If a value is an error, the status is FAILED_PRECONDITION with the first such text. ABORTED means that a watched
-  // key has changed.
+  // If any of `values` is an error, the status is FAILED_PRECONDITION with the text of the first error. ABORTED means
+  // that a watched key has changed.
   absl::Status status;
   // kApplied means that all commands have run, even if some returned an error. kNotApplied means that none has written.
   Outcome outcome = Outcome::kUnknown;
   // One value for each command, and never empty. A command without a reply has a null value.
   std::vector<RedisValue> values;
-  // False if a node replied without a majority. The other side of a network partition may then have given the same
-  // reply.
+  // False if a node has run the commands without reaching a majority of the replicas. A client on the other side of a
+  // network partition may then have got the same result, such as the same popped element.
   bool exclusive = true;
 
   bool ok() const { return status.ok(); }

@@ -14,7 +14,8 @@ inline namespace v0 {
 
 // A request about sites. Every order is safe to repeat. The comment on each action lists the fields that it uses.
 struct SitesOrder {
-  // A cluster joins in four steps. Each step takes the ticket that the previous one returned.
+  // A cluster joins in four steps, from kInvite to kJoin. Each step passes on the opaque `ticket` of the previous
+  // step's reply.
   enum class Action : uint8_t {
     kLook,
     kInit,        // makes the cluster the first site: `site`, `addresses`
@@ -23,12 +24,17 @@ struct SitesOrder {
     kAdd,         // step 3, at the inviting site: `site`, `addresses`, `ticket`
     kJoin,        // step 4, at the new cluster: `site`, `ticket`
     kSetAddress,  // `site`, `addresses`
-    kRemove,      // `site`, `force`. Without force, the removal completes only after the site has shipped its writes
-    kPause,       // `site`
-    kResume,      // `site`
-    kVerify,  // compares all records with `site`, or with all sites. The comparison is done when no segment is marked
-    kShare,   // `bucket`, `writers`. For a shared bucket it changes the writers
-    // `bucket`, `site`, `force`. Without force, the move completes only after the old home has shipped its writes
+    // Uses `site` and `force`. Without force, the removal completes only after that site has sent its writes to the
+    // others.
+    kRemove,
+    kPause,   // `site`
+    kResume,  // `site`
+    // Compares all records with `site`, or with all sites. The comparison is done when SitesView shows no
+    // `marked_segments`.
+    kVerify,
+    kShare,  // Shares `bucket` with all sites, or changes its `writers` if it is shared already.
+    // Makes `site` the home of `bucket`: the one site that serves its queues and streams. Without `force`, the move
+    // completes only after the old home has sent its writes.
     kMoveHome,
   };
   Action action = Action::kLook;
@@ -49,7 +55,8 @@ struct SitesView {
     std::vector<std::string> addresses = {};
     std::string state = {};  // joining, member, leaving, behind or removed
     bool is_self = false;
-    bool is_first = false;  // True for the oldest site, which leads the reaping of shared buckets.
+    // True for the oldest site, which leads the garbage collection of tombstones in shared buckets.
+    bool is_first = false;
 
     // The remaining fields are set only for other sites that have not been removed.
     bool paused = false;
@@ -64,21 +71,23 @@ struct SitesView {
     int64_t shipped_until_ms = 0;  // That site has all writes that this site had acknowledged by this time.
     uint64_t lag_ms = 0;           // The age of the oldest change that the other site lacks.
     // The counts below are sums over the members that answered. The last four count from each member's start.
-    uint64_t journal_entries = 0;
-    uint64_t marked_segments = 0;  // segments whose records must be compared with that site's
+    uint64_t journal_entries = 0;  // The changes that are queued for that site.
+    // The segments (subdivisions of partitions) whose records have yet to be compared with that site's records.
+    uint64_t marked_segments = 0;
     uint64_t shipped_records = 0;
     uint64_t shipped_bytes = 0;
-    uint64_t walked_records = 0;  // records that were compared
-    uint64_t check_shipped = 0;   // records that a check found different
+    uint64_t walked_records = 0;  // The records that were compared with that site's.
+    // The records that a verifying comparison found to differ at that site, even on a second look.
+    uint64_t check_shipped = 0;
   };
   struct OfBucket {
     std::string name;
     std::string writers = {};  // all or home
     std::string home = {};
-    std::string next_home = {};  // set while the home is moving
+    std::string next_home = {};  // The site that is becoming the bucket's home. Empty unless the home is moving.
     bool loading = false;        // True while this site's copy is incomplete. Its commands then get LOADING.
     uint64_t keys = 0;           // This count and the next are estimates, and 0 if the members don't answer.
-    uint64_t dead_records = 0;   // records that are deleted or expired, but not reaped yet
+    uint64_t dead_records = 0;   // The records that are deleted or expired, but not yet erased from disk.
   };
 
   std::string self = {};        // This site's name. Empty if the cluster is not a site.
@@ -86,9 +95,11 @@ struct SitesView {
   int64_t now_ms = 0;
   std::vector<OfSite> sites = {};
   std::vector<OfBucket> buckets = {};
-  uint64_t journal_bytes = 0;  // The size of the largest journal of any member.
+  // The size of the largest journal of any member. A journal queues the changes that other sites have yet to get.
+  uint64_t journal_bytes = 0;
   uint64_t journal_bytes_max = 0;
-  // What reaping waits for at another site, as a sentence without a period. Empty if nothing.
+  // What the garbage collection of tombstones waits for at another site, as a sentence without a period. Empty if it
+  // waits for nothing.
   std::string reaping_waits_for = {};
   std::vector<std::string> silent_members = {};
   std::string ticket = {};        // Opaque bytes to pass to the next step of a join.

@@ -67,8 +67,8 @@ class Watch {
   std::shared_ptr<Run> run_;
 };
 
-// A copy of the watched keys that keeps itself current. Safe for use from many threads. While no node serves it, it
-// keeps the last values, and status() says why.
+// A local copy of the watched keys that keeps itself current. Safe for use from many threads. While no node serves its
+// watch, the map keeps the last values, and status() returns the error.
 class LiveMap {
  public:
   // Is called for each key of the first snapshot, and then for each actual change, after the map has been updated.

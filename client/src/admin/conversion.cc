@@ -15,7 +15,8 @@ absl::StatusOr<ConversionView> ConvertBucket(std::string_view endpoints, std::st
 absl::StatusOr<ConversionView> ConvertBucketTo(std::string_view endpoints, std::string_view bucket,
                                                const BucketLayout& goal, ConversionAction action,
                                                const AdminOptions& options) {
-  // A node of release 0.4 ignores the goal, and spreads the bucket per slot.
+  // A node of release 0.4 ignores `goal`, and always makes one tablet for each hash slot. Only that goal is safe to
+  // send to any node.
   const bool suits_any_node =
       (goal.placement.empty() || goal.placement == "spread") && (goal.tablets.empty() || goal.tablets == "per-slot");
   v1::ConvertBucketRequest request;

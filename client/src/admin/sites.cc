@@ -64,7 +64,8 @@ absl::StatusOr<SitesView> OrderSites(std::string_view endpoints, const SitesOrde
   request.set_bucket(order.bucket);
   request.set_writers(order.writers);
   const sdk::AdminMethod<v1::SitesRequest, v1::SitesReply> method = &v1::Admin::Stub::OrderSites;
-  // An order is safe to repeat. It is still sent as a change, so that endpoints of different sites are refused.
+  // Every order is safe to repeat. Orders other than kLook still count as kChange, because AskFirst() then refuses a
+  // list of endpoints that belong to different sites.
   const sdk::Repeat repeat = order.action == SitesOrder::Action::kLook ? sdk::Repeat::kQuestion : sdk::Repeat::kChange;
   HENGE_ASSIGN_OR_RETURN(const v1::SitesReply reply, sdk::AskFirst(endpoints, method, request, options, repeat));
   if (reply.code() != 0) return sdk::StatusOf(reply.code(), reply.message());

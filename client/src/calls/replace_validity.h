@@ -1,7 +1,9 @@
-// Chooses how long a node has to begin the first attempt of a replacing write (P51).
+// Chooses the validity of a replacing write (a put that overwrites whatever the key holds): how long a node has to
+// begin the write's first attempt (P51).
 //
-// The time should be short, because after a lost connection the retry must wait that long. But a node that begins later
-// refuses the write, which costs a retry. Each connection has one ReplaceValidity, guarded by its lock.
+// The validity should be short: after a lost connection, the retry must wait until the first attempt can no longer
+// begin. But a node that gets to the write too late refuses it, which costs a retry. Each connection has one
+// ReplaceValidity, guarded by the connection's mutex.
 #pragma once
 
 #include <algorithm>
@@ -15,13 +17,13 @@ namespace henge::sdk {
 
 class ReplaceValidity {
  public:
-  // Notes how long the node took to answer a replacing write, or to refuse it.
+  // Records how long the node took to answer or refuse a replacing write.
   void NoteAnswer(SteadyDuration took) {
     usual_ = usual_ == SteadyDuration::zero() ? took : usual_ + (took - usual_) / kSmoothing;
   }
 
-  // Returns the validity of a write of `bytes` that is queued behind `calls_ahead` unanswered calls. The result is at
-  // most `longest`, and equals it until the node has answered once.
+  // Returns how long the node may take to begin a write of `bytes` that is queued behind `calls_ahead` unanswered
+  // calls. The result is at most `longest`, and equals `longest` until the node has answered once.
   SteadyDuration For(size_t bytes, size_t calls_ahead, SteadyDuration longest) const {
     if (usual_ == SteadyDuration::zero()) return longest;
     const SteadyDuration queued = kPerCallAhead * static_cast<int64_t>(calls_ahead);
@@ -32,9 +34,10 @@ class ReplaceValidity {
  private:
   static constexpr int kSmoothing = 8;  // A new answer has a weight of 1/kSmoothing in the moving average.
   static constexpr int kUsualAnswers = 4;
-  // The minimum validity, which covers the short pauses of a busy machine.
+  // The least time that a node gets to begin a write. It covers the short pauses of a busy machine.
   static constexpr SteadyDuration kShortest = std::chrono::milliseconds(20);
-  // These allowances cover bursts and large values, which take longer than earlier answers suggest.
+  // Extra time for each queued call and for each byte. Bursts and large values take longer than earlier answers
+  // suggest.
   static constexpr SteadyDuration kPerCallAhead = std::chrono::microseconds(200);
   static constexpr SteadyDuration kPerByte = std::chrono::microseconds(1);
 

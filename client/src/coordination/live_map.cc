@@ -1,4 +1,5 @@
-// Implements LiveMap, which a watch keeps current. It reduces each later snapshot to its differences from the map.
+// Implements LiveMap, which a watch keeps current. When the watch sends a new snapshot, the user hears only of the keys
+// that differ from the map.
 #include <condition_variable>
 #include <mutex>
 #include <set>
@@ -66,7 +67,8 @@ class LiveMap::Keys {
   std::condition_variable settled_;
   // Protected by mutex_:
   std::map<std::string, WatchedChange, std::less<>> keys_;
-  std::set<std::string> unnamed_;  // The keys that the snapshot in progress has not named yet.
+  // The keys of the map that the snapshot in progress has not listed yet. Those left at its end were deleted.
+  std::set<std::string> unnamed_;
   absl::Status status_ = absl::UnavailableError("a large one needs a longer timeout");
   std::optional<absl::Status> first_;
 };

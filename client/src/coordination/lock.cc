@@ -16,16 +16,17 @@ namespace henge {
 inline namespace v0 {
 namespace {
 
-// Bounds a lock's timer. Timers can't be cancelled, so long ones would pile up for released locks.
+// The longest delay of a lock's timer. Timers can't be cancelled, so long ones would pile up for released locks.
 constexpr sdk::SteadyDuration kLockTickMax = std::chrono::seconds(2);
-// Bounds the call that leaves a lock's queue. It can be short, because a place in the queue expires anyway.
+// Timeout of the call that leaves a lock's queue of waiters. It can be short, because a waiter's place expires anyway.
 constexpr Millis kLeaveQueueTimeout{1000};
 
 struct LockName {
   CallOptions options;  // includes the TTL
   std::string key;
   uint64_t holder = 0;
-  uint64_t token = 0;  // 0 matches any token of the holder, or its place in the queue
+  // The fencing token. An unlock with 0 releases whatever `holder` has: the lock, or a place in its queue.
+  uint64_t token = 0;
 };
 
 sdk::CallPtr LockCall(const Client& client, ClientOp op, const LockName& lock, sdk::WriteDone done) {
@@ -48,8 +49,8 @@ absl::Status Unlock(const Client& client, const LockName& lock) {
 
 }  // namespace
 
-// The state of a held lock. The Lock shares it with the timer and the renewal while those run. It keeps `client_` alive
-// until End().
+// The state of a held lock. The Lock shares this state with a pending timer and with a renewal in flight. The state
+// keeps `client_` alive until End().
 class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
  public:
   Tenure(Client client, LockName name, const LockOptions& options, sdk::SteadyTime asked)
@@ -110,7 +111,8 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
   }
 
  private:
-  // The lock is trusted for 9/10 of its TTL. The rest allows for clock drift, and for the holder to stop its work.
+  // Returns until when the client considers the lock held: 9/10 of the TTL after its last confirmation. The last tenth
+  // allows for clock drift, and for the holder to stop its work.
   sdk::SteadyTime TrustedUntil() const { return confirmed_ + ttl_ * 9 / 10; }
 
   absl::Status StatusNow() const {

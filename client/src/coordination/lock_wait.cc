@@ -18,7 +18,8 @@ namespace henge::sdk {
 namespace {
 
 constexpr SteadyDuration kCancelPollInterval = std::chrono::milliseconds(100);
-// The time that a call gets on top of its wait, to allow for an election of a sequencer and a write.
+// The time that a call gets on top of its wait for the lock. It allows the cluster to elect a sequencer (the leader of
+// the lock's partition), and to write the grant.
 constexpr SteadyDuration kLockAnswerTime = std::chrono::seconds(1);
 constexpr SteadyDuration kLockPauseFirst = std::chrono::milliseconds(10);
 constexpr int kLockPauseDoublingsMax = 4;
@@ -70,7 +71,8 @@ absl::StatusOr<LockGrant> LockWait::Ask(SteadyTime wait_until) {
   v1::Request request;
   FillRequest(call_, now + node->round_trip(), &request);
   request.set_wait(wait > SteadyDuration::zero());
-  // The node waits for nearly the whole budget of a call, so the budget of the last call enforces `wait_until`.
+  // The node holds a call for nearly its whole time budget. The last call therefore gets a budget that ends the wait at
+  // `wait_until`.
   if (request.wait() && now + wait >= wait_until) {
     request.set_budget_us(
         static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(wait + kTimeToGrantMax).count()));

@@ -1,8 +1,8 @@
 // A LockWait waits for a lock with a series of unary calls. The node holds each call until it grants the lock or the
 // call's wait is over.
 //
-// It lives on the stack of the waiting thread. Its calls bypass the SDK's streams, which would treat a late reply as a
-// failure.
+// A LockWait lives on the stack of the waiting thread. Its calls bypass the SDK's streams, which would mistake the long
+// wait for a failure of the node.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,8 @@ class LockWait {
   LockWait(Engine& engine, std::string_view name, const LockOptions& options, uint64_t holder);
 
   absl::StatusOr<LockGrant> Run();
-  // Returns true if the holder may have the lock or a place in its queue, even though Run() has failed.
+  // Returns true if the cluster may have given this client the lock or a place in its queue, even though Run() has
+  // failed.
   bool may_be_listed() const { return may_be_listed_; }
 
  private:

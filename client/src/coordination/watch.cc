@@ -44,7 +44,8 @@ WatchUpdate TakeUpdate(v1::WatchReply& reply) {
 
 }  // namespace
 
-// The state of one watch, on the engine's first loop. An open stream keeps it alive. The engine outlives its loops.
+// The state of one watch, which runs on the engine's first event loop. An open stream keeps this object alive. The
+// reference to the engine stays valid, because the engine outlives its loops.
 class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std::enable_shared_from_this<Run> {
  public:
   Run(sdk::Engine& engine, const WatchOptions& options, UpdateFunction on_update, BreakFunction on_break)

@@ -41,7 +41,7 @@ void RecentLatency::Forget() {
 
 bool RecentLatency::IsMuchSlowerThan(const RecentLatency& other, SteadyTime now) const {
   const bool is_known = now - other.answered_at_.load(std::memory_order_relaxed) < kMemory;
-  // The other's latency is a floor for its average, which lags behind when all nodes become slow.
+  // The other node's average lags behind when all nodes become slow, so its recent latency is used if that is higher.
   const SteadyDuration usual = std::max(other.usual_.load(std::memory_order_relaxed), other.latency());
   return latency() > 2 * (is_known ? usual : SteadyDuration::zero()) + kMargin;
 }
@@ -51,7 +51,7 @@ SteadyDuration RecentLatency::TrialPause() const { return std::min(kLatenciesPer
 bool RecentLatency::TakeTrial(SteadyTime now) {
   if (avoided_.fetch_add(1, std::memory_order_relaxed) + 1 < kCallsPerTrial) return false;
   SteadyTime tried_at = tried_at_.load(std::memory_order_relaxed);
-  // The compare-exchange lets only one of several concurrent callers take the trial.
+  // The compare-exchange lets only one of several concurrent callers send the trial call to the slow node.
   if (now - tried_at < TrialPause() || !tried_at_.compare_exchange_strong(tried_at, now)) return false;
   avoided_.store(0, std::memory_order_relaxed);
   return true;

@@ -1,7 +1,8 @@
 // Tracks the recent latency of one kind of call at one node, so that calls can avoid a slow node (P61).
 //
-// The latency is the minimum over the last one or two windows. A slow key or a short pause therefore doesn't count, and
-// one quick answer clears a slow node. A Connection owns it and records answers on its loop. Any thread may query it.
+// The latency is the minimum over the last one or two time windows. A slow key or a short pause therefore doesn't
+// count, and after one quick answer a node no longer counts as slow. A Connection owns this object, and records answers
+// on its loop. Any thread may query the object.
 #pragma once
 
 #include <atomic>
@@ -21,8 +22,9 @@ class RecentLatency {
   static constexpr SteadyDuration kMargin = std::chrono::milliseconds(5);
   // A node's measurements expire after this long without an answer, because it may have become fast.
   static constexpr SteadyDuration kMemory = std::chrono::seconds(60);
-  // A slow node gets one trial in kCallsPerTrial of its calls at most. Trials are apart by kLatenciesPerTrial times its
-  // latency, or by kTrialPauseMax if that is less.
+  // A trial is a call that goes to a slow node to test whether the node is fast again. At most one in kCallsPerTrial
+  // calls is a trial. The time between trials is kLatenciesPerTrial times the node's latency, or kTrialPauseMax if that
+  // is less.
   static constexpr uint32_t kCallsPerTrial = 32;
   static constexpr int kLatenciesPerTrial = 10;
   static constexpr SteadyDuration kTrialPauseMax = std::chrono::seconds(2);
@@ -34,9 +36,9 @@ class RecentLatency {
   SteadyDuration latency() const { return latency_.load(std::memory_order_relaxed); }
   // Returns true if the latency is so low that no node can be much faster.
   bool IsQuick() const { return latency() <= kMargin; }
-  // Compares this node's latency with the average of `other`. The other's minimum would be unfair, because the few
-  // trials of an avoided node seldom match it. If `other` has no recent measurements it counts as fast, so that calls
-  // try it.
+  // Returns true if this node's latency far exceeds the average latency of `other`. Comparing with the minimum of
+  // `other` would be unfair: an avoided node gets few calls, so it seldom reaches as low a minimum. If `other` has no
+  // recent measurements, it counts as fast, so that calls try it.
   bool IsMuchSlowerThan(const RecentLatency& other, SteadyTime now) const;
   // Counts a call that would avoid this node. Returns true if the call should go here anyway, as a trial of whether the
   // node is fast again.
@@ -55,7 +57,7 @@ class RecentLatency {
   std::atomic<SteadyDuration> usual_{SteadyDuration::zero()};  // a moving average; zero before the first answer
   std::atomic<SteadyTime> answered_at_{SteadyTime()};
   std::atomic<SteadyTime> tried_at_{SteadyTime()};
-  std::atomic<uint32_t> avoided_{0};  // calls since the last trial
+  std::atomic<uint32_t> avoided_{0};  // The calls that have avoided this node since the last call that tested it.
 };
 
 }  // namespace henge::sdk

@@ -1,4 +1,4 @@
-// The databases of the Redis port: buckets that have a number. Pure.
+// The databases of the Redis port: buckets that have a number. The functions have no side effects.
 #pragma once
 
 #include <cstdint>
@@ -16,11 +16,12 @@ const Bucket* FindDatabase(const ClusterState& state, int number);
 // such as "redis-3". Access roles refer to this name.
 std::string DatabaseName(const ClusterState& state, int number);
 
-// Returns the partition of a together bucket. "redis-0" to "redis-15" share one, so that a command can use several.
+// Returns the partition for a bucket of this name whose keys all lie together. The buckets "redis-0" to "redis-15" get
+// the same partition, so that one command can use several databases.
 PartitionId HomeOfBucket(std::string_view name);
 
 // Creates the default bucket for database `number`. Returns ALREADY_EXISTS if a bucket has the number, and
-// FAILED_PRECONDITION if the default name belongs to a bucket that can't take it. Other errors are as in
+// FAILED_PRECONDITION if a bucket with the default name exists but can't become this database. Other errors are as in
 // CreateBucket().
 absl::StatusOr<ClusterState> CreateDatabase(const ClusterState& state, int number);
 
@@ -28,12 +29,12 @@ absl::StatusOr<ClusterState> CreateDatabase(const ClusterState& state, int numbe
 inline constexpr char kFunctionBucket[] = "redis-functions";
 inline constexpr char kLibrariesKey[] = "libraries";
 
-// Sets the key events of all databases, including future ones. Returns FAILED_PRECONDITION if the cluster version has
-// no databases.
+// Sets which keyspace notifications all databases publish, including future databases. Returns FAILED_PRECONDITION if
+// the cluster version is too old for databases.
 absl::StatusOr<ClusterState> WithKeyEvents(const ClusterState& state, uint32_t mask);
 
-// Returns the state for clients that know no typed buckets. Typed buckets appear as last-writer-wins buckets, which
-// also show one value per key.
+// Returns the cluster state for older clients that don't know typed buckets (buckets with Redis types). Typed buckets
+// appear to them as last-writer-wins buckets, which also show one value per key.
 ClusterState WithoutTypes(ClusterState state);
 
 }  // namespace henge

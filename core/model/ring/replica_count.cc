@@ -13,7 +13,8 @@ struct ReplicaBounds {
   uint32_t most = 0;
 };
 
-// Returns the least and greatest N among the owners and the other lists of the moves. The wanted N doesn't count.
+// Returns the least and the greatest replication factor N of any list of owners, including the second list that a
+// moving partition has. A staged change of N doesn't count.
 ReplicaBounds BoundsOfLists(const ClusterState& state) {
   ReplicaBounds bounds{state.replicas, state.replicas};
   if (!state.partition_replicas.empty()) {

@@ -1,7 +1,8 @@
-// The number of copies, N, while it changes (docs/internals/design/0020-moving-data.md, "Another N").
+// Functions on the replication factor N, the number of copies of a partition, while it changes
+// (docs/internals/design/0020-moving-data.md, "Another N").
 //
-// Pure. Each list of owners has an N of its own, and a move takes a partition from one N to another. The lists differ
-// while a plan changes N, and after such a plan was aborted.
+// They do no I/O. Each list of owners has an N of its own, and a partition gets another N by moving to another list.
+// The lists differ in their N while a rebalancing plan changes N, and after such a plan was aborted.
 #pragma once
 
 #include <cstdint>
@@ -13,33 +14,36 @@
 
 namespace henge {
 
-// Returns whether a change of N is staged, or the lists of owners differ in their N.
+// Returns whether a change of the replication factor N is staged, or the partitions' lists of owners differ in their N.
 bool ChangesReplicas(const ClusterState& state);
 
-// Returns the lowest N that any partition has, gets by its move, or would get by the next plan. No bucket's R or W
-// exceeds this number.
+// Returns the lowest replication factor that any partition has now, will have after its move, or would get from the
+// next rebalancing plan. No bucket's read or write quorum exceeds this number.
 uint32_t LeastReplicas(const ClusterState& state);
 
-// Returns the N that the partition has once its move has ended.
+// Returns the number of copies that the partition will have once its move, if any, has ended.
 uint32_t ReplicasAfterMoves(const ClusterState& state, PartitionId partition);
 
-// Returns the number of partitions for each N.
+// Returns how many partitions have each number of copies.
 std::map<uint32_t, uint32_t> CountByReplicas(const ClusterState& state);
 
 // Formats the result of CountByReplicas(), such as "100 partitions have 3 copies, 16284 have 5".
 std::string ReplicasText(const std::map<uint32_t, uint32_t>& partitions_by_replicas);
 
-// Sets the N of one partition's owners. The caller must call SettleReplicas() afterwards.
+// Sets the replication factor of one partition's owners. The caller must call SettleReplicas() afterwards.
 void SetReplicasOf(ClusterState* state, PartitionId partition, uint32_t replicas);
 
-// Restores the canonical form after a change of the wanted N, of the moves or of a partition's N. In that form
-// `replicas` is the greatest N of any list, and the other fields are empty where they would repeat it.
+// Restores the state's canonical form after a change of the moves, or of the wanted or any partition's replication
+// factor. In that form `replicas` is the greatest factor of any list of owners. `replicas_wanted` and
+// `partition_replicas` are empty where they would only repeat `replicas`.
 void SettleReplicas(ClusterState* state);
 
-// Returns whether the state has the canonical form of SettleReplicas(), and no list is longer than its N.
+// Returns whether the state has the canonical form of SettleReplicas(), and no list of owners is longer than its
+// replication factor.
 bool HasSoundReplicas(const ClusterState& state);
 
-// Returns the state for clients that know only one N. To them, a list with a lower N seems to have lost members.
+// Returns the cluster state for older clients, which assume one replication factor for all partitions. To them, a
+// partition with a lower factor seems to have lost owners.
 ClusterState WithoutReplicaChanges(ClusterState state);
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// The place of a record in the order in which scans list them. Pure.
+// Computes the place of a record in the order in which scans list records.
 #pragma once
 
 #include <string>

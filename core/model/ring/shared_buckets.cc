@@ -35,8 +35,8 @@ std::string UnusedName(const ClusterState& state, const std::set<std::string>& t
   return name;
 }
 
-// Gives each shared bucket its name and Redis number. Two sites may have assigned the same one concurrently. The share
-// with the lower id then keeps it, at all sites.
+// Gives each shared bucket its name and Redis database number. Two sites may have concurrently given two buckets the
+// same name or number. At all sites, the bucket with the lower ShareId then keeps it.
 void NameSharedBuckets(ClusterState* state) {
   std::set<std::string> names;
   std::set<int> numbers;
@@ -72,7 +72,9 @@ void RaiseLevelOfSites(SiteState* sites) {
   sites->upgraded.clear();
 }
 
-// Two sites may have invited the same cluster. The cluster takes one of the entries, and the other would wait forever.
+// Marks as removed each joining site that has the name of an active site. If two sites have invited the same cluster,
+// the map has two entries for it. The cluster joins under one entry, and the other entry would stay in kJoining
+// forever.
 void RemoveUntakenEntries(SiteMap* map) {
   for (Site& site : map->sites) {
     const auto has_its_name = [&site](const Site& other) { return other.name == site.name && other.is_linked(); };

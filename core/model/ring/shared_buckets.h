@@ -1,6 +1,7 @@
-// How the site map shapes the buckets of one cluster, and what clients may do with them there (S3, S4, S21).
+// Applies the site map, the list of sites and of the buckets that they share, to the buckets of one cluster. Also
+// decides what clients may do with a shared bucket at this site (S3, S4, S21).
 //
-// Pure.
+// The functions do no I/O.
 #pragma once
 
 #include <string>
@@ -26,7 +27,8 @@ enum class BucketUse : uint8_t {
 };
 
 inline bool IsHome(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kOnlyWriter; }
-// Returns whether the bucket has `writers = all`. Its keys then merge one by one, and no site sees whole transactions.
+// Returns whether the bucket has `writers = all`. Sites then merge its keys one by one, so a site may see only some
+// writes of another site's transaction.
 inline bool AllSitesWrite(SiteRole role) { return role == SiteRole::kHome || role == SiteRole::kGuest; }
 
 inline bool Allows(SiteRole role, BucketUse use) {
@@ -34,10 +36,12 @@ inline bool Allows(SiteRole role, BucketUse use) {
   return role == SiteRole::kGuest ? use != BucketUse::kConsume : role == SiteRole::kReader && use == BucketUse::kRead;
 }
 
-// Explains why the bucket's role forbids a use. The text is a Redis error that begins with LOADING or READONLY.
+// Explains why this site refuses a request for a shared bucket. The text is a Redis error that begins with LOADING or
+// READONLY.
 std::string SiteRefusal(const ClusterState& state, const Bucket& bucket);
 
-// Returns OK if the bucket's role allows `use`. Otherwise returns SiteRefusal() as UNAVAILABLE or FAILED_PRECONDITION.
+// Returns OK if this site's role for the bucket allows `use`. Otherwise returns the text of SiteRefusal(), as
+// UNAVAILABLE or FAILED_PRECONDITION.
 absl::Status CheckSiteRole(const ClusterState& state, const Bucket& bucket, BucketUse use);
 
 // Returns FAILED_PRECONDITION if the bucket is shared. `use` completes "it can't ...", as in "be converted".

@@ -113,8 +113,9 @@ void SiteState::NoteColdStart(uint64_t now_ms) {
   if (is_site()) map.Find(self)->cold_start_ms = std::max(own().cold_start_ms + 1, now_ms);
 }
 
-// Only this site raises its own `cold_start_ms`, so a later value in another map means that this site runs on old
-// disks. The join would hide this site's last start, which is therefore recorded again.
+// Only this site raises its own `cold_start_ms`, so a later value in another site's map means that this site was
+// restored from old disks. After the merge, the other sites would see no new value and so miss this site's latest
+// start. That start is therefore recorded again.
 void SiteState::JoinMap(const SiteMap& other) {
   HENGE_CHECK(map.Find(self) != nullptr);
   const uint64_t noted_ms = own().cold_start_ms;

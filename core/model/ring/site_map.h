@@ -1,7 +1,9 @@
-// The site map: the clusters that share buckets, and these buckets (S2, docs/internals/design/0090-sites.md).
+// The site map lists the clusters (sites) that share buckets, and the buckets that they share (S2,
+// docs/internals/design/0090-sites.md).
 //
-// A pure value. Each site keeps a copy in its cluster state. Join() is commutative, associative and idempotent, so no
-// change needs the consent of another site. Entries are marked as removed, but never erased.
+// It is a plain value, and each site keeps a copy in its cluster state. Join() merges two copies. It is commutative,
+// associative and idempotent, so no change needs the consent of another site. Entries are marked as removed, but never
+// erased.
 #pragma once
 
 #include <cstdint>
@@ -19,13 +21,14 @@
 namespace henge {
 
 inline constexpr size_t kSitesMax = 5;
-// These two bound a map's entries, including those of removed sites and dropped buckets.
+// Maximum numbers of sites and of shared buckets in a SiteMap, counting removed sites and dropped buckets.
 inline constexpr size_t kSiteEntriesMax = 64;
 inline constexpr size_t kShareEntriesMax = 16'384;
 inline constexpr size_t kSiteAddressesMax = 16;
 inline constexpr size_t kSiteNameBytesMax = 63;
 
-// A value that any site may change. A join keeps the greater setting, which is first of all the one with more changes.
+// A value that any site may change. When two maps are merged, the setting with more `changes` wins. Ties are broken by
+// `by`, and then by `value`.
 template <class Value>
 struct SiteSetting {
   uint64_t changes = 0;
@@ -39,11 +42,11 @@ struct SiteSetting {
   }
 };
 
-// A site's phase only ever rises. The values are stored on disk.
+// A site only ever moves to a later phase. The values are stored on disk.
 enum class SitePhase : uint8_t {
-  kJoining = 0,  // has yet to take the map, and gets no records
+  kJoining = 0,  // has yet to receive the site map, and gets no records
   kMember = 1,
-  kLeaving = 2,  // takes no writes, and ships its remaining ones
+  kLeaving = 2,  // accepts no writes, and sends its remaining writes to the other sites
   kDrained = 3,  // all other sites have its writes
   kRemoved = 4,
 };
@@ -51,10 +54,14 @@ enum class SitePhase : uint8_t {
 struct Site {
   SiteId id;
   std::string name;
-  uint32_t generation = 0;  // Greater than the generation of every site that its sponsor knew.
+  // Orders the sites by age: it is greater than the generation of every site that the inviting site knew.
+  uint32_t generation = 0;
   SitePhase phase = SitePhase::kJoining;
-  bool behind = false;  // True if the site has started from disks older than a joint round (S19).
-  uint64_t losses = 0;  // Counts the disks and members that the site has lost (S13).
+  // True if the site was started from disks that predate a garbage collection of tombstones at all sites. It exchanges
+  // no records then, because it could bring deleted keys back (S19).
+  bool behind = false;
+  // Counts the disks and members that the site has lost. Each rise makes the other sites compare all records (S13).
+  uint64_t losses = 0;
   SiteSetting<std::vector<std::string>> addresses = {};
   // The approximate Unix time at which all members of the site last had to restart, perhaps from old disks. 0 means
   // never (S40).
@@ -74,17 +81,20 @@ struct ShareDefaults {
   auto operator<=>(const ShareDefaults&) const = default;
 };
 
-// The home of a shared bucket. Only the home site changes this value, unless an operator forces a move (S4).
+// The home of a shared bucket: the one site that serves the bucket's queues and streams. Only the home site changes
+// this value, unless an operator forces a move (S4).
 struct ShareHome {
   SiteId site;
-  SiteId next;               // If not 0, the home has stopped, and is shipping its writes to this site.
+  // If not 0, the home is moving: the old home has stopped serving as home, and is sending its writes to the site
+  // `next`.
+  SiteId next;
   bool only_writer = false;  // If true, the other sites refuse all writes.
 
   auto operator<=>(const ShareHome&) const = default;
 };
 
-// A forced move of the home counts as this many changes, so that it outranks any changes of the old home that nobody
-// has heard of.
+// When an operator forces a bucket's home to another site, SiteSetting::changes rises by this much. The forced move
+// thus wins over any changes that the unreachable old home has made meanwhile.
 inline constexpr uint64_t kChangesOfForcedMove = 1024;
 
 struct Share {
@@ -92,18 +102,19 @@ struct Share {
   std::string name;
   ConflictPolicy conflict = ConflictPolicy::kSiblings;
   bool typed = false;
-  TabletMap tablets = {};   // Equal at all sites, because they compare records by partition.
-  bool strict = false;      // The initial mode of the bucket at each site.
-  SiteId origin;            // The site that shared the bucket.
-  uint32_t generation = 0;  // The map's generation when the bucket was shared.
-  bool had_data = false;    // True if the bucket was a local one before.
+  TabletMap tablets = {};  // Equal at all sites, because they compare records by partition.
+  bool strict = false;     // True if the bucket starts with strict quorums at each site.
+  SiteId origin;           // The site that shared the bucket.
+  // SiteMap::generation() when the bucket was shared. A site with a greater generation was added later.
+  uint32_t generation = 0;
+  bool had_data = false;  // True if the bucket was a local one before.
   bool dropped = false;
   SiteSetting<ShareDefaults> defaults = {};
   SiteSetting<ShareHome> home = {};
 
   bool operator==(const Share&) const = default;
 
-  // Returns a number that rises with each forced move of the home, and seldom otherwise.
+  // Returns a number that rises each time an operator forces the bucket's home to another site, and seldom otherwise.
   uint64_t forced_moves() const { return home.changes / kChangesOfForcedMove; }
 };
 
@@ -120,14 +131,16 @@ struct SiteMap {
   Share* Find(ShareId id);
   // Returns the site with this name, or null. Removed sites are skipped.
   const Site* FindByName(std::string_view name) const;
-  // Returns the oldest site that isn't removed, or null. That site leads the joint rounds (S18).
+  // Returns the oldest site that isn't removed, or null. That site leads the garbage collection of tombstones in shared
+  // buckets (S18).
   const Site* First() const;
   // Returns the site's name for messages, or its id if the site is unknown.
   std::string NameOf(SiteId id) const;
 
   // Returns the greatest generation of any site. It rises whenever a site is added.
   uint32_t generation() const;
-  // Returns the share's effective home. A removed home is replaced by its `next` site, or else by First().
+  // Returns the effective home site of the shared bucket. If the recorded home was removed, its `next` site takes over,
+  // or else First().
   ShareHome HomeOf(const Share& share) const;
 
   void Join(const SiteMap& other);
@@ -142,14 +155,18 @@ struct SiteMap {
 struct SiteState {
   SiteId self;  // This cluster's id as a site. If it is 0, the cluster is not a site, and the map is empty.
   SiteMap map = {};
-  std::vector<SiteId> paused = {};       // The sites with which this site exchanges no records.
-  std::vector<BucketId> displaced = {};  // Local buckets renamed in favour of shared ones. They are dropped if empty.
+  std::vector<SiteId> paused = {};  // The sites with which this site exchanges no records.
+  // Local buckets that were renamed because a shared bucket took their name or number. They are dropped if they are
+  // empty.
+  std::vector<BucketId> displaced = {};
   // The next two fields are set if the cluster was a site before.
   std::string former_name = {};
   uint32_t former_generation = 0;
-  // All sites know the records and calls of this level. It never falls, so no older site is added afterwards (S6).
+  // The release level whose record formats and calls all sites understand. It never falls, so a site of an older
+  // release can't be added afterwards (S6).
   ReleaseLevel level = kLevelOfSites;
-  std::vector<SiteId> upgraded = {};  // The sites that have announced the next level.
+  // The sites that have announced that they support the release level after `level`.
+  std::vector<SiteId> upgraded = {};
 
   bool operator==(const SiteState&) const = default;
 
@@ -161,11 +178,12 @@ struct SiteState {
   bool IsPaused(SiteId site) const;
   // Returns the other sites that are not removed.
   std::vector<const Site*> Others() const;
-  // Records the loss of a disk or member, which may have shipped a write to only some of the other sites (S13).
+  // Records that this site has lost a disk or a member. The lost node may have sent a write to only some of the other
+  // sites, so the sites then compare their records (S13).
   void NoteLoss();
   // Records that all members have restarted at about `now_ms` (S40).
   void NoteColdStart(uint64_t now_ms);
-  // Joins another site's map into `map`. The cluster must be a site.
+  // Merges another site's map into `map`. The cluster must be a site.
   void JoinMap(const SiteMap& other);
   // Returns how many sites were added before this one, removed ones included. It is below kSiteEntriesMax.
   uint32_t OwnNumber() const;

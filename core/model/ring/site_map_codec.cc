@@ -117,7 +117,7 @@ Share ReadShare(ByteReader* in) {
   return share;
 }
 
-// Reads a list of sites or shares. Fails `in` unless their ids ascend and none is 0.
+// Reads a list of sites or of shared buckets. Fails `in` unless their ids ascend and none is 0.
 template <class Entry>
 std::vector<Entry> ReadMapEntries(ByteReader* in, size_t count_max, Entry (*read)(ByteReader*)) {
   std::vector<Entry> entries;

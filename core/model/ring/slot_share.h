@@ -1,7 +1,7 @@
-// The hash slots for which one node answers a command about all keys. A client of Redis Cluster asks each node, and
-// joins the answers.
+// The hash slots for which one node answers a command about all keys, such as KEYS or DBSIZE. A client of Redis Cluster
+// asks each node, and joins the answers.
 //
-// A pure value.
+// SlotShare is a plain value without I/O.
 #pragma once
 
 #include <bitset>
@@ -28,13 +28,14 @@ struct SlotShare {
     return false;
   }
 
-  // Returns the share's first slot at or after `slot`, or kPartitionCount if there is none.
+  // Returns the first slot in `slots` at or after `slot`, or kPartitionCount if there is none.
   uint32_t NextFrom(uint32_t slot) const {
     while (slot < kPartitionCount && !slots[slot]) ++slot;
     return slot;
   }
 
-  // Returns this share's part of `keys` evenly spread keys. The parts of all nodes add up to exactly `keys`.
+  // Returns how many of a database's `keys` this node reports, assuming that they are spread evenly over the slots. The
+  // results of all nodes add up to exactly `keys`.
   uint64_t PartOf(uint64_t keys) const {
     return keys * (slots_before + slots.count()) / kPartitionCount - keys * slots_before / kPartitionCount;
   }

@@ -11,7 +11,8 @@ namespace {
 
 using PartitionTags = std::array<std::array<char, kPartitionTagBytes>, kPartitionCount>;
 
-// Four pairs of bytes hash to each partition. Its tag is the greatest pair without a '}'.
+// Finds a two-byte hash tag for each partition. Four pairs of bytes hash to each partition, and its tag is the greatest
+// of those pairs that has no '}'.
 PartitionTags FindPartitionTags() {
   PartitionTags tags{};
   for (uint32_t number = 0; number <= UINT16_MAX; ++number) {

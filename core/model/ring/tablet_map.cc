@@ -10,10 +10,10 @@
 namespace henge {
 namespace {
 
-// An encoded map begins with a number: 0 if it is per-slot, a together bucket's partition plus 1, or this mark before a
-// list of tablets.
+// An encoded map begins with a number. It is 0 if each slot has its own partition, and the partition plus 1 if all keys
+// lie in one partition. This value means that a list of tablets follows.
 constexpr uint64_t kTabletListMark = kPartitionCount + 1;
-// Marks a list of tablets whose split in progress names its middle.
+// Replaces kTabletListMark if a split is in progress and has a chosen dividing slot (TabletSplit::middle).
 constexpr uint64_t kUnevenSplitMark = kTabletListMark + 1;
 
 std::vector<PartitionId> SortedPartitionsOf(std::span<const Tablet> tablets) {
@@ -141,7 +141,7 @@ bool TabletMap::MaySplit(const TabletSplit& split) const {
 }
 
 TabletMap TabletMap::WithSplit(const TabletSplit& split) const {
-  HENGE_CHECK(MaySplit(split));  // T59
+  HENGE_CHECK(MaySplit(split));  // A bucket must never reuse a partition (T59).
   TabletMap next = *this;
   next.split_ = split;
   return next;

@@ -1,7 +1,8 @@
 // Maps each hash slot of a bucket to its partition (T55, docs/internals/design/0077-tablets.md).
 //
-// An immutable value that is cheap to copy. A *tablet* is a range of slots with its partition. A together bucket has a
-// single tablet. In the default *per-slot* map, slot n is a tablet in partition n, so stored keys need no tag.
+// An immutable value that is cheap to copy. A *tablet* is a range of slots with its partition. A *together* bucket has
+// a single tablet, so all its keys lie in one partition. In the default *per-slot* map, slot n is a tablet in partition
+// n, so stored keys need no hash tag to lead them to their partition.
 #pragma once
 
 #include <array>
@@ -34,11 +35,12 @@ struct Tablet {
 // (docs/internals/design/0078-splits.md).
 struct TabletSplit {
   Tablet source;
-  // The lower target, which also names the split. Neither target is partition 0, where a scan's cursor begins.
+  // The new partition for the lower slots. It also identifies the split. Neither `low` nor `high` is partition 0,
+  // because a scan's cursor uses 0 for the start of the bucket.
   PartitionId low;
   PartitionId high;
   uint64_t pause = 0;   // Like BucketSwap::pause, but pauses only this tablet.
-  uint16_t middle = 0;  // The first slot of the upper target. 0 gives each target half of the slots.
+  uint16_t middle = 0;  // The first slot that goes to `high`. If it is 0, `low` and `high` each get half of the slots.
   bool operator==(const TabletSplit&) const = default;
 
   bool HasTarget(PartitionId partition) const { return partition == low || partition == high; }
@@ -61,10 +63,10 @@ class TabletMap {
   bool is_together() const { return is_together_; }
   bool is_ranged() const { return !is_together_ && !is_per_slot(); }
   bool is_per_slot() const { return lists_ == nullptr; }
-  // Returns the partition of a together bucket, or nullopt for a spread one.
+  // Returns the partition of a bucket whose keys all lie together, or nullopt for a bucket that is spread.
   std::optional<PartitionId> home() const;
 
-  // Returns the tablets in slot order. The result is empty for a per-slot map.
+  // Returns the tablets in slot order. The result is empty if is_per_slot(), because such a map stores no list.
   std::span<const Tablet> listed() const { return is_per_slot() ? std::span<const Tablet>() : lists_->tablets; }
   // Unlike listed(), size() and operator[] also cover the tablets of a per-slot map.
   size_t size() const;
@@ -77,11 +79,12 @@ class TabletMap {
   bool Uses(PartitionId partition) const;
   // Returns the partition that a scan visits after `listed_one`, in slot order, or kPartitionCount after the last one.
   int PartitionAfter(PartitionId listed_one) const;
-  // Returns where a scan continues if its cursor names `partition`. If that tablet has split, this is its first
-  // successor.
+  // Returns the partition in which a scan continues if its cursor names `partition`. If the tablet there has split, the
+  // result is the first of the tablets that have replaced it.
   int PartitionToResume(int partition) const;
 
-  // Returns the tablet count as --tablets takes it: a number, or "per-slot". It is empty for a together bucket.
+  // Returns the number of tablets as the option --tablets takes it: a number, or "per-slot". The result is empty if
+  // is_together().
   std::string CountInWords() const;
 
   // Returns the split in progress, or null.
@@ -94,12 +97,14 @@ class TabletMap {
   bool IsPausedAt(PartitionId partition) const {
     return split_.has_value() && split_->pause != 0 && split_->source.partition == partition;
   }
-  // Returns whether the tablet has split or is paused. Other nodes may already know that a paused split has completed.
+  // Returns whether the tablet in `partition` has split, or is paused for the last step of a split. A paused tablet
+  // counts because other nodes may already know that its split has completed.
   bool MayHaveSplit(PartitionId partition) const { return IsFormer(partition) || IsPausedAt(partition); }
   // Returns the cluster's total number of shards when an operator chose the number of tablets, or 0 if nobody chose it.
   uint32_t chosen_for() const { return chosen_for_; }
 
-  // Returns whether the split's source is a tablet of this map that can be divided there, and its targets are unused.
+  // Returns whether `split` is possible: its source is a tablet of this map that can be divided at `split.middle`, and
+  // this map has never used the two target partitions.
   bool MaySplit(const TabletSplit& split) const;
   TabletMap WithSplit(const TabletSplit& split) const;
   // These two complete or cancel the split in progress. Without one, they return an unchanged map.
