@@ -109,8 +109,9 @@ void Sequencer::FollowBatches(MonotonicTime until) { parts_->core.voter.entries(
 
 std::vector<BatchSpan> Sequencer::BatchSpans() { return parts_->core.voter.entries().Spans(); }
 
-// A backup can't refuse a read repair, which a read waits for, nor a record for a new copy, which needs them all. Other
-// repairs are refused, because they will be retried.
+// While a backup is beginning, repairs of typed keys are refused, and will be retried. Two kinds are let through. A
+// read repair passes because a read is waiting for it. A record that fills a new or recovering replica passes because
+// that replica needs every record.
 absl::Status Sequencer::AdmitRepair(const RecordKey& key, MergeCause cause) {
   SequencerCore& core = parts_->core;
   if (IsTypedShare(core.ring->state(), key.bucket)) core.voter.entries().NoteGap(key.partition);

@@ -42,7 +42,8 @@ class Sequencer final : public LocalSequencer {
             absl::AnyInvocable<void(absl::StatusOr<VoteReply>)> done);
 
   void UpdateRing(RingPtr ring);
-  // Runs `settled` once all vote rounds that are in flight have ended (P25), perhaps inside this call.
+  // Runs `settled` once every request that this sequencer has in flight to a partition's replicas has been decided
+  // (P25). It may run inside this call.
   void AfterRounds(Closure settled);
   void UpdateLiveness(LivenessPtr liveness);
   // Tells the sequencer that the replica has durably written or erased a record.
@@ -51,8 +52,8 @@ class Sequencer final : public LocalSequencer {
   void OnWrite(const RecordKey& key, const Object& record);
   // Tells the sequencer that the replica is writing a record from another site.
   void OnArrival(const RecordKey& key, const Object& record);
-  // Ends the tenure because this replica may lack records that a majority has. The next command begins a new term,
-  // which reads them from the majority (T2).
+  // Stops serving the partition's typed keys from memory, because this replica may lack records that a majority has.
+  // The next command begins a new term, which reads the records from the majority (T2).
   void EndTenure(PartitionId partition);
   // Registers `publish`, which gets key events and the messages of scripts once their changes are replicated.
   void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish);
@@ -68,15 +69,17 @@ class Sequencer final : public LocalSequencer {
   int FirstPending(PartitionId from) const;
   bool DrainEntries(PartitionId partition, Era era);
 
-  // These methods serve consistent cuts (T52). sequencer/entries/holder/entry_holder.h describes the first three.
+  // These methods help backups and site links to copy a partition in a state between two batches (a consistent cut,
+  // T52). sequencer/entries/holder/entry_holder.h describes the first three.
   uint64_t CountGaps(PartitionId partition);
   void FollowBatches(MonotonicTime until);
   std::vector<BatchSpan> BatchSpans();
-  // Notes that the replica is about to store a record outside its batch. Returns UNAVAILABLE if a backup can't allow
-  // that.
+  // Notes that a repair is about to store a single record, apart from the batch that wrote it. Returns UNAVAILABLE if
+  // the repair must wait, because it would spoil the consistent state that a backup is taking.
   absl::Status AdmitRepair(const RecordKey& key, MergeCause cause);
 
-  // These methods serve swaps. sequencer/typed/typed_sequencer.h describes AwaitQuiet().
+  // These methods serve the replacement of a bucket by a new one. sequencer/typed/typed_sequencer.h describes the first
+  // two.
   void AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done);
   void AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
   // Lets `copies` slow down writes. `copies` must outlive the sequencer.

@@ -1,5 +1,6 @@
-// Tracks the peers that have announced their shutdown (docs/internals/design/0074-outages.md). They still vote for a
-// moment, but a write in flight when a majority stops has an unknown outcome. Safety doesn't depend on these notices.
+// Tracks the peers that have announced their shutdown (docs/internals/design/0074-outages.md). Such peers still answer
+// for a moment. But a write that is in flight when a majority stops has an unknown outcome, so it is better not begun.
+// Safety doesn't depend on these notices.
 //
 // Owned by the CallRouter, on its loop.
 #pragma once

@@ -1,4 +1,5 @@
-// Helpers for typed calls to another site, and to another member of this site. Each runs on the caller's loop.
+// Helpers that send a call to another site, or to another member of this site, and decode the call's Reply type. Each
+// runs on the caller's loop.
 #pragma once
 
 #include <optional>
@@ -74,8 +75,8 @@ struct LinkView {
   bool same_map = false;
   Duration round_trip{0};
   int64_t recovery_point_ms = 0;
-  // The other site has received this site's writes up to this time, and this site has all writes that the other site
-  // made before it received them.
+  // Every write that this site made up to this time has made a full round trip: the other site has received it, and
+  // this site has all writes that the other site made before receiving it.
   int64_t exchanged_until_ms = 0;
 };
 

@@ -1,5 +1,6 @@
-// A node's memory budget for collections that have pages. One shard may use all of it, because the Redis databases
-// share a shard. When the budget is used up, the shards above an equal share unload collections.
+// A node's memory budget for large collections, whose members span several records (pages). One shard may use the whole
+// budget, because the Redis databases all lie on one shard. When the budget is used up, each shard that uses more than
+// an equal part of it unloads collections.
 //
 // Shared by the sequencers of all shards; thread-safe.
 #pragma once
@@ -17,7 +18,8 @@ struct CollectionMemory {
 
   const size_t bytes_max;
   const size_t share;
-  const size_t command_bytes_max;  // The bounds of a long job are derived from this size.
+  // The size limit of one command. The limits of a long-running job are derived from it.
+  const size_t command_bytes_max;
   std::atomic<size_t> bytes = 0;
 };
 

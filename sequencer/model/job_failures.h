@@ -1,4 +1,4 @@
-// Tells from the failure of a job whether a later attempt may succeed. Pure.
+// Functions that classify the failure of a job, to decide whether a later attempt may succeed.
 #pragma once
 
 #include "absl/status/status.h"
@@ -13,8 +13,8 @@ inline absl::Status StillLoadingError() {
   return absl::DeadlineExceededError("a large key is still being loaded into memory: try again in a moment");
 }
 
-// Marks the failure of a job that no attempt has run alone (T7). A majority may then still tell a strict retry the
-// outcome. The mark never leaves its node.
+// Flags the failure of a job that no owner has ever run without a majority (T7). A strict retry can then still learn
+// from a majority whether the job took effect. The flag is never sent to another node.
 inline constexpr char kNeverAloneMark[] = "henge/never-alone";
 inline void MarkNeverAlone(absl::Status* why) { why->SetPayload(kNeverAloneMark, absl::Cord()); }
 inline bool WasNeverAlone(const absl::Status& why) { return why.GetPayload(kNeverAloneMark).has_value(); }

@@ -8,7 +8,8 @@
 namespace henge {
 namespace {
 
-// Erasures are logged under made-up ids, so that they share the table of writes and its bound.
+// Makes up an operation id for the erasure of `key`, so that erasures fit into the table of writes and count against
+// its size limit.
 OpId IdOfErasure(const RecordKey& key) { return {Hash64(key.key, key.bucket.value()), 0}; }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // The writes to linearizable keys that one shard remembers, so that a retry doesn't run again (T8).
 //
-// A pure value on the shard's loop. It is bounded, and reports how far back it is complete.
+// A plain value, used on the shard's loop. Its size is limited, so it forgets old writes, and reports the time since
+// which it has forgotten none.
 #pragma once
 
 #include <cstddef>

@@ -11,7 +11,8 @@ namespace henge {
 namespace {
 
 constexpr size_t kRangeEndsKept = 256;
-// Bounds the bytes read from one unfinished cut for one part. Beyond this, resending over the link is cheaper.
+// Limits the bytes that are read from an interrupted transfer in search of the records of one new part. Beyond this
+// limit, it is cheaper to have the other site resend the records.
 constexpr size_t kLeftoverBytesReadMax = size_t{8} << 20;
 
 bool IsTypedRecord(const SharedRecord& record) {
@@ -89,8 +90,8 @@ std::vector<StagedCut> PatchSources::LeftoversFor(const CutPart& part) const {
   return leftovers;
 }
 
-// Adds the leftover's records that `part` names to `found`. A binary search works because a cut's parts ascend by
-// range.
+// Searches `leftover`, the stored parts of an interrupted transfer, for the records that `part` names, and adds them to
+// `found`. A binary search works because the parts have ascending key ranges.
 Task<void> PatchSources::SearchLeftover(StagedCut leftover, const CutPart* part, Found* found) {
   uint32_t first = 0;
   for (uint32_t end = leftover.parts; first < end;) {

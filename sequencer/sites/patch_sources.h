@@ -1,7 +1,9 @@
-// Finds the local bytes on which the patches in another site's cut can build (S36, S37).
+// Finds the local bytes that another site's patches refer to. A patch is a record in which hashes replace the chunks
+// that this site already has (S36, S37).
 //
-// Owned by a CutReceiver, on the sequencer's loop. The sources are this node's records with the same keys, and the
-// staged parts of an unfinished cut. A stale source is harmless, because each patch has a digest of its result.
+// Owned by a CutReceiver, on the sequencer's loop. It searches this node's records with the same keys, and the stored
+// parts of an interrupted transfer. Outdated bytes do no harm, because each patch has a digest of the record that must
+// result.
 #pragma once
 
 #include <map>
@@ -32,11 +34,12 @@ class PatchSources {
  private:
   struct Found {
     std::vector<SharedRecord> records;
-    bool has_leftovers = false;  // True if an unfinished cut has a staged part in or after the part's range.
+    // True if an interrupted transfer has left a stored part in or after the searched key range.
+    bool has_leftovers = false;
   };
 
   Task<absl::StatusOr<Found>> Find(const CutPart* part);
-  // Returns the unfinished cuts from the part's site that no complete cut has followed.
+  // Returns the interrupted transfers (cuts) from the site of `part`, unless a complete transfer has followed them.
   std::vector<StagedCut> LeftoversFor(const CutPart& part) const;
   Task<void> SearchLeftover(StagedCut leftover, const CutPart* part, Found* found);
   // Reads a staged part, or returns nullopt if this node lacks it.
@@ -45,7 +48,7 @@ class PatchSources {
   SequencerCore& core_;
   const PartitionId partition_;
   const std::vector<StagedCut>& staged_;
-  // Caches where the ranges of staged parts end, by cut and index.
+  // Caches the last key of each stored part, by the id of the part's cut and the part's index.
   std::map<std::pair<uint64_t, uint32_t>, std::string> ends_;
 };
 

@@ -10,7 +10,8 @@
 namespace henge {
 namespace {
 
-// A notice is a kAsk with this text, a byte that says whether holders pass it on, and the size of the work as a varint.
+// A busy notice is sent as a VoteKind::kAsk request. Its payload is this text, a byte that says whether the partition's
+// replicas repeat the notice, and the size of the work as a varint.
 constexpr std::string_view kBusyNotice = "busy";
 constexpr Duration kBusyNoticePause = std::chrono::milliseconds(100);
 // The busy time announced per MiB. It covers the longest step that a loop or a disk can't interrupt.

@@ -1,8 +1,9 @@
 // Tells the other members that this node is working on a large job or batch, and receives their notices in turn (T50).
 //
-// Owned by the SequencerCore, on its loop. Such work holds up a loop or a disk for longer than a sequencer may be
-// silent. The partition's holders will get the same bytes, so each of them repeats the notice in its own name. No
-// member vouches for another, so a dead member is excused only for the time that it asked for itself.
+// Owned by the SequencerCore, on its loop. Large work can block a loop or a disk for so long that the others would
+// replace the silent sequencer. The partition's replicas will get the same bytes, so each of them repeats the notice
+// about itself. A notice covers only its sender, so the others wait for a dead member no longer than that member itself
+// has asked.
 #pragma once
 
 #include <map>
@@ -31,9 +32,11 @@ class LargeWork {
   // or if the cluster version has no notices.
   using Token = std::shared_ptr<void>;
   Token Begin(PartitionId partition, size_t bytes);
-  // Announces that a smaller batch is making progress on a slow link, which the nodes waiting for this one can't see.
+  // Announces that a batch below kLargeWorkBytes is still crossing a slow link. The nodes that wait for this node can't
+  // see that progress, and would think that it has failed.
   void NoteSlowTransfer(PartitionId partition);
-  // Encodes a notice as the object of a kAsk. If `for_holders` is true, the partition's holders repeat it.
+  // Encodes a busy notice as the payload of a VoteKind::kAsk request. If `for_holders` is true, the partition's
+  // replicas repeat the notice.
   static std::string NoticeOf(size_t bytes, bool for_holders);
   // Records `request` and returns true if it is a busy notice.
   bool TakeNotice(MemberId from, const VoteRequest& request);

@@ -1,4 +1,5 @@
-// Gathers the votes and the jobs of one turn into one list for each peer, and gives each item its own answer (T45).
+// Batches the vote requests and jobs (the *items*) of one loop iteration into one message (a *list*) for each peer, and
+// gives each item its own answer (T45).
 //
 // Owned by the SequencerCore, on its loop. An item behaves like a call of the Transport, but it may time out up to
 // kDeadlineSpread early.
@@ -17,8 +18,8 @@
 
 namespace henge {
 
-// Many items of kBulkItemBytes fill a slow link as one large item does. They therefore travel as large messages too,
-// while more than kBulkBacklogBytes of them are in flight to the peer (T50).
+// Many items of kBulkItemBytes or more fill a slow link just as one large item does. So while more than
+// kBulkBacklogBytes of them are in flight to a peer, further such items are sent the way large messages are (T50).
 inline constexpr size_t kBulkItemBytes = size_t{4} << 10;
 inline constexpr size_t kBulkBacklogBytes = size_t{512} << 10;
 
@@ -36,8 +37,8 @@ class PeerLists {
     MonotonicTime deadline;
     std::optional<MonotonicTime> valid_until = {};
     size_t bytes = 0;  // The approximate size of the body.
-    // If true, the item overtakes no earlier such item of its partition. A holder would miss a large batch if the next
-    // batch overtook it.
+    // If true, the item never overtakes an earlier item of its partition that also has this flag. A replica would miss
+    // a large batch if the next batch overtook it.
     bool keeps_order = false;
   };
   // The callback runs once, and never inside Add(). `reply` is valid only until the callback returns.
@@ -71,8 +72,8 @@ class PeerLists {
 
   Executor& loop_;
   Transport& transport_;
-  std::vector<OpenList> open_;  // The lists that this turn will send.
-  // Counts the ordered items in flight as large messages, by peer and partition.
+  std::vector<OpenList> open_;  // The lists that will be sent in this loop iteration.
+  // Counts the items with `keeps_order` that are in flight as large messages, by peer and partition.
   std::map<std::pair<MemberId, PartitionId>, int> ordered_;
   std::map<MemberId, size_t> bulk_bytes_;  // The bytes of the bulk items in flight to each peer.
 };

@@ -52,7 +52,8 @@ class PeerReach {
   }
 
  private:
-  // A late peer that nobody has asked for this long gets another chance. Gossip detects a dead peer sooner than that.
+  // A peer stops counting as late once it has been sent no request for this long. If the peer is dead, gossip detects
+  // that sooner.
   static constexpr Duration kLateFor = std::chrono::seconds(10);
 
   struct Lateness {

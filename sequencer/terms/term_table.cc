@@ -13,10 +13,12 @@
 namespace henge {
 namespace {
 
-// A term ends at this ballot number, which leaves enough numbers for the turns in progress.
+// A term ends once it has handed out this many ballots (sequence numbers of writes). That leaves enough numbers for the
+// commands in progress.
 constexpr uint32_t kBallotNumberMax = UINT32_MAX - (1U << 24);
-// Two candidates that take the term from each other get nothing done. A term is contested if it is lost within this
-// time. After two such terms in a row, a candidate waits before it stands. Each further one doubles the wait (T50).
+// Two candidates that keep taking the term from each other get nothing done. A term counts as contested if this node
+// loses it within this time. After two contested terms in a row, the node waits before its next election, and each
+// further contested term doubles the wait (T50).
 constexpr Duration kContestedTermTime = std::chrono::seconds(1);
 constexpr Duration kFirstElectionBackoff = std::chrono::milliseconds(20);
 constexpr int kElectionBackoffDoublingsMax = 4;
@@ -80,7 +82,8 @@ Task<void> TermTable::Elect(PartitionId partition) {
   for (Completion<absl::Status>& ended : std::exchange(partitions_[partition].waiting, {})) ended.Set(won);
 }
 
-// The first round, kAsk, changes nothing. So an owner that can't win, such as one that hears nobody, ends no term.
+// Polls the replicas before the real election (a pre-vote). This kAsk round changes nothing, so an owner that can't
+// win, for example because it receives no replies, doesn't depose the current sequencer.
 Task<absl::Status> TermTable::AskForTerm(PartitionId partition) {
   VoteRequest request{.key = PromiseKey(partition), .kind = VoteKind::kAsk};
   if (absl::Status may = CheckMayStand(partition); !may.ok()) co_return may;

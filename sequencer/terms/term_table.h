@@ -1,7 +1,9 @@
-// The terms that one shard holds, and its elections for further ones (T1).
+// The terms that one shard holds, and its elections for further ones. A term is a numbered period in which one node is
+// the sequencer of a partition (T1).
 //
-// Owned by the Sequencer, on its loop. A node stands for a term when a request needs one, so a partition without
-// linearizable keys costs nothing. A term ends with a later promise, a round without a quorum, or a step of a move.
+// Owned by the Sequencer, on its loop. A node starts an election only when a request needs a term, so an unused
+// partition costs nothing. A term ends when a replica has promised a later term, when a request to the replicas gets no
+// quorum, or when a move of the partition takes a step.
 #pragma once
 
 #include <cstdint>
@@ -19,14 +21,15 @@ class TermTable {
   struct Held {
     Term term;
     LayoutEpoch epoch;
-    uint64_t last_ballot = 0;  // The last ballot handed out in this term (T23).
+    uint64_t last_ballot = 0;  // The last ballot (term and sequence number) given to a write in this term (T23).
   };
 
   explicit TermTable(SequencerCore& core) : core_(core) {}
 
-  // Returns the term that this node believes it holds, or null. The pointer is valid until the next wait.
+  // Returns the term that this node believes it holds, or null. The pointer is valid until the caller's next co_await.
   Held* Of(PartitionId partition);
-  // Hands out the term's next ballot. Of() must have returned that term since the last wait.
+  // Returns the next ballot (term and sequence number) for a write. Of() must have returned non-null since the caller's
+  // last co_await.
   uint64_t NextBallot(PartitionId partition) { return ++partitions_[partition].held.last_ballot; }
   // Begins an election, or joins the one in progress. Completes with OK, or with UNAVAILABLE and the reason.
   Completion<absl::Status> Stand(PartitionId partition);
@@ -43,7 +46,7 @@ class TermTable {
   };
 
   absl::Status CheckMayStand(PartitionId partition) const;
-  // Records that this node has lost `known.held`. `by` is the newest term that it knows.
+  // Records that this node has lost the term `known.held`. `by` is the newest term that this node has heard of.
   void NoteLoss(Partition& known, Term by);
   Task<void> Elect(PartitionId partition);
   Task<absl::Status> AskForTerm(PartitionId partition);

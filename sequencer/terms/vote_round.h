@@ -1,8 +1,10 @@
-// Sends one vote request to the holders of a partition, and ends once a quorum has agreed or can no longer agree.
+// Sends one vote request to the holders of a partition (the nodes with its replicas), and ends once a quorum has agreed
+// or can no longer agree.
 //
-// Runs on the sequencer's loop, and is kept alive by its callbacks. This node is always part of the quorum. So its own
-// record of a key, if written in the current term, is the newest one that a quorum holds. Batches are the exception:
-// this node stores a batch after another holder has, and need not be part of its quorum (T30).
+// Runs on the sequencer's loop, and is kept alive by its callbacks. This node is always part of the quorum. So if this
+// node's record of a key was written in the current term, no quorum has a newer record. Batches of typed keys are the
+// exception: this node stores a batch only after another holder has stored it, and need not be part of that quorum
+// (T30).
 #pragma once
 
 #include <chrono>
@@ -30,7 +32,7 @@ struct Votes {
   Term promised;  // The newest term that any holder has named.
   // The replies of the holders that agreed to a kRead, kLoad, kRecall, kReport, kFetch or kFetchPages.
   std::vector<Answer> answers;
-  bool refused = false;         // True if a holder follows another sequencer.
+  bool refused = false;         // True if a replica has refused because it has accepted another sequencer.
   std::vector<MemberId> heard;  // The holders that have answered a kAsk.
 };
 
@@ -38,15 +40,16 @@ struct RoundOptions {
   Duration timeout = std::chrono::seconds(2);
   std::vector<MemberId> required = {};  // These holders must agree, in addition to a quorum.
   bool lingers = false;  // If true, the round waits a moment beyond its quorum for the holders that are not silent.
-  // Runs when this node has answered, which may be after the round's end, or never if the round fails.
+  // Runs when this node's own replica has answered. That may be after the round's end, and may never happen if the
+  // round fails.
   absl::AnyInvocable<void(bool agreed)> own_answer = {};
   // Runs for each call to another holder that fails, also after the round's end.
   absl::AnyInvocable<void(MemberId holder)> missed = {};
-  // In a kEntry round, returns the body of a kSettle for a holder that lacks the previous batch. That holder agrees
-  // once it has applied the kSettle.
+  // Used in a kEntry round, which replicates a batch. Returns the previous batch, as the body of a kSettle request, for
+  // a replica that has missed it. That replica agrees once it has applied the previous batch.
   absl::AnyInvocable<std::string()> previous = {};
-  // In a batch's round, runs for each reply that begins with kLacksPages, and gets the rest of that reply. It runs
-  // before `own_answer`, and also after the round's end.
+  // Runs when a replica answers a batch with kLacksPages, which means that it lacks pages of cached collections. `keys`
+  // is the rest of that reply. It runs before `own_answer`, and also after the round's end.
   absl::AnyInvocable<void(std::string_view keys)> lacks_pages = {};
 };
 
@@ -68,7 +71,8 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
     absl::Status why = absl::OkStatus();  // Why the holder has failed.
     MonotonicTime agreed_at = {};         // When the holder last agreed to the batch.
     bool asked_twice = false;
-    bool reports = false;           // True if the holder was sent a kReport instead of a second copy of a large entry.
+    // True if the holder was only asked whether it has a large batch (kReport), instead of being sent the batch again.
+    bool reports = false;
     bool gets_large_batch = false;  // True if a kSettle with a large batch has been sent to the holder.
   };
   using State = Holder::State;
@@ -91,7 +95,7 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   void OnDue();
   bool AwaitsBusyHolder(size_t first = 0) const;
   bool ShouldAskAgain(const Holder& holder) const;
-  // Sends a kConfirm to all holders, which keeps them from following another candidate.
+  // Sends a kConfirm to all replicas. It shows them that this sequencer is alive, so that they don't elect another one.
   void ConfirmTerm();
   VoteRequest WithoutBody(VoteKind kind) const {
     return {request_.key, request_.epoch, request_.era, kind, request_.term};
@@ -103,7 +107,8 @@ class VoteRound : public std::enable_shared_from_this<VoteRound> {
   VoteRequest request_;
   RoundOptions options_;
   const MonotonicTime begun_;
-  MonotonicTime deadline_ = begun_ + options_.timeout;  // Extended while a holder is busy (T50).
+  // Extended while a replica has announced that it is busy with large work (T50).
+  MonotonicTime deadline_ = begun_ + options_.timeout;
   RequestAges::Token age_;
   absl::InlinedVector<Holder, 4> holders_;  // This node is at index 0.
   Votes votes_;

@@ -15,10 +15,11 @@
 namespace henge {
 namespace {
 
-// For this long after its last request, a sequencer is not replaced by an owner that follows it in the list (T6).
+// For this long after a sequencer's last request, this node won't vote for an owner that comes later in the partition's
+// list of owners (T6).
 constexpr Duration kSequencerHeardFor = std::chrono::milliseconds(250);
-// A busy sequencer is protected for this longer time (T50). It is bounded, since a node whose disk hangs may seem busy
-// forever.
+// Replaces kSequencerHeardFor while the sequencer has announced large work (T50). There is still a limit, since a node
+// whose disk hangs may seem busy forever.
 constexpr Duration kBusySequencerHeardFor = std::chrono::seconds(5);
 
 }  // namespace
@@ -26,8 +27,8 @@ constexpr Duration kBusySequencerHeardFor = std::chrono::seconds(5);
 Voter::Voter(VoterPlace place, ShardEnvironment environment, RingPtr ring)
     : place_(std::move(place)), env_(environment), ring_(std::move(ring)), writes_(env_.clock.Now()) {}
 
-// Notes since when this node has held each partition, because its logs lack earlier writes. If the node has skipped a
-// cluster state, it may not have held the partition in that state.
+// Notes since when this node has held each partition, because its logs of recent writes lack all earlier ones. If the
+// node has skipped a cluster state, the time restarts: the node may not have held the partition in that state.
 void Voter::UpdateRing(RingPtr ring) {
   const RingPtr before = std::exchange(ring_, std::move(ring));
   caches_.UpdateRing(ring_);
@@ -38,8 +39,9 @@ void Voter::UpdateRing(RingPtr ring) {
     const PartitionId partition(p);
     if (ring_->Epoch(partition) == before->Epoch(partition) || !ring_->Holds(partition, place_.self)) continue;
     if (skipped || !before->Holds(partition, place_.self)) partitions_[partition].held_since = env_.clock.Now();
-    // Gathering doesn't copy logs. So a quorum of a lower N is sure to remember only the writes since the gathering
-    // began, which needed both lists (P58).
+    // Before a partition's number of replicas falls, the remaining owners gather the records of the others, but not
+    // their logs of recent writes. So the smaller quorum is sure to remember only the writes since the gathering began,
+    // which needed a quorum of both the old and the new owners (P58).
     if (ring_->Gathers(partition, place_.self)) partitions_[partition].gathers_since = env_.clock.Now();
     if (ring_->state().ReplicasOf(partition) < before->state().ReplicasOf(partition)) {
       Partition& known = partitions_[partition];
@@ -158,7 +160,8 @@ void Voter::Decide(Vote&& vote) {
   Partition& known = partitions_[request.key.partition];
   const uint64_t ballot = BallotOf(request.term, vote.from.value());
   const Term promised = TermOf(known.promised);
-  // Two candidates may ask for one term. Only the one that has won it sends anything else.
+  // Two candidates may ask for the same term, and only one of them gets this node's promise. Other kinds of request
+  // need no such check, because only the term's winner sends them.
   const bool taken = request.kind == VoteKind::kPromise && request.term == promised && ballot != known.promised;
   if (request.term < promised || taken) return vote.done(ReplyTo(vote, false));
   if (request.term > promised) known.promised = ballot;
@@ -173,7 +176,8 @@ void Voter::Decide(Vote&& vote) {
   if (request.kind == VoteKind::kFetch) return StorePromise(std::move(vote), &Voter::Fetch);
   if (request.kind == VoteKind::kFetchPages) return FetchPages(std::move(vote));
   if (request.kind == VoteKind::kTouch) return Touch(std::move(vote));
-  // The promise must be durable, because after a restart nothing else keeps an earlier term from filling a cache (T26).
+  // The promise to refuse earlier terms must be durable even for a cache. Otherwise, after a restart, a delayed batch
+  // of an earlier term could put outdated values into the cache (T26).
   if (request.kind == VoteKind::kBatch && caches_.process() != 0) return StorePromise(std::move(vote), &Voter::Take);
   if (request.kind == VoteKind::kBatch) return Take(std::move(vote));
   if (request.kind == VoteKind::kConfirm) return Confirm(std::move(vote));
@@ -207,7 +211,8 @@ void Voter::Read(Vote&& vote) {
       });
 }
 
-// Stores the record, and only then checks the promise. A refused record stays, as if a repair had brought it.
+// Stores the record first, and only then checks that no later term has been promised. If the write is refused, the
+// record stays, as if a repair had brought it.
 void Voter::Write(Vote&& vote) {
   VoteRequest& request = vote.request;
   const absl::StatusOr<KeyState> state = KeyState::FromBytes(request.object);

@@ -1,4 +1,5 @@
-// The holder's side of terms. It promises terms, and accepts reads and writes only from the newest one (T1, T3, T4).
+// A replica's side of sequencer elections. It promises a term to a candidate, and from then on refuses the reads and
+// writes of all earlier terms (T1, T3, T4).
 //
 // Owned by a shard's Sequencer, and runs on its loop. It serves the sequencer of its own shard and those of peers.
 // Records and promises go through the replica like any other merge. A write is checked against the promise after the
@@ -49,15 +50,22 @@ class Voter {
   struct Partition {
     // Whether the promise's record has been read.
     enum class Load : uint8_t { kNeeded, kUnderWay, kDone } load = Load::kNeeded;
-    uint32_t loads = 0;     // Counts the reads of that record that have begun.
-    uint64_t promised = 0;  // The promised term and its candidate, as a ballot. It may not be durable yet.
-    Term stored;            // The term whose promise is known to be durable.
-    MemberId sequencer;     // The sequencer that was served last.
+    uint32_t loads = 0;  // Counts the reads of that record that have begun.
+    // The highest term that this node has promised and its candidate, packed into one number. The promise may not be
+    // durable yet.
+    uint64_t promised = 0;
+    Term stored;         // The term whose promise is known to be durable.
+    MemberId sequencer;  // The sequencer whose request this node has served last.
     MonotonicTime served_at;
     MonotonicTime held_since;
-    MonotonicTime gathers_since;     // When this node last began to gather the partition (P58).
-    Term recalled, recalled_before;  // The last two terms that have sent a kRecall.
-    MonotonicTime witness_left;      // The current holders may not know of all batches before this time (T8).
+    // When this node last began to collect the other replicas' records because the partition's N is about to fall
+    // (P58).
+    MonotonicTime gathers_since;
+    // The last two terms whose sequencers have asked this node for unfinished batches (kRecall).
+    Term recalled, recalled_before;
+    // When a replica may last have left the partition. The remaining replicas may not know of all batches before this
+    // time (T8).
+    MonotonicTime witness_left;
   };
   struct Vote {
     MemberId from;
@@ -82,7 +90,8 @@ class Voter {
   void Confirm(Vote&& vote);
   VoteReply ReplyTo(const Vote& vote, bool granted) const;
 
-  // These steps serve typed keys. A vote without a term needs no promise (T7).
+  // These steps serve typed keys. A request without a term comes from an owner that serves without a majority, and
+  // isn't checked against the promised term (T7).
   void Load(Vote&& vote);
   void Take(Vote&& vote);
   void Recall(Vote&& vote);
@@ -92,12 +101,14 @@ class Voter {
   bool Follows(const Vote& vote) const;
   void AnswerWith(Vote&& vote, std::string body);
   void AnswerWrite(Vote&& vote, const absl::Status& stored);
-  // An Admission runs in the step that writes a batch. It checks the promise, and applies the batch's parts that stay
-  // in memory. `keys` are the keys of the records that are merged at once.
+  // An Admission is a callback that runs just as a batch is written. It checks that no later term has been promised,
+  // and applies those parts of the batch that live only in memory. `keys` are the keys of the records that are merged
+  // at once.
   using Admission = absl::AnyInvocable<absl::Status()>;
   absl::StatusOr<Admission> AdmissionOf(const Vote& vote, RecordBatch batch, std::vector<RecordKey> keys);
 
-  // These steps serve entries.
+  // These steps serve entries: the messages that carry a batch, which stays pending until a majority is known to have
+  // it.
   absl::Status CheckLevelOf(VoteKind kind) const;
   void Report(Vote&& vote);
   void TakeEntry(Vote&& vote);

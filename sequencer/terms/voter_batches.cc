@@ -1,5 +1,5 @@
-// The part of the Voter for typed keys and caches: loads, batches, and recalls of what earlier terms have left in
-// doubt.
+// The part of the Voter for typed keys and caches. It serves the loading of keys, stores batches, and tells a new
+// sequencer which batches of earlier terms may have missed a majority.
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -13,7 +13,7 @@
 namespace henge {
 namespace {
 
-// The reply to a load ends with the record that takes it past this size.
+// The size limit of the reply to a load. The record that crosses the limit is the last one included.
 constexpr size_t kLoadReplyBytesMax = size_t{4} << 20;
 
 }  // namespace
@@ -66,8 +66,8 @@ absl::StatusOr<Voter::Admission> Voter::AdmissionOf(const Vote& vote, RecordBatc
       if (change.is_new) keys.push_back({partition, writes.bucket, change.key});
     }
   }
-  // The promise is checked at the write: a later term may have heard that no holder has this batch, and rerun its jobs
-  // (T1).
+  // The term is checked again at the moment of the write. Meanwhile a later sequencer may have heard that no replica
+  // has this batch, and may have rerun its jobs, which would then take effect twice (T1).
   return Admission([this, partition, epoch = vote.request.epoch, whole = vote.whole, term = vote.request.term,
                     rest = std::move(batch), keys = std::move(keys)]() mutable {
     if (term == Term()) return absl::OkStatus();
@@ -140,8 +140,8 @@ void Voter::Recall(Vote&& vote) {
     reply.term = job->term;
     reply.result = job->result;
   }
-  // Reading the last stored key in doubt waits for all those batches: they become durable in order, and a read waits
-  // for its key's writes.
+  // The reply must wait until the batches in doubt (those that may lack a majority) are durable here. Reading their
+  // last stored key achieves that: a read waits for its key's writes, and batches become durable in order.
   std::vector<RecordKey> last;
   for (auto key = reply.in_doubt.rbegin(); key != reply.in_doubt.rend() && last.empty(); ++key) {
     if (caches_.Of(key->bucket) == nullptr && !ring_->state().IsDropped(key->bucket, key->partition))

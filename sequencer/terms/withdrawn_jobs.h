@@ -16,7 +16,7 @@ namespace henge {
 
 class WithdrawnJobs {
  public:
-  // Encodes the notice that withdraws `job`, as the object of a kAsk.
+  // Encodes the notice that withdraws `job`, as the payload of a VoteKind::kAsk request.
   static std::string NoticeOf(const OpId& job) {
     std::string notice(kPrefix);
     ByteWriter out(&notice);
@@ -40,7 +40,8 @@ class WithdrawnJobs {
 
  private:
   static constexpr std::string_view kPrefix = "left";
-  // This exceeds the number of large jobs that the queues of several members can hold.
+  // The most withdrawn jobs that are remembered. This exceeds the number of large jobs that the queues of several
+  // members can hold.
   static constexpr size_t kJobsMax = 4096;
 
   std::deque<OpId> jobs_;

@@ -10,7 +10,8 @@
 
 namespace henge {
 
-// Probes which fallbacks are silent. Gossip is too slow for that on a node that is cut off from all others.
+// Probes which of the partition's fallbacks (the nodes that store hints for absent owners) don't answer. Gossip would
+// find that out too slowly on a node that is cut off from all others.
 void ProbeFallbacks(SequencerCore* core, PartitionId partition);
 
 // Returns UNAVAILABLE unless enough nodes seem reachable for a write to `bucket`.
@@ -20,8 +21,8 @@ absl::Status CheckCopiesInReach(const SequencerCore& core, PartitionId partition
 // Fails only if this node's own vote fails.
 Task<Votes> AskInReach(SequencerCore* core, VoteRequest request, std::vector<MemberId> also);
 
-// Stores the batch on the holders that AskInReach() asks. It then adds hints on fallbacks, until the batch has as many
-// copies as its buckets need.
+// Stores the batch without a majority: on this node, on the replicas that still answer, and on those in `also`. It then
+// stores hints on other nodes, until the batch has as many copies as its buckets need.
 Task<absl::Status> WriteAlone(SequencerCore* core, VoteRequest request, RecordBatch batch, std::vector<MemberId> also);
 
 }  // namespace henge

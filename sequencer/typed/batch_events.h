@@ -1,9 +1,9 @@
 // Publishes the messages of jobs once their batch is committed.
 //
-// A batch may take effect although its sequencer has given it up, as when the owners are short of CPU time. The keys
-// that it expired are then gone, and no later use would publish their `expired` events. So a batch with such events
-// also carries a *receipt*: a tombstone with a random key. If a later term finds the receipt, the batch has taken
-// effect.
+// A batch may take effect although its sequencer has stopped waiting for it, for example when the owners are short of
+// CPU time. The keys that the batch expired are then gone, and nothing would ever publish their `expired` events. So a
+// batch with such events also carries a *receipt*: a tombstone with a random key. If a read in a later term finds the
+// receipt, the batch has taken effect, and the events are published.
 //
 // Owned by the TypedSequencer, on its loop.
 #pragma once
@@ -32,10 +32,11 @@ class BatchEvents {
   void Add(Tenure& tenure, const JobKeyspace& run, std::vector<ChannelMessage> messages);
 
  private:
-  using BatchName = std::pair<uint64_t, uint64_t>;  // The tenure's id and the batch's number.
+  using BatchName = std::pair<uint64_t, uint64_t>;  // The id of the Tenure that made the batch, and the batch's number.
   struct Expiries {
-    SequencedRequest question;  // The request that reads the receipt.
-    RequestAges::Token age;     // Keeps reaping from erasing the receipt meanwhile (P21).
+    // The request that reads the batch's receipt: a tombstone that exists only if the batch took effect.
+    SequencedRequest question;
+    RequestAges::Token age;  // Keeps tombstone collection from erasing that tombstone meanwhile (P21).
     bool alone = false;
     std::vector<ChannelMessage> events = {};
   };

@@ -14,10 +14,12 @@
 namespace henge {
 namespace {
 
-// A part waits this long for a part that it has overtaken. The last part waits this long for its cut to be applied.
+// How long a part of a cut waits for an earlier part that it has overtaken. Also how long the answer to the last part
+// waits for the cut to be applied.
 constexpr Duration kCutWaitMax = std::chrono::milliseconds(1500);
 constexpr size_t kTakenCutsKept = 64;
-// An idle staged cut is freed after this time. It is long because one part may take minutes on a slow link.
+// The stored parts of an incomplete transfer are freed once no part has arrived for this long. The time is long because
+// one part may take minutes on a slow link.
 constexpr int64_t kStagedCutLifeMs = 3'600'000;
 constexpr int64_t kLeftoverAgeMs = 120'000;
 constexpr Duration kStagedCutPollInterval = std::chrono::minutes(1);
@@ -28,12 +30,12 @@ int64_t UnixMsOf(const Tenure& tenure) {
   return std::max<int64_t>(tenure.core.env.clock.WallNow().time_since_epoch().count(), 0);
 }
 
-// Resets a staged cut. Its parts are freed soon, unless another cut takes its place.
+// Resets `cut` to an unused entry. Its stored parts are freed soon, unless another cut reuses the entry first.
 void Empty(StagedCut* cut) {
   *cut = {.site = cut->site, .sender = cut->sender, .stored = cut->stored, .is_second = cut->is_second};
 }
 
-// Returns whether the parcel holds any value. A nearly full disk still accepts a parcel of deletes.
+// Returns whether any record in `parcel` holds a value. A nearly full disk still accepts records that only delete.
 bool NeedsDiskSpace(const Parcel& parcel) {
   return std::ranges::any_of(parcel.records, [](const SharedRecord& record) {
     const absl::StatusOr<Object> object = Object::Decode(record.object);
@@ -63,7 +65,8 @@ absl::Status CutReceiver::CheckMayTake(const CutPart& part) {
   if (!is_open_ || site == nullptr || !site->is_linked() || state.sites.own().behind) {
     return absl::UnavailableError("a member there exchanges no records with this site");
   }
-  // A member that has just started may know only an old joint floor (P24).
+  // A member that has just started may have an outdated disk. Its joint floor, the age limit for records from other
+  // sites, could then let erased values back in (P24).
   if (tenure_.core.reaping.doubts.Has(tenure_.partition()))
     return absl::UnavailableError("a member there has just started");
   return CheckKnowsBuckets(state, part.parcel);
@@ -101,7 +104,7 @@ void CutReceiver::NoteTaken(uint64_t cut) {
 
 Task<absl::StatusOr<CutPart::End>> CutReceiver::Take(Owner owner, CutPart part) {
   if (!tenure_.uses_entries()) co_return absl::UnavailableError("too few of its members answer");
-  // The receiver is still closed if the cluster became a site, or was upgraded, during this tenure.
+  // Open() hasn't run yet if the cluster became a site, or was upgraded, after this node began to serve the partition.
   if (!is_open_) {
     const absl::Status opened = co_await Open(owner, /*is_caught_up=*/false);
     if (!opened.ok()) co_return opened;
@@ -137,7 +140,8 @@ Task<absl::StatusOr<CutPart::End>> CutReceiver::Take(Owner owner, CutPart part) 
   co_return end;
 }
 
-// A patch may build on the previous cut, so this first waits until this node's replica has that cut.
+// A patch may refer to bytes that the previous cut (transfer from the other site) has brought. So this first waits
+// until this node's replica has applied that cut.
 Task<absl::StatusOr<bool>> CutReceiver::RebuildPatches(CutPart* part) {
   if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
   if (part->after != 0 && part->index == 0) {
@@ -147,9 +151,10 @@ Task<absl::StatusOr<bool>> CutReceiver::RebuildPatches(CutPart* part) {
   co_return co_await sources_.Rebuild(part);
 }
 
-// The holders don't check the parcel's stamp, so an old value could return after its tombstone is reaped. But a round
-// erases only what all owners hold, so this node has the record that hides the old value. That record is replicated
-// instead (S9).
+// Replaces each arriving record with this node's own record, if the own record already includes it. The other replicas
+// don't check the parcel's age, so an old value could otherwise come back at a replica that has just erased its
+// tombstone. A tombstone is erased only if all owners hold it, so this node has it too, and replicates it instead of
+// the old value (S9).
 Task<absl::StatusOr<std::vector<ScannedRecord>>> CutReceiver::Prepare(Parcel parcel) {
   std::vector<ScannedRecord> records = LocalRecords(tenure_.core.ring->state(), std::move(parcel));
   std::vector<RecordKey> names(records.size());
@@ -192,7 +197,8 @@ StagedCut* CutReceiver::Find(SiteId site, uint64_t cut) {
   return nullptr;
 }
 
-// Returns the place in which to stage a new cut. The sender's longest unfinished cut is kept as a source of patches.
+// Returns the entry of `staged_` in which to collect the parts of a new cut. The sender's longest unfinished cut is not
+// overwritten, because the new cut's patches can reuse its bytes.
 StagedCut& CutReceiver::PlaceFor(const CutPart& part) {
   std::vector<StagedCut*> own;
   for (StagedCut& cut : staged_) {
@@ -205,7 +211,8 @@ StagedCut& CutReceiver::PlaceFor(const CutPart& part) {
   return staged_.emplace_back(StagedCut{.site = part.site, .sender = part.sender, .is_second = is_second});
 }
 
-// Another sender's cut is freed only once it is old, because it may just be waiting for this cut.
+// Another sender's unfinished cut is freed only after kLeftoverAgeMs, because that sender may just be waiting for the
+// cut of `part` to end.
 void CutReceiver::GiveUpLeftovers(const CutPart& part) {
   for (StagedCut& cut : staged_) {
     const bool is_abandoned = cut.sender == part.sender || UnixMsOf(tenure_) - cut.changed_at_ms > kLeftoverAgeMs;
@@ -244,7 +251,7 @@ Task<absl::StatusOr<CutPart::Answer>> CutReceiver::TakeStaged(Owner owner, CutPa
   if (absl::Status holds = tenure_.Check(); !holds.ok()) co_return holds;
   if (part.index >= CountStaged(part)) co_return Answer::kLost;
   if (part.is_last && is_due()) co_return Answer::kWorking;
-  // `staged_` is ahead of the disks, so the answer waits until the parts are durable.
+  // `staged_` also counts parts that are not on the disks yet, so the answer waits until the parts are durable.
   const StatusCompletion catching_up = tenure_.AddArrivals({}, /*stores=*/false, {});
   if (absl::Status durable = co_await catching_up; !durable.ok()) co_return durable;
   co_return Answer::kDone;
@@ -260,8 +267,8 @@ StatusCompletion CutReceiver::Stage(const CutPart& part) {
   cut->changed_at_ms = UnixMsOf(tenure_);
   for (const SharedRecord& record : part.parcel.records) {
     const Bucket* const bucket = tenure_.core.ring->state().FindBucket(record.share);
-    // A bucket that only this site writes isn't listed: its commands may delete keys meanwhile, which ApplyNextPart()
-    // must know.
+    // `cut->buckets` lists the buckets whose commands wait while the cut is applied. A bucket that only this site
+    // writes is left out. That tells ApplyNextPart() that the bucket's commands may have deleted keys meanwhile.
     if (bucket == nullptr || bucket->role == SiteRole::kOnlyWriter) continue;
     if (std::ranges::count(cut->buckets, bucket->id) == 0) cut->buckets.push_back(bucket->id);
   }
@@ -275,7 +282,8 @@ StatusCompletion CutReceiver::Stage(const CutPart& part) {
 ScannedRecord CutReceiver::MakeRecord(RecordKey key, std::string value) {
   Sibling version;
   version.value = std::move(value);
-  // The record has the same actor as entries. Under the promise's actor, it could repeat a promise's ballot and dot.
+  // The version is made under the same actor (writer id) as the records that hold pending batches. Under the actor of
+  // the term promise, the version could get the same ballot and dot as a promise, and dots must be unique.
   const RecordKey minter{key.partition, BucketId(kPageBucketBit), ""};
   const Object record = RecordUnder(tenure_.terms.NextBallot(key.partition), minter, std::move(version));
   return {std::move(key), record.Encode()};
@@ -372,14 +380,16 @@ Task<absl::Status> CutReceiver::ApplyNextPart(StagedCut cut) {
   StagedCut* const present = Find(cut.site, cut.cut);
   HENGE_CHECK(present != nullptr);  // S32: nothing replaces a complete cut
   if (part.cut != cut.cut) {
-    // A staged part vanishes only if a majority loses its disks. The sender then makes a new cut.
+    // A stored part vanishes only if a majority loses its disks. The sender then starts the transfer again with a new
+    // cut.
     core.env.tracer.Event(Severity::kError, "StagedCutLost", {{"partition", uint64_t{key.partition.value()}}});
     Empty(present);
     co_return absl::OkStatus();
   }
-  // Records from before the floor are dropped, because a joint round has received them by another way. That isn't so if
-  // their site was removed. They then stay in the listed buckets that only this site writes: those buckets' commands
-  // all wait, so nobody can have deleted a key.
+  // Records older than the floor are dropped, because they could bring back erased values. Nothing is lost: the joint
+  // round that raised the floor has made their site deliver them another way. A removed site took no part in that
+  // round, so its records are kept where that is safe: in those of `cut.buckets` that only this site writes. All
+  // commands of those buckets have been waiting, so nobody can have deleted a key there.
   if (stamp < Floor()) {
     const ClusterState& state = core.ring->state();
     const Site* const site = state.sites.map.Find(cut.site);

@@ -1,8 +1,9 @@
-// Receives the cuts that other sites make of a tenure's partition (S31, S32; docs/internals/design/0090-sites.md).
+// Receives *cuts* from other sites. A cut is a consistent set of changes to one partition, which must take effect
+// atomically (S31, S32; docs/internals/design/0090-sites.md).
 //
-// Owned by the tenure's KeyLoader, on the sequencer's loop. A cut with a single part becomes one batch. A larger cut is
-// staged in the partition until it is complete. From then on every tenure continues to apply it, even if its sender is
-// gone.
+// Owned by a KeyLoader, on the sequencer's loop. A cut with a single part becomes one batch. A larger cut is *staged*:
+// its parts are stored in the partition until all have arrived. From then on, whichever node is the sequencer continues
+// to apply the cut, even if its sender is gone.
 #pragma once
 
 #include <memory>
@@ -16,16 +17,18 @@ namespace henge {
 
 class CutReceiver {
  public:
-  // An Owner keeps this object and its tenure alive.
+  // An Owner is a reference that keeps this object and its Tenure alive.
   using Owner = std::shared_ptr<void>;
   explicit CutReceiver(Tenure& tenure) : tenure_(tenure) {}
 
-  // Loads the list of staged cuts, before the tenure's first job. `is_caught_up` means that this node's replica has all
-  // that a majority has.
+  // Loads the list of the cuts whose parts are stored in the partition. Call it before this sequencer runs its first
+  // job. `is_caught_up` means that this node's replica has every record that a majority has.
   Task<absl::Status> Open(Owner owner, bool is_caught_up);
-  // Applies or stages one part of a cut. After an error the sender may try again.
+  // Applies `part` if it is a whole cut, and otherwise stores it until its cut is complete. After an error the sender
+  // may try again.
   Task<absl::StatusOr<CutPart::End>> Take(Owner owner, CutPart part);
-  // Returns a completion that is set when the tenure's `half_filled` may have changed.
+  // Returns a completion that is set when Tenure::half_filled, the list of the buckets with a half-applied cut, may
+  // have changed.
   StatusCompletion NextChange() { return waiting_.emplace_back(); }
 
  private:
@@ -40,14 +43,16 @@ class CutReceiver {
 
   // Turns the part's patches into whole records. Returns false if the sender must send whole records instead.
   Task<absl::StatusOr<bool>> RebuildPatches(CutPart* part);
-  // Returns the records to replicate for a parcel. The caller must check the parcel's stamp afterwards.
+  // Returns the local records to replicate for `parcel`. Afterwards the caller must check that `parcel.stamp` isn't
+  // below Floor(), which may rise during the call.
   Task<absl::StatusOr<std::vector<ScannedRecord>>> Prepare(Parcel parcel);
   Task<absl::StatusOr<Answer>> TakeWhole(CutPart part);
 
   // Returns the staged cut, or null if it isn't staged.
   StagedCut* Find(SiteId site, uint64_t cut);
   StagedCut& PlaceFor(const CutPart& part);
-  // Frees the unfinished cuts that the cut of `part` has replaced.
+  // Frees the stored parts of interrupted transfers from the same site, which the now complete cut of `part` makes
+  // useless.
   void GiveUpLeftovers(const CutPart& part);
   uint32_t CountStaged(const CutPart& part);
   Task<absl::StatusOr<Answer>> TakeStaged(Owner owner, CutPart part);
@@ -66,8 +71,9 @@ class CutReceiver {
   void ShowDueBuckets();
 
   Tenure& tenure_;
-  std::vector<StagedCut> staged_;  // The staged cuts, as they will be once the entries in flight are applied.
-  std::vector<uint64_t> taken_;    // The ids of the last cuts that this tenure has put into entries.
+  // The cuts whose parts are stored in the partition, as they will be once the batches in flight are applied.
+  std::vector<StagedCut> staged_;
+  std::vector<uint64_t> taken_;  // The ids of the last cuts that this sequencer has put into batches.
   PatchSources sources_{tenure_.core, tenure_.partition(), staged_};
   bool is_open_ = false;
   bool works_ = false;

@@ -1,7 +1,8 @@
-// The keyspace for one run of a job: the loaded keys of a tenure, with a log to undo the run's changes.
+// The view of the keys that one run of a job has: the keys that the sequencer has in memory, with a log to undo the
+// run's changes.
 //
-// Lives within one step of the sequencer's loop, or for the slices of a long run. It puts no change into a batch by
-// itself.
+// Lives within one step of the sequencer's loop or, if the run is long and yields to the loop, until the run ends. It
+// replicates nothing: the caller puts the changes into a batch.
 #pragma once
 
 #include <cstddef>
@@ -29,16 +30,18 @@ namespace henge {
 // The most keys that one command, transaction or script may use, in a normal and in a long run.
 inline constexpr size_t kJobKeysMax = 131'072;
 inline constexpr size_t kLongJobKeysMax = 400'000;
-// A long key name is in memory several times, so each further stretch of this size counts as another key.
+// For the limits on a job's keys, a long key name counts as one more key per this many bytes, because each name is in
+// memory several times.
 inline constexpr size_t kNameBytesOfKey = 512;
-// The most keys in a short run. A command that needs more runs again as a long job.
+// The most keys in a short run, which never yields to the loop. A command that needs more is run again as a long job,
+// which does yield.
 inline constexpr size_t kShortJobKeysMax = 16'384;
 
 class JobKeyspace final : public Keyspace {
  public:
-  // `tenure` and `job` must outlive the keyspace. The job's first database must be a typed bucket of the tenure's ring.
-  // A non-null `pause` makes the run long. It returns nullopt if it didn't yield to the loop, and otherwise a status
-  // that says whether the run may continue.
+  // `tenure` and `job` must outlive the keyspace. The job's first database must be a typed bucket in the cluster state
+  // of `tenure`. A non-null `pause` makes this a long run, which calls `pause` regularly to let the loop do other work.
+  // `pause` returns nullopt if it didn't yield, and otherwise a status that says whether the run may continue.
   using Pauser = std::function<std::optional<absl::Status>()>;
   JobKeyspace(Tenure& tenure, const CommandJob& job, int64_t now_ms, uint64_t seed, Pauser pause = nullptr);
   // Keeps the changes that were not undone.
@@ -47,9 +50,10 @@ class JobKeyspace final : public Keyspace {
   // Prefetches the commands' keys. Each key misses the CPU caches several times, and in one tight loop the misses
   // overlap.
   void Prefetch(std::span<const CommandWords> commands);
-  // A script that stops at the first absent key discovers only one more key per run (T37). To avoid many reruns, a
-  // short run may ask for a long run at the next key that is not loaded, and a long run may wait while `load` loads the
-  // key.
+  // A run that meets a key that is not in memory (a cold key) is repeated once the key is loaded. A script that stops
+  // at the first absent key would thus need one run per key (T37). Two methods avoid that. After
+  // LeaveColdKeysToLongRun(), a short run asks to become a long run at the next cold key. After LoadColdKeysWith(), a
+  // long run waits while `load` loads each cold key.
   void LeaveColdKeysToLongRun() { leaves_cold_keys_ = length_ == RunLength::kShort; }
   using ColdKeyLoader = std::function<absl::Status(const LoadedKeyPtr&)>;
   void LoadColdKeysWith(ColdKeyLoader load) { load_ = std::move(load); }
@@ -69,15 +73,17 @@ class JobKeyspace final : public Keyspace {
   // Returns the keys that the run has used. The run has treated each key that is not loaded as absent.
   std::span<const Use> used() const { return used_; }
   bool lacks_keys() const { return lacks_keys_; }
-  // Returns whether the run lacks a key because a cut from another site is half applied (S32).
+  // Returns whether the run couldn't use a key because a set of changes from another site (a cut) is only half applied
+  // (S32).
   bool awaits_cut() const { return awaits_cut_; }
   // Returns the keys in which the run has met too many expired fields. It has treated those keys as absent.
   std::span<const Use> overdue() const { return overdue_; }
-  // Removes some expired fields of an overdue key. It runs instead of a command.
+  // Removes some expired fields from a key that overdue() has listed. Call it in place of running a command.
   void RemoveOverdueFields(const Use& use);
   // Returns why a long run has ended early, or OK. An interrupted run has no result.
   const absl::Status& interruption() const { return interruption_; }
-  // Returns whether the last command would fail in a spread bucket. `commands` are as for KeepToSlotOf().
+  // Returns whether the last command has used keys of several hash slots, which a bucket that is spread over the nodes
+  // would refuse. `commands` are as for KeepToSlotOf().
   bool CrossedSlots(std::span<const CommandWords> commands) const;
   std::string_view command_name() const { return first_call_ == nullptr ? "" : first_call_->name; }
   bool HasWritten(const LoadedKey& key) const { return key.saved_in > run_; }
@@ -85,12 +91,12 @@ class JobKeyspace final : public Keyspace {
   // Returns whether a write of the run may let a blocked command finish.
   bool may_serve_waiters() const { return writes_ > quiet_writes_; }
   bool wrote() const { return !undo_.empty() || flushes_; }
-  // Returns whether to join the siblings of the run's shared keys. The first site's reaper requests that with WATCH
-  // (S26).
+  // Returns whether the run should merge the concurrent versions (siblings) of its keys in shared buckets into one.
+  // Only the oldest site does that. Its tombstone collector asks for it by running WATCH on the keys (S26).
   bool joins_siblings() const { return call_ == "watch" && ring_->state().sites.is_first(); }
   // Returns whether the run has flushed a cache.
   bool flushes() const { return flushes_; }
-  // Returns whether the run stores a value, so that a nearly full disk refuses it.
+  // Returns whether the run stores a value rather than only deleting. A nearly full disk refuses such a run.
   bool stores() const { return stores_; }
   std::vector<ChannelMessage> TakeMessages() { return std::move(messages_); }
   // Puts the changes of a successful run on a cache into the open batch, and counts its reads. The result reserves the
@@ -104,7 +110,8 @@ class JobKeyspace final : public Keyspace {
   void BeginCall(const CommandSpec& command) override {
     call_ = command.name;
     if (!Allows(bucket_->role, BucketUse::kConsume)) CheckUse(UseOfCommand(command));
-    // A spread bucket can't list its keys within a transaction or script.
+    // This command uses all keys. Within a transaction or script, a bucket that is spread over the nodes would refuse
+    // it.
     if (command.Has(CommandSpec::kAllKeys) && (job_.transaction || first_call_ != nullptr)) crosses_slots_ = true;
     if (first_call_ == nullptr) first_call_ = &command;
     texts_.clear();
@@ -181,7 +188,7 @@ class JobKeyspace final : public Keyspace {
     LoadedKey* key = nullptr;
     uint64_t saved_in = 0;
     HeadCore head;
-    size_t steps = 0;  // The length of the collection's own undo log.
+    size_t steps = 0;  // The length that the collection's own undo log had before the change.
     size_t member_bytes = 0;
     CacheMarks marks;
     size_t cache_bytes = 0;
@@ -205,8 +212,9 @@ class JobKeyspace final : public Keyspace {
   LoadedKey& Open(std::string_view key);
   // Returns the key as it is, even if it has expired.
   LoadedKey& Held(std::string_view key);
-  // Returns whether an expired key of the selected database lapses instead of being cleared. It does if another
-  // sequencer may still renew it, and its head can wait for that renewal.
+  // Returns whether an expired key of the selected database *lapses*: it is hidden, but keeps its contents instead of
+  // being cleared. That is needed if a sequencer at another site, or one that is cut off, may still extend the key's
+  // expiry.
   bool MayLapse() const;
   LoadedKey& Find(std::string_view key);
   // Adds the key `name_` to the run and returns it. The run must be allowed to use that key.
@@ -216,9 +224,9 @@ class JobKeyspace final : public Keyspace {
   void UseBucket(const Bucket* bucket);
 
   // ---- Versions, in job_keyspace_versions.cc.
-  // Returns the version under WatchUse::kVersion.
+  // Returns the key's version for WATCH in the form that WatchUse::kVersion asks for.
   int64_t PlainVersionOf(std::string_view key);
-  // These two require an absent key, and leave its name in `name_`.
+  // The next two methods require that `key` doesn't exist. They leave its name in `name_`.
   AbsentVersion AbsentVersionOf(std::string_view key);
   bool MayHaveExisted(std::string_view key, const AbsentVersion& watched);
 
@@ -226,12 +234,13 @@ class JobKeyspace final : public Keyspace {
   static BucketUse UseOfCommand(const CommandSpec& command);
   // Aborts unless the selected database allows `use` at this site (S4).
   void CheckUse(BucketUse use);
-  // Returns whether this site may let the expired key lapse. Only the home may, once no renewal can be in flight from
-  // another site (S28).
+  // Returns whether this site may write that the key has expired. In a shared bucket only the home site may, and only
+  // once no extension of the expiry can still arrive from another site (S28).
   bool MayLapseHere(const LoadedKey& key) const;
   // Returns the time up to which expired fields are removed. Fields that expired later are only hidden.
   int64_t FieldsLapseUntil() const;
-  // Returns whether the selected database is shared, and all sites know fractions, bounds of scores and renewals (S6).
+  // Returns whether the selected database is shared, and the release of every site can read the newer kinds of record
+  // content: fractional increments, bounds of scores, and renewals of expiries (S6).
   bool SitesKnowAllParts() const { return bucket_->shared() && ring_->state().sites.uses_cuts(); }
   bool MustAwaitCut(const LoadedKey& key) const;
 
@@ -242,7 +251,8 @@ class JobKeyspace final : public Keyspace {
   bool MayUseSlotOf(std::string_view key, PartitionId partition) const;
   void NoteSlotOf(const LoadedKey& key);
   bool HasUsableListing(const KeySelection& wanted) const;
-  // Returns the keys of the job's listing together with those in memory, or null after an abort.
+  // Returns the database's key names: the list that came with the job, plus the keys in memory. Returns null if the run
+  // is aborted.
   const ListedKeys* ListKeys(const KeySelection& wanted);
   void AddToListed(const RecordKey& key, ListedKeys* listed);
   void Need(JobResult::Need need, int database);
@@ -273,12 +283,14 @@ class JobKeyspace final : public Keyspace {
   const Pauser pause_;
   const RunLength length_;
   absl::Status interruption_;
-  size_t counted_keys_ = 0;  // The size of `used_`, with long key names counted several times.
+  // The number of keys in `used_`, where a key with a long name counts several times (kNameBytesOfKey).
+  size_t counted_keys_ = 0;
   bool leaves_cold_keys_ = false;
   ColdKeyLoader load_;
-  uint64_t news_;  // The value of LoadedKeys::news() at the last pause.
+  // The value of LoadedKeys::news() at the last pause. A change means that a key may have become unusable.
+  uint64_t news_;
   size_t writes_ = 0;
-  size_t quiet_writes_ = 0;  // How many of `writes_` can't serve a waiter.
+  size_t quiet_writes_ = 0;  // How many of `writes_` can't let a blocked command finish.
   uint64_t hits_ = 0;
   uint64_t misses_ = 0;
   int64_t unevictable_growth_ = 0;

@@ -1,4 +1,5 @@
-// The part of a job's keyspace that serves only caches: marks, flushes, and the capacity of their tables.
+// The part of a job's keyspace that serves only caches: the metadata of keys (CacheMarks), flushes, and the memory
+// limit.
 #include <algorithm>
 #include <utility>
 
@@ -25,14 +26,15 @@ std::string CacheIsFull(EvictionPolicy policy) {
 
 }  // namespace
 
-// Flushes a cache as a whole, because no listing has all its keys: other owners may hold a key that this node has
-// evicted (T27). The real flush waits for CloseCache(), since the run may be undone. Until then, the run deletes each
-// key that it meets.
+// Flushes a cache as a whole instead of deleting its keys one by one, because this node can't list them all: other
+// owners may hold a key that this node has evicted (T27). The real flush waits for CloseCache(), since the run may be
+// undone. Until then, the run deletes each key that it meets.
 bool JobKeyspace::Flush() {
   if (!is_cache() || !bucket_->tablets.is_together()) return false;
   flushes_ = true;
   for (const Use& use : used_) DeleteFlushed(*use.key);
-  held_bytes_ += used_.size() * sizeof(Use);  // Each flush counts, so that a script can't repeat it endlessly.
+  // Each flush counts against the run's memory limit, so that a script can't flush endlessly.
+  held_bytes_ += used_.size() * sizeof(Use);
   CheckSize();
   return true;
 }

@@ -1,4 +1,5 @@
-// The part of a job's keyspace that lists keys. It combines the listing from the client's node with the keys in memory.
+// The part of a job's keyspace that lists keys. The client's node scans the stored keys and sends that list with the
+// job. This code adds the keys that are in memory.
 #include <algorithm>
 #include <utility>
 
@@ -8,7 +9,9 @@
 
 namespace henge {
 
-// A listing mark includes its tenure's random id, so another tenure's mark falls outside the valid range.
+// `listing_mark` says when this sequencer asked for the list of keys. The list is usable unless a key written since
+// then has left memory. The value includes the Tenure's random id, so a value from another Tenure falls outside the
+// valid range.
 bool JobKeyspace::HasUsableListing(const KeySelection& wanted) const {
   if (!database_->listing.has_value() || !database_->listed.Includes(wanted)) return false;
   if (database_->listing_mark == 0 || listed_.contains(database_->number)) return true;
@@ -24,8 +27,8 @@ void JobKeyspace::AddToListed(const RecordKey& key, ListedKeys* listed) {
   listed->names[segment].emplace(ClientKey(*bucket_, key.key));
 }
 
-// The listing lacks the keys created after it. Those keys are either still loaded, or noted as arrivals from another
-// site.
+// The job's list of keys lacks the keys created after the list was made. Each such key is either still in memory, or is
+// on record as written by another site (LoadedKeys::NoteArrival).
 const JobKeyspace::ListedKeys* JobKeyspace::ListKeys(const KeySelection& wanted) {
   crosses_slots_ = true;
   if (!flushes_ && !HasUsableListing(wanted) && !aborted()) {
@@ -58,7 +61,8 @@ std::vector<std::string> JobKeyspace::AllKeys() {
   return names;
 }
 
-// Selects beyond the wanted segments to fill a page, but not so far that every page visits all names.
+// Goes on beyond the wanted segments to fill a page of the scan's results, but not so far that every page visits all
+// key names.
 Keyspace::Selected JobKeyspace::SelectKeys(const KeySelection& wanted) {
   constexpr size_t kSelectedNamesUsual = 2048;
   const ListedKeys* const listed = ListKeys(wanted);

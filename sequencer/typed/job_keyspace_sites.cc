@@ -7,7 +7,8 @@
 namespace henge {
 namespace {
 
-// These commands choose the element that they take, so two sites would hand out the same element.
+// These commands remove whichever element they find. If two sites ran them concurrently, both could hand out the same
+// element.
 constexpr std::string_view kPoppingCommands[] = {"lpop",    "rpop",     "blpop",     "brpop",      "lmpop", "blmpop",
                                                  "lmove",   "blmove",   "rpoplpush", "brpoplpush", "spop",  "zpopmin",
                                                  "zpopmax", "bzpopmin", "bzpopmax",  "zmpop",      "bzmpop"};
@@ -26,7 +27,8 @@ void JobKeyspace::CheckUse(BucketUse use) {
   if (!Allows(bucket_->role, use)) Abort(SiteRefusal(ring_->state(), *bucket_));
 }
 
-// Only the home lets keys lapse, so that its subscribers get every `expired` event.
+// Only the bucket's home site writes the expiry of keys, so that the subscribers at that site get every `expired`
+// event.
 bool JobKeyspace::MayLapseHere(const LoadedKey& key) const {
   if (!bucket_->shared()) return true;
   return IsHome(bucket_->role) && tenure_.core.reaping.sites_heard_until_ms >= key.head.expires_at_ms();
@@ -38,14 +40,16 @@ int64_t JobKeyspace::FieldsLapseUntil() const {
   return std::min(now_ms(), tenure_.core.reaping.sites_heard_until_ms);
 }
 
-// Where all sites write, keys merge one by one anyway. Only a list or a stream must wait there, as it could show a gap.
+// In a bucket that all sites write, keys merge one by one anyway, so a half-applied transfer from another site (a cut)
+// may be seen. Only a list or a stream must wait there, because elements could be missing in its middle.
 bool JobKeyspace::MustAwaitCut(const LoadedKey& key) const {
   if (std::ranges::count(tenure_.half_filled, bucket_->id) == 0) return false;
   const KeyType type = key.head.created.second;
   return !AllSitesWrite(bucket_->role) || type == KeyType::kList || type == KeyType::kStream;
 }
 
-// Stores the exact difference of the two decimal texts, so that a single writer gets the same digits as in Redis (S33).
+// Stores the exact decimal difference between `sum` and the present value, as an increment that other sites can merge.
+// With a single writer, the result then has the same digits as in Redis (S33).
 bool JobKeyspace::AddUpTo(std::string_view key, KeyType type, std::string_view name, std::string_view sum) {
   if (!SitesKnowAllParts()) return false;
   const auto exact = [](std::string_view text) {
@@ -65,12 +69,12 @@ bool JobKeyspace::AddUpTo(std::string_view key, KeyType type, std::string_view n
     if (type == KeyType::kString) return found.head.Add(write_, 0, fraction);
     found.collection->Add(write_, name, 0, fraction);
   });
-  // Earlier increments of integers may have wrapped around.
+  // The increment may miss the wanted sum if earlier integer increments have overflowed, so the result is checked.
   return aborted() || present() == wanted->Text();
 }
 
-// Writes the delete even if the key is absent here, because another site may have the key. A logout relies on this
-// (S29).
+// Writes the delete even if the key is absent here, because another site may have the key. Otherwise a session that a
+// logout deletes could survive (S29).
 void JobKeyspace::DeleteExpired(std::string_view key) {
   LoadedKey& found = Held(key);
   if (!others_write() || found.HeldType() != KeyType::kNone) return Delete(key);

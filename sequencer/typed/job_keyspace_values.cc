@@ -35,7 +35,8 @@ std::string_view JobKeyspace::Text(std::string_view key) {
   return *texts_.emplace_back(std::make_unique<std::string>(ReadOfText(found, 0, size)));
 }
 
-// A string changed only by byte ranges stays in one piece as long as it can, so that the newest write wins as a whole.
+// A string that is only edited by byte ranges is kept as one value, not divided into pieces, for as long as possible.
+// Of two concurrent edits, the newer string then wins as a whole.
 size_t JobKeyspace::WriteText(std::string_view key, size_t offset, std::string_view bytes, TextEdit edit) {
   const LoadedKey& before = ReadString(key);
   const size_t size = std::max(SizeOfText(before), offset + bytes.size());
@@ -96,7 +97,8 @@ void JobKeyspace::AddToMember(std::string_view key, KeyType type, std::string_vi
   Store(key, type, name.size(), [&](LoadedKey& found) { found.collection->Add(write_, name, delta, fraction); });
 }
 
-// The size is checked only at the end of the command, because further removals may empty the page.
+// The size limit isn't checked here but at the end of the command, because further removals may still empty the
+// member's page.
 void JobKeyspace::DeleteMember(std::string_view key, std::string_view name) {
   const Element* const member = Members(key).Find(name);
   if (member == nullptr || aborted()) return;
@@ -139,7 +141,8 @@ LoadedKey& JobKeyspace::WithoutExpiredFields(std::string_view key, LoadedKey& fo
   return stand_ins_[RecordKey()];
 }
 
-// A field expires by a write, as a key does. That write is an ordinary removal, which a concurrent renewal survives.
+// Expired fields are removed by a write, as expired keys are. The write is an ordinary removal, so a field survives if
+// another node has concurrently extended its expiry.
 void JobKeyspace::RemoveExpiredFields(std::string_view key, LoadedKey& found, size_t count) {
   HENGE_CHECK(found.collection != nullptr);
   const MemberIndex& fields = found.collection->members();

@@ -13,7 +13,8 @@ int64_t JobKeyspace::VersionOf(std::string_view key) {
   if (job_.watch_use == WatchUse::kRefill) held_bytes_ += found.BatchBytes();
   if (found.type() != KeyType::kNone || job_.watch_use != WatchUse::kTransaction) return PlainVersionOf(key);
   AbsentVersion version = AbsentVersionOf(key);
-  // A run that lacks keys has only assumed that this key is absent, so nothing is remembered.
+  // A run that has met keys that aren't loaded has only assumed that this key is absent. So the key isn't recorded as
+  // absent.
   if (lacks_keys_ || aborted()) return version.Encode();
   AbsentKeys& absent = tenure_.keys.absent();
   const std::optional<AbsentVersion> known = absent.Find(name_, tenure_.id());
@@ -27,11 +28,13 @@ int64_t JobKeyspace::VersionOf(std::string_view key) {
   return version.Encode();
 }
 
-// The version covers the stamps of all writers, because a merge may bring a write with an older stamp.
+// The version depends on the timestamps of all writers, not only on the newest timestamp, because a merge may bring a
+// write with an older one.
 int64_t JobKeyspace::PlainVersionOf(std::string_view key) {
   const LoadedKey& found = Read(key);
   const Head& head = Held(key).head;
-  // Keys of two databases may have equal stamps, and SWAPDB has to change the version all the same (T63).
+  // SWAPDB must change the version even if the keys of both databases have equal timestamps, so the bucket's exchange
+  // count is mixed in (T63).
   const uint64_t salt = bucket_->exchange == 0 ? 0 : Hash64("exchange", bucket_->exchange);
   if (is_cache()) {
     const uint64_t hash = Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas ^ salt);
@@ -52,7 +55,7 @@ AbsentVersion JobKeyspace::AbsentVersionOf(std::string_view key) {
 bool JobKeyspace::HasChanged(std::string_view key, int64_t version) {
   const int64_t present = PlainVersionOf(key);
   const std::optional<AbsentVersion> watched = AbsentVersion::Decode(version);
-  // The erasure of a tombstone is no change.
+  // A key whose tombstone has merely been erased doesn't count as changed.
   if (!watched.has_value()) return present != version && (present != 0 || version % 2 != 0);
   return present % 2 != 0 || MayHaveExisted(key, *watched);
 }

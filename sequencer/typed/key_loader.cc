@@ -14,11 +14,12 @@
 namespace henge {
 namespace {
 
-// Holders store a batch at different times, so a holder's root is compared with this many recent roots of this node.
+// Replicas store a batch at different times, so another replica's Merkle root is compared with this many recent roots
+// of this node.
 constexpr size_t kOwnRootsKept = 4;
 // A collection is read by this many concurrent tasks, so that the disks work while the loop builds the index.
 constexpr int kPageLanes = 2;
-// A load yields to the loop after this many pages, so that other keys get their turn.
+// The loading of a collection yields to the loop after this many pages, so that other keys aren't held up.
 constexpr size_t kPagesOfTurn = 8;
 
 // Returns the unread pages from `next` on, as many as one load takes, and advances `next` past them.
@@ -136,16 +137,16 @@ Task<absl::StatusOr<Era>> KeyLoader::LoadRecords(std::span<RecordLoad> records, 
   }
   absl::StatusOr<Era> floor = Era();
   if (asks) floor = co_await AskHolders(records, std::move(witnesses));
-  // Another holder's copy may include a cut that the keys in memory don't have yet, so the load waits for that cut
-  // (S31).
+  // Another replica's copy may include changes from another site (a cut) that the keys in memory don't have yet. The
+  // load waits until that cut is applied, so that no client sees only a part of it (S31).
   if (awaits_capacity && std::ranges::any_of(records, [](const RecordLoad& one) { return one.objects.size() > 1; })) {
     const StatusCompletion applying = tenure_->AwaitArrivals();
     if (absl::Status applied = co_await applying; !applied.ok()) co_return applied;
   }
   absl::Status status = floor.ok() ? tenure_->Check() : floor.status();
   for (size_t i = 0; i < records.size() && status.ok(); ++i) {
-    // The pages that a long string has replaced are empty. Their repairs share one batch, since every batch would carry
-    // that string.
+    // When a long string has replaced a collection, the collection's pages are empty. They are all repaired in one
+    // batch, because each batch for the key also carries the long string.
     const LoadedKey& key = *records[i].key;
     const bool shares_batch =
         i > 0 && records[i - 1].key.get() == &key && key.head.string.text().size() > kPieceBytes && !HasPieces(key);
@@ -221,7 +222,8 @@ absl::Status KeyLoader::Install(RecordLoad* load) {
                                       : load->page == 0 ? InstallHead(*load, *record)
                                                         : key.collection->Absorb(load->page, *record, load->changes);
   if (!is_new.ok()) key.ready = false;
-  // A shared key's join is not written back. If two sites minted their joins, they would exchange them forever (S24).
+  // In a shared bucket, the merge of concurrent versions isn't written back as a new version. If two sites each did
+  // that, their new versions would be concurrent again, and the sites would exchange them forever (S24).
   if (is_new.ok() && (differs || key.has_ended_life || (*is_new && !tenure_->IsShared(key.key.bucket)))) {
     if (load->page != 0) key.collection->Rewrite(load->page);
     tenure_->AddKey(load->key, /*stores=*/false);
@@ -248,8 +250,9 @@ absl::StatusOr<bool> KeyLoader::AbsorbHead(LoadedKey& key, const Object& record,
     core.env.tracer.Event(Severity::kDebug, "TypeConflict", {{"key", key.key.key}});
   }
   if (is_news && key.head.pages > 0) {
-    // The head's era is capped. A member may be one era ahead of this node, and another site may have begun any round
-    // that is known here. An even later era comes from a backup's cluster.
+    // The era (the number of a round of tombstone collection) in which the head was written is capped at the latest
+    // possible one. Another member may be one era ahead of this node, and another site may have begun any round that is
+    // known here. An even later era can only come from a backup of another cluster.
     const PartitionEras& eras = core.reaping.eras.Of(tenure_->partition());
     const uint32_t latest = tenure_->IsShared(key.key.bucket) ? eras.known.value() : eras.era.value() + 1;
     key.paged_before = Era(std::min(key.head.written.value(), latest) + 1);
@@ -265,13 +268,15 @@ void KeyLoader::TakeArrival(const RecordKey& name, const Object& record) {
 }
 
 bool KeyLoader::JoinInPlace(LoadedKey& key, PageNumber page, const Object& record) {
-  // No record is joined in while the tenure is reserved, because the long job may have to undo its writes.
+  // No record is merged into a loaded key while a long job has reserved the partition, because that job may have to
+  // undo its writes.
   if (key.tenure != tenure_->id() || !key.ready || tenure_->is_reserved() || page > key.head.pages) return false;
   if (page == 0) {
     if (!AbsorbHead(key, record, TypedKey::Pages::kKeep).ok()) return false;
   } else {
     Collection& collection = *key.collection;
-    // The first read of a page must also ask the other holders, unless this replica has all that they have (T2).
+    // The first read of a page must also ask the other replicas, unless this replica is known to have everything that a
+    // majority has (T2).
     if (collection.unread().contains(page) && (!caught_up_ || tenure_->keys.IsTooLarge(key))) return false;
     if (!collection.Absorb(page, record, collection.news()).ok()) return false;
   }

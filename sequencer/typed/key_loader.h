@@ -1,7 +1,8 @@
-// Loads the keys of a tenure into memory, including all writes that earlier terms have acknowledged (T2).
+// Loads a partition's typed keys into the sequencer's memory, including all writes that earlier sequencers have
+// acknowledged (T2).
 //
-// Each tenure has one loader, which its jobs and tasks share on the sequencer's loop. If the holders' copies of a key
-// differ, the key goes into the next batch, so that no reply rests on a record that only a minority has.
+// Each Tenure has one loader, which its jobs and tasks share on the sequencer's loop. If the replicas' copies of a key
+// differ, the key is rewritten with the next batch, so that no reply depends on a record that only a minority has.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +25,8 @@ namespace henge {
 struct RecordLoad {
   LoadedKeyPtr key;
   PageNumber page = 0;
-  uint64_t changes = 0;                   // The count of changes by others when the read began.
+  // The value of LoadedKey::changes when the read began. It reveals a write by others during the read.
+  uint64_t changes = 0;
   std::vector<std::string> objects = {};  // This node's copy, followed by the holders' copies that differ.
   bool has_value = false;                 // True if any copy holds a value.
   bool has_record = false;                // True if any copy exists, even as a tombstone.
@@ -39,37 +41,40 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   CutReceiver& cuts() { return cuts_; }
   bool caught_up() const { return caught_up_; }
 
-  // Loads the heads of at most kLoadKeysMax keys. The loads of one turn share their messages. A key that somebody else
-  // writes during the load doesn't become ready.
+  // Loads the heads (main records) of at most kLoadKeysMax keys. The loads of one loop iteration share their messages.
+  // A key that somebody else writes during the load doesn't become ready.
   StatusCompletion Load(std::span<const LoadedKeyPtr> keys);
-  // Loads the pages that the key's head counts. All waiters for a collection share one load, which continues if they
-  // give up.
+  // Loads the pages of the key: the further records that hold the members of a large collection. All callers for one
+  // key share one load, which continues even if they stop waiting.
   StatusCompletion LoadPages(const LoadedKeyPtr& key);
 
-  // Loads the head and the pages of one key for the long job that has reserved the tenure. The job must not have used
-  // the key yet.
+  // Loads all records of one key for the long job that has reserved the partition. The job must not have used the key
+  // yet.
   Task<absl::Status> LoadForLongJob(LoadedKeyPtr key);
 
-  // The holders whose replies a load needs. Each must still be the process that was running at `since`.
+  // The replicas that must answer a load. None of them may have restarted since the time `since`.
   struct Witnesses {
     std::vector<MemberId> members;
     std::optional<MonotonicTime> since;
     CacheDoubts of_caches = {};
   };
-  // Completes once a majority has everything that the witnesses have of these records.
+  // Replicates these records, and completes once a majority has every version of them that the members in `witnesses`
+  // have.
   Task<absl::Status> Share(std::vector<RecordKey> keys, Witnesses witnesses);
 
-  // Loads at most kLoadKeysMax records. A page must follow its head in `records`, unless that head is ready. Returns
-  // the lowest floor among the holders that have answered.
+  // Loads at most kLoadKeysMax records. A collection's page must come after its key's main record (the head) in
+  // `records`, unless that head is ready. Returns the lowest floor among the replicas that have answered. A replica's
+  // floor is the oldest era from which it still accepts writes.
   Task<absl::StatusOr<Era>> LoadRecords(std::span<RecordLoad> records, Witnesses witnesses,
                                         bool awaits_capacity = true);
 
-  // Compares the Merkle roots that holders have reported after their promises with this node's. Once a majority is
-  // equal, later loads read only the local replica.
+  // Compares this node's Merkle root with the `roots` that the other replicas have reported after electing this node.
+  // Once a majority has equal roots, later loads read only the local replica.
   void CompareRoots(const Votes& votes, std::span<const uint64_t> roots);
   // Makes loads ask the other holders again, because this node has received a record from elsewhere.
   void DoubtOwnCopy();
-  // Notes that the replica is writing a record from another site, and joins it into the loaded key if possible (S25).
+  // Notes that the replica is writing a record from another site. If possible, merges the record into the key in
+  // memory, which saves reloading the key (S25).
   void TakeArrival(const RecordKey& name, const Object& record);
 
  private:
@@ -80,7 +85,7 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
     absl::Status status;
   };
 
-  // Loads the heads that one turn has asked for. `self` keeps this object alive.
+  // Loads the heads (main records) that were requested in one loop iteration. `self` keeps this object alive.
   Task<void> LoadWanted(std::shared_ptr<KeyLoader> self, std::vector<RecordLoad> heads, StatusCompletions waiting);
   Task<absl::Status> ShareCached(std::vector<RecordKey> keys, CacheDoubts doubts);
   Task<void> RunLane(std::shared_ptr<KeyLoader> self, LoadedKeyPtr key, PageLoad* load);
@@ -89,13 +94,14 @@ class KeyLoader : public std::enable_shared_from_this<KeyLoader> {
   absl::StatusOr<size_t> TakeAnswers(const Votes& votes, const Witnesses& witnesses, std::span<RecordLoad> records,
                                      Era* floor);
   absl::Status Install(RecordLoad* load);
-  // Merges `record` into the loaded head. Returns whether the result is a new join, which no stored record holds yet.
+  // Merges `record` into the key's main record in memory. Returns whether the merge has made a new state, which no
+  // stored record holds yet.
   absl::StatusOr<bool> InstallHead(const RecordLoad& load, const Object& record);
   absl::StatusOr<bool> AbsorbHead(LoadedKey& key, const Object& record, TypedKey::Pages pages);
   bool JoinInPlace(LoadedKey& key, PageNumber page, const Object& record);
 
   const TenurePtr tenure_;
-  std::vector<RecordLoad> wanted_;  // The heads that this turn has asked for.
+  std::vector<RecordLoad> wanted_;  // The keys' main records that were requested in this loop iteration.
   StatusCompletions waiting_;
   bool caught_up_ = false;
   std::vector<uint64_t> own_roots_;  // This node's most recent Merkle roots.

@@ -15,21 +15,22 @@ namespace henge {
 namespace {
 
 constexpr size_t kUpkeepKeysMax = 65'536;
-// The pause between two passes, so that a busy list used as a queue doesn't release a page with each pop.
+// The pause between two passes over the queued keys. Without it, a busy list that serves as a queue would free a page
+// with each pop.
 constexpr Duration kUpkeepPause = std::chrono::seconds(1);
-// The pause in reads from all owners after one of them has not answered.
+// After an owner has failed to answer, the work that must read from all owners pauses for this long.
 constexpr Duration kSettlePause = std::chrono::seconds(5);
 // Writing an empty page takes about as long as writing this many bytes of a string, not counting the page's key.
 constexpr size_t kWeightOfEmptyPageBytes = 1024;
 
-// Returns how many extra pages one step may take. Every batch carries the head, including a whole string that has
-// replaced the pages, so a longer string justifies more pages per batch.
+// Returns how many extra pages one step may process. If a string has replaced a collection, every batch that empties
+// the old pages carries the whole string. So the longer the string, the more pages should share a batch.
 size_t FurtherPagesOfStep(const LoadedKey& key) {
   return HasPieces(key) ? 0 : key.head.string.text().size() / (kWeightOfEmptyPageBytes + key.key.key.size());
 }
 
-// Returns whether the key has lapsed but still has pages. It must be cleared, as reaping erases only keys without
-// pages.
+// Returns whether the key has expired but still keeps its contents in pages. Such a key must be cleared, because
+// tombstone collection erases only keys without pages.
 bool AwaitsClear(const LoadedKey& key) {
   return key.ready && key.head.lapsed && key.head.pages > 0 && key.HeldType() != KeyType::kNone;
 }
@@ -79,7 +80,8 @@ Task<void> KeyUpkeep::Run([[maybe_unused]] KeyLoaderPtr owner) {
 Task<void> KeyUpkeep::Step() {
   Tenure& tenure = loader_.tenure();
   SequencerCore& core = tenure.core;
-  // The open batch commits first, because a page can't be settled before its change has reached the owners.
+  // The open batch commits first: Settle() reads the pages from all owners, which must have received the latest changes
+  // by then.
   const StatusCompletion committed = tenure.Commit();
   absl::Status status = co_await committed;
   if (!status.ok() || !tenure.Check().ok()) co_return;
@@ -135,8 +137,8 @@ void KeyUpkeep::ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector
   if (needs_round) AskForRound(key->key.bucket);
 }
 
-// Reads the records from all owners, and settles them. No owner accepts a write from before its floor (P22), so the
-// owners together have all such writes.
+// Reads the records from all owners, and passes each to SettleRecord(). An owner accepts no write from an era below its
+// floor (P22). So the replies together contain every write from below the lowest floor, and no further one can arrive.
 Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
   Tenure& tenure = loader_.tenure();
   KeyLoader::Witnesses all{.members = HoldersOf(*tenure.core.ring, tenure.partition())};
@@ -146,8 +148,8 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
   const absl::StatusOr<Era> floor = co_await loader_.LoadRecords(records, std::move(all));
   if (!floor.ok()) co_return floor.status();
   bool changed = false;
-  // The key whose last page was just released. Its head may fill the open batch alone, but a further release adds no
-  // bytes.
+  // The key whose last page was just released. Releasing more of its pages needs no free space in the open batch: the
+  // batch already has the key's main record, which is all that changes.
   const LoadedKey* releasing = nullptr;
   for (const RecordLoad& record : records) {
     if (record.key.get() != releasing) {
@@ -161,7 +163,8 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
     // The load may have rewritten the last page for an owner that was behind, so the key is considered again.
     if (!changed && record.page != 0 && record.page == record.key->head.pages) Consider(record.key);
   }
-  // Only the last key can have had more records than fitted into this step.
+  // If the last key has changed, it is queued again. It is the only key that may have had more records than fitted into
+  // this step.
   if (changed) due_.push_back(records.back().key);
   co_return absl::OkStatus();
 }
@@ -169,7 +172,8 @@ Task<absl::Status> KeyUpkeep::Settle(std::span<RecordLoad> records) {
 bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
   Tenure& tenure = loader_.tenure();
   LoadedKey& key = *record.key;
-  // The lapsed key can be cleared: no owner has a renewal, and none is in flight.
+  // The expired key can be cleared for good: no owner has a write that extends its expiry, and no such write can still
+  // arrive.
   if (record.page == 0 && AwaitsClear(key) && floor >= key.paged_before) {
     key.Expire({.writer = tenure.WriterOf(key.key.bucket)});
     key.collection->Keep();
@@ -177,8 +181,8 @@ bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
     return true;
   }
   if (!key.ready || !key.complete() || record.page > key.head.pages) return false;
-  // A shared page is released only once its record is erased. A restarted page forgets its removals, which another site
-  // may have missed (S27).
+  // In a shared bucket, a page is released only once its record is erased. If the page were used again before that, it
+  // would forget which members were removed, and another site may have missed those removals (S27).
   const bool is_gone = tenure.IsShared(key.key.bucket) ? !record.has_record : !record.has_value;
   if (record.page != 0 && record.page == key.head.pages && is_gone && floor >= key.paged_before &&
       key.collection->IsSpare(record.page)) {
@@ -192,8 +196,8 @@ bool KeyUpkeep::SettleRecord(const RecordLoad& record, Era floor) {
   return true;
 }
 
-// Writes a tombstone, which makes the partition's leader begin a round of reaping. The tombstone is empty, so it would
-// hide no client's key of that name.
+// Writes a tombstone under a random key, so that a round of tombstone collection begins in the partition and raises its
+// floor. The tombstone covers no version, so it wouldn't hide a client's key of the same name.
 void KeyUpkeep::AskForRound(BucketId bucket) {
   Tenure& tenure = loader_.tenure();
   const Era era = tenure.WriterOf(bucket).era;

@@ -1,5 +1,6 @@
-// The background work of a tenure on its keys. It empties the pages that a clear has hidden, releases unused pages
-// (T15), clears paged keys that have lapsed (T18), and folds records that have many writers (T13).
+// The sequencer's background cleanup of a partition's keys. It empties the pages (the further records) of deleted
+// collections, and releases unused pages (T15). It clears expired keys that have pages (T18). In a record with many
+// writers, it folds their separate sums of increments into one (T13).
 //
 // Owned by the tenure's KeyLoader, on the sequencer's loop. Work that can't be done at once waits for the key's next
 // use.
@@ -24,7 +25,7 @@ class KeyUpkeep {
 
   // Queues `key`, which a job has just used, if it needs upkeep.
   void Consider(const LoadedKeyPtr& key);
-  // Mints the joins of some of the key's records that have siblings (S26).
+  // Writes one merged version for some of the key's records that have concurrent versions (S26).
   void MintJoins(const LoadedKeyPtr& key);
 
  private:
@@ -32,10 +33,13 @@ class KeyUpkeep {
   Task<void> Run(std::shared_ptr<KeyLoader> owner);
   // Does one batch of the work in `due_`.
   Task<void> Step();
-  // Appends the key's head and up to `pages` pages to `records`, if a read from all owners can settle any of them.
+  // Appends the key's main record and up to `pages` of its pages to `records`, if SettleRecord() might clean up any of
+  // them.
   void ChooseRecords(const LoadedKeyPtr& key, size_t pages, std::vector<RecordLoad>* records);
   Task<absl::Status> Settle(std::span<RecordLoad> records);
-  // Clears, releases or folds one record that all owners have sent. Returns whether the key has changed.
+  // Cleans up one record that was read from all owners: clears an expired key, releases an empty page, or adds up the
+  // increments of old writers. No write from an era below `floor` can still arrive. Returns whether the key has
+  // changed.
   bool SettleRecord(const RecordLoad& record, Era floor);
   void AskForRound(BucketId bucket);
 

@@ -13,10 +13,12 @@ constexpr size_t kLinkBytes = 64;
 // One call of Trim() skips at most this many keys that must stay.
 constexpr int kKeysPassedMax = 256;
 constexpr size_t kLoadedCacheBytesMax = size_t{2} << 20;
-// A cache's collection above this size stays loaded like a paged key, as unpacking it costs far more than a command.
+// A cache's collection above this size stays loaded like a collection with pages, because unpacking it again would cost
+// far more than a command.
 constexpr size_t kUnpackedAgainBytesMax = size_t{32} << 10;
 
-// This holds about 50,000 key names, which is more than arrive while a client's node lists a database for a script.
+// Limits the memory for the names of keys that other sites have written. It holds about 50,000 names, more than arrive
+// while a client's node lists a database for a script.
 constexpr size_t kArrivalBytesMax = size_t{4} << 20;
 
 LoadedKey::Kind KindOfLoaded(const LoadedKey& key) {
@@ -160,7 +162,8 @@ bool LoadedKeys::UnloadAll(absl::FunctionRef<bool(const RecordKey&)> is_unwanted
 void LoadedKeys::Trim() {
   Trim(whole_, [this] { return whole_.bytes > bytes_max_; });
   Trim(cached_, [this] { return cached_.bytes > std::min(kLoadedCacheBytesMax, bytes_max_); });
-  // The last paged key stays. Otherwise every command on a collection at the limit would reload it.
+  // The last remaining collection with pages is never unloaded. Otherwise a collection that alone fills the budget
+  // would be reloaded for every command.
   Trim(paged_, [this] {
     return paged_.bytes > memory_->share && paged_.order.size() > 1 &&
            memory_->bytes.load(std::memory_order_relaxed) > memory_->bytes_max;

@@ -6,7 +6,8 @@
 namespace henge {
 namespace {
 
-// Bounds the hints that wait for the disk. Anti-entropy repairs the records beyond it, and those whose hints fail.
+// Limits the bytes of the hints that wait to be written to disk. Records beyond the limit get no hint. Anti-entropy
+// repairs them, as it does records whose hints fail.
 constexpr size_t kUnstoredHintBytesMax = size_t{32} << 20;
 
 }  // namespace

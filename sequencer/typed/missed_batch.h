@@ -12,11 +12,13 @@ namespace henge {
 
 class MissedBatch {
  public:
-  // Keeps only the records of buckets that list their tablets, and so have large partitions.
+  // Keeps only the records of buckets that put many hash slots into one partition, because only their partitions are
+  // large.
   MissedBatch(SequencerCore& core, const VoteRequest& vote, std::vector<ScannedRecord> records);
 
   void NoteMissed(MemberId holder);
-  // Notes that a majority has the batch. No hint is stored earlier, or a failed batch could turn up later (T30).
+  // Notes that a majority has the batch. No hint is stored before that, because a hint could make a failed batch take
+  // effect later (T30).
   void NoteCommitted();
 
  private:

@@ -57,8 +57,8 @@ Task<absl::Status> OutageWatch::Probe(PartitionId partition) {
   co_return absl::FailedPreconditionError(probe.status.message());
 }
 
-// Measures an outage until it ends. These probes wait longer than those of requests, so merely slow holders end the
-// outage.
+// Probes the replicas repeatedly, and measures how long the outage lasts. These probes have a longer timeout than those
+// made for requests, so replicas that are merely slow answer in time, which ends the outage.
 Task<void> OutageWatch::Follow(PartitionId partition, Holders holders, std::shared_ptr<Outage> outage) {
   while (!outage->over) {
     if (core_.draining || !core_.ring->IsOwner(partition, core_.self) || SortedHolders(partition) != holders) break;

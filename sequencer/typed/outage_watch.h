@@ -1,4 +1,5 @@
-// Tells whether a majority of a partition's holders has been unreachable for long enough to serve alone (T7).
+// Decides whether a majority of a partition's replicas has been unreachable for so long that this node may serve the
+// partition without a majority (T7).
 //
 // Owned by the TenureTable, on its loop. Only the time in which this node was asking and listening counts. A process
 // that was paused finds all its calls timed out, which says nothing about the other nodes.
@@ -13,8 +14,8 @@
 
 namespace henge {
 
-// Asks the holders whether they would follow this node, which must be an owner. The probe changes nothing, and needs no
-// sync.
+// Asks the partition's replicas whether they would accept this node as their sequencer. This node must be an owner. The
+// probe changes nothing, and needs no disk sync.
 Completion<Votes> ProbeHolders(SequencerCore& core, PartitionId partition, Duration timeout);
 
 class OutageWatch {
@@ -22,8 +23,8 @@ class OutageWatch {
   // `core` and `tasks` must outlive this object.
   OutageWatch(SequencerCore& core, TaskScope& tasks) : core_(core), tasks_(tasks) {}
 
-  // Returns OK if a majority would follow this node, FAILED_PRECONDITION if it may serve alone, and otherwise
-  // UNAVAILABLE.
+  // Returns OK if a majority would accept this node as the sequencer, FAILED_PRECONDITION if this node may serve
+  // without a majority, and otherwise UNAVAILABLE.
   Task<absl::Status> Probe(PartitionId partition);
   // Forgets all outages, because the network has recovered.
   void ForgetAll();

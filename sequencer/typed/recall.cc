@@ -13,9 +13,10 @@ namespace {
 struct Recalled {
   size_t holders = 0;
   size_t answers = 0;
-  std::vector<JobTrace> traces;  // One trace from each holder that remembers back far enough.
+  // What each replica knows of the job. Only replicas whose logs reach back far enough are included.
+  std::vector<JobTrace> traces;
   bool ran_alone = false;
-  bool committed = false;  // True if `result` comes from a committed entry.
+  bool committed = false;  // True if `result` comes from a batch that is known to have reached a majority.
   std::optional<std::string> result;
   Term term;    // The term of the job's batch.
   Term former;  // The last term before the current one that may have served.
@@ -25,10 +26,12 @@ struct Recalled {
   std::vector<RecordKey> in_doubt;
   KeyLoader::Witnesses witnesses;
   EntryReports entries;
-  Duration witnessed_for{0};  // For this past period, a single holder knows all committed jobs.
+  // Any job that was committed within this long before now would be known to a replica that has answered.
+  Duration witnessed_for{0};
 };
 
-// Decodes one holder's reply. `last_index` is the index of the tenure's last entry before the request.
+// Decodes one replica's reply. `last_index` is the index of the last batch that this sequencer had sent before the
+// request.
 absl::StatusOr<RecallReply> ReadRecallAnswer(const Tenure& tenure, const Votes::Answer& answer, uint64_t last_index,
                                              Recalled* recalled) {
   if (!tenure.uses_entries()) return RecallReply::Decode(answer.reply.object, tenure.partition());
@@ -100,8 +103,8 @@ Task<absl::StatusOr<Recalled>> Recall(KeyLoaderPtr loader, OpId job, MonotonicTi
   co_return recalled;
 }
 
-// Returns whether every term since the job has seen its batch. A term that served without the batch may have given the
-// job's number or lock to another client.
+// Returns whether every sequencer since the job ran has seen the job's batch. A sequencer that served without that
+// batch may have given the same counter value or lock to another client.
 bool HaveAllTermsSeen(const Recalled& recalled, const Tenure& tenure) {
   const auto are_quorum = [&](const std::vector<MemberId>& holders) {
     return IsQuorum(*recalled.ring, tenure.partition(), holders, holders);
@@ -144,13 +147,15 @@ Task<absl::StatusOr<std::optional<std::string>>> RecallJob(KeyLoaderPtr loader, 
   std::vector<JobTrace>& traces = recalled->traces;
   const bool maybe_alone = call->maybe_alone || recalled->ran_alone;
   if (ShowsJobLost(traces, recalled->holders, maybe_alone)) co_return std::nullopt;
-  // Caches and owners that serve alone use no entries.
+  // Only jobs that were replicated in numbered entries can be ruled out by `witnessed_for`. Caches, and owners that
+  // serve without a majority, use no entries.
   const bool needed_entry = !maybe_alone && loader->tenure().core.voter.caches().Of(call->key.bucket) == nullptr;
   const MonotonicTime witnessed_since = loader->tenure().core.env.clock.Now() - recalled->witnessed_for;
   if (needed_entry && witnessed_since < call->first_sent.value_or(MonotonicTime::min())) co_return std::nullopt;
   traces.resize(traces.size() + recalled->holders - recalled->answers, JobTrace::kNone);
-  // A retry is worthwhile if the missing answers could show the job lost. The exception is a disconnected owner that is
-  // needed to rule out a run without a term.
+  // The client is told to retry if the missing answers could still prove that the earlier attempt had no effect. A
+  // retry is pointless if that attempt may have run without a majority and an owner is disconnected, because the proof
+  // then needs that owner.
   const SequencerCore& core = loader->tenure().core;
   const bool one_is_gone = std::ranges::any_of(HoldersOf(*core.ring, call->key.partition), [&core](MemberId holder) {
     return holder != core.self && !core.env.transport.IsConnected(holder);

@@ -1,4 +1,5 @@
-// Asks the holders what earlier terms have left in doubt (T8). Runs on the sequencer's loop.
+// Asks a partition's replicas about the writes of earlier sequencers whose outcome is unknown (T8). Runs on the
+// sequencer's loop.
 #pragma once
 
 #include <optional>
@@ -8,8 +9,8 @@
 
 namespace henge {
 
-// Replicates the last batches of earlier terms to a majority, so that no half of a batch turns up later. Every term
-// begins with this step.
+// Replicates the last batches of earlier sequencers to a majority, so that a part of such a batch can't surface later
+// without the rest. Every new sequencer begins with this step.
 Task<absl::Status> SettleEarlierTerms(KeyLoaderPtr loader);
 
 // Returns the kept result if an earlier attempt of `call` has run, after ensuring that a majority has its records.

@@ -13,8 +13,8 @@
 namespace henge {
 namespace {
 
-// A refill is followed by a pause of this many times its duration, because the holder may have no capacity for the
-// collection.
+// After all pages of a collection were resent to a replica (a refill), the next refill waits this many times as long as
+// that one took. The replica may have no memory for the collection, and would then ask again and again.
 constexpr int kRefillPauseFactor = 4;
 constexpr Duration kRefillPauseMin = std::chrono::milliseconds(250);
 
@@ -71,10 +71,11 @@ TenureCaches::OfCache& TenureCaches::StateOf(BucketId bucket) {
 
 uint64_t TenureCaches::NextBallot() { return tenure_.terms.NextBallot(tenure_.partition()); }
 
-// The cache's count of conversions goes into the highest bits of the term, below the sign bit.
+// The number of times that the cache was converted to another placement goes into the highest bits, below the sign bit.
+// That keeps the values distinct from those of the cache's former partitions.
 uint64_t TenureCaches::NextCas(const Bucket& cache) {
   constexpr int kConversionsShift = 55;
-  // A long run that has outlasted the term will be undone, so any value will do.
+  // This node has lost its term during a long job. That job will be undone, so any value will do.
   if (tenure_.is_reserved() && !tenure_.Check().ok()) return 0;
   return NextBallot() + (uint64_t{static_cast<uint8_t>(cache.conversions)} << kConversionsShift);
 }
@@ -176,7 +177,7 @@ TenureCaches::Source TenureCaches::Choose(const LoadedKey& key, const Votes& vot
     ++holding;
     witnessing += std::ranges::count(doubts.witnesses, member);
   }
-  // An owner that was merely too slow to answer may also have keys of earlier terms.
+  // An owner that was merely too slow to answer may also hold keys that earlier sequencers wrote.
   const auto is_late = [&](MemberId owner) {
     return std::ranges::count(votes.answers, owner, &Votes::Answer::member) == 0 &&
            !tenure_.core.reach.IsSilent(owner, PeerReach::kSilence, tenure_.core.env.clock.Now());
@@ -236,7 +237,8 @@ Task<absl::StatusOr<bool>> TenureCaches::LoadPages(LoadedKeyPtr key, Source sour
   }
 }
 
-// Even a local read confirms the term, so that the holders follow no other candidate during a long load.
+// Even when this node reads the pages from its own copy, the other replicas are told that it is alive. Otherwise they
+// might elect another sequencer during a long load.
 Task<absl::StatusOr<CachePatch>> TenureCaches::AskForPages(CachePageQuestion question) {
   SequencerCore& core = tenure_.core;
   if (question.holder == core.self) {
@@ -271,7 +273,8 @@ void TenureCaches::BeginRefill(const RecordKey& name, uint64_t ballot) {
   if (is_new) tenure_.tasks.Spawn(Refill(tenure_.shared_from_this(), tenure_.keys.Of(name, tenure_.id())));
 }
 
-// The key stays loaded during the refill, because this node's own table may be the one that lacks pages.
+// The key stays loaded while its pages are resent. It couldn't be reloaded if this node's own cache is the replica that
+// lacks pages.
 Task<void> TenureCaches::Refill([[maybe_unused]] std::shared_ptr<Tenure> tenure, LoadedKeyPtr key) {
   const ShardEnvironment& env = tenure_.core.env;
   while (refills_.at(key->key) > key->refilled_at) {
@@ -311,7 +314,7 @@ Task<bool> TenureCaches::RewritePages(LoadedKeyPtr key) {
     const StatusCompletion committing = tenure_.Commit();
     const absl::Status committed = co_await committing;
     if (is_last || !committed.ok()) co_return committed.ok();
-    // The pause helps the holder that needs the pages, which may be slower than the majority.
+    // The pause lets the replica that needs the pages keep up, since it may be slower than the majority.
     const MonotonicTime now = core.env.clock.Now();
     co_await SleepUntil(core.env.executor, now + (now - sent));
   }
@@ -329,8 +332,8 @@ void TenureCaches::NoteNewProcesses() {
 void TenureCaches::Close(const LoadedKeyPtr& key, Usage usage) {
   NoteNewProcesses();
   const bool exists = key->type() != KeyType::kNone;
-  // A write that finds the key absent sends a delete, because other holders may have the key, and it must not return
-  // (T27).
+  // A write command that finds the key absent still replicates a delete. Other replicas may have the key, and their old
+  // value must not come back (T27).
   const bool changes = usage.written || (usage.by_mutation && !exists);
   key->is_new = key->is_new || changes;
   if (changes || (exists && (usage.resent || key->ballot < restarted_at_))) tenure_.AddKey(key, /*stores=*/false);
@@ -365,7 +368,8 @@ CacheBatch TenureCaches::TakeBatch(std::span<const LoadedKeyPtr> keys) {
       if (key->key.bucket != state.bucket || key->flushed_at != state.flushed_at) continue;
       writes.changes.push_back(TakeChange(*key, batch.ballot));
       if (IsCollection(key->type()) || key->head.pages == 0) continue;
-      // The emptied collection drops its pages, or the key's next member would bring them all back.
+      // The emptied collection drops its pages. Otherwise, when the key next gets a member, it would have all those
+      // empty pages again.
       key->collection.reset();
       key->head.pages = 0;
       tenure_.keys.Recount(*key);

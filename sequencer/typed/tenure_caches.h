@@ -1,8 +1,8 @@
-// The part of a tenure that serves caches (docs/internals/design/0080-caches.md). It decides which copy is a hit (T25),
-// and turns loaded keys into the changes of a batch. It moves large collections in steps, so that none overloads a
-// message or a turn of the loop (T64).
+// The part of a partition's sequencer that serves caches (docs/internals/design/0080-caches.md). It decides which
+// replica's copy of a key is current enough to be a cache hit (T25), and turns changed keys into a batch. It transfers
+// large collections in steps, so that no message gets too large and the loop isn't blocked (T64).
 //
-// Owned by its Tenure, which has a term. Runs on the sequencer's loop.
+// Owned by a Tenure that a majority has elected. Runs on the sequencer's loop.
 #pragma once
 
 #include <cstdint>
@@ -22,12 +22,13 @@ namespace henge {
 
 class Tenure;
 
-// What the holders know of the batches that may lack a majority. A key of such a batch is deleted unless some copy
-// includes that batch's change (T8).
+// What the replicas know of earlier sequencers' batches that may not have reached a majority. A key of such a batch is
+// deleted from the cache, unless some replica's copy includes that batch's change (T8).
 struct CacheDoubts {
-  // For each such key, the least ballot of a copy that includes the change.
+  // For each key of such a batch, the lowest ballot (version) that a copy must have to include the change.
   std::map<RecordKey, uint64_t> ballots = {};
-  // The holders that reported no ballots, as before kLevelOfCacheGaps. Each of them must hold the key.
+  // The replicas that reported no ballots, as they do below kLevelOfCacheGaps. A key is kept only if each of them holds
+  // it.
   std::vector<MemberId> witnesses = {};
 
   bool empty() const { return ballots.empty() && witnesses.empty(); }
@@ -39,11 +40,11 @@ class TenureCaches {
 
   bool knows_pages() const;
 
-  // Prepares the key for a run. Makes it ready, unless it is large or the other holders must be asked. With
-  // `doubts_miss` they are asked even if the key seemed absent, because a holder that was away may be back with its
-  // copy.
+  // Loads the key from this node's cache and makes it ready, unless the key is large or the other replicas must be
+  // asked. If `doubts_miss` is true, they are asked even for a key that was already found absent, because a replica
+  // that was unreachable may be back with its copy.
   void Open(const LoadedKeyPtr& key, bool doubts_miss = false);
-  // Loads at most kLoadKeysMax keys that Open() has left unready. The caller keeps the tenure alive.
+  // Loads at most kLoadKeysMax keys that Open() couldn't make ready. The caller must keep the Tenure alive.
   Task<absl::Status> Fetch(std::vector<LoadedKeyPtr> keys, CacheDoubts doubts);
 
   // How a successful run has used a key. Close() takes this after the run.
@@ -57,7 +58,8 @@ class TenureCaches {
   // Deletes all keys of a cache in this partition, with the open batch (T27). Returns the `flushed_at` of the keys that
   // are written after it.
   uint64_t Flush(BucketId bucket);
-  // Returns a ballot above all earlier ballots of the partition.
+  // Returns a ballot (the term and a sequence number, which together version a cached copy) above all earlier ones of
+  // the partition.
   uint64_t NextBallot();
   // Returns a CAS value that no item of this cache has had, even in the partition that it used before a conversion.
   uint64_t NextCas(const Bucket& cache);
@@ -66,16 +68,18 @@ class TenureCaches {
   CacheBatch TakeBatch(std::span<const LoadedKeyPtr> keys);
   // Returns the callback for RoundOptions::lacks_pages, or null if the batch has no patch.
   absl::AnyInvocable<void(std::string_view)> RefillerFor(const CacheBatch& batch);
-  // Returns the body of a kTouch if the next confirmation should be one, or else nullopt.
+  // Returns the body of a kTouch request, which tells the replicas which keys were read, if one is due. It is then sent
+  // in place of the next confirmation of the term. Returns nullopt otherwise.
   std::optional<std::string> TakeTouches();
 
  private:
   struct OfCache {
     BucketId bucket;
-    // True while a local miss must ask the other holders: they may be a majority that holds a key of an earlier term.
+    // True while a miss in this node's cache must ask the other replicas. An earlier sequencer may have written the key
+    // to a majority that excludes this node.
     bool fetches = true;
     bool flushes = false;     // True if the open batch flushes the cache.
-    uint64_t flushed_at = 0;  // All copies below this ballot count as deleted.
+    uint64_t flushed_at = 0;  // The ballot of the cache's last flush. All copies with a lower ballot count as deleted.
     uint64_t written_at = 0;  // The ballot of the cache's last batch.
   };
 
@@ -100,7 +104,8 @@ class TenureCaches {
   Task<absl::StatusOr<CachePatch>> AskForPages(CachePageQuestion question);
   void NoteNewProcesses();
 
-  // Starts a refill, which rewrites all pages of a key for a holder that lacked some after the batch with `ballot`.
+  // Starts to resend all pages of the key `name` (a refill), because a replica has answered the batch with `ballot`
+  // that it lacks some.
   void BeginRefill(const RecordKey& name, uint64_t ballot);
   // Runs refills until no holder lacks pages. `tenure` keeps this object alive.
   Task<void> Refill(std::shared_ptr<Tenure> tenure, LoadedKeyPtr key);
@@ -112,10 +117,11 @@ class TenureCaches {
   CacheKeys touches_;
   // The keys whose pages are being loaded, with the other fetches that wait for them.
   std::map<RecordKey, std::vector<Completion<absl::Status>>> loads_;
-  // The keys that are being refilled, with the last ballot at which a holder has lacked pages.
+  // The keys whose pages are being resent, each with the ballot of the last batch at which a replica lacked pages.
   std::map<RecordKey, uint64_t> refills_;
   uint64_t processes_seen_ = 0;
-  uint64_t restarted_at_ = 0;  // Some holder has restarted, and lost its copies below this ballot.
+  // The ballot at which a replica was last found restarted. That replica has lost all cached copies with lower ballots.
+  uint64_t restarted_at_ = 0;
 };
 
 }  // namespace henge

@@ -29,7 +29,8 @@ TenureTable::TenureTable(const TenureParts& parts) : parts_(parts) {
       {std::bind_front(&TenureTable::HasKeys, this), std::bind_front(&TenureTable::OnOwnWrite, this)});
 }
 
-// Returns whether the partition may have loaded keys. A tenure that is still being opened loads keys too.
+// Returns whether the partition may have keys in memory. That includes the time in which Open() is still running, since
+// it loads keys too.
 bool TenureTable::HasKeys(PartitionId partition) {
   const Partition* const known = partitions_.Find(partition);
   return known != nullptr && known->loader != nullptr && (!known->serves || Of(partition) != nullptr);
@@ -78,7 +79,8 @@ Task<void> TenureTable::RunOpening(PartitionId partition) {
   TellAll(&known.waiting, status);
 }
 
-// The election's syncs may make it slow. The parallel probe needs no sync, so it tells whether the holders are there.
+// Probes the replicas in parallel with the election. The election waits for disk syncs and may be slow. The probe needs
+// no sync, so it shows sooner whether the replicas are reachable.
 Task<absl::Status> TenureTable::WinTerm(PartitionId partition) {
   SequencerCore& core = parts_.core;
   const StatusCompletion election = parts_.terms.Stand(partition);
@@ -99,8 +101,8 @@ KeyLoaderPtr TenureTable::BeginAlone(PartitionId partition) {
   return known.loader;
 }
 
-// Ends a tenure that serves alone once a majority answers. It first shares the tenure's writes, so that no client
-// misses its own write at the next sequencer.
+// Waits until a majority answers again, and then stops serving without one. It first replicates the writes made
+// meanwhile, so that a client finds its own writes at the next sequencer.
 Task<void> TenureTable::AwaitMajority(KeyLoaderPtr loader) {
   SequencerCore& core = parts_.core;
   Tenure& tenure = loader->tenure();

@@ -1,4 +1,5 @@
-// The tenures of one shard. The table begins them, and decides when an owner starts and stops serving alone (T7).
+// The tenures of one shard. A tenure is a period in which this node serves a partition's typed keys, either elected by
+// a majority or *alone*, without one. The table begins tenures, and decides when to start and stop serving alone (T7).
 //
 // Owned by the TypedSequencer, on its loop.
 #pragma once
@@ -18,10 +19,10 @@ class TenureTable {
  public:
   explicit TenureTable(const TenureParts& parts);
 
-  // Returns the loader of the partition's tenure, or null unless a tenure is serving jobs.
+  // Returns the partition's key loader, or null unless this node is serving the partition's jobs.
   KeyLoaderPtr Of(PartitionId partition);
-  // Tries to begin a tenure within a term. FAILED_PRECONDITION means that no majority answers, and the caller may use
-  // BeginAlone().
+  // Tries to become the partition's elected sequencer. FAILED_PRECONDITION means that no majority answers, and that the
+  // caller may use BeginAlone() to serve without one.
   StatusCompletion Open(PartitionId partition);
   KeyLoaderPtr BeginAlone(PartitionId partition);
 
@@ -34,7 +35,7 @@ class TenureTable {
   struct Partition {
     KeyLoaderPtr loader;
     bool serves = false;
-    StatusCompletions waiting;  // The callers that wait for the tenure that is being opened.
+    StatusCompletions waiting;  // The callers of Open() that wait for the attempt in progress.
   };
 
   bool HasKeys(PartitionId partition);

@@ -1,11 +1,13 @@
-// The part of the TypedSequencer for jobs that bring a cut from another site, or wait for one (S31, S32).
+// The part of the TypedSequencer for jobs that bring a cut (a consistent set of changes from another site), or wait
+// until one is applied (S31, S32).
 #include "sequencer/model/job_failures.h"
 #include "sequencer/typed/typed_sequencer.h"
 
 namespace henge {
 namespace {
 
-// Takes the part in a separate task, which may continue after the job has given up.
+// Passes `part` to the CutReceiver. This is a separate task, so that it can continue after the job that brought the
+// part has timed out.
 Task<void> TakeCutInto(KeyLoaderPtr loader, CutPart part, std::shared_ptr<CutPart::End> end, StatusCompletion done) {
   Task<absl::StatusOr<CutPart::End>> taking = loader->cuts().Take(loader, std::move(part));
   absl::StatusOr<CutPart::End> taken = co_await taking;

@@ -11,7 +11,7 @@ namespace {
 
 // Field expiries are rounded up to this step, so that neighbouring fields are removed together.
 constexpr int64_t kFieldExpiryStepMs = 100;
-// A key that expires later than this gets no timer. The sweep finds it.
+// A key that expires further ahead than this gets no timer. The periodic scan for expired keys finds it.
 constexpr int64_t kTimedExpiryMsMax = 86'400'000;
 constexpr Duration kExpiryTimeout = std::chrono::seconds(5);
 constexpr size_t kExpiryJobKeysMax = 512;
@@ -27,7 +27,8 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
     const int64_t step_end = of_field - of_field % kFieldExpiryStepMs + kFieldExpiryStepMs;
     if (expires_at_ms == 0 || step_end < expires_at_ms) expires_at_ms = step_end;
   }
-  // In a shared bucket, expired keys and fields stay until the home has heard from the other sites (S28).
+  // In a shared bucket, expired keys and fields are only hidden until the home site has all writes that the other sites
+  // made before the expiry. One of those writes may extend the expiry (S28).
   const bool is_over = expires_at_ms != 0 && key.head.HasExpired(now_ms);
   const Bucket* const shared = is_over || key.hides_fields() ? core_.ring->state().FindShared(key.key.bucket) : nullptr;
   if (shared != nullptr) {
@@ -51,8 +52,9 @@ void TypedSequencer::TimeExpiry(const JobKeyspace::Use& use, int64_t now_ms) {
   });
 }
 
-// Expires the due keys by running WATCH on them, since any use of an expired key ends it. The keys that become due
-// during one job share the next job. If a job fails, the sweep expires its keys later.
+// Expires the due keys by running WATCH on them, since any command on an expired key removes the key. The keys that
+// become due during one job share the next job. If a job fails, the periodic scan for expired keys finds its keys
+// later.
 Task<void> TypedSequencer::Expire(ExpiringPlace place) {
   std::deque<std::string>& keys = expiring_.at(place);
   while (!keys.empty() && !core_.draining && tenures_.Of(place.first) != nullptr) {

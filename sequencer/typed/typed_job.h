@@ -23,13 +23,13 @@ struct TypedJob {
     kNew,
     kLacksCapacity,   // the open batch is full
     kLacksKeys,       // the keys in `held` must be loaded (T37)
-    kAwaitsCut,       // it has met a key that a cut from another site may have filled only in part (S32)
+    kAwaitsCut,       // another site's changes to one of the job's keys may be only half applied (S32)
     kHasOverdue,      // the expired fields of the keys in `overdue` must be removed
-    kIsLong,          // it may begin its long run
-    kGivesWay,        // it has met a key that is reserved for a waiter, and waits for `awaited`
-    kHasResult,       // it must not run, and may be answered once all earlier batches are committed
-    kAwaitsMajority,  // it has run, and may be answered once `awaited` completes
-    kEnded,           // it may be answered at once
+    kIsLong,          // the job may begin to run as a long job, which yields to the loop
+    kGivesWay,        // one of the job's keys is reserved for a blocked command, so the job waits for `awaited`
+    kHasResult,       // the job needs no run, and may be answered once all earlier batches are committed
+    kAwaitsMajority,  // the job has run, and may be answered once `awaited` completes
+    kEnded,           // the job may be answered at once
   };
   enum class Effect : uint8_t {
     kNone,
@@ -53,16 +53,18 @@ struct TypedJob {
   std::vector<ChannelMessage> messages = {};  // The messages of a read, which are published with its reply.
   std::shared_ptr<void> cache_capacity = {};  // Reserves the cache memory that the job's writes will take.
 
-  std::shared_ptr<void> busy = {};  // Set from the first long run on. While it lives, the term is confirmed regularly.
+  // Set once the job runs as a long job. While it lives, the replicas are told regularly that this sequencer is alive.
+  std::shared_ptr<void> busy = {};
 
   LargeWork::Token large = {};  // Announces large work once a long run has used many keys.
   bool has_long_turn = false;
   Duration client_delay{0};  // The client's node delays the reply (T61), or a retry, by this long.
-  // The last three fields serve the waiting lines.
-  std::shared_ptr<void> claim = {};  // Keeps the waiter's turn until its claim has run.
-  // The job yields to waiters until this time, which is set when it first yields.
+  // The last three fields serve the queues of blocked commands (WaitingLines).
+  // Set if the job reruns a blocked command. While it lives, the command keeps its turn in the queue.
+  std::shared_ptr<void> claim = {};
+  // The job lets blocked commands go first until this time, which is set when it first does so.
   MonotonicTime gives_way_until = MonotonicTime::max();
-  // Each completes once the waiters for a key that the job has changed are served.
+  // One completion for each changed key that blocked commands wait for. Each is set once those commands are served.
   std::vector<StatusCompletion> served = {};
 
   const CommandJob& commands() const { return call->job; }
@@ -80,7 +82,8 @@ struct TypedJob {
   WaiterId waiter() const { return {call->key.partition, commands().wait->sender, commands().wait->number}; }
   std::optional<WaiterId> claimant() const { return Is(WaitStep::kClaim) ? std::optional(waiter()) : std::nullopt; }
 
-  // Takes `kept`, the result of an earlier attempt as the BatchLog stores it, as this attempt's result.
+  // Uses `kept` as this attempt's result. `kept` is the result of an earlier attempt, encoded as the BatchLog stores
+  // it.
   void TakeEarlierResult(std::string_view kept) {
     absl::StatusOr<JobResult> earlier = JobResult::Decode(kept);
     effect = earlier.ok() ? Effect::kNone : Effect::kLostResult;

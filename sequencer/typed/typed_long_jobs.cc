@@ -14,12 +14,13 @@ namespace {
 
 constexpr size_t kJobLoadedBytesMax = size_t{128} << 20;
 constexpr size_t kLongJobLoadedBytesMax = size_t{512} << 20;
-// One key holds up the loops of its owners about as long as this many bytes do (T50).
+// In the estimate of how long a job will block the owners' loops, each key counts as this many bytes (T50).
 constexpr size_t kWorkBytesOfKey = 512;
 constexpr Duration kLongJobSlice = std::chrono::milliseconds(4);
 // A slice also ends after this many chances to pause, because the simulator's clock doesn't advance within a slice.
 constexpr int kPausesOfSlice = 512;
-// A long job confirms its term at this interval, well before the holders would follow another candidate.
+// During a long job, the replicas are told at this interval that the sequencer is alive. That is well before they would
+// elect another one.
 constexpr Duration kBusyConfirmPause = std::chrono::milliseconds(50);
 
 // One run of a job on a fiber. If it is destroyed early, it interrupts the run and lets the fiber unwind.
@@ -74,14 +75,15 @@ Task<absl::Status> TypedSequencer::RunLong(Job* job) {
   if (runs_long_job_ && !job->has_long_turn) co_return co_await Await(awaiting_long_turn_.emplace_back(), job);
   runs_long_job_ = job->has_long_turn = true;
   tenure.Reserve();
-  // The open batch commits first, because it reads its records from keys that must not be in the middle of a run.
+  // The open batch commits first. It encodes its records from the keys in memory, and would otherwise pick up the
+  // half-done changes of the long job.
   absl::Status status = co_await Await(tenure.Commit(), job);
   if (core_.HasClientLeft(*job->call)) status.Update(AbandonedError());
   if (status.ok() && tenure.Check().ok() && !NeedsSuccessor(*job)) status = co_await RunInSlices(job);
   core_.large.Begin(tenure.partition(), job->result().ReplyBytes());
   tenure.Release();
-  // A job that must load many keys keeps the long turn, because the keys of several such jobs together would be
-  // unbounded.
+  // Only one long job runs at a time. A job that must still load many keys keeps that right while it loads them.
+  // Otherwise many such jobs could hold their keys in memory at once.
   if (job->stage != Stage::kLacksKeys || job->held.size() <= kShortJobKeysMax) EndLongTurn(job);
   const bool was_undone = job->stage != Stage::kNew && !job->HasRun();
   if (status.ok() && was_undone) status = co_await AwaitNextRun(job);
@@ -117,8 +119,8 @@ Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
   JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed, [&run] { return run->Pause(); });
   LoadedKeyPtr cold;
   size_t loaded_bytes = 0;
-  // Only a rerun loads keys one by one, as the first run finds those that can be loaded together. Beyond the bounds,
-  // the run ends as lacking keys.
+  // Only a repeated run waits for each missing key to be loaded. The first run instead collects the keys that can be
+  // loaded together. Once the loaded keys exceed the limits, the run ends and reports that it lacks keys.
   if (job->cold_runs > 0 && !keys.is_cache()) {
     keys.LoadColdKeysWith([&](const LoadedKeyPtr& key) {
       if (loaded_bytes > LoadedBytesMax(*job) || tenure.open_bytes() > kJobBytesMax) return absl::OkStatus();
@@ -147,7 +149,8 @@ Task<absl::Status> TypedSequencer::RunInSlices(Job* job) {
   if (keys.interruption().ok()) co_return KeepOrUndo(job, keys);
   keys.UndoAll();
   job->result() = {};
-  // If the bucket was paused, the next try tells the sender that the job needs a successor.
+  // ABORTED means that the bucket was paused to be replaced. That is no error: the next try tells the job's sender to
+  // use the new bucket.
   co_return absl::IsAborted(keys.interruption()) ? absl::OkStatus() : keys.interruption();
 }
 

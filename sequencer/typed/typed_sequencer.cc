@@ -22,16 +22,17 @@ namespace {
 
 // A job begins no further command after this long, so that other clients get their turn.
 constexpr Duration kJobSlice = std::chrono::milliseconds(5);
-// A job becomes a long one after kColdRunsMax runs that lacked keys, or after a few such runs with over
-// kKeysOfColdRunsMax keys in all.
+// A run that meets keys that aren't loaded is repeated. The job becomes a long job, which loads keys as it goes, after
+// kColdRunsMax such runs, or after a few such runs with over kKeysOfColdRunsMax keys in all.
 constexpr int kColdRunsMax = 32;
 constexpr size_t kKeysOfColdRunsMax = 8192;
-// The most pages whose subtotals one job sweeps. KeyUpkeep sweeps the rest.
+// The most pages that SweepSubtotals() rewrites for one job. KeyUpkeep rewrites the rest in the background.
 constexpr size_t kSubtotalPagesMax = 1024;
 
 absl::Status OwnersLate() { return absl::DeadlineExceededError("the owners did not answer in time"); }
 
-// Recalls the job in a separate task, which may continue after the job has given up.
+// Asks the replicas whether an earlier attempt of `call` has run. This is a separate task, so that it can continue
+// after the job has timed out.
 Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_ptr<std::optional<std::string>> result,
                       StatusCompletion done) {
   absl::StatusOr<std::optional<std::string>> recalled = co_await RecallJob(std::move(loader), std::move(call));
@@ -39,8 +40,9 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
   done.Set(recalled.status());
 }
 
-// Sweeps the subtotals of keys cleared without a term. The majority keeps adding to its subtotals, so it must get the
-// clear together with the values that the clear has seen (T12).
+// Rewrites the pages of the keys that were deleted or overwritten without a majority, where the pages hold subtotals
+// (other writers' sums of increments). The majority keeps adding to its subtotals. So it must learn, together with the
+// delete, which sums the delete has seen, or a reset counter would jump back (T12).
 void SweepSubtotals(const JobKeyspace& keys) {
   size_t left = kSubtotalPagesMax;
   for (const JobKeyspace::Use& use : keys.used()) {
@@ -83,8 +85,8 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
     status = co_await *job.awaited;
     core_.env.executor.Cancel(late);
   }
-  // The reply waits until the waiters are served, so that the client also finds the destination of their BLMOVE
-  // changed.
+  // The reply waits until the blocked commands that this job has woken are served. If one of them is a BLMOVE, this
+  // job's client then also sees the element at its destination.
   for (const StatusCompletion& served : job.served) {
     [[maybe_unused]] const absl::Status in_time = co_await AwaitUntil(served, job.PauseUntil(ran, kReservationTime));
   }
@@ -139,8 +141,8 @@ absl::Status TypedSequencer::CheckAlone(const SequencedCall& call) const {
   return absl::FailedPreconditionError("a strict request is not served without a majority");
 }
 
-// Looks for an attempt in earlier tenures. TryToRun() checks for one in this tenure, as that may still arrive during
-// the wait.
+// Looks for an attempt of the job that ran before this node's current Tenure. TryToRun() checks for an attempt within
+// this Tenure, because such an attempt may still arrive while this function waits.
 Task<absl::Status> TypedSequencer::FindEarlierAttempt(Job* job) {
   // The long job that is running may be the earlier attempt (T46).
   while (job->loader->tenure().is_reserved()) {
@@ -225,7 +227,7 @@ void TypedSequencer::FindRunOfTenure(Job* job) {
 }
 
 // Remembers a forwarded write that changed nothing, because the network may deliver it again. If a pop has found
-// nothing, its duplicate must not take an element for nobody.
+// nothing, its duplicate must not remove an element that no client would receive.
 void TypedSequencer::NoteIdleRun(const Job& job) {
   const SequencedCall& call = *job.call;
   if (call.hops == 0 || !job.mutates()) return;
@@ -323,7 +325,7 @@ absl::Status TypedSequencer::KeepOrUndo(Job* job, JobKeyspace& keys) {
 }
 
 void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
-  HENGE_CHECK(!keys.lacks_keys());  // T37: a run that has taken a key for absent never counts
+  HENGE_CHECK(!keys.lacks_keys());  // T37: a run that assumed an unloaded key to be absent is never kept
   Tenure& tenure = job->loader->tenure();
   const SequencedCall& call = *job->call;
   JobResult& result = job->result();
@@ -335,9 +337,11 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
     job->effect = Job::Effect::kWrote;
     job->client_delay = DelayOfWriter(*job, keys);
   }
-  // A request for a listing also waits for a commit, because the scan finds only committed writes.
+  // A job that asks the client's node to list the keys also waits for a commit, because that node's scan finds only
+  // committed writes.
   const bool needs_batch = KeepRun(job, keys) || wrote || result.listing_mark != 0;
-  // A blocked command's run tells the client nothing, so it needs no majority. One that has resolved `$` to an id does.
+  // A command that blocks without writing tells the client nothing, so no majority need confirm its run. The exception
+  // is a stream read that has resolved `$` to an id, since that id decides what the client gets.
   if (result.wait.has_value() && !wrote && (job->mutates() || result.wait->command.again.empty())) {
     return EndWithoutEffect(job, std::move(result));
   }
@@ -347,8 +351,8 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
   (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
   work_.Note(call.key.bucket, call.readers * result.replies.size());
   if (keys.flushes()) {
-    // A later term completes a batch in doubt only key by key, so a retry must not be told that the flush has
-    // succeeded.
+    // The stored result is left empty, so that a retry isn't told that the flush has succeeded. If this batch misses a
+    // majority, the next sequencer completes it only key by key, which omits the flush.
     tenure.AddResult(call.write_id, "", keys.is_cache());
   } else if (wrote) {
     tenure.AddResult(call.write_id, result.Encode(), keys.is_cache());

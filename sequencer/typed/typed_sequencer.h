@@ -1,7 +1,7 @@
 // Runs the jobs of typed buckets on this node (docs/internals/design/0070-typed-buckets.md).
 //
-// Owned by the Sequencer, on its loop. A job runs in one step once its keys are loaded, and is answered once a majority
-// has all that it has read and written. So a job waits only for its own keys (T37).
+// Owned by the Sequencer, on its loop. A job runs in one step once its keys are loaded. It is answered once a majority
+// of the replicas has all that the job has read and written. So a job waits only for its own keys (T37).
 #pragma once
 
 #include <cstddef>
@@ -36,10 +36,11 @@ class TypedSequencer {
   ~TypedSequencer() { core_.voter.caches().OnPagesFreed(nullptr); }
 
   // Runs the job, and fills in the reply by the call's deadline. The reply is FAILED_PRECONDITION if the job could only
-  // run without a term, and the sender has not allowed that. A blocked command's listener waits until `listen_until`.
+  // run without a majority, and the sender has not allowed that. A call that waits for a blocked command's turn is held
+  // until `listen_until`.
   Task<void> Run(SequencedCallPtr call, MonotonicTime listen_until = {});
-  // Dismisses the waiters of the partitions that this node has stopped serving. If a bucket has gone, it dismisses all
-  // waiters, so that they ask again and find the bucket's successor at once.
+  // Drops the blocked commands of the partitions that this node has stopped serving, which makes their senders ask
+  // again. If `bucket_has_gone`, it drops all blocked commands, so that they find the bucket's replacement at once.
   void CheckWaiters(bool bucket_has_gone = false);
   // Frees the memory of the keys in dropped buckets and former tablets, in the background.
   void UnloadDropped();
@@ -48,10 +49,11 @@ class TypedSequencer {
   void OnArrival(const RecordKey& key, const Object& record);
   void UseMemory(std::shared_ptr<CollectionMemory> memory) { keys_.UseMemory(std::move(memory)); }
   void UseRoute(BatchEvents::Route route) { events_.UseRoute(std::move(route)); }
-  // Calls `done` with OK once no job begun so far can change a key of these tablets, except by a batch pending at a
-  // holder.
+  // Calls `done` with OK once no job begun so far can still change a key of these tablets. The exception is a batch
+  // that a replica has received but not yet applied.
   void AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done);
-  // Calls `done` with OK once this node has the partition's newest term, and no batch of an earlier term is in doubt.
+  // Calls `done` with OK once this node is the partition's sequencer, and the outcome of every batch of earlier
+  // sequencers is decided.
   void AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
   void HeedCopies(CopyTracker* copies) { copies_ = copies; }
   BucketWork& work() { return work_; }
@@ -67,7 +69,7 @@ class TypedSequencer {
 
   using Job = TypedJob;
   using Stage = TypedJob::Stage;
-  // The keys of a run for which commands are waiting.
+  // Tracks which of a run's keys have blocked commands waiting for them.
   struct AwaitedUses {
     size_t checked = 0;
     std::vector<const LoadedKey*> keys;
@@ -84,7 +86,7 @@ class TypedSequencer {
 
   absl::Status CheckAlone(const SequencedCall& call) const;
   absl::Status CheckMayRun(const Job& job) const;
-  // Gives the job its result if this tenure has run it before.
+  // Gives the job the stored result of its earlier attempt, if that attempt ran during this node's current Tenure.
   void FindRunOfTenure(Job* job);
   void NoteIdleRun(const Job& job);
   // Runs the job if it can. The job's stage then says whether it has run, or what it lacks.
@@ -105,13 +107,15 @@ class TypedSequencer {
   // ---- Swaps and splits, in typed_copies.cc.
   // Returns whether the job's keys are paused or have moved elsewhere. Such a job ends without an effect (T47, T60).
   bool NeedsSuccessor(const Job& job) const;
-  // Returns how long a writing client must wait, so that the copying of its keys (T61), or their reaping, can catch up.
+  // Returns how long a writing client must wait, so that background work can catch up: the copying of its keys to a new
+  // bucket or tablet (T61), or the collection of tombstones.
   Duration DelayOfWriter(const Job& job, const JobKeyspace& keys);
   // Returns about how many records the run has changed.
   static size_t RecordsOf(const Job& job, const JobKeyspace& keys);
   // Returns the bucket's throttle, or null unless the job writes to a bucket with many dead records.
   WriteThrottle* ThrottleOf(const Job& job) const;
-  // Refuses a run whose writes would have to wait too long for the reaping, and notes when its client may try again.
+  // Refuses a run whose writes would have to wait too long for tombstone collection to catch up. Notes in `job` when
+  // its client may try again.
   absl::Status CheckThrottle(Job* job, const JobKeyspace& keys) const;
   // Returns how many of the job's commands one run may begin.
   size_t CommandsMax(const Job& job) const;
@@ -123,7 +127,7 @@ class TypedSequencer {
   using ExpiringPlace = std::pair<PartitionId, BucketId>;
   Task<void> Expire(ExpiringPlace place);
 
-  // ---- Cuts of other sites, in typed_cuts.cc.
+  // ---- Cuts (consistent sets of changes) from other sites, in typed_cuts.cc.
   Task<void> TakeCut(Job* job);
   Task<absl::Status> AwaitCut(Job* job);
 
@@ -133,11 +137,13 @@ class TypedSequencer {
   absl::Status CheckLongRun(const Job& job) const;
   void EndLongTurn(Job* job);
   size_t LoadedBytesMax(const Job& job) const;
-  // Keeps the holders from following another candidate while `busy` lives.
+  // Tells the replicas regularly that this sequencer is alive, for as long as `busy` lives, so that they don't elect
+  // another one.
   Task<void> ConfirmWhileBusy(KeyLoaderPtr loader, std::weak_ptr<void> busy);
 
   // ---- Blocking commands, in typed_waits.cc.
-  // Enters, renews or leaves the job's place in the lines. Ends the job unless its command must run.
+  // Adds the job's blocked command to the queues of its keys, renews its places there, or removes it. Ends the job,
+  // unless the command must now run.
   Task<absl::Status> StandInLine(Job* job, MonotonicTime listen_until);
   void WakeWaitersOf(const RecordKey& record);
   bool EnterLines(const Job& job, const CommandJob& commands);
@@ -146,14 +152,17 @@ class TypedSequencer {
   bool EndsWithoutTurn(Job* job);
   void EndWithoutEffect(Job* job, JobResult result);
   JobResult RunBlocking(const Job& job, CommandRunner& runner, JobKeyspace& keys);
-  // Enters a newly blocked command in the lines. If they are full, it undoes the run and makes `result` an error.
+  // Adds a newly blocked command to the queues of its keys. If the queues are full, undoes the run and makes `result`
+  // an error.
   void TakePlace(const Job& job, JobKeyspace& keys, JobResult* result);
-  // Returns whether the run has used a key that is reserved for a waiter. The job then yields to that waiter.
+  // Returns whether the run has used a key that is reserved for a blocked command. The job then lets that command go
+  // first.
   bool GivesWay(Job* job, const JobKeyspace& keys);
   Task<absl::Status> AwaitFreeKey(Job* job);
   Task<absl::Status> AwaitUntil(StatusCompletion completion, MonotonicTime until);
   void TellLines(Job* job, const JobKeyspace& keys, const JobResult& result);
-  // Returns whether the job must end before its command `next`, so that waiters see the changes so far.
+  // Returns whether the job must end before its command at index `next`, so that blocked commands see the changes made
+  // so far.
   bool WaitersComeFirst(const CommandJob& job, size_t next, const JobKeyspace& keys, AwaitedUses* awaited) const;
 
   SequencerCore& core_;
@@ -169,8 +178,9 @@ class TypedSequencer {
   CrossSlotLog cross_slot_log_;
   BucketWork work_;
   CopyTracker* copies_ = nullptr;
-  bool unloads_ = false;        // True while UnloadUntilNoneIsLeft() is running.
-  bool runs_long_job_ = false;  // Only one long job runs at a time, which bounds their memory.
+  bool unloads_ = false;  // True while UnloadUntilNoneIsLeft() is running.
+  // True while a long job is running. Only one runs at a time, which limits the memory that long jobs use.
+  bool runs_long_job_ = false;
   StatusCompletions awaiting_long_turn_;
   TaskScope tasks_;  // Declared last, so that its coroutines are destroyed before the members they use.
 };

@@ -1,4 +1,4 @@
-// The part of the TypedSequencer that connects jobs with the waiting lines
+// The part of the TypedSequencer that connects jobs with the queues of blocked commands
 // (docs/internals/design/0071-blocking-commands.md).
 #include <algorithm>
 #include <chrono>
@@ -49,8 +49,9 @@ void TypedSequencer::CheckWaiters(bool bucket_has_gone) {
   }
 }
 
-// Confirms the term regularly while the partition has waiters. Listeners ask no majority, so they could otherwise stay
-// with a sequencer that was replaced.
+// Asks a majority regularly whether this node is still the sequencer, while the partition has blocked commands. A
+// waiting command causes no request to the replicas, so it could otherwise keep waiting at a sequencer that was
+// replaced.
 Task<void> TypedSequencer::ConfirmWhileAwaited(PartitionId partition) {
   while (lines_.HasWaiters(partition)) {
     co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kWaitersTermCheckPause);
@@ -194,8 +195,8 @@ void TypedSequencer::TellLines(Job* job, const JobKeyspace& keys, const JobResul
   }
 }
 
-// Consecutive calls of the same command count as one change. Otherwise a pipeline of pushes would take a batch for
-// each.
+// Consecutive calls of the same command count as one change, so the job isn't ended between them. Otherwise each push
+// of a pipeline would need its own batch.
 bool TypedSequencer::WaitersComeFirst(const CommandJob& job, size_t next, const JobKeyspace& keys,
                                       AwaitedUses* awaited) const {
   if (lines_.size() == 0) return false;

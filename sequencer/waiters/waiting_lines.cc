@@ -15,7 +15,7 @@ constexpr Duration kCallAheadPeriod = kEarlyClaimTime / 2;
 constexpr size_t kCallsAheadMax = 64;
 // Pump() yields to the loop's other work after this many steps.
 constexpr int kPumpStepsMax = 256;
-// The estimated memory of one place, assuming that it needs its own line.
+// The estimated memory of one entry in a key's queue of blocked commands, including the queue itself.
 constexpr size_t kPlaceBytes = 512;
 constexpr uint64_t kTicketsOfMillisecond = 4096;
 
@@ -148,7 +148,8 @@ void WaitingLines::Dismiss(PartitionId partition) {
 
 void WaitingLines::OnChange(const RecordKey& key, const std::optional<WaiterId>& claimant) {
   const LinePtr line = FindLine(key);
-  // A change by the waiter whose turn it is begins no new pass: taking from a key can't help the waiters before it.
+  // A change made by the blocked command whose turn it is doesn't restart the visit of the queue. That command only
+  // takes from the key, which can't help the commands ahead of it.
   if (line != nullptr && (line->turn == nullptr || line->turn->rank.second != claimant)) BeginPass(line);
 }
 
@@ -158,7 +159,8 @@ std::optional<WaitingLines::Signal> WaitingLines::AwaitKey(const RecordKey& key,
   if (line == nullptr || !line->reserved) return std::nullopt;
   const auto known = claimant.has_value() ? waiters_.find(*claimant) : waiters_.end();
   if (known == waiters_.end()) return line->held.emplace_back();
-  // A claim yields only to earlier waiters, so two claims never wait for each other.
+  // The rerun of a blocked command (a claim) waits only for commands that blocked earlier, so two claims never wait for
+  // each other.
   if (line->turn == nullptr || line->turn->rank >= known->second.rank) return std::nullopt;
   return line->later_claims.emplace_back();
 }
@@ -195,7 +197,8 @@ void WaitingLines::GiveTurn(Line& line, Waiter& waiter) {
   line.turn = &waiter;
   if (++waiter.turns == 1) RenewLapse(waiter);
   Tell(waiter, /*called=*/true);
-  // A fast-moving line calls the next waiters early, so that their claims have arrived when their turns come.
+  // If the queue moves fast, the next blocked commands are woken early, so that their requests to run again have
+  // arrived when their turns come.
   const int64_t period = clock_.Now().time_since_epoch() / kCallAheadPeriod;
   if (period != line.period) {
     line.former_turns = period == line.period + 1 ? line.turns : 0;
@@ -248,7 +251,8 @@ bool WaitingLines::Step() {
   } else if (Line& line = *to_release_.front(); line.reserved || line.held.empty()) {
     to_release_.pop_front();
   } else {
-    // The held jobs resume one at a time, because each may reserve the key again.
+    // The jobs that were waiting for the key resume one at a time, because each may change the key and so reserve it
+    // again.
     take_first(line.held).Set(absl::OkStatus());
   }
   return true;

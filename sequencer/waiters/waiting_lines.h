@@ -2,7 +2,7 @@
 // (docs/internals/design/0071-blocking-commands.md).
 //
 // Owned by the TypedSequencer, on its loop. It decides only when jobs run, so the safety of writes doesn't depend on
-// it. It sets signals only within Pump(), which it also schedules itself after each change.
+// it. Waiting coroutines are resumed only inside Pump(), which this class schedules after each change.
 #pragma once
 
 #include <chrono>
@@ -31,13 +31,13 @@
 
 namespace henge {
 
-// The most waiters on one shard. The connection between two nodes has capacity for twice as many calls.
+// The most blocked commands on one shard. The connection between two nodes has capacity for twice as many calls.
 inline constexpr size_t kWaitersMax = 32'768;
 inline constexpr size_t kWaiterBytesMax = size_t{64} << 20;
 inline constexpr Duration kListenTime = std::chrono::seconds(1);
-// A key stays reserved this long for a waiter that was called.
+// After a blocked command is woken, its key stays reserved for it this long.
 inline constexpr Duration kReservationTime = std::chrono::milliseconds(200);
-// The claim of a waiter that was called ahead of its turn waits this long for the turn.
+// If a blocked command was woken ahead of its turn, its request to run again waits this long for the turn.
 inline constexpr Duration kEarlyClaimTime = std::chrono::milliseconds(25);
 
 struct WaiterId {
@@ -63,31 +63,35 @@ class WaitingLines {
 
   // ---- Waiters.
 
-  // Returns a ticket above all that this shard has seen. It follows the wall clock, to stay near other sequencers'
-  // tickets.
+  // Returns a ticket: a number that orders blocked commands by arrival. It is above all tickets that this shard has
+  // seen. It follows the wall clock, so that it stays comparable with the tickets of other sequencers.
   uint64_t NewTicket();
-  // Gives the waiter the places that `job.wait` names, or renews them. Returns false if the lines are full.
+  // Adds the blocked command to the queues of the keys that `job.wait` names, or renews its places there. Returns false
+  // if the queues are full.
   bool Enter(const WaiterId& id, const CommandJob& job, const Bucket& bucket);
-  // Returns a signal that gets OK when a listener is called, or a claim has its turn. The waiter must have entered. A
-  // claim keeps its turn while `claim` lives, and a listener passes null.
+  // Returns a signal for a blocked command that has called Enter(). If `claim` is null, the caller only listens, and
+  // the signal gets OK when the command is woken. Otherwise the caller wants to run the command again: the signal gets
+  // OK when its turn comes, and it keeps the turn while `claim` lives.
   Signal AwaitCall(const WaiterId& id, const std::shared_ptr<void>& claim);
   bool HasTurn(const WaiterId& id) const;
-  // Ends the turn of a waiter that has found nothing. The waiter keeps its places.
+  // Ends the turn of a blocked command that has found nothing to take. The command keeps its places in the queues.
   void PassTurn(const WaiterId& id);
   void Leave(const WaiterId& id);
-  // Removes all waiters of the partition, which must then search for its sequencer again.
+  // Removes all blocked commands of the partition. Their senders must then look for the partition's sequencer again.
   void Dismiss(PartitionId partition);
 
-  // ---- Keys. If the calling job is a waiter's claim, `claimant` names that waiter.
+  // ---- Keys. If the calling job is the rerun of a blocked command, `claimant` names that command.
 
-  // Reserves the changed key for its waiters, until none of them finds anything there.
+  // Reserves the changed key for the commands that are blocked on it, until none of them finds anything more to take.
   void OnChange(const RecordKey& key, const std::optional<WaiterId>& claimant);
   // Returns nullopt if a job may use the key at once. Otherwise the job should ask again after the returned signal.
   std::optional<Signal> AwaitKey(const RecordKey& key, const std::optional<WaiterId>& claimant);
-  // Returns a signal that is set when the key's reservation ends. Call it right after OnChange(), for an awaited key.
+  // Returns a signal that is set when the key is no longer reserved for blocked commands. Call it right after
+  // OnChange(), and only for a key that has such commands.
   Signal AwaitServed(const RecordKey& key);
 
-  // Gives turns and sets signals. The coroutines that await those signals resume inside this call.
+  // Gives blocked commands their turns, and sets the signals that are due. The coroutines that await those signals
+  // resume inside this call.
   void Pump();
 
  private:
@@ -100,15 +104,18 @@ class WaitingLines {
   struct Line {
     RecordKey key;
     std::map<Rank, Place> places;
-    std::map<uint64_t, size_t> kinds;  // The number of places of each kind.
-    // After each change a *pass* visits the places in order. The key is reserved during the pass.
+    // The number of queued commands of each kind (WaitKindOf). Commands of one kind wait for the same condition.
+    std::map<uint64_t, size_t> kinds;
+    // After each change of the key, a *pass* visits its blocked commands in order. True during a pass, in which other
+    // jobs may not use the key.
     bool reserved = false;
     Rank next;
-    std::set<uint64_t> unserved;  // The kinds that have found nothing in this pass.
+    std::set<uint64_t> unserved;  // The kinds of blocked command that have found nothing in this pass.
     Waiter* turn = nullptr;
-    std::vector<Signal> later_claims;  // The claims that wait until the current turn ends.
+    std::vector<Signal> later_claims;  // The reruns of later blocked commands, which wait until the current turn ends.
     std::list<Signal> held;            // The jobs that wait until the pass ends.
-    // The number of turns in the current and in the previous period, which says how many waiters to call ahead.
+    // The number of turns in the current and in the previous period of time. It decides how many blocked commands are
+    // woken ahead of their turn.
     int64_t period = 0;
     size_t turns = 0;
     size_t former_turns = 0;
@@ -116,7 +123,8 @@ class WaitingLines {
   using LinePtr = std::shared_ptr<Line>;
   struct Sender {
     size_t waiters = 0;
-    bool silent = false;  // True if the sender has missed a turn, and has sent nothing since.
+    // True if the node that sent this command was woken and didn't respond, and has sent nothing since.
+    bool silent = false;
   };
   struct Waiter {
     Rank rank;
@@ -133,7 +141,7 @@ class WaitingLines {
   void AddPlace(Waiter& waiter, RecordKey key, uint64_t kind);
   void RenewLapse(Waiter& waiter);
   void BeginPass(const LinePtr& line);
-  // Takes one step of the pass, with one probe at most.
+  // Advances the visit of the line's blocked commands by one step, which calls `probe_` at most once.
   void Advance(const LinePtr& line);
   void GiveTurn(Line& line, Waiter& waiter);
   void EndTurn(const LinePtr& line);
@@ -146,7 +154,8 @@ class WaitingLines {
   const Clock& clock_;
   const Probe probe_;
   std::map<WaiterId, Waiter> waiters_;
-  absl::flat_hash_map<std::pair<BucketId, std::string_view>, LinePtr> lines_;  // Holds only the lines that have places.
+  // The queue of each key that has blocked commands.
+  absl::flat_hash_map<std::pair<BucketId, std::string_view>, LinePtr> lines_;
   absl::flat_hash_map<uint64_t, Sender> senders_;
   size_t bytes_ = 0;
   uint64_t ticket_ = 0;

@@ -53,7 +53,8 @@ Completion<absl::Status> AgentCore::Edit(SiteEdit edit, Duration budget) {
 
 Completion<absl::Status> AgentCore::JoinMap(SiteMap map) {
   return Edit([map = std::move(map)](ClusterState* state) {
-    // This cluster may meanwhile have left these sites, and even have joined others. The map then doesn't apply.
+    // Since `map` arrived, this cluster may have left the group of sites that it describes, and even have joined
+    // another group. The map is then ignored.
     if (map.Find(state->sites.self) != nullptr) state->sites.JoinMap(map);
     return absl::OkStatus();
   });

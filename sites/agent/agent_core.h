@@ -19,8 +19,8 @@ inline constexpr Duration kMemberCallTime = std::chrono::seconds(2);
 inline constexpr Duration kSiteCallTime = std::chrono::seconds(4);
 inline constexpr Duration kSiteChangeTime = std::chrono::seconds(3);
 
-// Returns the recovery point to keep. A recovery point only rises, unless the held point lies in the future: it then
-// came from a wrong clock, and is replaced.
+// Returns which recovery point to keep: the known `held_ms`, or the newly reported `told_ms`. The later one wins,
+// unless `held_ms` lies in the future: it then came from a wrong clock, and is replaced.
 inline int64_t LaterPoint(int64_t held_ms, int64_t told_ms, int64_t now_ms) {
   return held_ms > now_ms ? told_ms : std::max(held_ms, told_ms);
 }
@@ -39,17 +39,20 @@ struct Link {
   std::string refusal = {};
   MonotonicTime refusal_shown_until = {};
   int64_t clock_offset_ms = 0;
-  RecoveryPoint theirs = {};  // This site's recovery point, as the other site last reported it.
-  // True once a recovery point has arrived that was computed after this member's start was checked. Earlier points may
-  // ignore a start from old disks (S40).
+  // The time up to which this site has the other site's writes, as the other site last reported it.
+  RecoveryPoint theirs = {};
+  // True once the other site has reported a recovery point that it computed after this member's StartCheck ended. An
+  // earlier point may claim writes that this site has lost by starting from outdated disks (S40).
   bool is_point_trusted = false;
-  RecoveryPoint ours = {};  // The other site's recovery point, which this member reports to it.
+  // The time up to which the other site has this site's writes. This member reports it to the other site.
+  RecoveryPoint ours = {};
   // Says that the other site had this site's writes up to `shipped_ms` when its own clock showed `by_ms`.
   struct Exchange {
     int64_t shipped_ms = 0;
     int64_t by_ms = 0;
   };
-  std::optional<Exchange> exchange = {};  // Pending until this site's recovery point has passed `by_ms`.
+  // Is kept until this site has the other site's writes up to `by_ms`, and then advances LinkView::exchanged_until_ms.
+  std::optional<Exchange> exchange = {};
 
   void NoteBarrier(const RecoveryPoint& point, int64_t now_ms) {
     ours = {point.site, LaterPoint(ours.at_ms, point.at_ms, now_ms), point.map};
@@ -70,8 +73,8 @@ struct AgentCore : SiteAgentParts {
   // Returns true if this site exchanges records with `site`, even if the link is paused or down at the moment.
   bool IsLinked(SiteId site) const;
 
-  // Returns OK if this site may hand a bucket's home over to `heir`. All links must be up: the handover waits for every
-  // site, and no site could pop from a queue meanwhile.
+  // Returns OK if this site may make `heir` the home site of a bucket. The links to all sites must be up, because the
+  // handover waits for every site, and no site can pop from the bucket's lists until it ends.
   absl::Status CheckMayHandOver(SiteId heir) const;
 
   template <class Call>
@@ -130,16 +133,16 @@ struct AgentCore : SiteAgentParts {
   // Merges another site's map into this site's map.
   Completion<absl::Status> JoinMap(SiteMap map);
   Completion<absl::StatusOr<RecordCount>> Count(BucketId bucket);
-  // Returns OK if the shared buckets of `map` would displace no data at this site (S3).
+  // Returns OK if no shared bucket of `map` would replace a local bucket that has data (S3).
   Task<absl::Status> CheckCapacityFor(SiteMap map);
-  // Returns this member's backlog, summed over its shards.
+  // Returns what this member has yet to ship to each other site, summed over its shards.
   Task<MemberBacklog> Report();
 
   const LinkEnd end;
   std::map<SiteId, Link> links_to;  // Has an entry for each other site that is not removed.
   bool stopped = false;
-  // True once it is known that another member has run since before this member's start, or the map records a cold start
-  // since then (S40).
+  // True once a start of the whole site from outdated disks can't go unnoticed. Either another member has been running
+  // since before this member started, or the site map records that all members have restarted (S40).
   bool is_start_checked = false;
   RepeatGuard said;
   // The digest of the current site map.

@@ -11,7 +11,7 @@ constexpr size_t kHeldPieceBytesMax = size_t{128} << 20;
 constexpr size_t kCallsInPiecesMax = 8192;
 // How long the pieces of an idle call are kept. It exceeds the two minutes for which a sender waits out a broken link.
 constexpr Duration kIdlePiecesKeptFor = std::chrono::seconds(150);
-// The shorter time that applies once a call has begun to run, and while memory is short.
+// Replaces kIdlePiecesKeptFor once a call has begun to run, and for all calls while memory is short.
 constexpr Duration kIdlePiecesKeptAtLeast = std::chrono::seconds(15);
 constexpr Duration kPieceAnswerWait = std::chrono::seconds(2);
 

@@ -23,7 +23,7 @@ bool IsWellFormed(const Object& object, bool typed) {
 
 }  // namespace
 
-// The answers of the holders to one shipment.
+// Collects the answers of the replicas to one shipment of records from another site.
 struct Distributor::Tally {
   struct OfParcel {
     PartitionId partition;
@@ -37,7 +37,8 @@ struct Distributor::Tally {
     return IsQuorum(*ring, parcel.partition, members, members);
   }
 
-  // Combines the holders' answers for one parcel. An offered record is wanted unless a majority has it.
+  // Combines the replicas' answers for one parcel (the records of one partition). If the sender has only offered
+  // digests, it is asked for each record that no majority has.
   ParcelEnd EndOf(const OfParcel& parcel) const {
     ParcelEnd end{.done = HasQuorum(parcel, parcel.done), .floor = parcel.floor};
     std::set<uint32_t> named;
@@ -92,8 +93,8 @@ bool Distributor::Sift(const ClusterState& state, RoutedParcel* routed) {
 }
 
 Completion<CutPart::End> Distributor::Take(SiteId from, CutPart part) {
-  // A part with patches can't be checked here, so the sequencer checks it. If a record is wrong, it is sent again in
-  // full.
+  // A part with patches (records that are sent as differences) can't be validated here, so the sequencer validates it.
+  // If a record is wrong, the sender sends it again in full.
   if (!part.is_outline && std::ranges::none_of(part.parcel.records, IsPatch)) {
     RoutedParcel sifted{.parcel = std::move(part.parcel), .epoch = {}, .era = {}};
     Sift(core_.ring()->state(), &sifted);
@@ -119,7 +120,8 @@ void Distributor::Take(SiteId from, Shipment shipment, Done done) {
         all.parcels.emplace_back(RoutedParcel{std::move(parcel), ring.Epoch(partition), core_.eras(partition).era});
     tally->parcels.push_back({partition, !shipment.is_offer && Sift(ring.state(), &routed)});
     for (const MemberId holder : HoldersOf(ring, partition)) {
-      // Records also go to suspected members, because a sequencer that misses records has to load its keys again.
+      // Records also go to members that gossip suspects of being down. Such a member may be the sequencer, which has to
+      // reload its keys if it misses records.
       if (shipment.is_offer ? core_.is_alive(holder) : !core_.is_dead(holder))
         of_holders[holder].push_back(all.parcels.size() - 1);
     }
@@ -153,8 +155,8 @@ Task<void> Distributor::Deliver(TallyPtr tally, MemberId holder, std::vector<siz
   tally->AnswerIfDecided();
 }
 
-// Notifies the owners that have missed a typed parcel. A parcel that no majority has is skipped, since the sender will
-// ship it again.
+// Tells each owner that has failed to store typed records from another site that it lacks them. Records that no
+// majority has stored are skipped, since the sender will ship them again.
 void Distributor::NoteMissed(const Tally& tally) {
   for (const Tally::OfParcel& parcel : tally.parcels) {
     if (!parcel.typed || !tally.HasQuorum(parcel, parcel.done)) continue;

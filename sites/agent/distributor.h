@@ -1,8 +1,8 @@
-// Distributor passes a shipment that this node has received to the holders of its partitions. It answers once a
-// majority of each partition has stored it (S9).
+// Distributor passes a shipment of records from another site on to the replicas of their partitions. It answers once a
+// majority of each partition's replicas has stored them (S9).
 //
-// Owned by the SiteAgent; control loop only. It notifies a holder that has missed typed records, because that holder
-// may be their sequencer and would otherwise continue without them (S24).
+// Owned by the SiteAgent; control loop only. It notifies a replica that has missed typed records, because that node may
+// be their sequencer, and would otherwise keep serving the keys from memory without those records (S24).
 #pragma once
 
 #include <map>
@@ -28,7 +28,8 @@ class Distributor {
 
   // Delivers `shipment` to the holders. `done` runs exactly once, perhaps inside the call.
   void Take(SiteId from, Shipment shipment, Done done);
-  // Delivers the part of a cut. It goes to the partition's sequencer rather than to each holder (S31).
+  // Delivers one part of a cut, a set of changes that must take effect atomically. It therefore goes to the partition's
+  // sequencer rather than to each replica (S31).
   Completion<CutPart::End> Take(SiteId from, CutPart part);
   const DistributorMetrics& metrics() const { return metrics_; }
 
@@ -36,8 +37,8 @@ class Distributor {
   struct Tally;
   using TallyPtr = std::shared_ptr<Tally>;
 
-  // Removes the records that no holder could merge, so that they can't stop the link (S6). Returns true if any
-  // remaining record is typed.
+  // Removes the invalid records, which no replica could merge. Otherwise the sender would retry them forever, and block
+  // the link (S6). Returns true if any remaining record is of a typed bucket.
   bool Sift(const ClusterState& state, RoutedParcel* routed);
   Task<void> Deliver(TallyPtr tally, MemberId holder, std::vector<size_t> parcels,
                      Completion<AnswerTo<Delivery>> answer);
@@ -46,7 +47,8 @@ class Distributor {
 
   AgentCore& core_;
   DistributorMetrics metrics_;
-  // The partitions that each holder has yet to be told of. Each entry has a running TellMissed().
+  // For each member, the partitions in which it has missed records and has yet to be told so. Each entry has a running
+  // TellMissed().
   std::map<MemberId, std::set<PartitionId>> missed_;
   TaskScope tasks_;
 };

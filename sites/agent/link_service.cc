@@ -21,8 +21,8 @@ void LinkService::Serve(const std::optional<std::string>& caller, const std::str
     return reply(absl::InvalidArgumentError("the bytes are no message of a link between sites"));
   absl::Status may = CheckCaller(caller, *message);
   const bool is_heartbeat = std::holds_alternative<Heartbeat>(message->call);
-  // Pieces are exempt because they have their own limit. A reassembled call is exempt because its bytes have already
-  // crossed the link.
+  // The pieces of a large call don't count against kLinkBytesInProgressMax, because they have their own limit. Nor does
+  // a call that was reassembled from pieces, because refusing it would waste bytes that have already crossed the link.
   const bool counts = !is_heartbeat && !std::holds_alternative<CallPiece>(message->call) && !was_in_pieces;
   if (may.ok() && bytes_in_progress_ > kLinkBytesInProgressMax && counts) {
     may = absl::UnavailableError("the node there has too many shipments to store");

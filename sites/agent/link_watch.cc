@@ -12,7 +12,8 @@ constexpr Duration kHeartbeatTime = std::chrono::seconds(2);
 constexpr Duration kHeartbeatRetryPause = std::chrono::milliseconds(200);
 constexpr int kSilentHeartbeatsMax = 3;
 constexpr Duration kRefusalShownFor = std::chrono::minutes(1);
-// The leading member exchanges a differing map at once. The other members wait for this many heartbeats before they do.
+// When another site's map differs from this site's, the leading member exchanges maps at once. The other members do so
+// only after this many heartbeats.
 constexpr int kMapTimeout = 3;
 constexpr size_t kFloorsOfHeartbeat = 64;
 constexpr Duration kPointsStorePause = std::chrono::seconds(30);
@@ -39,8 +40,8 @@ struct BehindMetric : FigureSet {
 void NoteExchange(Link::Exchange now, Link* link) {
   const bool has_ended = link->exchange.has_value() && link->view.recovery_point_ms > link->exchange->by_ms;
   if (has_ended) link->view.exchanged_until_ms = link->exchange->shipped_ms;
-  // The exchange also restarts if the other site's clock has gone back, since that clock would take long to reach
-  // `by_ms`.
+  // The pending exchange waits for the other site's clock to pass `by_ms`. If that clock has been set back, this could
+  // take long, so the exchange is replaced then too.
   if (has_ended || !link->exchange.has_value() || now.by_ms < link->exchange->by_ms) link->exchange = now;
 }
 
@@ -119,8 +120,9 @@ void LinkWatch::NoteAnswer(Link& link, const Heartbeat::Reply& reply, Duration r
   link.error.clear();
   view.same_map = reply.map == core_.map_digest;
   link.theirs = reply.point;
-  // After a cold start, a point is trusted only if it was computed under the map that records this start. Only then has
-  // it waited for the comparison of all records (S40).
+  // After all members of this site have restarted, their disks may be outdated. A recovery point is then trusted only
+  // if the other site computed it under the site map that records this restart, because only then has it first compared
+  // all records (S40).
   if (!link.is_point_trusted && core_.is_start_checked)
     link.is_point_trusted = reply.point.map == core_.ring()->state().sites.map.Digest();
   if (link.is_point_trusted)
@@ -196,7 +198,7 @@ Task<void> LinkWatch::ExchangeMaps(SiteId site) {
       {{"site", core_.ring()->state().sites.map.NameOf(site)}, {"why", std::string(status.message())}});
 }
 
-// Marks this site as removed in its own map. If that fails, the next heartbeat retries.
+// Records in this site's own map that the site was removed. If that fails, the next heartbeat retries.
 Task<void> LinkWatch::Leave() {
   const Completion<absl::Status> leaving = core_.Edit([self = core_.ring()->state().sites.self](ClusterState* state) {
     if (state->sites.is_site() && state->sites.self == self) state->sites.map.Find(self)->phase = SitePhase::kRemoved;
@@ -215,9 +217,10 @@ void LinkWatch::CheckBehind(const FloorOfPartition& floor) {
     tasks_.Spawn(AskForStamps(floor));
 }
 
-// Marks this site as behind if the stamps of all members lie below `floor`. Every member had raised its joint era
-// before any site stored that floor. A member that still has this era proves that only some disks are old, and those
-// disks catch up (P24).
+// Flags this site as behind (started from outdated disks) if the joint era of every member lies below `floor`. The
+// joint era counts the rounds of tombstone collection across all sites, and every member had reached `floor` before any
+// site stored it. If one member still has that era, only some disks are outdated, and they catch up from the others
+// (P24).
 Task<void> LinkWatch::AskForStamps(FloorOfPartition floor) {
   asks_for_stamps_ = true;
   const SiteId self = core_.ring()->state().sites.self;

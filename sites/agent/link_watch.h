@@ -1,6 +1,7 @@
 // LinkWatch sends this member's heartbeats to the other sites, and acts on their answers. It tracks the state of each
-// link and the recovery points (S15), exchanges maps that differ (S2), and detects from the joint floors that this site
-// has started from old disks (S19).
+// link and the recovery points (S15), and exchanges site maps that differ (S2). It also detects that this site has
+// started from outdated disks, when another site reports a round of tombstone collection that this site has forgotten
+// (S19).
 //
 // Owned by the SiteAgent; control loop only. Each member sends its own heartbeats, so it knows its links without asking
 // another member.
@@ -13,7 +14,7 @@
 
 namespace henge {
 
-// The name of the metadata note that stores the recovery points which this member has received.
+// The name of the store's metadata entry with the recovery points that this member has received.
 inline constexpr char kRecoveryPointsNote[] = "site-points";
 
 class LinkWatch {
@@ -43,7 +44,8 @@ class LinkWatch {
   AgentCore& core_;
   std::vector<RecoveryPoint> stored_;
   MonotonicTime stored_at_ = core_.now();
-  // The partition whose floor the next heartbeat reply reports, for each calling site.
+  // Heartbeat replies report the partitions' floors in rotation. For each calling site, this is the partition to report
+  // next.
   std::map<SiteId, uint32_t> next_floor_;
   bool asks_for_stamps_ = false;
   TaskScope tasks_;

@@ -10,7 +10,8 @@ void MemberService::Serve(MemberId from, const std::string& body, ControlService
   std::optional<MemberMessage> message = DecodeFields<MemberMessage>(body);
   if (!message.has_value())
     return reply(absl::InvalidArgumentError("a message about sites that is truncated or corrupt"));
-  // A member that doesn't yet know that its cluster is a site has no stamp to report.
+  // A member that doesn't yet know that its cluster is a site can't answer a StampCall, since the stamp depends on the
+  // site map.
   if (std::holds_alternative<StampCall>(*message) && !core_.ring()->state().sites.is_site()) {
     return reply(absl::UnavailableError("it has another cluster state"));
   }
@@ -91,7 +92,8 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, BarrierOpening /*open
 }
 
 Task<std::string> MemberService::Answer(MemberId /*from*/, BarrierCall call) {
-  // A member that has restarted may have a different number of shards. The old tickets are void then anyway.
+  // This member may have restarted with another number of shards since it issued the tickets, one for each shard. The
+  // restart has made them invalid anyway.
   call.tickets.resize(static_cast<size_t>(core_.shards));
   std::vector<Completion<BarrierCall::Reply>> asked;
   asked.reserve(call.tickets.size());
@@ -117,8 +119,8 @@ Task<std::string> MemberService::Answer(MemberId /*from*/, ReportCall /*call*/) 
   co_return EncodeFields(report);
 }
 
-// The reply doesn't wait for the shards. A later request for a report still sees the marks, because it takes the same
-// path to the shards.
+// The reply doesn't wait until the shards have marked their records for the check. A later request for a report still
+// sees those marks, because it reaches the shards through the same queues.
 Task<std::string> MemberService::Answer(MemberId /*from*/, CheckCall call) {
   for (int i = 0; i < core_.shards; ++i) core_.on_shard(i, [call](SiteShard& there) { there.Take(call); });
   co_return EncodeFields(NoFields());

@@ -15,7 +15,7 @@ struct SiteAgent::Parts {
   Parts(SiteAgentParts parts, std::vector<RecoveryPoint> points)
       : core(std::move(parts)), watch(core, std::move(points)) {}
 
-  // Logs an event for operators when this site is removed or falls behind.
+  // Logs an event for operators when this site is removed, or is found to have started from outdated disks.
   void LogChanges(const SiteState& now);
 
   AgentCore core;

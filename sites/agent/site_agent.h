@@ -44,8 +44,8 @@ struct SiteAgentParts {
   std::function<RingPtr()> ring;
   std::function<bool(MemberId)> is_alive;
   std::function<bool(MemberId)> is_dead;  // A suspected member is neither alive nor dead.
-  // Returns the newest state version such that all requests of this node that began under earlier versions have ended
-  // (P25).
+  // Returns the newest version of the cluster state for which this node has no request left that began under an earlier
+  // version (P25).
   std::function<StateVersion()> settled;
   std::function<const PartitionEras&(PartitionId)> eras;
   // Sends a request to a member, which may be this node.
@@ -72,8 +72,8 @@ class SiteAgent : public ControlService {
   void ReportLocally(absl::AnyInvocable<void(SiteReport)> done);
   void Wait(SiteWait wait, absl::AnyInvocable<void(uint32_t)> done);
 
-  // Checks whether all disks of this site are older than `floor`, which another site has reported. If so, marks this
-  // site as behind (S19).
+  // Checks whether all disks of this site predate `floor`, a round of tombstone collection that another site has
+  // reported. If so, flags this site as behind, which stops its links (S19).
   void CheckBehind(const FloorOfPartition& floor);
   // Switches to the next address of `site`, because shipments to `address` make no progress (S35).
   void LeaveAddress(SiteId site, const std::string& address);

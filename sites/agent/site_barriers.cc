@@ -9,12 +9,14 @@
 namespace henge {
 namespace {
 
-// Maximum number of concurrent barriers to one site. Further clients wait for the next barrier.
+// Maximum number of concurrent barriers (waits until a site has this site's earlier writes) for one site. Further
+// clients wait for the next barrier.
 constexpr int kBarriersMax = 48;
 constexpr Duration kBarrierSpacing = std::chrono::milliseconds(5);
 constexpr size_t kSiteWaitersMax = 65'536;
 constexpr Duration kBarrierRetryPause = std::chrono::milliseconds(100);
-// A member that takes longer to open a barrier is excluded, provided that the barrier can succeed without it.
+// A member that takes longer than this to answer a BarrierOpening is left out of the barrier, provided that the barrier
+// can succeed without it.
 constexpr Duration kOpeningTimeout = std::chrono::milliseconds(100);
 
 }  // namespace
@@ -103,16 +105,16 @@ Task<bool> SiteBarriers::RunBarrier(SiteId site, bool by_all) {
   for (const MemberId member : attempt->tally.open()) {
     if (!core_.is_alive(member)) attempt->tally.Exclude(member);
   }
-  // The opening finds the targets of hints. It is skipped without fallbacks, since no hint then counts for an
-  // acknowledgement.
+  // Open() finds the members for which other nodes hold hints, and which may therefore lack acknowledged writes. That
+  // is unnecessary if the cluster has no fallback nodes, since no write is then acknowledged on the strength of a hint.
   if (!attempt->tally.IsHopeless() && (by_all || attempt->tally.has_fallbacks())) co_await Open(attempt.get());
   if (attempt->tally.IsHopeless()) co_return false;
   for (const MemberId member : attempt->tally.open()) tasks_.Spawn(Poll(attempt, member));
   co_return co_await attempt->end;
 }
 
-// Only hints that still exist matter. A delivered hint has made a journal entry at its target before the target takes
-// its ticket.
+// Only hints that still exist matter. A delivered hint is already in its target's journal of changes to ship, so the
+// barrier, which polls the target afterwards, waits for it.
 Task<void> SiteBarriers::Open(Attempt* attempt) {
   const std::vector<MemberId> members = attempt->tally.open();
   BarrierTally tally = attempt->tally;
@@ -132,14 +134,16 @@ Task<void> SiteBarriers::Open(Attempt* attempt) {
 
 Task<void> SiteBarriers::Poll(std::shared_ptr<Attempt> attempt, MemberId member) {
   const StateVersion version = attempt->ring->version();
-  // A final barrier also waits for relayed writes: this site may be the last one that has the writes of a lost site
+  // A barrier by all members precedes this site's removal or the handover of a home. It also waits for the writes of
+  // third sites that this site passes on, because this site may be the last one that has the writes of a lost site
   // (S13).
   BarrierCall call{attempt->site, attempt->by_all ? MarkKind::kRelay : MarkKind::kOwn};
   BarrierTally& tally = attempt->tally;
   while (!attempt->end.is_set()) {
     const auto asking = core_.AskMember(member, call);
     AnswerTo<BarrierCall> reply = co_await asking;
-    // All tickets must come from one cluster state, because only then do they refer to the same owners.
+    // The shards' tickets (their journal positions) must all come from the same version of the cluster state. Otherwise
+    // they might assume different owners for a partition.
     const auto is_of_state = [version](const BarrierTicket& ticket) { return ticket.state == version; };
     const bool fits = reply.ok() && std::ranges::all_of(reply->tickets, is_of_state);
     if (fits && reply->done) {

@@ -1,4 +1,5 @@
-// SiteBarriers finds out when another site has all writes that this site had acknowledged by some instant (S14, S15).
+// SiteBarriers runs *barriers*. A barrier waits until another site has all writes that this site had acknowledged when
+// the barrier began (S14, S15).
 //
 // Owned by the SiteAgent; control loop only. Waiting clients share barriers. The leading member also starts barriers
 // periodically, and their results become the other sites' recovery points.
@@ -54,7 +55,8 @@ class SiteBarriers {
   Task<void> ServeWaiters();
   Task<void> Run(SiteId site, bool tells_members);
   Task<bool> RunBarrier(SiteId site, bool by_all);
-  // Excludes from the attempt's tally the members that can't vouch for a write: silent members and targets of hints.
+  // Excludes from the attempt the members that may lack acknowledged writes: those that don't answer, and those for
+  // which another node holds hints.
   Task<void> Open(Attempt* attempt);
   Task<void> Poll(std::shared_ptr<Attempt> attempt, MemberId member);
 

@@ -8,7 +8,8 @@
 namespace henge {
 namespace {
 
-// Lets writes in flight reach a displaced bucket before its keys are counted.
+// How long to wait before counting the keys of a local bucket that a shared bucket has displaced. Writes in flight may
+// still reach it.
 constexpr Duration kDisplacedPause = std::chrono::seconds(10);
 
 // Wraps `edit` so that it does nothing once the cluster is no longer the site `self`.
@@ -52,8 +53,9 @@ Task<void> SiteDuties::Finish(Duty duty, Task<absl::Status> work) {
   under_way_.erase(duty);
 }
 
-// A bucket is loaded once each source site has passed a barrier under the current site map. That map lists the bucket
-// and this site, so the barrier has waited for the marks of both.
+// Ends the loading of each newly shared bucket whose records have all arrived. That is so once every site that supplies
+// the bucket has reported a recovery point under the current site map. That map lists the bucket and this site, so the
+// point covers the bucket's existing records.
 Task<absl::Status> SiteDuties::EndLoading() {
   const RingPtr ring = core_.ring();
   const SiteState& sites = ring->state().sites;
@@ -75,8 +77,8 @@ Task<absl::Status> SiteDuties::EndLoading() {
   co_return co_await ending;
 }
 
-// Removes a site that has drained. A site removes itself only if it is the last one, since other sites would never hear
-// of the removal.
+// Removes a leaving site that has shipped all its writes. A site removes itself only if it is the last one, since the
+// other sites would never hear of the removal.
 Task<absl::Status> SiteDuties::RemoveDrained() {
   const RingPtr ring = core_.ring();
   const SiteState& sites = ring->state().sites;
@@ -124,7 +126,8 @@ Task<absl::Status> SiteDuties::HandOver() {
     heirs.insert(home.next);
   }
   if (!leaves && moving.empty()) co_return absl::OkStatus();
-  // The barrier goes to all sites, not only to the heirs: an heir may pass the home on, and ships only its own pops.
+  // All sites must have this site's writes, not only the buckets' new home sites (the heirs). An heir may pass the home
+  // on to a third site, and wouldn't ship the pops that this site has made.
   for (const Site* const other : sites.Others()) {
     if (!other->is_linked() && !heirs.contains(other->id)) continue;
     // If the map has changed, this site may have accepted writes again meanwhile, so the handover must restart.

@@ -1,6 +1,6 @@
-// SiteDuties does the periodic work of a site's leading member. It advances the recovery points, and completes the
-// changes that wait for a barrier: the loading of a bucket, the move of a home, and the removal of a site (S4, S15,
-// S20, S21).
+// SiteDuties does the periodic work of a site's leading member. It advances the recovery points. It also completes the
+// changes that wait until one site has all writes of another: the first copy of a shared bucket, the change of a
+// bucket's home site, and the removal of a site (S4, S15, S20, S21).
 //
 // Owned by the SiteAgent; control loop only. A duty that fails is retried in the next period.
 #pragma once
@@ -33,7 +33,8 @@ class SiteDuties {
   Task<absl::Status> EndLoading();
   Task<absl::Status> RemoveDrained();
   Task<absl::Status> RemoveAway();
-  // Hands over the homes that are moving. If this site is leaving, also marks it as drained.
+  // Completes the handover of the buckets whose home is moving from this site to another. If this site is leaving, also
+  // records that it has shipped all its writes.
   Task<absl::Status> HandOver();
   Task<absl::Status> DropDisplaced();
 

@@ -82,7 +82,8 @@ Task<absl::Status> SiteOrders::Dispatch(Work* work) {
   return Edit(work, [](ClusterState*) { return absl::InvalidArgumentError("the order names no known action"); });
 }
 
-// The edit is first tried on the local state, so that a refusal needs no majority.
+// The edit is first tried on this member's copy of the cluster state, so that an invalid order is refused even if no
+// majority is reachable.
 Task<absl::Status> SiteOrders::Edit(const Work* work, SiteEdit edit) {
   const absl::Status tried = ApplySiteEdit(core_.ring()->state(), edit).status();
   if (!tried.ok() && !SaysUnchanged(tried)) co_return tried;
@@ -195,8 +196,8 @@ Task<absl::Status> SiteOrders::MoveHome(Work* work) {
   co_return co_await Edit(work, force);
 }
 
-// Only the home makes this change. If any site could, two sites might both believe that the home has been handed over
-// to them.
+// Only the bucket's current home site makes this change. If any site could, two sites might both believe that they have
+// become the home.
 Task<absl::Status> SiteOrders::ChangeAtHome(const Work* work, ShareId share, SiteId home, bool only_writer) {
   const RingPtr ring = core_.ring();
   const SiteState& sites = ring->state().sites;

@@ -25,7 +25,8 @@ class SiteOrders {
   struct Work {
     SiteOrder order;
     MonotonicTime deadline;
-    std::string ticket = {};  // The ticket to return in the report.
+    // The text that the operator passes to the next step of joining a site. It is returned in the report.
+    std::string ticket = {};
   };
 
   Task<void> Run(Work work, Done done);
@@ -51,10 +52,11 @@ class SiteOrders {
   Task<absl::Status> Verify(Work* work);
   Task<absl::Status> Share(Work* work);
   Task<absl::Status> Renumber(Work* work);
-  // Returns OK if `share` would displace no data at any other site (S3).
+  // Returns OK if the shared bucket `share` would replace no local bucket with data at any other site (S3).
   Task<absl::Status> CheckCapacityElsewhere(henge::Share share);
   Task<absl::Status> MoveHome(Work* work);
-  // Has the bucket's current home change its home or its writers. A `home` of 0 keeps the current home.
+  // Asks the bucket's current home site to change which site is the home, or which sites may write. A `home` of 0 keeps
+  // the current home.
   Task<absl::Status> ChangeAtHome(const Work* work, ShareId share, SiteId home, bool only_writer);
 
   AgentCore& core_;

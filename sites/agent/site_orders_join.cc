@@ -8,7 +8,8 @@
 namespace henge {
 namespace {
 
-// The ticket that a joining cluster issues. The tickets of the other steps are site maps.
+// The content of the ticket that a joining cluster issues, and that the operator carries to an existing site. The
+// tickets of the other steps of joining hold site maps.
 struct Application {
   uint64_t identity = 0;
   SiteId site;  // Nonzero if the cluster has already joined.

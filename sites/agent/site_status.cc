@@ -36,7 +36,8 @@ void DescribeLink(const AgentCore& core, const Link& link, const FeedReport& fee
   status->check_shipped = feed.check_shipped;
 }
 
-// Returns why `site` keeps a joint round from starting, or an empty string if it doesn't.
+// Returns why `site` holds up the collection of tombstones in shared buckets, which needs all sites. Returns an empty
+// string if it doesn't.
 std::string HindranceOf(const SiteStatus& site) {
   if (site.state == "behind") return absl::StrCat(site.name, " has started from old disks, and has to be removed");
   if (site.state == "removed" || site.is_self) return "";

@@ -8,8 +8,8 @@
 namespace henge {
 namespace {
 
-// The question is asked several times, because a running member needs a moment to connect to a member that has just
-// started.
+// The other members are asked this many times whether they were already running. A running member needs a moment to
+// connect to a member that has just started.
 constexpr int kStartQuestionsMin = 3;
 constexpr Duration kStartQuestionPause = std::chrono::milliseconds(300);
 
@@ -22,7 +22,8 @@ void StartCheck::Poll() {
   if (has_level && unchecked_start_ms_.has_value())
     tasks_.Spawn(NoteEarlyStart(*std::exchange(unchecked_start_ms_, std::nullopt)));
   if (std::exchange(has_begun_, true)) return;
-  // A site without peers needs no check: any site that is added later compares all records anyway.
+  // If there is no other site, a start from outdated disks needs no check: any site that is added later compares all
+  // records anyway.
   core_.is_start_checked = sites.Others().empty() || !has_level;
   if (!sites.Others().empty() && !has_level) unchecked_start_ms_ = static_cast<uint64_t>(core_.WallMs());
   if (!core_.is_start_checked) tasks_.Spawn(Run());

@@ -23,11 +23,12 @@ class StartCheck {
 
  private:
   Task<void> Run();
-  // Records a start from before kLevelOfColdStarts as a cold start. Below that level, members can't ask each other
-  // about their starts.
+  // Records in the site map, as a restart of the whole site, a start that happened before the sites reached
+  // kLevelOfColdStarts. Below that level, a member can't ask whether the others kept running.
   Task<void> NoteEarlyStart(uint64_t start_ms);
-  // Returns the time of the cold start that this member's map must come to show, or nullopt if the caller has to ask
-  // again.
+  // Asks the other members whether one of them kept running, and otherwise records a cold start (a restart of all
+  // members) in the site map. Returns the time of the site's last cold start, which the caller waits to see in this
+  // member's map. Returns nullopt if the caller has to try again.
   Task<std::optional<uint64_t>> FindOrNoteColdStart();
 
   AgentCore& core_;

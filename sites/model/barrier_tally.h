@@ -1,8 +1,8 @@
-// BarrierTally decides when this site has passed a barrier to another site (S14).
+// BarrierTally counts the members that have *passed a barrier*: they have shipped all their earlier writes to another
+// site. It decides when enough have done so for that site to have every acknowledged write (S14).
 //
-// It is a pure value. Each acknowledged write is stored on W members, or kept as a hint for one of them. The other site
-// therefore has the write once all members but W-1 have passed the barrier, if each target of hints counts among the
-// missing members.
+// It is a plain value. Each acknowledged write is stored on W members (the write quorum), or kept as a hint for one of
+// them. So up to W-1 members may be missing from the count. A member for which a hint exists always counts as missing.
 #pragma once
 
 #include <algorithm>
@@ -20,8 +20,8 @@ class BarrierTally {
     for (const Member& member : state.members) {
       if (member.status == MemberStatus::kMember || member.status == MemberStatus::kLeaving) open_.insert(member.id);
     }
-    // The shortest list of owners counts. Lists differ in length while the cluster grows to N members, and after it has
-    // lost a member.
+    // The partition with the fewest owners decides how many members may be missing. The numbers of owners differ while
+    // the cluster grows to N members, and after it has lost a member.
     size_t owners = SIZE_MAX;
     for (const auto& list : state.owners) owners = std::min(owners, list.size());
     has_fallbacks_ = open_.size() > owners;
@@ -33,7 +33,7 @@ class BarrierTally {
   }
 
   bool has_fallbacks() const { return has_fallbacks_; }
-  // Returns the members that have neither passed nor been excluded.
+  // Returns the members that are still awaited: they have neither shipped all their earlier writes nor been excluded.
   std::vector<MemberId> open() const { return {open_.begin(), open_.end()}; }
 
   void Exclude(MemberId member) {
@@ -48,7 +48,7 @@ class BarrierTally {
  private:
   std::set<MemberId> open_;
   std::set<MemberId> excluded_;  // May hold former members, since hints can outlast their target.
-  // The number of members that may be missing.
+  // The number of members that the barrier can succeed without.
   size_t spare_ = 0;
   bool has_fallbacks_ = false;
 };

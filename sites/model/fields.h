@@ -1,5 +1,5 @@
-// Encodes and decodes the messages and notes of sites (docs/internals/FORMAT.md, "Sites"). Each type lists its fields
-// as core/base/fields.h describes. The functions are pure.
+// Encodes and decodes the messages and the stored metadata of sites (docs/internals/FORMAT.md, "Sites"). Each type
+// lists its fields as core/base/fields.h describes.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct FieldCodec<SiteMap> {
   static void Read(ByteReader* in, SiteMap& map) { map = SiteMap::Read(in); }
 };
 
-// The format version, which is the first byte of each message and note.
+// The format version, which is the first byte of each message and each stored metadata entry.
 inline constexpr uint8_t kSiteFormat = 1;
 
 template <class... T>
@@ -28,7 +28,7 @@ std::string EncodeFields(const T&... values) {
   return EncodeMessage(kSiteFormat, values...);
 }
 
-// Decodes a T. Returns nullopt unless `bytes` hold exactly one.
+// Decodes a T. Returns nullopt if `bytes` are malformed, or have anything left over.
 template <class T>
 std::optional<T> DecodeFields(std::string_view bytes) {
   ByteReader in(bytes);

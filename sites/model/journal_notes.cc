@@ -59,7 +59,7 @@ MarkedSegments UnpackSegments(std::string_view packed) {
 std::vector<StoredJournal> DivideJournal(const std::vector<std::pair<std::string, std::string>>& notes,
                                          uint32_t shards) {
   std::vector<StoredJournal> divided(shards);
-  std::vector<uint64_t> heeded;  // The causes that every ledger lists.
+  std::vector<uint64_t> heeded;  // The MarkCause ids that every shard has already handled.
   uint32_t ledgers = 0;
   uint32_t expected = 0;
   bool damaged = false;
@@ -99,7 +99,8 @@ std::vector<MarkCause> MarkCausesOf(const SiteState& sites) {
       causes.push_back({CauseId("start", site.id.value(), site.cold_start_ms), site.id, MarkKind::kOwn});
   }
   for (const Share& share : sites.map.shares) {
-    // After a forced move, the last writes of the former home may have reached only some of the other sites (S39).
+    // After a bucket's home was moved by force, the last writes of the former home may have reached only some of the
+    // other sites. So every site compares the whole bucket with the others (S39).
     if (!share.dropped && share.forced_moves() > 0 && sites.map.sites.size() > 2) {
       causes.push_back({CauseId("force", share.id.value(), share.forced_moves()), SiteId(), MarkKind::kOwn, share.id});
     }

@@ -1,8 +1,9 @@
-// The stored form of the journal and the marks: metadata notes of the store (docs/internals/FORMAT.md, "Sites").
+// The stored form of what other sites have yet to get: the journal of changed keys, and the *marks*, which name whole
+// segments that a site may lack. Both are metadata entries (notes) of the store (docs/internals/FORMAT.md, "Sites").
 //
-// The functions are pure. A *row* holds the entries of one commit, and is written with that commit. Each shard's
-// *ledger* holds its marks, and lists the causes of marks that the shard has handled. After a crash, a start can
-// therefore find the causes whose marks were not stored.
+// A *row* holds the journal entries of one commit, and is written with that commit. Each shard's *ledger* holds its
+// marks, and lists the events (MarkCause) for which the shard has already made marks. After a crash, the next start can
+// therefore find the events whose marks were not stored.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@
 
 namespace henge {
 
-// The common prefix of the names of all rows and ledgers.
+// The common name prefix of the metadata entries that store a JournalRow or a JournalLedger.
 inline constexpr char kJournalNotes[] = "journal-";
 
 struct JournalRow {
@@ -40,13 +41,15 @@ struct JournalLedger {
   };
   uint32_t shards = 0;                  // The number of shards of the process that wrote the ledger.
   std::vector<PartitionId> owned = {};  // The partitions of which the journal has all changes.
-  std::vector<uint64_t> causes = {};    // The MarkCause::id of each handled cause, ascending.
-  int64_t checked_at_ms = 0;            // When the last check of all records began.
+  // The MarkCause::id of each event for which the shard has made its marks, ascending.
+  std::vector<uint64_t> causes = {};
+  int64_t checked_at_ms = 0;  // When the last comparison of all records with the other sites began.
   std::vector<Mark> marks = {};
   static auto Fields(auto& m) { return std::tie(m.shards, m.owned, m.causes, m.checked_at_ms, m.marks); }
 };
 
-// Returns the note name of a row. `number` is that of the row's last entry.
+// Returns the name of the metadata entry that stores a JournalRow. `number` is the number of the row's last journal
+// entry.
 std::string RowName(uint32_t shard, uint64_t number);
 std::string LedgerName(uint32_t shard);
 
@@ -54,19 +57,20 @@ std::string LedgerName(uint32_t shard);
 std::string PackSegments(const MarkedSegments& segments);
 MarkedSegments UnpackSegments(std::string_view packed);
 
-// The journal entries and the ledger with which a shard starts.
+// The stored state with which a shard starts: the changed keys and the marked segments that other sites may still lack.
 struct StoredJournal {
   JournalRow row;
   JournalLedger ledger;
 };
 
-// Divides the notes of the previous process among `shards` shards. If a note is missing or damaged, no cause counts as
-// handled, so the shards mark everything again.
+// Divides the journal that the previous process has stored in `notes` among `shards` shards. If a note is missing or
+// damaged, no MarkCause counts as handled, so the shards compare all their records with the other sites again.
 std::vector<StoredJournal> DivideJournal(const std::vector<std::pair<std::string, std::string>>& notes,
                                          uint32_t shards);
 
-// A fact in the cluster state that makes each owner mark all its records once: for example a new site, a loss, a forced
-// move or a cold start (S13, S21, S39, S40).
+// An event, recorded in the cluster state, after which another site may lack any record. Each owner then marks all its
+// records once, to be compared with that site. Examples are a new site, a site's loss of records, a forced move of a
+// bucket's home, and a restart of a whole site (S13, S21, S39, S40).
 struct MarkCause {
   uint64_t id = 0;
   SiteId site;  // The site that may lack records, or 0 for every site.
@@ -74,7 +78,7 @@ struct MarkCause {
   ShareId share = {};  // If nonzero, only this bucket's records are marked.
 };
 
-// Returns all causes that `sites` implies, sorted by id.
+// Returns all events in `sites` that require records to be compared with another site, sorted by id.
 std::vector<MarkCause> MarkCausesOf(const SiteState& sites);
 
 }  // namespace henge

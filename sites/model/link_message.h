@@ -43,7 +43,8 @@ struct Heartbeat : NoFields {
     uint64_t map = 0;  // The digest of the callee's site map.
     int64_t now_ms = 0;
     RecoveryPoint point;  // The recovery point of the caller's site.
-    // The joint floors of a few partitions, in rotation. They show a site that it has started from old disks (S19).
+    // The joint floors of a few partitions, in rotation. Each names the last round of tombstone collection by all
+    // sites. A caller that doesn't know that round has started from outdated disks (S19).
     std::vector<FloorOfPartition> floors;
     static auto Fields(auto& m) { return std::tie(m.map, m.now_ms, m.point, m.floors); }
   };
@@ -61,16 +62,18 @@ struct SharedRecord {
   ShareId share;
   bool is_page = false;
   std::string key;
-  std::string object = {};  // The canonical encoding. Empty if `digest` stands for it.
-  // The ObjectDigest of the record. In a cut, a nonzero digest means that `object` is a patch (patches.h).
+  std::string object = {};  // The record's canonical encoding. Empty if only its `digest` is sent.
+  // The ObjectDigest of the record. In a CutPart, a nonzero digest means that `object` holds a patch (patches.h)
+  // instead of the whole record.
   uint64_t digest = 0;
   static auto Fields(auto& m) { return std::tie(m.share, m.is_page, m.key, m.object, m.digest); }
 };
 
-// Records of one partition. Each holder merges them in one write.
+// Records of one partition on their way to another site. Each replica there merges them in one write.
 struct Parcel {
   PartitionId partition;
-  JointEra stamp;  // The sender's joint era from before it read the records (S17).
+  // The last round of tombstone collection by all sites that the sender knew before it read the records (S17).
+  JointEra stamp;
   std::vector<SharedRecord> records = {};
 
   size_t bytes() const {
@@ -82,9 +85,12 @@ struct Parcel {
 };
 
 struct ParcelEnd {
-  bool done = false;                  // True if a majority of the holders has stored the parcel, or compared the offer.
-  std::vector<uint32_t> wanted = {};  // For an offer: the indexes of the records that differ, ascending.
-  JointEra floor = {};                // If nonzero, the parcel's stamp lies below this joint floor.
+  // True if a majority of the replicas has stored the parcel or, if it has only digests, has compared them.
+  bool done = false;
+  // If the parcel has only digests: the indexes of the records that the receiver needs in full, ascending.
+  std::vector<uint32_t> wanted = {};
+  // Nonzero if the parcel was refused as too old. It is then the lowest Parcel::stamp that the receiver accepts.
+  JointEra floor = {};
   static auto Fields(auto& m) { return std::tie(m.done, m.wanted, m.floor); }
 };
 
@@ -99,12 +105,13 @@ struct Shipment {
   static auto Fields(auto& m) { return std::tie(m.is_offer, m.parcels); }
 };
 
-// One part of a cut. A cut holds every typed record that a site lacks, out of those that one owner of a partition had
-// at one instant. A cut takes effect atomically (S30).
+// One part of a *cut*, which brings a partition at another site up to a consistent state. A cut is read from one
+// owner's copy at one instant, and holds every typed record of that copy that the other site lacks. It takes effect
+// atomically (S30).
 struct CutPart {
   enum class Answer : uint8_t {
     kFailed,     // The sender should ask again.
-    kDone,       // The part is staged. For the last part: the cut is applied.
+    kDone,       // The part is stored. For the last part: the whole cut is applied.
     kWorking,    // The cut is complete, and is being applied.
     kMissing,    // The sender must send this part again.
     kLost,       // The sender must make a new cut.
@@ -113,13 +120,18 @@ struct CutPart {
   };
   struct End {
     Answer answer = Answer::kFailed;
-    JointEra floor = {};  // If nonzero, the part's stamp lies below this joint floor.
+    // Nonzero if the part was refused as too old. It is then the lowest Parcel::stamp that the receiver accepts.
+    JointEra floor = {};
     std::string why = {};
-    std::vector<uint32_t> known = {};  // For an outline: the result of KnownChunks::Find.
-    bool has_leftovers = false;        // For an outline: true if an unfinished cut may hold the records of later parts.
+    // If the part `is_outline`: the chunks that the receiver has, as KnownChunks::Find numbers them.
+    std::vector<uint32_t> known = {};
+    // If the part `is_outline`: true if an interrupted transfer may have left the records of later parts at the
+    // receiver.
+    bool has_leftovers = false;
     static auto Fields(auto& m) { return std::tie(m.answer, m.floor, m.why, m.known, m.has_leftovers); }
   };
-  // The sender's storage keys of a staged part's first and last record. The other site only compares them.
+  // The sender's storage keys of the first and the last record in one part of a multi-part cut. The receiver never
+  // decodes these keys, and only compares their order.
   struct Range {
     std::string first;
     std::string last;
@@ -128,16 +140,18 @@ struct CutPart {
 
   SiteId site;
   MemberId sender;
-  uint64_t cut = 0;    // The cut's random id.
-  uint64_t after = 0;  // If nonzero, this cut omits the records of that cut, which must be applied first.
+  uint64_t cut = 0;  // The cut's random id.
+  // If nonzero, the id of an earlier cut that must be applied first, because this cut omits its records.
+  uint64_t after = 0;
   uint32_t index = 0;
   bool is_last = false;
   // True if this only asks for the state of the part. It then has no records, and all earlier parts are done.
   bool only_asks = false;
   Parcel parcel = {};
-  bool is_outline = false;    // True if this only asks which chunks of its records the site has (S36).
-  uint32_t chunk_bytes = 0;   // The chunk size of outlines and patches.
-  uint32_t record_bytes = 0;  // The size of the records that the outlines or patches stand for.
+  // True if the part has only the hashes of its records' chunks, and asks which of the chunks the receiver has (S36).
+  bool is_outline = false;
+  uint32_t chunk_bytes = 0;   // The average size of the chunks into which the records were divided for hashing.
+  uint32_t record_bytes = 0;  // The full size of the records that this part carries only as chunk hashes or patches.
   Range range = {};
 
   bool is_whole() const { return index == 0 && is_last; }
@@ -170,11 +184,11 @@ struct CallPiece {
   static auto Fields(auto& m) { return std::tie(m.call, m.size, m.offset, m.bytes); }
 };
 
-// The steps of a joint round. kRelease follows every round, however it has ended, and frees the partition for local
-// rounds.
+// The steps of a joint round, in which all sites erase the same tombstones together. kRelease follows every round,
+// however it has ended, and unlocks the partition for the site's own rounds.
 enum class JointStep : uint8_t { kProve, kFence, kErase, kRelease, kLast = kRelease };
 
-// Asks one site to run its part of one step of a joint round (S16).
+// Asks one site to run one step of a joint round, in which all sites erase the same tombstones together (S16).
 struct JointCall {
   struct Reply {
     enum class Answer : uint8_t {
@@ -194,27 +208,32 @@ struct JointCall {
   PartitionId partition;
   JointStep step = JointStep::kProve;
   Era round = {};
-  uint64_t map = 0;                        // The digest of the leader's site map.
-  JointEra floor = {};                     // The highest joint floor that the leader has heard of (S19).
+  uint64_t map = 0;  // The digest of the leader's site map.
+  // The last completed joint round that the leader has heard of. A callee that doesn't know it has an outdated disk
+  // (S19).
+  JointEra floor = {};
   std::vector<SharedRecord> records = {};  // Set only for kProve.
-  // Indexes into the records of kProve. In kProve: the live records, which are to be folded. In kErase: the proved
-  // ones.
+  // Indexes into the `records` of the kProve call. In kProve, they select the live records, which are to be compacted
+  // instead of erased. In kErase, they select the records that all sites have proved to hold.
   std::vector<uint32_t> chosen = {};
-  // A random id of the list of records. A leader that has abandoned a round may reuse its number for other records.
+  // A random id for this round's `records`. The round's number can't identify them, because a leader that has abandoned
+  // a round may reuse the number for other records.
   uint64_t list = 0;
   static auto Fields(auto& m) {
     return std::tie(m.partition, m.step, m.round, m.map, m.floor, m.records, m.chosen, m.list);
   }
 };
 
-// Asks whether the callee could create the only shared bucket of `map` without displacing any data (S3).
+// Asks whether the callee could create the one shared bucket in `map` without replacing a local bucket that has data
+// (S3).
 struct ShareCheck {
   using Reply = NoFields;
   SiteMap map;
   static auto Fields(auto& m) { return std::tie(m.map); }
 };
 
-// Asks a bucket's home to change the home or the writers, which only the home may do (S4).
+// Asks a shared bucket's home site to change which site is the home, or which sites may write. Only the home may do
+// that (S4).
 struct HomeChange {
   using Reply = MapExchange;
   ShareId share;

@@ -10,11 +10,14 @@
 
 namespace henge {
 
-// A parcel on its way from the node that received it to one of the partition's holders.
+// Another site's records for one partition, on their way from the node that received them to one of the partition's
+// replicas.
 struct RoutedParcel {
   Parcel parcel;
   LayoutEpoch epoch;
-  Era era;              // The receiving node's era. A holder that doesn't know this era has an old disk (P24).
+  // The last round of tombstone collection that the forwarding node knows. A replica that doesn't know this round has
+  // an outdated disk (P24).
+  Era era;
   bool stores = false;  // True if the parcel has a value, and so needs disk space.
   static auto Fields(auto& m) { return std::tie(m.parcel, m.epoch, m.era, m.stores); }
 };
@@ -35,7 +38,8 @@ struct MissedParcels {
   static auto Fields(auto& m) { return std::tie(m.partitions); }
 };
 
-// Tells another owner which records the sender has shipped, and how far it lags (S11).
+// Tells another owner which records the sender has shipped to `site`, so that the owner needn't ship them too. It also
+// tells how far the sender lags (S11).
 struct Receipt {
   using Reply = NoFields;
   struct Record {
@@ -44,32 +48,35 @@ struct Receipt {
     static auto Fields(auto& m) { return std::tie(m.partition, m.hash); }
   };
   SiteId site;
-  uint32_t lag_ms = 0;  // The age of the sender's oldest entry whose first shipment is unanswered.
+  uint32_t lag_ms = 0;  // The age of the sender's oldest journal entry whose first shipment is unanswered.
   bool walks = false;
   std::vector<Record> records = {};
   static auto Fields(auto& m) { return std::tie(m.site, m.lag_ms, m.walks, m.records); }
 };
 
-// The first step of a barrier (S14).
+// The first step of a barrier, the wait until another site has this site's earlier writes. It asks for which members
+// the callee holds hints (S14).
 struct BarrierOpening : NoFields {
   struct Reply {
-    StateVersion settled;  // All requests that began under earlier states have ended.
+    StateVersion settled;  // The callee has no request left that began under a cluster state before this version.
     std::vector<MemberId> hint_targets;
     static auto Fields(auto& m) { return std::tie(m.settled, m.hint_targets); }
   };
 };
 
-// Stands for all journal entries and marks that one shard held at an instant.
+// A position in one shard's journal. It stands for all changes that the shard had yet to ship to other sites at one
+// instant.
 struct BarrierTicket {
-  // The life of the shard's journal, or 0 for no ticket. The ticket is void once the life has changed.
+  // The value of JournalKeeper::life() when the ticket was issued, or 0 for no ticket. That value changes when the
+  // shard discards unshipped changes, which makes the ticket invalid.
   uint64_t life = 0;
   uint64_t number = 0;
   StateVersion state = {};
   static auto Fields(auto& m) { return std::tie(m.life, m.number, m.state); }
 };
 
-// The second step of a barrier. The callee answers within a second. Unless it is done, it is asked again with its
-// tickets.
+// The second step of a barrier: it waits until the callee has shipped its earlier writes to `site`. The callee answers
+// within a second. Unless it is done, it is asked again with the tickets from its reply.
 struct BarrierCall {
   struct Reply {
     bool done = false;
@@ -77,12 +84,15 @@ struct BarrierCall {
     static auto Fields(auto& m) { return std::tie(m.done, m.tickets); }
   };
   SiteId site;
-  MarkKind marks = MarkKind::kOwn;  // The barrier waits for the marks of this kind and of all more urgent kinds.
+  // Besides journal entries, the barrier waits for the segments that are marked for comparison with this MarkKind or a
+  // more urgent one.
+  MarkKind marks = MarkKind::kOwn;
   std::vector<BarrierTicket> tickets = {};
   static auto Fields(auto& m) { return std::tie(m.site, m.marks, m.tickets); }
 };
 
-// Tells a member the result of a barrier. The member reports it in its replies to the other site's heartbeats.
+// Tells a member up to which time another site has this site's writes. The member reports that time in its replies to
+// the other site's heartbeats.
 struct PointNews {
   using Reply = NoFields;
   RecoveryPoint point;
@@ -116,7 +126,8 @@ struct MemberBacklog {
   uint64_t journal_bytes = 0;
   uint64_t journal_bytes_max = 0;
   std::vector<FeedReport> feeds = {};
-  std::string reaping_waits_for = {};  // Why the last joint round ended early, if it did so recently.
+  // Why the last round of tombstone collection by all sites ended early, if it did so recently.
+  std::string reaping_waits_for = {};
   static auto Fields(auto& m) {
     return std::tie(m.has_link_port, m.journal_bytes, m.journal_bytes_max, m.feeds, m.reaping_waits_for);
   }
@@ -137,7 +148,7 @@ struct CheckCall {
 };
 
 struct StampCall {
-  using Reply = JointEra;  // The stamp that the callee would put on a shipment.
+  using Reply = JointEra;  // The Parcel::stamp that the callee would put on the partition's records now.
   PartitionId partition;
   static auto Fields(auto& m) { return std::tie(m.partition); }
 };
@@ -149,13 +160,14 @@ struct RootCall {
     uint64_t hash = 0;
     static auto Fields(auto& m) { return std::tie(m.partition, m.hash); }
   };
-  using Reply = std::vector<Root>;  // Covers the partitions that the callee owns and of which it has lost nothing.
+  // Covers only the partitions that the callee owns, and in which it has lost no records.
+  using Reply = std::vector<Root>;
   std::vector<PartitionId> partitions;
   static auto Fields(auto& m) { return std::tie(m.partitions); }
 };
 
-// Announces that the caller is sending the parts of a staged cut. Other owners hold back the parts of younger cuts
-// (S37).
+// Announces that the caller is sending a multi-part cut (a consistent set of a partition's changes) to another site.
+// The other owners hold back their own later cuts, which would send the same bytes again (S37).
 struct StagingNews {
   using Reply = NoFields;
   SiteId site;
@@ -168,7 +180,8 @@ struct StagingNews {
 struct StartCall : NoFields {
   struct Reply {
     bool is_checked = false;
-    uint64_t cold_start_ms = 0;  // The site's last cold start, according to the callee's map.
+    // When all members of the site last restarted together, according to the callee's site map.
+    uint64_t cold_start_ms = 0;
     static auto Fields(auto& m) { return std::tie(m.is_checked, m.cold_start_ms); }
   };
 };

@@ -16,8 +16,8 @@ namespace henge {
 // Returns the record's key at this site. Returns nullopt if its bucket is dropped or not known yet, or if the key is
 // invalid.
 std::optional<RecordKey> LocalName(const ClusterState& state, PartitionId partition, const SharedRecord& record);
-// Returns the parcel's records that have a LocalName(), without duplicates. Heads come first, so that a sequencer knows
-// the pages that follow.
+// Returns the parcel's records that have a LocalName(), without duplicates. Each collection's main record comes before
+// its pages, because the sequencer learns from that record which pages exist.
 std::vector<ScannedRecord> LocalRecords(const ClusterState& state, Parcel parcel);
 // Returns OK if the site map lists the bucket of each record in `parcel`. A dropped bucket counts as listed.
 absl::Status CheckKnowsBuckets(const ClusterState& state, const Parcel& parcel);
@@ -28,10 +28,12 @@ inline bool SharesTypedKeysIn(const Bucket& bucket, PartitionId partition) {
 }
 // Returns any typed, shared bucket that may have keys in `partition`, or null.
 const Bucket* FindTypedShareIn(const ClusterState& state, PartitionId partition);
-// Returns the buckets that would show half of a complete cut while it is applied. Buckets that only this site writes
-// count too, because the cut may have the last writes of a former home (S32).
+// Returns the buckets whose commands must wait while `cut` is applied, because they would see only half of its changes.
+// That includes buckets that only this site writes, because the cut may bring the last writes of their former home site
+// (S32).
 std::vector<BucketId> BucketsAwaiting(const StagedCut& cut, const ClusterState& state, PartitionId partition);
-// Returns true if the records with bucket id `id` are heads or pages of a typed, shared bucket.
+// Returns true if the records with bucket id `id` belong to a typed, shared bucket. `id` may also be the id under which
+// that bucket stores the pages of its collections.
 inline bool IsTypedShare(const ClusterState& state, BucketId id) {
   const Bucket* const bucket = state.FindShared(id);
   return bucket != nullptr && bucket->typed;

@@ -135,7 +135,8 @@ absl::Status AddSite(Site site, ClusterState* state) {
   HENGE_RETURN_IF_ERROR(CheckIsSite(*state));
   SiteMap& map = state->sites.map;
   if (const Site* const there = map.FindByName(site.name); there != nullptr) {
-    // An earlier attempt has left this entry. That site has received no records yet, so any cluster may take its place.
+    // An earlier attempt to join has left this entry in the map. That site has received no records yet, so any cluster
+    // may take its place.
     if (there->phase == SitePhase::kJoining && there->generation > site.generation) {
       map.Find(there->id)->addresses.Set(state->sites.self, site.addresses.value);
       return absl::OkStatus();
@@ -265,9 +266,11 @@ absl::Status ShareBucket(const SiteOrder& order, ShareId id, ClusterState* state
     HENGE_ASSIGN_OR_RETURN(*state, order.create(*state));
   }
   HENGE_ASSIGN_OR_RETURN(Share share, ShareOf(*state, order, id));
-  // Raising the level keeps sites of release 0.4 from joining, since they couldn't read a map with tablets.
+  // Raising the sites' release level keeps clusters of release 0.4 from joining, since they couldn't read a map with
+  // tablets.
   if (share.tablets.is_ranged()) state->sites.level = std::max(state->sites.level, kLevelOfTablets);
-  // Likewise, a site of release 0.5 couldn't read the records that a local bucket has received since the upgrade.
+  // The level is also raised for a typed bucket that already has data. A site of release 0.5 couldn't read the records
+  // that were written to it since this cluster's upgrade.
   if (share.typed && share.had_data && state->level >= kLevelOfLives && state->sites.level < kLevelOfLives) {
     if (!state->sites.Others().empty()) {
       return absl::FailedPreconditionError(absl::StrCat(

@@ -40,8 +40,8 @@ absl::Status AddSite(Site site, ClusterState* state);
 absl::Status CheckMayJoin(const ClusterState& state, const std::string& name, const SiteMap& map);
 absl::Status JoinAsSite(const std::string& name, const SiteMap& map, ClusterState* state);
 
-// Returns the local buckets that `share` would displace, and that must therefore be empty. Fails if such a bucket can't
-// be displaced.
+// Returns the local buckets that the shared bucket `share` would replace, and that must therefore be empty. Fails if
+// one of them can't be replaced.
 absl::StatusOr<std::vector<Bucket>> RivalsOf(const ClusterState& state, const Share& share);
 
 absl::Status RemoveSite(const std::string& name, bool force, ClusterState* state);
@@ -51,11 +51,12 @@ absl::Status PauseSite(const std::string& name, bool paused, ClusterState* state
 absl::StatusOr<Share> ShareOf(const ClusterState& state, const SiteOrder& order, ShareId id);
 absl::Status ShareBucket(const SiteOrder& order, ShareId id, ClusterState* state);
 
-// Changes the home or the writers of a shared bucket. Only the current home may do so, unless `force` is set. A `home`
-// of 0 keeps the current home.
+// Changes which site is the home of a shared bucket, or whether only the home may write. Only the current home site may
+// do so, unless `force` is set. A `home` of 0 keeps the current home.
 absl::Status ChangeHome(ShareId share, SiteId home, bool only_writer, bool force, ClusterState* state);
 
-// Returns the other sites that must pass a barrier before this site's copy of `share` counts as loaded (S21).
+// Returns the other sites whose writes must all have arrived before this site's copy of the shared bucket `share`
+// counts as loaded (S21).
 std::vector<SiteId> SourcesOf(const SiteState& sites, const Share& share);
 
 }  // namespace henge

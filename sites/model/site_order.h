@@ -30,8 +30,9 @@ struct SiteOrder {
     kRemove,      // Uses `site` and `force`. Without force, the site first ships its remaining writes.
     kPause,       // Uses `site`.
     kResume,      // Uses `site`.
-    kVerify,      // Marks all records for `site`, or for all sites. The check ends when the marks are gone.
-    kShare,  // Uses `bucket`, `writers` and perhaps `create`. Changes the writers of a bucket that is shared already.
+    // Starts to compare all records with `site`, or with all sites. It is done when no marked segments are left.
+    kVerify,
+    kShare,  // Uses `bucket`, `writers` and perhaps `create`. If the bucket is shared already, only its writers change.
     kMoveHome,  // Uses `bucket`, `site` and `force`. Without force, the old home first ships its remaining writes.
     kRenumber,  // Runs `create` to give the shared `bucket` a Redis number, which must be free at all sites.
   };
@@ -66,21 +67,22 @@ struct SiteStatus {
   // This site has all writes that the other site had acknowledged by this time on its own clock.
   int64_t recovery_point_ms = 0;
   int64_t shipped_until_ms = 0;  // The other site has all writes that this site had acknowledged by this time.
-  uint64_t lag_ms = 0;           // The age of the oldest journal entry or mark for the site.
-  // The fields below are sums over the members that have answered. The last four count from each member's start.
+  uint64_t lag_ms = 0;           // The age of the oldest change that has yet to be shipped to the site.
+  // The fields below are sums over the members that have answered. The last four are counters that begin at 0 when a
+  // member starts.
   uint64_t journal_entries = 0;
   uint64_t marked_segments = 0;
   uint64_t shipped_records = 0;
   uint64_t shipped_bytes = 0;
   uint64_t walked_records = 0;
-  uint64_t check_shipped = 0;  // The number of records that a check found to differ.
+  uint64_t check_shipped = 0;  // The number of records that a full comparison with the site found to differ.
 };
 
 struct SharedBucketStatus {
   std::string name;
   ShareWriters writers = ShareWriters::kAll;
   std::string home = {};
-  std::string next_home = {};  // Set while the home moves.
+  std::string next_home = {};  // The site that is becoming the bucket's home. Empty unless a handover is in progress.
   bool loading = false;        // True while this site's copy is incomplete, and answers LOADING.
   uint64_t keys = 0;           // An estimate, like `dead_records`. Both are 0 if the members don't answer.
   uint64_t dead_records = 0;   // The records that are deleted or expired, and not erased yet.
@@ -95,7 +97,8 @@ struct SiteReport {
   std::vector<SharedBucketStatus> buckets = {};
   uint64_t journal_bytes = 0;  // The size of the largest journal of any member.
   uint64_t journal_bytes_max = 0;
-  // What joint rounds wait for, as a sentence without a final period. Empty if they wait for no other site.
+  // What the collection of tombstones in shared buckets waits for, as a sentence without a final period. Empty if it
+  // waits for no other site.
   std::string reaping_waits_for = {};
   std::vector<std::string> silent_members = {};
   std::string ticket = {};

@@ -1,9 +1,10 @@
-// A staged cut is a cut of several parts that a partition keeps on its disks until it is complete and applied (S32;
-// docs/internals/FORMAT.md, "Sites").
+// A cut is a consistent set of changes that another site sends for one partition. A cut of several parts is *staged*:
+// the partition keeps the parts on its disks until the cut is complete and applied (S32; docs/internals/FORMAT.md,
+// "Sites").
 //
-// The types are pure values. The list of staged cuts and their parts are records of the partition, and the version with
-// the greater ballot wins. Repairs and moves therefore carry them as they carry entries. Writing an empty value frees a
-// part.
+// The types are plain values. The list of staged cuts and their parts are ordinary records of the partition, so repairs
+// and moves copy them too. Of two versions of such a record, the one with the greater ballot wins. Writing an empty
+// value frees a part.
 #pragma once
 
 #include <string>
@@ -15,15 +16,16 @@
 
 namespace henge {
 
-// One entry in the list of staged cuts. Each sender has two entries, so that a new cut can reuse the parts of its
-// unfinished cut (S37).
+// The state of one multi-part transfer (cut) from another site, whose parts are stored until all have arrived. Each
+// sender has two such entries, so that a new cut can reuse the parts of the sender's interrupted one (S37).
 struct StagedCut {
   SiteId site;
   MemberId sender;
   uint64_t cut = 0;
   uint32_t parts = 0;    // The number of parts received.
   uint32_t applied = 0;  // The number of parts applied.
-  uint32_t stored = 0;   // No part from this index on has a value, not even from an earlier cut.
+  // The number of part records that may hold data, from this cut or from an earlier cut that used this entry.
+  uint32_t stored = 0;
   bool is_complete = false;
   int64_t changed_at_ms = 0;
   std::vector<BucketId> buckets = {};  // The buckets whose commands wait while the cut is applied.
@@ -52,8 +54,8 @@ inline RecordKey StagedPartKey(PartitionId partition, const StagedCut& cut, uint
   return key;
 }
 
-// Returns true for the list and the parts of staged cuts. The other records of that bucket, promises and entry records,
-// have shorter keys.
+// Returns true if `key` names the list of staged cuts, or one of their parts. The other records in kPromiseBucket,
+// which hold promised terms and pending batches, have shorter keys.
 inline bool IsStaged(const RecordKey& key) {
   return key.bucket == kPromiseBucket && key.key.size() > kPartitionTagBytes + 1;
 }

@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kCutJobTime = std::chrono::seconds(3);
 constexpr size_t kTurnRecordsMax = 256;
 constexpr size_t kWaitingRecordsMax = 32'768;
-// Pause between two turns of merges, in which the loop can poll its sockets.
+// The pause between two groups of merges, in which the loop can poll its sockets.
 constexpr Duration kLinePause = std::chrono::milliseconds(1);
 
 // Collects the results of a delivery's parcels, and replies once all have ended.
@@ -36,7 +36,8 @@ using DeliveryEndPtr = std::shared_ptr<DeliveryEnd>;
 
 absl::Status CheckMayTake(const ShardCore& core, SiteId from, PartitionId partition) {
   if (core.FeedOf(from) == nullptr) return absl::UnavailableError("a member there exchanges no records with this site");
-  // A member that has just started may have an old disk, and so an outdated joint floor (P24).
+  // A member that has just started may have an outdated disk. Its age limit for arriving records (the joint floor)
+  // could then let erased values back in (P24).
   if (core.books.doubts.Has(partition)) return absl::UnavailableError("a member there has just started");
   return absl::OkStatus();
 }
@@ -128,8 +129,8 @@ void TakeDelivery(ShardCore& core, Delivery delivery, SiteShard::Done<Shipment::
   end->Release();
 }
 
-// The job is a query, because it may safely run twice. It is a long job, so it gets its whole time and no owner counts
-// as silent meanwhile.
+// The part goes to the sequencer as a job. The job is sent as a query, because it may safely run twice. It is declared
+// long, so that it gets its whole timeout and no owner is given up as unresponsive meanwhile.
 Task<void> TakeCutPart(ShardCore* core, CutPart part, SiteShard::Done<CutPart::End> done) {
   const PartitionId partition = part.parcel.partition;
   const Bucket* const bucket = FindTypedShareIn(core->ring->state(), partition);

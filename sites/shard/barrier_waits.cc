@@ -25,8 +25,8 @@ Task<void> BarrierWaits::Serve(BarrierCall call, SiteShard::Done<BarrierCall::Re
   const MonotonicTime until = core_.now() + kBarrierAnswerTimeout;
   Waiter waiter{call.site, call.marks, call.tickets.empty() ? BarrierTicket() : call.tickets.front(), {}};
   if (waiter.ticket.life != keeper_.life()) {
-    // The ticket waits for the pending batches: an acknowledged batch makes its journal entries only when it is applied
-    // (T41).
+    // Before the journal position is taken as the ticket, all batches received here must be applied. A batch may
+    // already be acknowledged to clients, but it enters the journal only when it is applied (T41).
     Completion<std::vector<PartitionId>> applying;
     core_.await_applied(until,
                         [applying](std::vector<PartitionId> pending) mutable { applying.Set(std::move(pending)); });
@@ -36,7 +36,7 @@ Task<void> BarrierWaits::Serve(BarrierCall call, SiteShard::Done<BarrierCall::Re
   }
   bool passed = IsDone(waiter);
   if (!passed) {
-    // A client may be waiting, so the next shipment leaves without gathering more entries.
+    // A client may be waiting for this barrier, so the next shipment leaves at once instead of collecting more changes.
     if (const FeedPtr feed = core_.FeedOf(call.site); feed != nullptr) feed->fresh_from = feed->cuts_from = {};
     const auto place = waiters_.insert(waiters_.end(), waiter);
     const CompleteAt<bool> late(core_.env.executor, waiter.done, until, false);

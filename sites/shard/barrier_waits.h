@@ -22,10 +22,10 @@ class BarrierWaits {
   void Take(BarrierCall call, SiteShard::Done<BarrierCall::Reply> done) {
     tasks_.Spawn(Serve(std::move(call), std::move(done)));
   }
-  // Returns true once all other sites have what this shard held of `partition` at the first call for `round`. The fence
-  // of a joint round polls it.
+  // Returns true once all other sites have the writes to `partition` that this shard held at the first call with this
+  // `round`. A round of tombstone collection by all sites polls it before it erases anything.
   bool HasPassed(PartitionId partition, Era round);
-  // Resumes the waiters that are done. Call it after journal entries or marks have ended.
+  // Resumes the waiters that are done. Call it whenever another site has confirmed changes.
   void Poll();
 
  private:
@@ -43,7 +43,8 @@ class BarrierWaits {
   ShardCore& core_;
   JournalKeeper& keeper_;
   std::list<Waiter> waiters_;
-  // The joint rounds that wait for a barrier, with their tickets.
+  // For each partition, the round of tombstone collection that polls HasPassed(), and the journal position that it
+  // waits for.
   std::map<PartitionId, std::pair<Era, BarrierTicket>> rounds_;
   TaskScope tasks_;
 };

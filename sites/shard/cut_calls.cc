@@ -6,7 +6,8 @@
 namespace henge {
 namespace {
 
-// How long a batch gathers. Cuts that began together finish their reads within this time.
+// How long requests are collected before they are sent in one call. Transfers that began together finish their disk
+// reads within this time.
 constexpr Duration kCutGatherTime = std::chrono::milliseconds(1);
 
 }  // namespace
@@ -31,7 +32,8 @@ Completion<CutPart::End> CutCalls::Send(CutPart part) {
   return end;
 }
 
-// The question overtakes the parts that wait for the link, so that its own part is ready by the time they have left.
+// The question overtakes the parts that are queued for the link. The answer is then back, and the patches for `part`
+// are ready, by the time those parts have left.
 Task<CutPart::End> CutCalls::AskAboutOutline(CutPart part) {
   const std::string address = feed_.link.target.address;
   CutShipment shipment;

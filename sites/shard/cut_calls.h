@@ -1,4 +1,4 @@
-// CutCalls batches the offers and the parts of many partitions' cuts into few calls to one site.
+// CutCalls combines the requests of many partitions' cuts (consistent transfers of changes) into few calls to one site.
 //
 // Owned by a CutSender; runs on the shard's loop.
 #pragma once
@@ -18,7 +18,8 @@ class CutCalls {
   // Offers the digests of the records in `parcel`. The result names the records that the site wants.
   Completion<ParcelEnd> Offer(const Parcel& parcel);
   Completion<CutPart::End> Send(CutPart part);
-  // Asks which chunks the site has. `part` must hold the outlines of its records (S36).
+  // Asks which chunks of some records the other site already has. `part` must hold the hashes of those chunks in place
+  // of the records (S36).
   Task<CutPart::End> AskAboutOutline(CutPart part);
   bool is_idle() const { return tasks_.running() == 0; }
 

@@ -10,20 +10,24 @@ namespace henge {
 namespace {
 
 constexpr size_t kCutsOfPartitionMax = 8;
-// Maximum number of cuts in flight. Each is a job at the other site, and may need an election there.
+// Maximum number of cuts (consistent transfers of one partition's changes) in flight. Each is a job at the other site,
+// and may need an election there.
 constexpr size_t kCutsUnderWayMax = 1024;
-// Limits the cuts in flight that have offers or several parts, in units of a full part. Each counts with its size, but
-// at most as one part.
+// Limits the total size of the large cuts in flight, in units of a full part. A cut is large if it has several parts,
+// or sends digests first. Each counts with its size, but at most as one part.
 constexpr size_t kLargeCutsMax = 4;
-// A cut with new changes may also carry this many bytes that the site may already have, without offering them first.
+// The other site may already have some records of a cut. If the cut also has new changes, up to this many bytes of such
+// records are sent without first asking by digests.
 constexpr size_t kUnofferedBytesMax = size_t{64} << 10;
-// Each further owner waits this much longer before it takes over, so that it hears if an earlier owner has done so.
+// When the first owner's shipping is overdue, the other owners take over in their order. Each waits this much longer
+// than the one before, so that it hears if that one has taken over.
 constexpr Duration kCutTakeOverPause = std::chrono::milliseconds(750);
-// After this many consecutive failures, this owner stops holding the other owners back.
+// After this many consecutive failures, this owner stops telling the other owners that it is about to ship the changes,
+// so that they take over.
 constexpr int kCutFailuresExcused = 3;
-// The other owners hold their marks back for at most this many rounds of a catch-up. Rounds normally get shorter. If
-// they don't end, the journal overflows in each round, and the recovery point advances only if the other owners end
-// their marks in between.
+// While this owner catches up by comparing marked segments, the other owners postpone their own comparisons, but for at
+// most this many of its rounds. Rounds normally get shorter. But if the journal overflows in each round, they never
+// end, and the recovery point advances only if the other owners get to finish their comparisons too.
 constexpr int kCatchUpRoundsMax = 3;
 
 void TellIncluded(std::vector<Completion<bool>> waiting, bool is_applied, Executor& loop) {
@@ -39,7 +43,7 @@ Completion<bool> CutSender::Include(std::vector<RecordKey> keys) {
   HENGE_CHECK(!keys.empty());
   Backlog& backlog = partitions_[keys.front().partition].backlog;
   for (RecordKey& key : keys) {
-    // A page is always shipped with its head, which counts the pages (S8).
+    // A collection's page is always shipped with the key's main record, which says how many pages exist (S8).
     if (const std::optional<PageName> name = ParsePageKey(key); name.has_value() && name->page != 0)
       backlog.included.push_back(name->head);
     backlog.included.push_back(std::move(key));
@@ -139,9 +143,9 @@ void CutSender::Send() {
   if (!cuts.empty()) tasks_.Spawn(Start(std::move(cuts)));
 }
 
-// Returns true if this site is a standby that would pass on another site's writes. The cut must then compare the whole
-// partition, because the journal doesn't say which of these writes the receiver lacks. Even the home may lack some,
-// since its move may have been forced (S39).
+// Returns true if the cut would pass on another site's writes to a bucket that this site may only read. The cut must
+// then compare the whole partition, because the journal doesn't say which of these writes the receiver lacks. Even the
+// bucket's home site may lack some, if it became the home by force (S39).
 bool CutSender::RelaysAsStandby(PartitionId id, const Backlog& backlog) const {
   const SiteMap& map = core_.sites().map;
   return std::ranges::any_of(core_.ring->state().buckets, [&](const Bucket& bucket) {
@@ -176,11 +180,11 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
   for (const uint64_t number : entries) {
     const Journal::Entry* const entry = core_.journal.Find(number);
     if (entry == nullptr || (entry->open & feed_->bit()) == 0) continue;
-    // A shipment from before the sites used cuts has this entry, so the cut waits for it. It doesn't wait if an
-    // Include() is pending, since that shipment may be waiting for this very cut.
+    // This journal entry is in flight in a plain shipment, begun before the sites switched to cuts. The cut waits for
+    // that shipment, unless an Include() is pending: the shipment may then be waiting for this very cut.
     if ((entry->busy & feed_->bit()) != 0 && partition.backlog.waiting.empty()) return std::nullopt;
     if (entry->is_large_merge) cut.plan.offers = true;
-    // A key with an earlier open entry is in the cut already, so a hot key is read only once.
+    // If the key has an earlier unshipped journal entry, it is in the cut already. So a hot key is read only once.
     const Journal::Entry* const previous = core_.journal.Find(entry->previous);
     if (previous != nullptr && (previous->open & ~previous->busy & feed_->bit()) != 0) continue;
     const size_t bytes = kRecordOverheadBytes + entry->key.key.size() + entry->bytes;
@@ -198,7 +202,8 @@ std::optional<CutSender::Cut> CutSender::Plan(PartitionId id, Partition& partiti
 }
 
 void CutSender::Begin(Partition& partition, Cut& cut) {
-  // A cut that leaves before the previous cut is answered must name it, so that the site applies them in order (S30).
+  // A cut that leaves before the previous cut is answered must carry that cut's id, so that the other site applies them
+  // in order (S30).
   HENGE_CHECK(partition.running.empty() || (cut.is_small && partition.last_cut != 0));
   CutPart& header = cut.plan.header;
   header.cut = core_.env.random.Next64() | 1;
@@ -216,8 +221,8 @@ void CutSender::Begin(Partition& partition, Cut& cut) {
   (cut.is_small ? small_bytes_ : other_bytes_) += cut.bytes;
 }
 
-// Takes one snapshot for all `cuts`. The journal has an entry or a mark for each batch that the store has received, and
-// the snapshot shows exactly these batches.
+// Takes one snapshot of the store for all `cuts`. The snapshot shows exactly the batches that the store has received,
+// and each of them already has journal entries or marked segments. So the cuts omit no change that the snapshot shows.
 Task<void> CutSender::Start(std::vector<Cut> cuts) {
   Completion<StoreEngine::Snapshot> taking;
   core_.engine.TakeSnapshot(core_.env.executor,
@@ -241,7 +246,7 @@ Task<void> CutSender::Run(StoreEngine::Snapshot snapshot, Cut cut) {
   partition.running.erase(std::ranges::find(partition.running, cut.oldest));
   if (is_applied && !cut.is_small) partition.failures = 0;
   if (!is_applied) {
-    // The small cuts that followed a failed cut fail too, so the whole chain counts as one failure.
+    // Small cuts are pipelined, and those sent after a failed cut fail too. The whole chain counts as one failure.
     if (std::exchange(partition.last_cut, 0) != 0 || !cut.is_small) ++partition.failures;
     partition.retry_at = core_.now() + kPauseAfterFailure;
   }
@@ -271,8 +276,8 @@ void CutSender::EndEntries(PartitionId id, const std::vector<uint64_t>& entries,
   backlog.first_open = 0;
 }
 
-// Sends the receipts after a yield to the loop. One answer ends the cuts of many partitions, which thus share their
-// receipts.
+// Tells the other owners which records were shipped, after yielding to the loop. One answer from the other site ends
+// the cuts of many partitions, and the yield lets them share one message.
 Task<void> CutSender::TellSoon() {
   co_await SleepUntil(core_.env.executor, core_.now() + Duration{1});
   tells_ = false;

@@ -1,9 +1,9 @@
-// CutSender ships a shard's typed records to one site in cuts of their partitions, and ends their journal entries and
-// marks (S30).
+// CutSender ships a shard's typed records to one site in *cuts*. A cut holds one partition's changes up to one instant,
+// and the other site applies it atomically. The shipped changes are then removed from the journal (S30).
 //
-// Owned by the SiteShard; runs on its loop. A cut takes all open entries and marks of its partition. Small cuts follow
-// each other without waiting for answers. The first live owner cuts at once, and the other owners only when its cuts
-// are overdue.
+// Owned by the SiteShard; runs on its loop. A cut takes all unshipped changes of its partition. Small cuts follow each
+// other without waiting for answers. The first live owner sends a cut at once. The other owners send one only when the
+// first owner's cuts are overdue.
 #pragma once
 
 #include <map>
@@ -22,10 +22,10 @@ class CutSender {
   CutSender(ShardCore& core, JournalKeeper& keeper, Shipper& shipper, GaplessCopies& copies, FeedPtr feed)
       : core_(core), keeper_(keeper), shipper_(shipper), copies_(copies), feed_(std::move(feed)) {}
 
-  // Starts the cuts that are due, as far as the link has capacity. The feed must be open.
+  // Starts the transfers that are due, as far as the link has capacity. ShardCore::IsOpen() must be true for `feed_`.
   void Send();
-  // Adds `keys` to the next cut of their partition. They must not be empty, and must share one partition. The result
-  // tells whether the site has applied that cut.
+  // Adds `keys` to the next cut (consistent transfer) of their partition. There must be at least one key, and all must
+  // be in the same partition. The result tells whether the other site has applied that cut.
   Completion<bool> Include(std::vector<RecordKey> keys);
   void Take(MemberId from, const StagingNews& news) { parts_.Take(from, news); }
   // Fails the waiting Include() calls, because the site is gone. Returns true once nothing is in flight.
@@ -34,7 +34,8 @@ class CutSender {
  private:
   // The changes of a partition that no cut has taken yet.
   struct Backlog {
-    std::vector<uint64_t> entries = {};  // Journal entry numbers, ascending. Some entries may have ended.
+    // The numbers of journal entries, ascending. Some may have been shipped meanwhile.
+    std::vector<uint64_t> entries = {};
     size_t first_open = 0;
     std::vector<RecordKey> included = {};
     std::vector<Completion<bool>> waiting = {};  // The Include() calls that wait for `included`.
@@ -42,17 +43,18 @@ class CutSender {
   struct Partition {
     Backlog backlog;
     std::vector<MonotonicTime> running = {};  // The time of the oldest change in each cut in flight.
-    uint64_t last_cut = 0;                    // The id of the newest cut, or 0 if no cut may follow those in flight.
-    int failures = 0;                         // The number of consecutive failures.
+    // The id of the newest cut, or 0 if the next cut must wait until those in flight are answered.
+    uint64_t last_cut = 0;
+    int failures = 0;  // The number of consecutive failures.
     MonotonicTime retry_at = {};
-    // When the cut became overdue. Used only if this owner is not the shipper.
+    // When the partition's changes became overdue. Used only if another owner is the first to ship them.
     std::optional<MonotonicTime> due_since = {};
   };
   struct Cut {
     CutPlan plan;
     Backlog backlog = {};
     MonotonicTime oldest = {};
-    size_t bytes = 0;       // The cut's share of `small_bytes_` or `other_bytes_`.
+    size_t bytes = 0;       // The bytes that this cut has added to `small_bytes_` or `other_bytes_`.
     bool is_small = false;  // True if other cuts may follow before this one is answered.
   };
 
@@ -60,7 +62,8 @@ class CutSender {
   // Returns the time of the partition's oldest waiting change, or nullopt if none waits.
   std::optional<MonotonicTime> OldestOf(PartitionId id, Partition& partition);
   bool IsOwnTurn(PartitionId id, Partition& partition, MonotonicTime oldest);
-  // Records that this owner is shipping marked segments. The other owners are told, and hold their own marks back.
+  // Records that this owner is comparing and shipping whole segments. The other owners are told, and postpone their own
+  // comparisons.
   void NoteWalk();
   bool RelaysAsStandby(PartitionId id, const Backlog& backlog) const;
   // Plans the partition's next cut. Returns nullopt if it has to wait for the cuts in flight.
@@ -80,7 +83,8 @@ class CutSender {
   PartSender parts_{core_, *feed_, calls_};
   std::map<PartitionId, Partition> partitions_;  // The partitions that have a backlog or a cut in flight.
   uint64_t next_entry_ = 0;
-  // The number of catch-up rounds since there were last no marks. Each round ships what was open at its start.
+  // The number of catch-up rounds since the last time that no segment was marked for comparison. Each round ships the
+  // changes that were unshipped at its start.
   int rounds_ = 0;
   MonotonicTime round_began_ = {};
   size_t running_ = 0;

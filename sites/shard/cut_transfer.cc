@@ -20,18 +20,20 @@ namespace henge {
 namespace {
 
 constexpr size_t kCutPartRecordsMax = 4096;
-// Maximum number of parts in flight. It allows for the two round trips that a part with an outline takes.
+// Maximum number of parts in flight. It allows for parts that take two round trips: one to ask which chunks the other
+// site has, and one to send the rest.
 constexpr size_t kCutStepsUnderWay = 10;
-// The number of reads that fill one part. Reads are smaller than parts, so that the offers run ahead of the parts.
+// The number of disk reads that fill one part. Reads are smaller than parts, so that the other site is asked about the
+// next records' digests while a part is still being filled.
 constexpr size_t kReadsOfPart = 2;
-// Minimum size of a staged part. Above it, the size follows the link's window, so that a failure loses only a few
-// seconds on a slow link.
+// Minimum size of a part in a multi-part transfer. Above the minimum, the size follows the link's flow-control window,
+// so that a failure loses only a few seconds on a slow link.
 constexpr size_t kStagedPartBytesMin = size_t{16} << 10;
 // Maximum bytes in flight. With large records, this leaves at most two parts in flight.
 constexpr size_t kCutBytesUnderWayMax = size_t{16} << 20;
 
-// Returns the keys outside the `marked` segments, in storage order and without duplicates. In that order the other site
-// can find the records that an unfinished cut has left there (S37).
+// Returns the keys outside the `marked` segments, in storage order and without duplicates. That order lets the other
+// site search the parts of an interrupted transfer for the same records (S37).
 std::vector<RecordKey> UnmarkedInStorageOrder(std::vector<RecordKey> keys, const MarkedSegments& marked) {
   std::vector<std::pair<uint8_t, RecordKey>> placed;
   for (RecordKey& key : keys) {
@@ -77,7 +79,8 @@ class CutTransfer {
 
   PartitionId partition() const { return open_.parcel.partition; }
   bool has_read_all() const { return next_key_ == plan_.keys.size() && plan_.segments.none(); }
-  // Returns true while this node is a full owner of the partition. Otherwise the store may drop the snapshot's records.
+  // Returns true while this node owns the partition and isn't recovering it. Otherwise the store may drop records from
+  // under the snapshot.
   bool OwnsCopy() const {
     return !feed_.is_gone && core_.ring->IsOwner(partition(), core_.self) && !core_.recovery.IsRecovering(partition());
   }
@@ -92,8 +95,8 @@ class CutTransfer {
   Task<bool> SendOpen(bool is_last);
   Task<bool> AwaitParts(size_t left_max);
   Task<bool> AwaitOldestPart();
-  // Waits after a failure until the link is open again. Returns false at once unless the cut has staged parts, since
-  // only those make a retry worthwhile.
+  // Waits after a failure until the link is usable again. Returns false at once unless the other site has already
+  // stored parts of this cut, since a new cut is otherwise just as cheap.
   Task<bool> AwaitRetry();
 
   ShardCore& core_;
@@ -102,7 +105,7 @@ class CutTransfer {
   PartSender& parts_;
   const PartSender::CutPtr cut_ = std::make_shared<PartSender::Cut>();
   StoreEngine::Snapshot snapshot_;
-  CutPlan plan_;  // Its `segments` are those not yet read.
+  CutPlan plan_;  // What to send. `plan_.segments` shrinks to the segments that are not read yet.
   size_t next_key_ = 0;
   std::string cursor_;
   std::list<Offer> offers_;
@@ -118,8 +121,8 @@ class CutTransfer {
 
 Task<bool> CutTransfer::Run() {
   bool goes_on = snapshot_ != nullptr;
-  // A cut with offers, or from a home, can pass one site's records on to a third site. Its snapshot must then hold no
-  // half-applied cut (S39).
+  // A cut that compares digests, or comes from a bucket's only writing site, can pass one site's records on to a third
+  // site. The snapshot must then not show a cut from that first site that is only half applied here (S39).
   const bool is_home = std::ranges::any_of(core_.ring->state().buckets, [this](const Bucket& bucket) {
     return bucket.role == SiteRole::kOnlyWriter && SharesTypedKeysIn(bucket, partition());
   });
@@ -139,7 +142,8 @@ Task<bool> CutTransfer::Run() {
   }
   snapshot_.reset();
   while (goes_on && !offers_.empty()) goes_on = co_await TakeOldestOffer();
-  // A cut without offers is sent even if it is empty, because the next cut may be waiting for it at the site.
+  // A cut that doesn't compare digests first is sent even if it is empty, because the next cut may already name it as
+  // its predecessor, and wait for it at the other site.
   if (!goes_on || (plan_.offers && open_records_.empty())) co_return goes_on;
   co_return co_await SendOpen(/*is_last=*/true);
 }
@@ -152,8 +156,9 @@ Completion<absl::StatusOr<StoreEngine::Page>> CutTransfer::ReadSnapshot(StoreEng
   return reading;
 }
 
-// Returns false if the snapshot shows a staged cut that is half applied. That is a state that the bucket's only writer
-// never had, and only that cut's sender has the rest (S32).
+// Returns false if the snapshot shows a cut from a third site that is only half applied here. Shipping that snapshot
+// would expose a state that the bucket's only writing site never had, and the missing half wouldn't be shipped with it
+// (S32).
 Task<bool> CutTransfer::IsSnapshotWhole() {
   StoreEngine::SnapshotRead read{snapshot_, partition(), core_.options.cut_part_bytes};
   read.keys.push_back(StagedListKey(partition()));
@@ -175,7 +180,8 @@ Task<bool> CutTransfer::IsSnapshotWhole() {
   const std::vector<StagedCut> staged = StagedCutsIn(*list);
   const auto half = std::ranges::find_if(staged, tears);
   if (half == staged.end()) co_return true;
-  // The question is a job. If the cut's sequencer has died, only a job makes another sequencer continue the cut.
+  // Asks this site's sequencer about the half-applied cut, and ignores the answer. If the sequencer has died, only such
+  // a job makes another owner take over and finish applying the cut.
   CutPart question{.site = half->site, .sender = half->sender, .cut = half->cut, .parcel = plan_.header.parcel};
   question.only_asks = true;
   Task<void> asking = TakeCutPart(&core_, std::move(question), [](const CutPart::End& /*end*/) {});
@@ -183,8 +189,8 @@ Task<bool> CutTransfer::IsSnapshotWhole() {
   co_return false;
 }
 
-// Reads the next records from the snapshot. An absent record is skipped: it was erased, which means that every site had
-// it.
+// Reads the next records from the snapshot. An absent record is skipped: its tombstone was erased, which happens only
+// once every site has the tombstone.
 Task<std::optional<Parcel>> CutTransfer::Read() {
   HENGE_CHECK(snapshot_ != nullptr);  // A whole cut is read from one snapshot (S30).
   StoreEngine::SnapshotRead read{snapshot_, partition(),
@@ -299,8 +305,8 @@ Task<bool> CutTransfer::SendOpen(bool is_last) {
   co_return co_await AwaitParts(is_last ? 0 : kCutStepsUnderWay);
 }
 
-// Waits until at most `left_max` parts are in flight. After a failure it waits for all of them, because the site drops
-// a part that arrives after a gap.
+// Waits until at most `left_max` parts are in flight. After a failure it waits for all parts, because the other site
+// drops a part whose predecessor is missing.
 Task<bool> CutTransfer::AwaitParts(size_t left_max) {
   while (sent_.size() > (may_have_gap_ ? 0 : left_max) || (sent_.size() > 1 && sent_bytes_ > kCutBytesUnderWayMax)) {
     const bool is_done = co_await AwaitOldestPart();

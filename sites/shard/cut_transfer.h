@@ -1,6 +1,8 @@
-// Transfers one cut to another site: reads its records from a snapshot, and sends those that the site lacks (S30, S32).
+// Transfers one cut, a consistent state of one partition, to another site. It reads the records from a snapshot, and
+// sends those that the site lacks (S30, S32).
 //
-// Runs on the shard's loop. The pointers must outlive the task. A few reads, offers and parts are in flight at once.
+// Runs on the shard's loop. The pointers must outlive the task. A few disk reads, digest comparisons and parts are in
+// flight at once.
 #pragma once
 
 #include <vector>

@@ -21,8 +21,9 @@ bool GaplessCopies::IsTrusted(PartitionId partition) const {
          !core_.books.doubts.Has(partition);
 }
 
-// Returns true if there is only one owner, or if no majority is alive and no bucket here is written by this site alone.
-// Owners that serve alone form no chain of batches, but their writes must still be shipped.
+// Returns true if the partition may be shipped without comparing this copy with a majority. That is so if it has only
+// one owner. It is also so if no majority is alive, unless the partition has a bucket that only this site writes.
+// Writes made without a majority have no common order to check, but must still be shipped.
 bool GaplessCopies::NeedsNoMajority(PartitionId partition) const {
   const std::span<const MemberId> owners = core_.ring->Owners(partition);
   if (owners.size() == 1) return true;
@@ -65,7 +66,7 @@ void GaplessCopies::OnCommit(std::span<const CommitItem> items) {
   if (!changed.empty()) tasks_.Spawn(CompareSoon(std::move(changed)));
 }
 
-// Yields to the loop first, because the roots show a batch only once the store has received it.
+// Yields to the loop first, because the Merkle roots reflect a batch only once the store has received it.
 Task<void> GaplessCopies::CompareSoon(std::set<PartitionId> partitions) {
   co_await SleepUntil(core_.env.executor, core_.now() + Duration{1});
   for (const PartitionId partition : partitions) Compare(partition);
@@ -121,8 +122,8 @@ void GaplessCopies::Compare(PartitionId partition) {
   if (comparison.applies) tasks_.Spawn(Conclude(partition, comparison.version));
 }
 
-// Equal roots don't suffice until the pending batches are applied: repairs may have brought the same half of a pending
-// batch to all owners.
+// Waits until the batches that this owner has received are applied. Equal Merkle roots alone don't prove a consistent
+// copy: repairs may have brought the same half of an unapplied batch to all owners.
 Task<void> GaplessCopies::Conclude(PartitionId partition, Version version) {
   Completion<bool> applying;
   core_.await_partition(partition, core_.now() + kCompareTime,

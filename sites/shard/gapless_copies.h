@@ -1,9 +1,10 @@
-// GaplessCopies tracks the partitions in which this owner's typed records are exactly as some batch has left them. Only
-// such a copy may be cut (S30).
+// GaplessCopies tracks the partitions in which this owner's copy is *gapless*: it has all batches of typed records up
+// to some batch, and nothing of later ones. Only such a copy may be shipped to another site as a consistent cut (S30).
 //
 // Owned by the SiteShard; runs on its loop. A copy can have gaps, because an owner may miss a batch and apply the next,
-// and because repairs bring single records. A copy is gapless once it has had the Merkle root of a majority, and has
-// applied the batches that were pending then. It stays gapless until it misses a batch or takes a repair.
+// and because repairs bring single records. A copy counts as gapless once its Merkle root has equalled that of a
+// majority, and it has applied the batches that it had received by then. It stays gapless until it misses a batch or
+// takes a repair.
 #pragma once
 
 #include <map>
@@ -20,17 +21,19 @@ class GaplessCopies {
   // `core` must outlive this object.
   explicit GaplessCopies(ShardCore& core) : core_(core) {}
 
-  // Returns true if this node's copy of `partition` may be cut. Otherwise it compares the copy with the other owners,
-  // for as long as the calls continue.
+  // Returns true if this node's copy of `partition` is known to be consistent, so that it may be shipped to another
+  // site. Otherwise it compares the copy with the other owners in the background, for as long as the caller keeps
+  // asking.
   bool MayCut(PartitionId partition);
   // Notes that the store is committing `items`, which may change the roots being compared.
   void OnCommit(std::span<const CommitItem> items);
   RootCall::Reply Answer(const RootCall& call) const;
 
  private:
-  using Version = std::pair<LayoutEpoch, uint64_t>;  // A partition's layout epoch, and its count of gaps.
-  // One comparison of roots. It keeps several of this owner's roots, because under steady writes the owners pass
-  // through the same roots at different times.
+  // A partition's layout epoch, and how often this copy has missed a batch or taken a repair.
+  using Version = std::pair<LayoutEpoch, uint64_t>;
+  // One comparison of this owner's Merkle root with those of the other owners. It keeps several of this owner's roots,
+  // because under steady writes the owners pass through the same roots at different times.
   struct Comparison {
     Version version;
     MonotonicTime begun_at = {};
@@ -39,7 +42,8 @@ class GaplessCopies {
     std::vector<uint64_t> own = {};  // This owner's most recent roots.
     std::map<MemberId, uint64_t> theirs = {};
     std::set<MemberId> equal = {};
-    bool applies = false;  // True once a majority agrees, while Conclude() waits for the pending batches.
+    // True once a majority has equal roots, while Conclude() waits for the received batches to be applied.
+    bool applies = false;
   };
 
   Version VersionOf(PartitionId partition) const { return {core_.ring->Epoch(partition), core_.count_gaps(partition)}; }

@@ -13,15 +13,16 @@ namespace {
 using JointAnswer = JointCall::Reply::Answer;
 
 constexpr Duration kJointAnswerTime = std::chrono::seconds(1);
-// How long a round keeps its partition locked without a call from the leader. The leader may be waiting for a slow step
-// at another site.
+// How long a round of tombstone collection keeps its partition locked without a call from the leading site. The leader
+// may be waiting for a slow step at another site.
 constexpr Duration kJointHoldTime = std::chrono::seconds(30);
 constexpr size_t kProofReadsMax = 256;
 
 constexpr ReapPhase kFencePhases[] = {ReapPhase::kRaise, ReapPhase::kDrain, ReapPhase::kClose, ReapPhase::kFloor,
                                       ReapPhase::kFlush};
-// kJointFloor runs twice. A member that loses its disk after the second run learns the floor from any other member. A
-// member that loses it earlier makes the round fail.
+// kJointFloor, in which all members store the new age limit for arriving records, runs twice. A member that loses its
+// disk after the second run learns the limit again from any other member. A member that loses its disk earlier makes
+// the round fail.
 constexpr ReapPhase kErasePhases[] = {ReapPhase::kJointFloor, ReapPhase::kJointFloor, ReapPhase::kErase,
                                       ReapPhase::kForget};
 
@@ -51,7 +52,8 @@ absl::Status JointPart::CheckCall(const JointCall& call) const {
     return absl::UnavailableError("the sites have different maps");
   if (core_.ring->Owners(call.partition).front() != core_.self) return absl::UnavailableError("a partition has moved");
   if (core_.StampOf(call.partition) >= call.floor) return absl::OkStatus();
-  // This member's stamp lies below the floor, so it has an old disk. A round would give its old values a new stamp.
+  // This member has forgotten an earlier round of tombstone collection, so it has an outdated disk. Taking part in a
+  // new round would make its old values look current, and deleted keys could come back.
   core_.behind({call.partition, call.floor});
   return absl::UnavailableError("a member has started from an old disk");
 }
@@ -137,13 +139,15 @@ Task<JointPart::Reply> JointPart::Prove(Round* round, const JointCall* call) {
   if (!core_.sites().is_site()) co_return JointRefusal("the site was removed");
   Reply reply{.answer = JointAnswer::kDone, .known = phases.NewestRound(partition), .floor = core_.FloorOf(partition)};
   if (!end.done) {
-    // kAgain means that another member knows a later round than this member did.
+    // kAgain makes the leader restart with a higher round number. It is sent if another member of this site knows a
+    // later round than this member did.
     reply.answer =
         reply.known >= call->round && end.wait.why == ReapHold::kNothing ? JointAnswer::kAgain : JointAnswer::kRefused;
     reply.why = TextOf(end.wait, core_.ring->state());
     co_return reply;
   }
-  HENGE_CHECK(end.votes.size() == round->records.size());  // Each record has its own proof (S16).
+  // The phase reports for each record whether all owners hold it (S16).
+  HENGE_CHECK(end.votes.size() == round->records.size());
   size_t index = 0;
   std::erase_if(round->records,
                 [&](const auto&) { return end.votes[index++] != core_.ring->Owners(partition).size(); });

@@ -1,7 +1,9 @@
-// JointPart runs this site's part of the joint rounds, in the partitions whose first owner is this node (S16, S19).
+// JointPart runs this site's part of the *joint rounds*, in which all sites erase the same tombstones together. It
+// serves the partitions whose first owner is this node (S16, S19).
 //
-// Owned by the SiteShard; runs on its loop. Each step consists of some phases of a local round. A joint round locks its
-// partition against other rounds from the proof to the erasure, or until its leader has been silent for a while.
+// Owned by the SiteShard; runs on its loop. Each step of a joint round runs some phases of the site's ordinary
+// tombstone collection. A joint round locks its partition against other rounds from its first step to the erasure, or
+// until its leader has been silent for a while.
 #pragma once
 
 #include <map>
@@ -52,7 +54,8 @@ class JointPart {
   void Release(const RoundPtr& round);
 
   ShardCore& core_;
-  std::map<PartitionId, RoundPtr> rounds_;  // Each round locks its partition.
+  // The round of tombstone collection in progress in each partition. No other round can start there meanwhile.
+  std::map<PartitionId, RoundPtr> rounds_;
   TaskScope tasks_;
 };
 

@@ -17,7 +17,7 @@ constexpr int kProofAttemptsMax = 4;
 constexpr Duration kProofPause = std::chrono::milliseconds(200);
 constexpr int kJointCallAttemptsMax = 2;
 constexpr Duration kJointCallTime = std::chrono::seconds(5);
-constexpr size_t kJointRecordsOfSecond = 2048;  // A call gets one more second for this many records.
+constexpr size_t kJointRecordsOfSecond = 2048;  // A call's timeout grows by one second per this many records.
 constexpr Duration kFailureShownFor = std::chrono::minutes(1);
 
 }  // namespace
@@ -72,16 +72,17 @@ Task<JointEnd> JointRounds::Lead(PartitionId partition, std::vector<ReapRecord> 
   co_return end;
 }
 
-// A proof raises no era, so all sites can run it at once. It also collects their floors, with which each site compares
-// its era before the fence (S19).
+// The proof, which checks that all owners hold the same tombstones, changes nothing, so all sites can run it at once.
+// Its replies also tell the last completed round. In the next step, a site that doesn't know that round learns that it
+// has outdated disks (S19).
 Task<std::optional<std::vector<uint32_t>>> JointRounds::Prove(std::vector<SiteId> sites, JointCall* call) {
   for (int attempt = 0; attempt < kProofAttemptsMax; ++attempt) {
     if (attempt > 1) co_await SleepUntil(core_.env.executor, core_.now() + kProofPause);
     call->round = Era(std::max(call->round, core_.reaper.phases().NewestRound(call->partition)).value() + 1);
     const std::vector<Reply> replies = co_await Step(sites, *call);
     for (const Reply& reply : replies) call->floor = std::max(call->floor, reply.floor);
-    // Old disks are detected here too: their dead records may all fail the proof, and then no fence would follow to
-    // detect them.
+    // This site checks here whether its own disks are outdated. If they are, its tombstones may all fail the proof, and
+    // the round would end before the next step could detect that.
     if (core_.sites().is_site() && core_.StampOf(call->partition) < call->floor) {
       core_.behind({call->partition, call->floor});
       break;

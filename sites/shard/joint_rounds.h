@@ -1,5 +1,5 @@
-// JointRounds leads the joint rounds of reaping. This node leads in the partitions of which it is the first owner, if
-// its site is the oldest (S16, S18).
+// JointRounds leads the rounds in which all sites erase the same tombstones together. This node leads in the partitions
+// of which it is the first owner, if its site is the oldest (S16, S18).
 //
 // Owned by the SiteShard; runs on its loop. A step begins when all sites have finished the previous step.
 #pragma once
@@ -30,8 +30,8 @@ class JointRounds final : public JointLeader {
  private:
   using Reply = JointCall::Reply;
 
-  // Runs the proof, raising the call's round until all sites accept it. Returns the indexes of the records that all
-  // sites have proved, or nullopt after a failure.
+  // Asks all `sites` to prove that their owners hold the call's records, and raises the call's round number until all
+  // sites accept the number. Returns the indexes of the records that all sites hold, or nullopt after a failure.
   Task<std::optional<std::vector<uint32_t>>> Prove(std::vector<SiteId> sites, JointCall* call);
   // Runs one step at all `sites` concurrently, and returns their replies in the same order.
   Task<std::vector<Reply>> Step(std::vector<SiteId> sites, JointCall call);

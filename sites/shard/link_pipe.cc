@@ -9,7 +9,8 @@
 namespace henge {
 namespace {
 
-// The minimum is small, because each shard of each member has its own window and all share the link.
+// The smallest limit on the bytes in flight. It is small because each shard of each member has its own limit, and all
+// share one link.
 constexpr size_t kLinkWindowBytesMin = size_t{8} << 10;
 constexpr size_t kLinkWindowBytesFirst = size_t{32} << 10;
 constexpr size_t kLinkWindowBytesMax = size_t{16} << 20;
@@ -21,7 +22,7 @@ constexpr Duration kLinkCallTime = std::chrono::seconds(4);
 // A call's timeout grows by one second for this many bytes.
 constexpr size_t kSlowLinkBytesOfSecond = size_t{100} << 10;
 constexpr Duration kPieceRetryPause = std::chrono::milliseconds(200);
-// A node is given up if it accepts no piece for this long while the link is up.
+// The upload of a call fails if the receiving node accepts no piece for this long while the link is up.
 constexpr Duration kPieceFailureTimeMax = std::chrono::seconds(5);
 
 }  // namespace
@@ -101,7 +102,8 @@ Completion<LinkPipe::Bytes> LinkPipe::Send(const LinkTarget& target, std::string
   return answer;
 }
 
-// The window doubles with each round trip in which it is used, and halves when answers are late.
+// Doubles the limit on the bytes in flight with each round trip that uses the limit, and halves it when answers are
+// late.
 void LinkPipe::AdjustWindow(size_t bytes, Duration took) {
   if (std::exchange(up_since_, feed_.link.up_since) != feed_.link.up_since) round_trip_ = Duration::max();
   round_trip_ = std::min({round_trip_, feed_.link.round_trip, took});
@@ -164,7 +166,8 @@ Task<absl::Status> LinkPipe::Upload(Transfer* transfer, Turn* turn) {
   co_return status;
 }
 
-// Polls for the call's answer. The other node holds each poll for a while, so the loop needs no pause.
+// Polls for the answer to a call whose pieces have all arrived. The other node delays its reply to each poll for a
+// while, so the loop needs no pause.
 Task<LinkPipe::Bytes> LinkPipe::RunUploaded(Transfer* transfer, Turn* turn) {
   core_.env.executor.Post([next = turn->own]() mutable { next.Set(true); });
   for (;;) {

@@ -1,8 +1,8 @@
 // LinkPipe carries the shipments of one shard to one site, no faster than the link can take them (S35).
 //
-// Owned by its Feed; runs on the shard's loop. A call that exceeds the window is sent in pieces, and only a lost piece
-// is resent. Heartbeats therefore never wait long, and no timeout has to guess the link's rate. Calls leave in the
-// order in which they arrive.
+// Owned by its Feed; runs on the shard's loop. A window limits the bytes in flight. A call that exceeds the window is
+// sent in pieces, and only a lost piece is resent. Heartbeats therefore never queue for long, and no timeout has to
+// guess the link's rate. Calls leave in the order in which they are made.
 #pragma once
 
 #include <deque>
@@ -20,7 +20,7 @@ class LinkPipe {
   // `core` and `feed` must outlive the pipe.
   LinkPipe(ShardCore& core, Feed& feed);
 
-  // Sends `request` in its turn, and returns the bytes of the reply.
+  // Sends `request` after all earlier requests, and returns the bytes of the reply.
   Task<absl::StatusOr<std::string>> Exchange(std::string request);
   // Like Exchange(), but a small request overtakes the waiting calls.
   Task<absl::StatusOr<std::string>> ExchangeAhead(std::string request);

@@ -9,10 +9,11 @@
 namespace henge {
 namespace {
 
-// A record counts as large from the part size divided by this number. It is then worth a round trip for its outline.
+// A record counts as large if its size is at least the part size divided by this number. It is then worth a round trip
+// to ask which of its chunks the other site already has.
 constexpr size_t kLargeRecordsOfPart = 32;
-// Minimum size of a patched record. For a smaller record, an outline and a patch cost about as much as its compressed
-// bytes.
+// Minimum size of a record that is sent as a patch, without the chunks that the other site has. For a smaller record,
+// the chunk hashes and the patch would cost about as much as the compressed record.
 constexpr size_t kPatchedRecordBytesMin = 256;
 constexpr size_t kChunksOfPart = 256;
 // How long a record is sent whole after its patch has failed. If the other site keeps changing the same bytes, each
@@ -138,8 +139,8 @@ void PartSender::Take(MemberId from, const StagingNews& news) {
   others_[{news.partition, from}] = {now - std::chrono::milliseconds(news.age_ms), now};
 }
 
-// Returns true if another owner is sending an older cut of the partition. A waiting cut isn't announced, so two cuts
-// never wait for each other.
+// Returns true if `cut` should wait because another owner has announced that it is sending an older cut of the same
+// partition. A waiting cut isn't announced, so two owners never wait for each other.
 bool PartSender::FollowsOtherOwner(PartitionId id, const Cut& cut) const {
   return core_.IsOpen(feed_) && std::ranges::any_of(others_, [&](const auto& entry) {
            const auto& [name, other] = entry;
@@ -150,7 +151,8 @@ bool PartSender::FollowsOtherOwner(PartitionId id, const Cut& cut) const {
 Task<void> PartSender::TellOtherOwners() {
   while (!partitions_.empty()) {
     for (const auto& [id, partition] : partitions_) {
-      // A failing sender announces nothing, because another owner may be able to reach the site.
+      // An owner whose shipments are failing doesn't ask the other owners to wait, because one of them may be able to
+      // reach the site.
       if (partition.staging_parts == 0 || !core_.IsOpen(feed_) || feed_.failing_since.has_value()) continue;
       const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(core_.now() - partition.staging_began);
       const StagingNews news{feed_.site, id, static_cast<uint32_t>(std::min<int64_t>(age.count(), INT32_MAX))};

@@ -1,5 +1,5 @@
-// PartSender sends the parts of a shard's cuts to one site, omitting the bytes that the site has or is about to get
-// (S36, S37).
+// PartSender sends the parts of a shard's cuts (consistent transfers of a partition's changes) to one site. It omits
+// the bytes that the site has, or is about to get (S36, S37).
 //
 // Owned by a CutSender; runs on the shard's loop. The parts of a partition leave in the order in which they arrive.
 #pragma once
@@ -20,7 +20,8 @@ class PartSender {
   struct Cut {
     MonotonicTime began;
     bool has_ended = false;
-    bool meets_leftovers = true;  // True until the site reports that no unfinished cut has left records there.
+    // True until the other site reports that it has no records left from an interrupted transfer.
+    bool meets_leftovers = true;
     // True if the cut has waited for another owner's cut. The site may then have any of its records.
     bool has_waited = false;
   };
@@ -35,7 +36,8 @@ class PartSender {
   bool is_idle() const { return tasks_.running() == 0; }
 
  private:
-  // A large record in a single-part cut in flight. The site will have the record by the time it takes the next cut.
+  // A large record that is in flight in a single-part cut. The other site will have it before it applies the next cut,
+  // so that cut can refer to its bytes.
   struct Ahead {
     uint64_t cut = 0;
     std::vector<uint64_t> chunks;
@@ -44,7 +46,7 @@ class PartSender {
     int parts = 0;                   // The number of parts in flight.
     Completion<bool> last_has_left;  // Set to true when the newest part has left, or to false if it failed before that.
     std::map<uint64_t, Ahead> ahead;  // Keyed by HashOfName().
-    int staging_parts = 0;            // The number of parts on the link that belong to a staged cut.
+    int staging_parts = 0;            // The number of parts on the link that belong to a cut with several parts.
     MonotonicTime staging_began;
   };
   struct Comparison {

@@ -21,7 +21,8 @@
 
 namespace henge {
 
-// Maximum size of the shipments that a feed keeps in memory in addition to its window.
+// Maximum size of the shipments that have fully crossed the link to one site and await their answers. They are kept in
+// memory, but don't count against the link's window.
 inline constexpr size_t kPassedBytesMax = size_t{32} << 20;
 // A large shipment or cut resumes where it stopped if the link is back within this time.
 inline constexpr Duration kOutageBridgedMax = std::chrono::minutes(2);
@@ -44,8 +45,8 @@ struct Feed : std::enable_shared_from_this<Feed> {
   bool is_gone = false;
   LinkView link = {};
   std::array<Marks, kMarkKinds> marks = {};
-  // The marks of typed records, once the sites use cuts. The kOwn element of `marks` then covers only versioned
-  // records.
+  // The segments whose typed records the other site may lack, once the sites ship typed records in consistent cuts. The
+  // kOwn element of `marks` then covers only the records of versioned buckets.
   Marks cut_marks = {};
   std::set<PartitionId> newly_marked = {};  // The partitions added to `cut_marks` since the CutSender last polled.
   FeedMetrics metrics;
@@ -53,26 +54,30 @@ struct Feed : std::enable_shared_from_this<Feed> {
   // ---- Shipments.
   LinkPipe pipe;
   size_t bytes_in_flight = 0;
-  // The first attempts in flight: the number and the time of each one's oldest entry.
+  // The shipments in flight that carry journal entries for the first time. For each, the number and the time of its
+  // oldest entry.
   std::map<uint64_t, MonotonicTime> first_attempts = {};
-  uint64_t next_fresh = 0;        // All entries before this one have had their first attempt.
-  MonotonicTime fresh_from = {};  // New entries gather until this time, unless the link is idle.
-  MonotonicTime cuts_from = {};   // The same as `fresh_from`, for cuts.
+  uint64_t next_fresh = 0;  // All journal entries before this number have been sent at least once.
+  // New journal entries are collected until this time and then shipped together, unless the link is idle.
+  MonotonicTime fresh_from = {};
+  MonotonicTime cuts_from = {};  // The same as `fresh_from`, for cuts.
   uint64_t next_overdue = 0;
-  MonotonicTime overdue_from = {};  // The next pass over the open entries starts no sooner than this.
+  MonotonicTime overdue_from = {};  // The next search for overdue journal entries starts no sooner than this.
   MonotonicTime told_at = {};       // When the other owners were last told this owner's progress.
   std::string failure = {};
   MonotonicTime failed_at = {};
   std::optional<MonotonicTime> failing_since = {};  // When the current series of failures began.
-  // The time of the oldest change that this owner is about to ship in a cut.
+  // The time of the oldest change that this owner is shipping, or is about to ship, in a consistent cut of its
+  // partition.
   MonotonicTime cuts_since = MonotonicTime::max();
 
-  // ---- Walks.
+  // ---- Walks: the comparisons of marked segments with the other site.
   std::array<bool, kMarkKinds> walks = {};
   std::array<MonotonicTime, kMarkKinds> walk_from = {};
-  MonotonicTime walked_until = {};  // A walk that other owners wait for counts as running until this time.
+  // Until this time, this owner reports that it is comparing segments, so that the other owners wait.
+  MonotonicTime walked_until = {};
 
-  // The progress that another owner has recently reported in its receipts (S11).
+  // How far another owner has got with shipping to the same site, as its recent Receipt messages have reported (S11).
   struct Progress {
     Duration lag{0};
     MonotonicTime lags_until = {};
@@ -82,8 +87,8 @@ struct Feed : std::enable_shared_from_this<Feed> {
 };
 using FeedPtr = std::shared_ptr<Feed>;
 
-// The queue of parcels that wait to be merged. Each turn merges only a few, since a burst would hold up clients and
-// gossip.
+// The queue of records from other sites that wait to be merged. Each loop iteration merges only a few, since a burst
+// would hold up clients and gossip.
 struct ArrivalLine {
   struct Waiting {
     size_t records = 0;
@@ -117,7 +122,7 @@ struct ShardCore : SiteShardParts {
   bool IsOpen(const Feed& feed) const {
     return !stopped && !feed.is_gone && feed.link.is_up && !sites().IsPaused(feed.site);
   }
-  // Returns the feed for `site`, or null if no records are exchanged with that site.
+  // Returns this shard's state for shipping to `site`, or null if no records are exchanged with that site.
   FeedPtr FeedOf(SiteId site) const {
     const auto found = feeds.find(site);
     return found == feeds.end() ? nullptr : found->second;
@@ -130,8 +135,9 @@ struct ShardCore : SiteShardParts {
   // Records the outcome of a shipment to `address`. Call it for each shipment; `failure` is empty if all of it has
   // arrived.
   void NoteEnd(Feed& feed, const std::string& address, const std::string& failure) const;
-  // StampOf() returns the joint era for outgoing shipments, and FloorOf() the oldest that arrivals may have (S17). The
-  // cluster must be a site.
+  // Both results number the rounds of tombstone collection by all sites. StampOf() returns the round with which
+  // outgoing records are labelled. FloorOf() returns the oldest label that arriving records may have (S17). The cluster
+  // must be a site.
   JointEra StampOf(PartitionId partition) const {
     return ShipmentStamp(books.eras.Of(partition), sites().own().generation);
   }
@@ -150,14 +156,14 @@ struct ShardCore : SiteShardParts {
   ArrivalLine arrivals;
   std::map<SiteId, FeedPtr> feeds;
   SiteShardMetrics metrics;
-  std::function<void()> on_work = [] {};      // Runs when there are new entries or marks.
-  std::function<void()> on_progress = [] {};  // Runs when entries or marks have ended.
-  // Calls CutSender::Include for the feed.
+  std::function<void()> on_work = [] {};      // Runs when there are new changes to ship.
+  std::function<void()> on_progress = [] {};  // Runs when changes no longer wait to be shipped.
+  // Calls Include() on the CutSender for the given site's Feed.
   std::function<Completion<bool>(const FeedPtr&, std::vector<RecordKey>)> include_in_cut;
 };
 
-// Waits for `pause`, and then until the feed is open. Returns false after kOutageBridgedMax, or if the site is gone or
-// the shard has stopped.
+// Waits for `pause`, and then until records may be sent to the site of `feed`. Returns false after kOutageBridgedMax,
+// or if the site is gone or the shard has stopped.
 Task<bool> AwaitOpenLink(ShardCore* core, const Feed* feed, Duration pause);
 
 // Reads `keys` from this node's replica, as BatchReplica::ReadAll does.

@@ -16,7 +16,7 @@ constexpr Duration kCheckPause = std::chrono::seconds(3);
 using Failures = std::set<PartitionId>;
 using KeysByPartition = std::map<PartitionId, std::vector<RecordKey>>;
 
-// The parcels of a shipment, with the local keys of their records.
+// A shipment that is being built, with the local keys of its records.
 struct Cargo {
   Shipment shipment;
   std::vector<std::vector<RecordKey>> names = {};
@@ -32,7 +32,8 @@ KeysByPartition Divide(std::vector<RecordKey> keys) {
   return divided;
 }
 
-// Reads `keys` into `cargo`. An absent record is skipped: it was erased, which means that every site had it.
+// Reads `keys` into `cargo`. An absent record is skipped: its tombstone was erased, which happens only once every site
+// has the tombstone.
 Task<void> AddToCargo(ShardCore* core, std::vector<RecordKey> keys, std::map<PartitionId, size_t>* places, Cargo* cargo,
                       Failures* failed) {
   KeysByPartition divided = Divide(std::move(keys));
@@ -61,15 +62,16 @@ Task<void> AddToCargo(ShardCore* core, std::vector<RecordKey> keys, std::map<Par
   }
 }
 
-// Each page is shipped with its head, and the head is read after the page. The head therefore counts the page, and has
-// seen its writes.
+// Ships each page of a collection together with the key's main record (the head), and reads the head after the page.
+// The shipped head is therefore at least as new as the page, and includes it in its page count.
 Task<Cargo> LoadCargo(ShardCore* core, std::vector<RecordKey> keys, bool is_offer, Failures* failed) {
   Cargo cargo{{.is_offer = is_offer}};
   std::map<PartitionId, size_t> places;
   std::vector<RecordKey> pages;
   std::vector<RecordKey> heads;
   for (RecordKey& key : keys) {
-    // A copy that may come from an old disk is not shipped: it may hold records that were erased since (P24).
+    // A copy that may come from an outdated disk is not shipped, because it could bring back values whose tombstones
+    // were erased since (P24).
     if (core->books.doubts.Has(key.partition)) failed->insert(key.partition);
     if (failed->contains(key.partition)) continue;
     if (places.try_emplace(key.partition, places.size()).second) {
@@ -88,7 +90,7 @@ Task<Cargo> LoadCargo(ShardCore* core, std::vector<RecordKey> keys, bool is_offe
   co_return cargo;
 }
 
-// Returns the records that the site wants, with their digests.
+// Sends the shipment. If it has only digests, returns the records that the other site asks for, with their digests.
 Task<std::map<RecordKey, uint64_t>> SendCargo(ShardCore* core, Feed* feed, Cargo cargo, Failures* failed) {
   std::map<RecordKey, uint64_t> wanted;
   if (cargo.records == 0) co_return wanted;
@@ -118,7 +120,8 @@ Task<std::map<RecordKey, uint64_t>> SendCargo(ShardCore* core, Feed* feed, Cargo
         wanted.emplace(std::move(cargo.names[i][index]), parcels[i].records[index].digest);
     }
   }
-  // A successful offer doesn't count as progress: a node may compare offers and still fail to store records.
+  // A successful comparison of digests doesn't count as progress, because a node may compare digests and still fail to
+  // store records.
   if (!failure.empty() || !cargo.shipment.is_offer) core->NoteEnd(*feed, address, failure);
   co_return wanted;
 }

@@ -1,4 +1,4 @@
-// Ships a set of records to another site (S8). The journal's shipper and the walks both use this.
+// Ships a set of records to another site (S8). Both Shipper and Walker use this.
 //
 // Runs on the shard's loop. The core must outlive the tasks.
 #pragma once
@@ -18,11 +18,11 @@ inline constexpr size_t kShipmentBytesMax = size_t{1} << 20;
 enum class ShipWay : uint8_t {
   kAtOnce,
   kOfferFirst,  // Offers digests first, and ships only the records that differ at the site.
-  kCheck,  // Like kOfferFirst, but gives the site's writes time to arrive, and counts the records that still differ.
+  kCheck,  // Like kOfferFirst, but gives writes in flight time to arrive, and counts the records that still differ.
 };
 
-// Ships the records `keys`, as read after this call begins. Returns the partitions in which the site may still lack one
-// of them.
+// Ships the records named by `keys`, which are read after this call begins. Returns the partitions in which the other
+// site may still lack one of these records.
 Task<std::set<PartitionId>> ShipRecords(ShardCore* core, FeedPtr feed, std::vector<RecordKey> keys, ShipWay way);
 
 }  // namespace henge

@@ -7,11 +7,14 @@
 namespace henge {
 namespace {
 
-// The other owners leave an entry to the shipper for three round trips, and at least for this time.
+// A partition's first live owner ships its changes. The other owners wait three round trips, and at least this long,
+// before they ship a change themselves.
 constexpr Duration kShipperTimeMin = std::chrono::milliseconds(500);
-// A shipper that lags by this much tells the other owners that it is still at work.
+// If the owner that ships first lags by this much, it tells the other owners that it is still at work, so that they
+// don't take over.
 constexpr Duration kToldLagMin = kShipperTimeMin / 2;
-// The shipper's link may come up this many heartbeats later than that of another owner.
+// The link of the owner that ships first may come up this many heartbeats later than another owner's link. The other
+// owners allow for that before they take over.
 constexpr int kLateHeartbeatsMax = 3;
 constexpr Duration kProgressPause = std::chrono::milliseconds(500);
 constexpr Duration kProgressHolds = std::chrono::seconds(2);
@@ -44,8 +47,8 @@ MonotonicTime Shipper::OverdueBefore(const Feed& feed) const {
   Duration lag{0};
   for (const auto& [member, progress] : feed.others) {
     if (now >= progress.lags_until) continue;
-    // The lag of a slow shipper keeps growing: its long shipment is still in flight, or else its receipt has ended the
-    // entries.
+    // The lag that a slow owner has reported is assumed to have grown since the report. Its long shipment must still be
+    // in flight: had it arrived, that owner's Receipt would have removed the journal entries here.
     const Duration since_told =
         progress.lag >= kToldLagMin ? now - (progress.lags_until - kProgressHolds) : Duration{0};
     lag = std::max(lag, progress.lag + since_told);
@@ -81,7 +84,8 @@ Shipper::Load Shipper::TakeLoad(const Feed& feed, uint64_t* next, MonotonicTime 
     if ((entry.open & ~entry.busy & feed.bit()) == 0 || !wants(entry)) continue;
     entry.busy |= feed.bit();
     if (load.numbers.empty()) load.oldest = entry.at;
-    // A key whose previous entry is in the load is not added again, so a hot key is read only once.
+    // A key whose previous journal entry is already in this shipment is not added again, so a hot key is read only
+    // once.
     if (!std::ranges::binary_search(load.numbers, entry.previous)) {
       load.keys.push_back(entry.key);
       load.bytes += kRecordOverheadBytes + entry.key.key.size() + entry.bytes;
@@ -145,7 +149,7 @@ void Shipper::TellProgress(Feed& feed) {
   }
 }
 
-// A lost receipt needs no retry: an owner that misses it offers the records itself.
+// A lost Receipt needs no retry. An owner that misses it just asks the other site itself whether it has the records.
 void Shipper::Tell(MemberId member, const Receipt& receipt) {
   if (!core_.IsAlive(member)) return;
   core_.env.transport.Call(member, MemberRequest(receipt), core_.now() + kProgressHolds,
@@ -155,7 +159,7 @@ void Shipper::Tell(MemberId member, const Receipt& receipt) {
 void Shipper::Take(MemberId from, const Receipt& receipt) {
   const FeedPtr feed = core_.FeedOf(receipt.site);
   if (feed == nullptr) return;
-  // Each shard of the member sends its own receipts, and the largest lag counts.
+  // Each shard of the other member reports its own lag, and the largest lag counts.
   const MonotonicTime now = core_.now();
   const Duration lag = std::chrono::milliseconds(receipt.lag_ms);
   Feed::Progress& progress = feed->others[from];

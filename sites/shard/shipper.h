@@ -1,7 +1,8 @@
 // Shipper sends the records of a shard's journal entries to other sites (S8, S11).
 //
-// Owned by the SiteShard; runs on its loop. The first live owner ships an entry at once, and tells the other owners.
-// Any owner whose entry is still open when it is overdue offers the record itself.
+// Owned by the SiteShard; runs on its loop. The first live owner ships a changed record at once, and tells the other
+// owners. If an owner hasn't heard of that in time, it sends the record's digest to the other site itself, and ships
+// the record if the site lacks it.
 #pragma once
 
 #include <vector>
@@ -13,8 +14,8 @@
 
 namespace henge {
 
-// While a call is in flight, the next one gathers entries for a quarter of the round trip, but no longer than this.
-// Gathering pays because a call costs as much as a hundred small records.
+// While a call is in flight, the next call collects journal entries for a quarter of the round trip, but no longer than
+// this. That saves work, because one call costs as much as a hundred small records.
 inline constexpr Duration kBusyPauseMax = std::chrono::milliseconds(40);
 inline constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(300);
 inline constexpr size_t kRecordOverheadBytes = 32;
@@ -24,11 +25,12 @@ class Shipper {
   // `core` must outlive the shipper.
   explicit Shipper(ShardCore& core) : core_(core) {}
 
-  // Starts the shipments that are due, as far as the window allows. The feed must be open.
+  // Starts the shipments that are due, as far as the link has capacity. ShardCore::IsOpen() must be true for `feed`.
   void Ship(const FeedPtr& feed);
   void Take(MemberId from, const Receipt& receipt);
 
-  // Returns the time before which open entries are overdue.
+  // Returns a time such that unshipped journal entries older than it are overdue. This owner then stops waiting for
+  // another owner to ship them.
   MonotonicTime OverdueBefore(const Feed& feed) const;
   void TellOwners(Feed& feed, const std::vector<Receipt::Record>& shipped);
 
@@ -44,8 +46,8 @@ class Shipper {
 
   void ShipFresh(const FeedPtr& feed);
   void OfferOverdue(const FeedPtr& feed);
-  // Takes the open entries from `*next` on for which `wants` is true, until the load is full or an entry is newer than
-  // `until`. Advances `*next`.
+  // Collects the unshipped journal entries from number `*next` on for which `wants` is true. Stops when the shipment is
+  // full, or at an entry newer than `until`. Advances `*next`.
   Load TakeLoad(const Feed& feed, uint64_t* next, MonotonicTime until,
                 absl::FunctionRef<bool(const Journal::Entry&)> wants);
   Task<void> Send(FeedPtr feed, Load load, ShipWay way);

@@ -103,8 +103,8 @@ void SiteShard::Parts::FollowLinks() {
   core.books.sites_exchanged_until_ms = exchanged_until_ms;
 }
 
-// Ends the tenures in buckets that have finished loading, or whose home this site has become. A sequencer's own replica
-// may have missed a shipment that a majority has stored (S24).
+// Makes the sequencers reload their keys in the buckets that have finished loading from another site, or whose home
+// this site has become. A sequencer's own replica may have missed records that a majority has stored (S24).
 void SiteShard::Parts::EndTenuresOfNewHomes(const ClusterState& before) {
   for (const Bucket& bucket : core.ring->state().buckets) {
     const Bucket* const former = bucket.typed && bucket.shared() ? before.FindBucket(bucket.id) : nullptr;
@@ -136,7 +136,8 @@ SiteShard::~SiteShard() = default;
 
 void SiteShard::Start() {
   parts_->keeper.FollowRing();
-  // The previous process may have ended after it recorded a loss and before it stored the marks for that loss.
+  // Lost records must be compared with the other sites. The previous process may have ended after it recorded a loss,
+  // but before it stored which segments to compare.
   std::vector<PartitionId> recovering = parts_->core.recovery.Partitions();
   std::erase_if(recovering, [this](PartitionId partition) { return !parts_->core.recovery.IsRecovering(partition); });
   parts_->keeper.NoteRecovering(recovering);

@@ -1,5 +1,6 @@
-// SiteShard does one shard's work for the links between sites: its journal, its shipments and walks, the records that
-// arrive, and joint rounds (docs/internals/design/0090-sites.md).
+// SiteShard does one shard's work for the links between sites. It keeps the journal of changes, ships records, compares
+// segments, merges arriving records, and collects tombstones together with the other sites
+// (docs/internals/design/0090-sites.md).
 //
 // Owned by the shard; runs on its loop. It does nothing in a cluster that is not a site. Each `done` runs exactly once,
 // perhaps inside the call.
@@ -38,7 +39,8 @@ struct SiteShardStart {
   SiteOptions options;
   SiteLinks* links = nullptr;
   StoredJournal stored;
-  // Called when another site reports a joint floor above this node's stamp, which suggests old disks (S19).
+  // Called when another site reports a round of tombstone collection that this node has forgotten, which suggests an
+  // outdated disk (S19).
   std::function<void(FloorOfPartition)> behind;
   // Called when shipments to an address of a site keep failing (S35).
   std::function<void(SiteId, std::string)> stalled = {};
@@ -95,10 +97,12 @@ class SiteShard {
   void Take(MemberId from, const StagingNews& news);
   void Take(const CheckCall& check);
   void Take(JointCall call, Done<JointCall::Reply> done);
-  // Serves this shard's part of a barrier. The call and the reply each hold at most one ticket: this shard's.
+  // Waits until this shard has shipped its earlier writes to the call's site. The call and the reply each hold at most
+  // one ticket (journal position): this shard's.
   void Take(BarrierCall call, Done<BarrierCall::Reply> done);
   RootCall::Reply Take(const RootCall& call) const;
-  // Passes a part from another site to the partition's sequencer, which may be on another member.
+  // Passes one part of another site's cut (a consistent set of changes) to the partition's sequencer, which may be on
+  // another member.
   void Take(CutPart part, Done<CutPart::End> done);
   std::vector<MemberId> HintTargets() const;
   MemberBacklog Report();

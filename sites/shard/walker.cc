@@ -14,7 +14,8 @@ constexpr size_t kPassPartitionsMax = 2048;
 constexpr size_t kChunksUnderWayMax = 8;
 constexpr size_t kWalkPageBytes = size_t{128} << 10;
 constexpr Duration kWalkPause = std::chrono::milliseconds(250);
-// How long other owners wait for the shipper to start its walk and announce it.
+// How long the other owners wait for the first live owner to announce that it is comparing the marked segments with the
+// other site.
 constexpr Duration kWalkHeadStart = std::chrono::milliseconds(1500);
 
 MarkedSegments SegmentsBelow(size_t segment) { return ~(MarkedSegments().set() << segment); }
@@ -49,8 +50,8 @@ bool Walker::IsReady(const Feed& feed, MarkKind kind, PartitionId partition, con
 Task<void> Walker::Run(FeedPtr feed, MarkKind kind, std::vector<PartitionId> partitions) {
   const auto index = static_cast<size_t>(kind);
   feed->walks[index] = true;
-  // An empty commit waits for earlier writes. A scan sees only durable records, and the writes that caused the marks
-  // may still be in flight.
+  // An empty commit waits until all earlier writes are durable. That is needed because a scan sees only durable
+  // records, and the writes for which the segments were marked may still be in flight.
   Completion<absl::Status> behind_writes;
   core_.engine.CommitNotes({}, Sync::kLater, core_.env.executor,
                            [behind_writes](absl::Status status) mutable { behind_writes.Set(std::move(status)); });
@@ -70,7 +71,7 @@ Task<void> Walker::Scan(Pass* pass, PartitionId partition) {
   const PartitionTree tree = core_.engine.ReadTree(partition);
   for (size_t segment = 0; segment < left.size(); ++segment)
     empty[segment] = tree.leaf(static_cast<uint8_t>(segment)) == 0;
-  // Typed records are skipped because they have separate marks, `cut_marks`, which cuts clear.
+  // Typed records are skipped once the CutSender ships them. It tracks their segments separately, in `cut_marks`.
   const bool skips_typed = pass->kind == MarkKind::kOwn && core_.sites().uses_cuts();
   const auto is_versioned = [](const Bucket& bucket) { return bucket.shared() && !bucket.typed; };
   if (skips_typed && std::ranges::none_of(core_.ring->state().buckets, is_versioned)) empty.set();
@@ -108,7 +109,8 @@ Task<void> Walker::Scan(Pass* pass, PartitionId partition) {
   }
 }
 
-// Chunks are finished in the order of their sending, because a segment may span several chunks.
+// The chunks' answers are processed in the order of sending. A segment may span several chunks, and is done only when
+// all of them are.
 Task<void> Walker::SendOpen(Pass* pass, size_t under_way) {
   Chunk& chunk = pass->sent.emplace_back(std::exchange(pass->open, {}));
   tasks_.Spawn(Offer(pass->feed, pass->kind, std::move(chunk.keys), chunk.failed));

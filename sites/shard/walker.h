@@ -1,8 +1,8 @@
-// Walker clears the marks of a shard: it offers the shared records of each marked segment, and ships those that differ
-// (S12).
+// Walker compares the segments that are marked because another site may lack some of their records. It sends the
+// digests of each segment's shared records, ships the records that differ, and clears the mark (S12).
 //
-// Owned by the SiteShard; runs on its loop. Each owner walks its own marks, since it may have records that the other
-// owners lack. It lets the shipper walk first, so that records cross the link only once.
+// Owned by the SiteShard; runs on its loop. Each owner compares its own marked segments, since it may have records that
+// the other owners lack. The first live owner goes first, so that records cross the link only once.
 #pragma once
 
 #include <deque>
@@ -22,11 +22,12 @@ class Walker {
   // `core` and `keeper` must outlive the walker.
   Walker(ShardCore& core, JournalKeeper& keeper) : core_(core), keeper_(keeper) {}
 
-  // Starts a walk for each kind of marks that has none running. The feed must be open.
+  // Starts to compare marked segments with the site of `feed`, for each MarkKind that has no comparison running.
+  // ShardCore::IsOpen() must be true for `feed`.
   void Walk(const FeedPtr& feed);
 
  private:
-  // The records of one offer.
+  // The records whose digests are sent to the other site in one call.
   struct Chunk {
     std::vector<RecordKey> keys;
     size_t bytes = 0;

@@ -1,6 +1,6 @@
 // Finds the keys that clients use most, in bounded memory: the Space-Saving algorithm, over windows of time.
 //
-// A pure value of one shard's loop.
+// A plain value without I/O, used only on one shard's loop.
 #pragma once
 
 #include <array>
@@ -39,7 +39,8 @@ class HotKeys {
 
  private:
   std::array<uint64_t, kCounters> hashes_ = {};
-  std::array<uint32_t, kCounters> counts_ = {};  // Includes the uses of the keys that had the counter before.
+  // The uses per counter. A count includes the uses of the keys that had the counter before its present key.
+  std::array<uint32_t, kCounters> counts_ = {};
   std::array<uint32_t, kCounters> own_counts_ = {};
   std::array<HotKey, kCounters> names_;
   MonotonicTime ends_;

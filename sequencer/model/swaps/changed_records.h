@@ -1,4 +1,5 @@
-// The records that have changed at this replica, and that a conversion or a split has yet to copy again (T48).
+// The records that have changed at this replica while their bucket is being copied, for a conversion to another
+// placement or for a tablet split. These records must be copied again (T48).
 //
 // A pure value on the partition's shard. Changes are numbered, so that a lost reply loses no change.
 #pragma once
@@ -32,8 +33,8 @@ class ChangedRecords {
   uint64_t attempt_;
   uint64_t forgotten_ = 0;
   std::deque<RecordKey> changes_;
-  // This many of the first changes have been reported. Their records may have been read, so a further change counts
-  // anew.
+  // The number of entries at the front of `changes_` that Name() has reported. The copier may have read their records
+  // already, so a further change to such a record gets a new entry.
   size_t named_ = 0;
   std::set<RecordKey> unnamed_;  // The keys of the changes that have not been reported.
   size_t bytes_ = 0;

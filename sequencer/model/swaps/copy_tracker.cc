@@ -11,9 +11,10 @@ namespace {
 constexpr Duration kSlowdownTime = std::chrono::seconds(5);
 constexpr Duration kChangeDelayMin = std::chrono::microseconds(50);
 constexpr Duration kChangeDelayMax = std::chrono::seconds(2);
-// Above this value the delay grows slowly, because it also hurts clients that write single keys.
+// Above this value the delay of writes grows only slowly, because the delay also hurts clients that write single keys.
 constexpr Duration kNoticedChangeDelay = std::chrono::milliseconds(4);
-// A backlog above its bound must fall by this much between two calls, or else the delay grows.
+// While too many changes wait to be copied, their number must fall by this much between two NameChanges() calls.
+// Otherwise writes are delayed further.
 constexpr size_t kBacklogFallMin = 256;
 
 absl::Status CopyUnknownError() { return absl::FailedPreconditionError("it has restarted, so the copy begins again"); }

@@ -1,5 +1,5 @@
-// Tracks the conversions and the split that are copying one shard's keys. It records their changed keys, and decides
-// whether writes must slow down for them (T48, T61).
+// Tracks the bucket conversions and the tablet split that are copying one shard's keys. It records the keys that change
+// meanwhile, and decides whether writes must slow down so that the copying can catch up (T48, T61).
 //
 // A pure value of the shard's loop.
 #pragma once
@@ -27,16 +27,18 @@ class CopyTracker {
   bool Begin(const SwapCall& call);
   // Serves SwapStep::kChanges. Like AdmitItems(), it returns FAILED_PRECONDITION if the call's attempt must end.
   absl::StatusOr<SwapAnswer> NameChanges(const SwapCall& call, MonotonicTime now);
-  // Checks a SwapStep::kStore of cache items. Items don't merge, so a call that a later one has overtaken is refused
-  // (T62).
+  // Checks a SwapStep::kStore call that brings cache items. Refuses a call that a later call has overtaken: items don't
+  // merge, so the older items would overwrite the newer ones (T62).
   absl::Status AdmitItems(const SwapCall& call);
 
  private:
   struct Copy {
     ChangedRecords changes;
-    size_t backlog = 0;  // The number of changes at the leader's last call.
+    size_t backlog = 0;  // The number of changes that were left to copy at the last NameChanges() call.
     Duration delay{0};
-    MonotonicTime slows_until = {};  // The delay expires then, so that writes don't wait for a leader that is gone.
+    // When the delay of writes expires. Each NameChanges() call extends it, so writes aren't delayed for a copier that
+    // has died.
+    MonotonicTime slows_until = {};
     uint64_t last_store = 0;
     bool was_flushed = false;
   };
@@ -45,7 +47,8 @@ class CopyTracker {
   Copy* FindSource(const ClusterState& state, const RecordKey& key);
 
   std::map<BucketId, Copy> conversions_;
-  std::map<PartitionId, Copy> split_;  // Tracks the split's source and, for a cache, its targets.
+  // The copies of the tablet split, by partition: its source and, for a cache, also its targets.
+  std::map<PartitionId, Copy> split_;
   PartitionId split_name_;
 };
 

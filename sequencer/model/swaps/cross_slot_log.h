@@ -1,4 +1,5 @@
-// Records the commands that have recently used keys of several slots in together buckets.
+// Records the commands that have recently used keys of several hash slots in a "together" bucket, which has all its
+// keys in one partition. Such commands would fail if the bucket were spread over the nodes.
 //
 // A pure value of one sequencer. It holds at most one entry per command name and existing bucket.
 #pragma once

@@ -1,6 +1,7 @@
-// The steps by which a successor replaces a bucket, as functions from one cluster state to the next (T47).
+// The steps of a *swap*, in which a new bucket (the successor) replaces a bucket. Each step is a function from one
+// cluster state to the next (T47).
 //
-// Pure. ABORTED always means that another step has come first.
+// The functions have no side effects. ABORTED always means that a competing step has changed the cluster state first.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,8 @@ bool HasSplitSince(const ClusterState& state, const Bucket& earlier);
 // Returns whether the bucket `id` was dropped, and another bucket has its `name`.
 bool HasGivenWay(const ClusterState& state, BucketId id, std::string_view name);
 
-// The placement that a conversion gives a bucket. Unless tablets are asked for, any spread bucket will do.
+// The placement to which a bucket is to be converted: all keys together in one partition, or spread over the nodes. If
+// `tablets` asks for none, every spread placement meets the goal.
 struct ConversionGoal {
   bool together = false;
   TabletWish tablets = {};
@@ -30,20 +32,22 @@ struct ConversionGoal {
 // Returns the tablets for the copy that a conversion would make, or why the bucket can't be converted. Returns
 // ALREADY_EXISTS if the bucket already meets the goal.
 absl::StatusOr<TabletMap> PlanConversion(const ClusterState& state, std::string_view name, const ConversionGoal& goal);
-// Adds the swap and its copy. Fails like PlanConversion(), and with ALREADY_EXISTS if the copy already exists.
+// Creates the bucket into which the conversion copies the keys, and records that this copy will replace the bucket
+// `name`. Fails like PlanConversion(), and with ALREADY_EXISTS if the copy already exists.
 absl::StatusOr<ClusterState> BeginConversion(const ClusterState& state, std::string_view name,
                                              const ConversionGoal& goal = {});
 // Drops the conversion's copy. Returns FAILED_PRECONDITION if there is none.
 absl::StatusOr<ClusterState> CancelConversion(const ClusterState& state, std::string_view name);
 
-// Pauses `source`. `copy` names the copy of its conversion. If `copy` is 0, this begins a swap for an empty successor.
+// Pauses the commands on `source`, so that another bucket can replace it. `copy` is the bucket that a conversion has
+// filled for that purpose, or 0 if the replacement is to be an empty bucket.
 absl::StatusOr<ClusterState> PauseBucket(const ClusterState& state, BucketId source, BucketId copy, uint64_t pause);
 // These two end the pause, unless it has ended already. ResumeBucket() keeps the source, and SwapBucket() replaces it
 // with its successor.
 absl::StatusOr<ClusterState> ResumeBucket(const ClusterState& state, BucketId source, uint64_t pause);
 absl::StatusOr<ClusterState> SwapBucket(const ClusterState& state, BucketId source, uint64_t pause);
 
-// Returns the state for clients, which know nothing of swaps and splits.
+// Returns `state` without the swaps and splits in progress. Clients get this form, because they know of neither.
 ClusterState WithoutSwaps(ClusterState state);
 
 }  // namespace henge

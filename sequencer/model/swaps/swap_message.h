@@ -1,4 +1,5 @@
-// The messages between members about a swap or a split (ControlKind::kSwaps).
+// The messages between members about a swap, in which a new bucket replaces an old one, or about a tablet split
+// (ControlKind::kSwaps).
 //
 // Pure values. docs/internals/FORMAT.md, "Swaps", describes the encoding.
 #pragma once
@@ -28,7 +29,7 @@ enum class SwapStep : uint8_t {
   // From cluster version 0.5 on:
   kStore = 8,    // store `copies` in `partition`; `taken` numbers these calls
   kItems = 9,    // return a cache's items for the first keys of `copies`, at least one
-  kSettle = 10,  // like kQuiet, but win the term first, which settles what earlier terms have left in doubt
+  kSettle = 10,  // like kQuiet, but first become sequencer, which resolves earlier sequencers' unfinished batches
   kRoom = 11,    // answer if no backup is beginning here, and the disk has `taken` bytes free
   // From cluster version 0.6 on:
   kShards = 12,  // tell the number of this member's shards
@@ -43,9 +44,9 @@ struct CopiedKey {
   int64_t expires_at_ms = 0;
   uint32_t idle_ticks = 0;
   uint8_t frequency = 0;
-  // The last two fields are set only for a paged collection. A kItems asks for the pages from `next_page` on that have
-  // changed since `patch.base`, and its reply says where to continue. In a kStore, a patch with a base adds to the
-  // earlier patches.
+  // The last two fields are set only for a collection that is copied page by page. A kItems call asks for the pages
+  // from `next_page` on that have changed since `patch.base`, and `next_page` in its reply says where to continue. In a
+  // kStore call, a patch with a base adds to the patches stored before.
   CachePatch patch = {};
   uint32_t next_page = 0;
 
@@ -60,8 +61,8 @@ struct SwapCall {
   uint64_t number = 0;
   uint64_t taken = 0;
   // Release 0.4 doesn't know the fields below.
-  std::optional<uint16_t> shard = {};         // The shard to ask. Each shard tracks its own changes of a spread bucket.
-  std::optional<PartitionId> split = {};      // The split's name, which is its lower target.
+  std::optional<uint16_t> shard = {};     // The shard to ask. Each shard tracks its own changes of a spread bucket.
+  std::optional<PartitionId> split = {};  // Identifies a tablet split, by the lower one of its two target partitions.
   std::optional<PartitionId> partition = {};  // If set, only this partition's shard answers.
   std::optional<uint64_t> backlog_max = {};   // Writes slow down while more changes than this are left to copy (T61).
   LayoutEpoch epoch = {};                     // The layout epoch of `partition`, for a kStore.
@@ -99,8 +100,9 @@ struct ConversionProgress {
 
 struct SwapAnswer {
   std::vector<RecordKey> changed = {};  // The changed records, oldest first.
-  // The number of further changes. Three steps reuse the field: for kTrack with a shard it counts the member's further
-  // shards, for kRoom the bytes of `partition`, and for kShards all of the member's shards.
+  // The number of changed records that didn't fit into `changed`. Three steps reuse the field. For kTrack with a shard,
+  // it counts the member's further shards. For kRoom, it is the size of `partition` in bytes. For kShards, it counts
+  // all of the member's shards.
   uint64_t left = 0;
   ConversionProgress progress = {};
   std::vector<CrossSlotUse> crossed = {};
