@@ -56,6 +56,17 @@ void Sequencer::UpdateRing(RingPtr ring) {
   parts_->typed.cross_slot_log().ForgetDropped(parts_->core.ring->state());
 }
 
+void Sequencer::OnPartitionChange(const std::function<void(PartitionId)>& changed) {
+  parts_->core.on_tenure_change = changed;
+  parts_->core.voter.entries().OnChange(changed);
+}
+
+absl::Status Sequencer::CheckInvariants(PartitionId partition) const {
+  absl::Status status = parts_->typed.tenures().CheckInvariants(partition);
+  status.Update(parts_->core.voter.entries().CheckInvariants(partition));
+  return status;
+}
+
 void Sequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<void(absl::Status)> done) {
   parts_->typed.AwaitQuiet(tablets, std::move(done));
 }

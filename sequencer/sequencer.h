@@ -90,6 +90,12 @@ class Sequencer final : public LocalSequencer {
   const SequencerMetrics& metrics() const;
   void AddBucketMetrics(FigureList* sum);
 
+  // `changed` runs when a partition's tenure or entries change, so that a test need only check those partitions. It
+  // must not call the sequencer.
+  void OnPartitionChange(const std::function<void(PartitionId)>& changed);
+  // Returns INTERNAL if the partition's tenure or its entries break an invariant. Call it between turns of the loop.
+  absl::Status CheckInvariants(PartitionId partition) const;
+
  private:
   struct Parts;
   std::unique_ptr<Parts> parts_;

@@ -13,7 +13,8 @@
 namespace henge {
 namespace {
 
-// A round gets this much more time for each MiB. No term can begin without the pending batches, however large.
+// A round's timeout grows by this for each MiB that it carries, since no term can begin without the pending batches,
+// however large they are.
 constexpr Duration kRoundTimeOfMiB = std::chrono::milliseconds(500);
 constexpr Duration kSettleTimeout = std::chrono::seconds(2);
 
@@ -30,7 +31,7 @@ Task<absl::Status> TenureEntries::Open(EntryReports reports) {
     tenure_.End(TermOf(adopted.ballot));
     co_return tenure_.Check();
   }
-  // No holder is left that could have a later entry.
+  // All holders have reported, so none can have a later entry, and the term needs no opening.
   if (adopted.IsAtRest() && core.ring->MoveOf(partition) == nullptr &&
       reports.members.size() == core.ring->Owners(partition).size()) {
     last_ = adopted;
@@ -109,7 +110,8 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundOptions 
   const EntryHeader header = sent->message.entry.header;
   const std::shared_ptr<Sent> previous = unapplied_;
   HENGE_CHECK(header.ballot > last_.ballot);
-  HENGE_CHECK(header.opens ? last_.ballot == 0 : header.index == last_.index + 1);  // T42: one chain, opened once
+  // The entries form one chain, which each term opens once (T42).
+  HENGE_CHECK(header.opens ? last_.ballot == 0 : header.index == last_.index + 1);
   HENGE_CHECK(header.previous == (previous == nullptr ? BatchName() : previous->message.entry.header.batch));
   if (previous != nullptr && tenure_.Check().ok()) sent->message.previous_base = BaseOf(*previous);
   VoteRequest request = tenure_.Vote(VoteKind::kEntry, sent->message.Encode());
@@ -129,11 +131,12 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundOptions 
     };
   }
   options.timeout += kRoundTimeOfMiB * static_cast<int64_t>(bytes >> 20);
-  // The batches of earlier terms have had no notice yet.
+  // The tenure has announced its own large batches, but nobody has announced those of earlier terms.
   const LargeWork::Token large = tenure_.core.large.Begin(tenure_.partition(), sent->keys == nullptr ? bytes : 0);
   const Completion<Votes> round = VoteRound::Start(tenure_.core, std::move(request), std::move(options));
   const Votes votes = co_await round;
-  // A call to a silent holder outlasts the round, and must not hold up reaping.
+  // The previous batch's keys are released now, because a call to a silent holder outlasts the round and must not hold
+  // up reaping.
   if (previous != nullptr) previous->keys.reset();
   if (!votes.status.ok()) {
     tenure_.End(votes.promised);
@@ -145,7 +148,7 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundOptions 
   co_return absl::OkStatus();
 }
 
-// A holder that misses this finds out by itself (T43).
+// The vote is not retried: a holder that misses it settles its pending entry by itself (T43).
 void TenureEntries::End() {
   const std::shared_ptr<Sent> committed = std::exchange(unapplied_, nullptr);
   if (committed == nullptr) return;

@@ -76,6 +76,8 @@ struct SequencerCore {
   CommandRunner runner{[this] { return env.clock.Now(); }};
   std::function<void(std::vector<ChannelMessage>)> publish = [](const auto&) {};
   std::function<SubscriberCountsPtr()> subscribers = [] { return std::make_shared<const SubscriberCounts>(); };
+  // Runs when the tenure of a partition changes its batches. It must not call the sequencer.
+  std::function<void(PartitionId)> on_tenure_change = [](PartitionId) {};
 };
 
 // Returns the reply to an attempt that changed nothing, and asked no quorum about the key.

@@ -15,10 +15,11 @@ namespace {
 
 constexpr Duration kReceiptTimeout = std::chrono::seconds(5);
 constexpr Duration kReceiptPause = std::chrono::milliseconds(200);
-// Owners that are silent for so long have failed.
+// The search for a receipt ends after this time, because owners that are silent for so long have failed.
 constexpr Duration kReceiptSearchTimeout = std::chrono::minutes(2);
 
-// Adds a receipt to the open batch, and returns the query for its version. That is 0 only if it has no record.
+// Adds a receipt to the open batch, and returns the query for its version. The version is 0 only if the receipt has no
+// record.
 SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
   SequencedRequest question;
   question.typed = true;
@@ -56,7 +57,8 @@ BatchEvents::Expiries& BatchEvents::ExpiriesOf(Tenure& tenure, const LoadedKey& 
   return expiries;
 }
 
-// The job's attempt may time out before that, and a retry finds only the result.
+// Publishes the messages in a task of their own, because the job's attempt may time out before the commit, and a retry
+// finds only the result.
 Task<void> BatchEvents::PublishOnCommit(StatusCompletion committed, std::vector<ChannelMessage> messages) {
   const absl::Status status = co_await committed;
   if (status.ok()) core_.publish(std::move(messages));
@@ -66,7 +68,7 @@ Task<void> BatchEvents::PublishIfGivenUp(StatusCompletion committed, BatchName n
   const absl::Status status = co_await committed;
   Expiries expiries = std::move(expiries_.extract(name).mapped());
   if (status.ok() || absl::IsCancelled(status)) co_return;
-  // An owner that is alone stores its own copy at once.
+  // An owner that serves alone stores its own copy at once, so its batch counts without a search for the receipt.
   bool counts = expiries.alone;
   if (!counts) counts = co_await FindReceipt(expiries.question);
   if (counts) core_.publish(std::move(expiries.events));

@@ -6,6 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/invariant.h"
+#include "core/base/status_macros.h"
 #include "core/model/messages/ballots.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
@@ -19,15 +21,14 @@ namespace {
 
 // No further job joins a batch of this size.
 constexpr size_t kOpenBatchBytesMax = size_t{2} << 20;
-// The other owners may be ahead of this node's disk by so many batches.
-constexpr int kOwnWritesMax = 8;
-// Anti-entropy brings the others.
+// A tenure that serves alone remembers this many written records. Anti-entropy carries any further ones.
 constexpr size_t kUnsharedKeysMax = 16'384;
 // A result is kept for retries only while its batch stays below this size, and so fits the queue of a peer.
 constexpr size_t kBatchWithResultBytesMax = size_t{24} << 20;
 // The holders learn that a batch counts from the next entry. A client's next write may bring that within this time.
 constexpr Duration kApplyDelay = std::chrono::milliseconds(2);
-// One more entry frees the slot of that batch. Only reaping waits for it, and asks.
+// One more entry pushes the applied batch out of the holders' windows. It may come late, because only reaping needs it,
+// and reaping asks for it.
 constexpr Duration kRestDelay = std::chrono::seconds(10);
 
 bool HasContent(const RecordBatch& batch) {
@@ -42,7 +43,8 @@ void TellAll(StatusCompletions* waiting, const absl::Status& status) {
   for (StatusCompletion& one : std::exchange(*waiting, {})) one.Set(status);
 }
 
-// A new actor, which counts its mints over all keys, needs no marks (P4).
+// Each tenure mints as a new actor and counts its mints over all keys. So it never repeats a dot, and needs no stored
+// counters (P4).
 Tenure::Tenure(const TenureParts& parts, PartitionId partition, Term term)
     : TenureParts(parts),
       partition_(partition),
@@ -59,14 +61,15 @@ absl::Status Tenure::Check() {
   const TermTable::Held* const held = alone() ? nullptr : terms.Of(partition_);
   const bool holds = alone() ? epoch_ == core.ring->Epoch(partition_) && core.voter.IsWhole(partition_)
                              : held != nullptr && held->term == term_ && uses_entries_ == KeepsEntries(*core.ring);
-  if (holds && !ended_) return absl::OkStatus();
+  if (holds && !pipeline_.has_ended()) return absl::OkStatus();
   End();
   return absl::UnavailableError(absl::StrCat("the term of ", core.ring->state().NameOf(core.self), " has ended"));
 }
 
 void Tenure::End(Term seen) {
   if (!alone()) terms.End(partition_, term_, seen);
-  if (std::exchange(ended_, true)) return;
+  if (!pipeline_.End()) return;
+  core.on_tenure_change(partition_);
   for (const auto& [id, result] : open_.message.results) core.voter.batches().NoteUnsent(id);
   for (const auto& [id, result] : open_.pending.results) core.voter.batches().NoteUnsent(id);
   entries.End();
@@ -75,32 +78,31 @@ void Tenure::End(Term seen) {
   }
   std::ranges::move(std::exchange(awaiting_apply_, std::nullopt).value_or(StatusCompletions()),
                     std::back_inserter(open_.waiting));
-  // Later, so that the caller finds everything as it has left it.
+  // The waiters resume later, so that they change nothing under the caller of End().
   core.env.executor.Post([waiting = std::exchange(open_, {}).waiting]() mutable {
     TellAll(&waiting, absl::CancelledError("the sequencer's term has ended"));
   });
 }
 
-bool Tenure::HasCapacity() const { return !is_reserved_ && open_.bytes < kOpenBatchBytesMax; }
+bool Tenure::HasCapacity() const { return !is_reserved() && open_.bytes < kOpenBatchBytesMax; }
 
-StatusCompletion Tenure::NextCapacity() { return is_reserved_ ? awaiting_release_.emplace_back() : Commit(); }
+StatusCompletion Tenure::NextCapacity() { return is_reserved() ? awaiting_release_.emplace_back() : Commit(); }
 
 void Tenure::Reserve() {
-  HENGE_CHECK(!is_reserved_ && uses_entries_);
-  is_reserved_ = true;
+  HENGE_CHECK(uses_entries_);
+  pipeline_.Reserve();
 }
 
 void Tenure::Release() {
-  is_reserved_ = false;
-  if (std::exchange(holds_batches_, false)) SendSoon();
+  if (pipeline_.Release()) SendSoon();
   core.env.executor.Post(
       [waiting = std::exchange(awaiting_release_, {})]() mutable { TellAll(&waiting, absl::OkStatus()); });
 }
 
 Task<absl::Status> Tenure::AwaitCapacity() {
   while (Check().ok() && !HasCapacity()) {
-    const StatusCompletion room = NextCapacity();
-    if (absl::Status status = co_await room; !status.ok()) co_return status;
+    const StatusCompletion capacity = NextCapacity();
+    if (absl::Status status = co_await capacity; !status.ok()) co_return status;
   }
   co_return Check();
 }
@@ -116,7 +118,7 @@ Era Tenure::FloorOf(BucketId bucket) const {
 }
 
 void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
-  HENGE_CHECK(!ended_ && key->tenure == id());
+  HENGE_CHECK(!pipeline_.has_ended() && key->tenure == id());
   if (open_.age == nullptr) {
     open_.era = writer().era;
     open_.age = core.reaping.requests.Begin();
@@ -124,7 +126,7 @@ void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
   keys.Recount(*key);
   RecordBatch& stored = uses_entries_ ? open_.pending : open_.message;
   stored.stores = stored.stores || stores;
-  if (std::exchange(key->batch, open_.message.number) == open_.message.number) {
+  if (std::exchange(key->batch, pipeline_.open_batch()) == pipeline_.open_batch()) {
     open_.bytes -= key->batch_bytes;
   } else {
     open_.keys.push_back(key);
@@ -147,7 +149,7 @@ void Tenure::AddResult(OpId id, const std::string& result, bool of_cache) {
 }
 
 StatusCompletion Tenure::Commit() {
-  HENGE_CHECK(!ended_);
+  HENGE_CHECK(!pipeline_.has_ended());
   StatusCompletion committed = open_.waiting.emplace_back();
   SendSoon();
   return committed;
@@ -158,7 +160,7 @@ Tenure::Age Tenure::BeginAge() {
 }
 
 StatusCompletion Tenure::AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age) {
-  HENGE_CHECK(!ended_ && uses_entries_);
+  HENGE_CHECK(!pipeline_.has_ended() && uses_entries_);
   Batch& batch = *arrivals_.emplace_back(std::make_shared<Batch>());
   for (const ScannedRecord& record : records) batch.bytes += record.object.size();
   batch.pending = {.stores = stores, .records = std::move(records), .arrived = true};
@@ -178,38 +180,40 @@ StatusCompletion Tenure::AwaitArrivals() {
 }
 
 void Tenure::SendSoon() {
-  const bool has_work = HasOpenWork() || !arrivals_.empty();
-  if (sending_ || own_writes_ >= kOwnWritesMax || !has_work) return;
-  sending_ = true;
-  core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendOpen(); });
+  core.on_tenure_change(partition_);
+  if (!pipeline_.Schedule(backlog())) return;
+  core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendNext(); });
 }
 
-void Tenure::SendOpen() {
+void Tenure::SendNext() {
   if (!Check().ok()) return;
-  has_sent_arrivals_ = !arrivals_.empty() && open_.large == nullptr && !(has_sent_arrivals_ && HasOpenWork());
-  if (has_sent_arrivals_) {
-    std::shared_ptr<Batch> batch = std::move(arrivals_.front());
-    arrivals_.pop_front();
-    tasks.Spawn(Replicate(shared_from_this(), std::move(batch)));
-    return;
+  core.on_tenure_change(partition_);
+  switch (pipeline_.Choose(backlog())) {
+    case BatchPipeline::Choice::kNothing:
+      return;
+    case BatchPipeline::Choice::kOpenBatch:
+      return SendOpenBatch();
+    case BatchPipeline::Choice::kArrivals:
+      std::shared_ptr<Batch> batch = std::move(arrivals_.front());
+      arrivals_.pop_front();
+      tasks.Spawn(Replicate(shared_from_this(), std::move(batch)));
+      return;
   }
-  if (holds_batches_ && !open_.keys.empty()) {
-    sending_ = false;
-    return;
-  }
-  if (open_.large == nullptr) {
+}
+
+void Tenure::SendOpenBatch() {
+  if (!pipeline_.is_open_batch_announced()) {
     open_.large = core.large.Begin(partition_, open_.bytes);
-    sends_large_batch_ = open_.large != nullptr;
-    if (sends_large_batch_) {
+    if (open_.large != nullptr) {
+      pipeline_.Announce();
       core.env.executor.RunAt(core.env.clock.Now() + kLargeWorkHeadStart,
-                              [self = shared_from_this()] { self->SendOpen(); });
+                              [self = shared_from_this()] { self->SendNext(); });
       return;
     }
   }
-  const uint64_t number = open_.message.number;
-  HENGE_CHECK(sending_ && committed_ + 1 == number);  // T5: a majority has all earlier batches
+  open_.message.number = pipeline_.SendOpenBatch();
   open_.era = writer().era;
-  const auto batch = std::make_shared<Batch>(std::exchange(open_, {.message = {.number = number + 1}}));
+  const auto batch = std::make_shared<Batch>(std::exchange(open_, {}));
   MintRecords(batch.get());
   batch->needs_entry = batch->needs_entry || HasContent(batch->pending);
   batch->message.caches = caches.TakeBatch(batch->keys);
@@ -236,7 +240,8 @@ void Tenure::MintRecords(Batch* batch) {
       all.push_back({segment, {std::move(name), minted.Encode()}, {key.get(), page, TraitsOfRecord(minted)}});
     });
   }
-  // A partition is one list of the memtable. Inserts in its order find most of their way in the processor's cache.
+  // The records are sorted by segment, as the store's keys are. Inserts into the memtable in that order find most of
+  // their path in the processor's cache.
   absl::InlinedVector<std::pair<uint8_t, uint32_t>, 2> order;
   order.reserve(all.size());
   for (const Minted& one : all) order.emplace_back(one.segment, order.size());
@@ -252,7 +257,7 @@ void Tenure::MintRecords(Batch* batch) {
 
 Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch) {
   const bool has_arrivals = batch->pending.arrived;
-  const uint64_t number = has_arrivals ? committed_ : batch->message.number;
+  const uint64_t number = has_arrivals ? 0 : batch->message.number;
   absl::Status status;
   if (alone()) {
     VoteRequest request = Vote(VoteKind::kAlone);
@@ -274,9 +279,7 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
     status = co_await AskMajority(batch);
   }
   if (status.ok()) {
-    committed_ = number;
-    sends_large_batch_ = false;
-    sending_ = false;
+    pipeline_.OnCommit(number);
     SendSoon();
   } else {
     End();
@@ -285,9 +288,9 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
 }
 
 absl::AnyInvocable<void(bool)> Tenure::AwaitOwnWrite(std::shared_ptr<Batch> batch) {
-  ++own_writes_;
+  pipeline_.OnOwnWriteBegun();
   return [self = shared_from_this(), batch = std::move(batch)](bool agreed) {
-    --self->own_writes_;
+    self->pipeline_.OnOwnWriteDone();
     if (!agreed) return self->End();
     self->SendSoon();
   };
@@ -310,7 +313,7 @@ void Tenure::CancelRest() {
 }
 
 void Tenure::RestLater() {
-  if (ended_ || entries.last().IsAtRest()) return;
+  if (pipeline_.has_ended() || entries.last().IsAtRest()) return;
   const Duration delay = entries.last().batch.empty() ? kRestDelay : kApplyDelay;
   rest_timer_ = core.env.executor.RunAt(core.env.clock.Now() + delay, [self = shared_from_this()] {
     self->rest_timer_.reset();
@@ -329,7 +332,7 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   RoundOptions options;
   std::shared_ptr<MissedBatch> missed;
   if (!batch->keys.empty() || HasContent(batch->message)) {
-    HENGE_CHECK(!uses_entries_ || batch->message.records.empty());  // T41: stored records travel only in entries
+    HENGE_CHECK(!uses_entries_ || batch->message.records.empty());  // Stored records travel only in entries (T41).
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
     request.object = batch->message.Encode();
@@ -351,13 +354,14 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
 }
 
 StatusCompletion Tenure::Confirm() {
-  if (alone() || (!open_.keys.empty() && committed_ + 1 == open_.message.number)) return Commit();
+  // An open batch that is the next to leave confirms the term on its way.
+  if (alone() || (!open_.keys.empty() && pipeline_.IsCommitted(pipeline_.open_batch() - 1))) return Commit();
   ConfirmSoon();
   return confirming_.emplace_back();
 }
 
 void Tenure::ConfirmSoon() {
-  if (std::exchange(confirms_, true)) return;
+  if (std::exchange(is_confirmation_scheduled_, true)) return;
   core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendConfirmation(); });
 }
 
@@ -368,15 +372,44 @@ VoteRequest Tenure::Confirmation() {
 }
 
 void Tenure::SendConfirmation() {
-  HENGE_CHECK(!alone());  // T7: such a tenure has no term to confirm
-  confirms_ = false;
+  HENGE_CHECK(!alone());  // A tenure that serves alone has no term to confirm (T7).
+  is_confirmation_scheduled_ = false;
   if (const absl::Status holds = Check(); !holds.ok()) return TellAll(&confirming_, holds);
-  // T4: a read that runs from now on waits for the next round.
+  // A read that runs from now on waits for the next round, because this one began before it (T4).
   auto done = [self = shared_from_this(), waiting = std::exchange(confirming_, {})](const Votes& votes) mutable {
     if (!votes.status.ok()) self->End(votes.promised);
     TellAll(&waiting, votes.status);
   };
   VoteRound::Start(core, Confirmation(), {}, std::move(done));
+}
+
+absl::Status Tenure::CheckInvariants() const {
+  HENGE_RETURN_IF_ERROR(pipeline_.CheckInvariants(backlog()));
+  HENGE_INVARIANT(awaiting_release_.empty() || is_reserved());
+  HENGE_INVARIANT(confirming_.empty() || is_confirmation_scheduled_);
+  HENGE_INVARIANT(uses_entries_ || (arrivals_.empty() && !open_.needs_entry && !is_reserved()));
+  if (pipeline_.has_ended()) {
+    HENGE_INVARIANT(!awaiting_apply_.has_value());
+    return absl::OkStatus();
+  }
+  HENGE_INVARIANT((open_.large != nullptr) == pipeline_.is_open_batch_announced());
+  HENGE_INVARIANT(open_.keys.empty() == (open_.age == nullptr));
+  if (awaiting_apply_.has_value()) {
+    const BatchPipeline::State state = pipeline_.state();
+    const bool is_sending =
+        state == BatchPipeline::State::kSendingBatch || state == BatchPipeline::State::kSendingArrivals;
+    HENGE_INVARIANT(is_sending || open_.needs_entry || !arrivals_.empty());
+  }
+  size_t bytes = 0;
+  for (const LoadedKeyPtr& key : open_.keys) {
+    HENGE_INVARIANT(key->tenure == id() && key->batch == pipeline_.open_batch());
+    bytes += key->batch_bytes;
+  }
+  for (const RecordBatch* part : {&open_.message, &open_.pending}) {
+    for (const auto& [job, result] : part->results) bytes += sizeof(job) + result.size();
+  }
+  HENGE_INVARIANT(bytes == open_.bytes);
+  return absl::OkStatus();
 }
 
 }  // namespace henge

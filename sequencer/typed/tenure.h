@@ -1,7 +1,9 @@
-// A tenure: the time for which this node serves the typed keys of one partition, within a term or alone (T7). It
-// gathers their changes in batches, and replicates one batch after the other (T5).
+// A tenure is the time for which this node serves the typed keys of one partition. It lies within a term, or the node
+// serves alone because no majority answers (T7). The tenure gathers the changes of jobs in batches and replicates them.
+// Its BatchPipeline decides when each batch leaves.
 //
-// On the sequencer's loop; shared by its book, its jobs and its tasks. A later tenure loads its keys again.
+// It runs on the sequencer's loop, and is shared by the TenureTable, its jobs and its tasks. A later tenure loads its
+// keys again.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +17,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "sequencer/model/batch_message.h"
+#include "sequencer/model/batch_pipeline.h"
 #include "sequencer/terms/sequencer_core.h"
 #include "sequencer/terms/term_table.h"
 #include "sequencer/typed/loaded_keys.h"
@@ -32,122 +35,155 @@ struct TenureParts {
 };
 
 using StatusCompletion = Completion<absl::Status>;
-// In a spread bucket most batches and confirmations have one job.
+// One completion is inline, because in a spread bucket most batches and confirmations have one job.
 using StatusCompletions = absl::InlinedVector<StatusCompletion, 1>;
-// Empties `waiting` first, because those who wait go on inside this call.
+// Completes all of `waiting` with `status`. It empties the list first, because the waiters resume inside this call.
 void TellAll(StatusCompletions* waiting, const absl::Status& status);
 
 class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
  public:
-  // Without a term it is alone.
+  // Begins a tenure within `term`. With the empty term, the node serves alone.
   Tenure(const TenureParts& parts, PartitionId partition, Term term);
 
   PartitionId partition() const { return partition_; }
   uint64_t id() const { return actor_.lifetime.value(); }
   Term term() const { return term_; }
   bool alone() const { return term_ == Term(); }
-  // Whether its batches travel as entries (T41). Those of caches never do.
+  // Returns whether holders keep the tenure's batches as pending entries until a majority has them (T41). The changes
+  // of caches never become entries.
   bool uses_entries() const { return uses_entries_; }
-  // Without a majority no other owner could learn of a long job in time (T46).
+  // Returns whether jobs may run over many turns. That needs a majority: without one, no other owner could learn of
+  // such a job in time (T46).
   bool RunsLongJobs(bool of_cache) const { return uses_entries_ && (!of_cache || caches.knows_pages()); }
-  // A vote in its name.
+  // Makes a request to the holders that carries this tenure's term.
   VoteRequest Vote(VoteKind kind, std::string body = {}) const;
 
-  // UNAVAILABLE once it is over. To be asked after each wait.
+  // Returns UNAVAILABLE, and ends the tenure, if its term is lost or the owners have changed. Call it after each wait.
   absl::Status Check();
-  // Gives the term up, too. A batch that is on its way may still succeed.
+  // Ends the tenure and gives up its term. `seen` is a later term that a holder has named. A batch in flight may still
+  // be committed.
   void End(Term seen = Term());
 
   // ---- The open batch.
+
+  // Returns whether the open batch can take another job.
   bool HasCapacity() const;
-  // A write that ran now would wait so long for a majority that its outcome could stay unknown (T50).
-  bool sends_large_batch() const { return sends_large_batch_; }
-  // Ends when it is worth asking again.
+  // Returns whether a large batch is announced or in flight. A write that ran now would wait so long for a majority
+  // that its outcome could stay unknown (T50).
+  bool sends_large_batch() const { return pipeline_.sends_large_batch(); }
+  // Returns a completion that is set when HasCapacity() may have become true.
   StatusCompletion NextCapacity();
-  // OK once it has.
+  // Returns OK once the open batch can take another job.
   Task<absl::Status> AwaitCapacity();
-  // While a long job has reserved it, it has no room for others, and so nobody else changes a stored key (T46).
-  bool is_reserved() const { return is_reserved_; }
-  // No job runs, and no batch is open or on its way.
-  bool is_idle() const { return !is_reserved_ && !HasOpenWork() && !sending_ && own_writes_ == 0; }
+  // Returns whether a long job has reserved the open batch. No other job changes a stored key meanwhile (T46).
+  bool is_reserved() const { return pipeline_.is_reserved(); }
+  // Returns whether no long job runs, and no batch is open or in flight.
+  bool is_idle() const { return pipeline_.is_idle() && !HasOpenWork(); }
   void Reserve();
   void Release();
-  // Until the release no batch leaves, because its keys may be in the middle of the long job.
-  void HoldBatches() { holds_batches_ = true; }
+  // Keeps the open batch from leaving until Release(), because the long job may have half changed its keys.
+  void HoldBatches() { pipeline_.Hold(); }
   size_t open_bytes() const { return open_.bytes; }
+  // Returns the era and the writer's id that the changes of the open batch carry.
   CellWriter writer() const;
-  // The heads of shared buckets go by the joint eras (S23).
+  // Returns the writer for buckets that are shared with other sites. Their heads use the era of all sites (S23).
   CellWriter SharedWriter() const { return {core.reaping.eras.Of(partition_).joint_era.round, id()}; }
   bool IsShared(BucketId bucket) const { return core.ring->state().FindShared(bucket) != nullptr; }
   CellWriter WriterOf(BucketId bucket) const { return IsShared(bucket) ? SharedWriter() : writer(); }
-  // No write of an earlier era can still reach this node.
+  // Returns the bucket's floor: no write of an earlier era can still reach this node.
   Era FloorOf(BucketId bucket) const;
+  // Adds a changed key to the open batch. The tenure must have loaded the key, and must not have ended.
   void AddKey(const LoadedKeyPtr& key, bool stores);
+  // Adds the result of a job to the open batch, so that a retry of the job finds it.
   void AddResult(OpId id, const std::string& result, bool of_cache);
-  // OK once a majority has it and all earlier ones. CANCELLED: it will never be sent.
+  // Completes with OK once a majority has the open batch and all earlier ones, and with CANCELLED if the batch will
+  // never be sent. The tenure must not have ended.
   StatusCompletion Commit();
 
-  bool IsCommitted(const LoadedKey& key) const { return key.batch <= committed_; }
-  // OK once a majority has confirmed the term, after this call (T4).
+  bool IsCommitted(const LoadedKey& key) const { return pipeline_.IsCommitted(key.batch); }
+  // Completes with OK once a majority has confirmed the term after this call. A read is then known not to be stale
+  // (T4).
   StatusCompletion Confirm();
-  // Makes a confirmation leave in this turn, with the reads of caches.
+  // Makes a confirmation leave in this turn. It also tells the holders which keys of caches were read.
   void ConfirmSoon();
 
-  // Sends an entry now unless the chain is at rest, without a batch if there is none.
+  // Sends another entry, if need be without a batch, unless the holders have applied all batches.
   void ComeToRest();
 
-  // ---- Records of other sites (S31).
+  // ---- Arrivals: records from other sites, which the sequencer orders among its own batches (S31).
 
-  // To be taken before the reads on which such a batch rests.
+  // The era in which a batch of arrivals was made, and a token that keeps reaping from passing that era.
   struct Age {
     Era era;
     RequestAges::Token token;
   };
+  // Begins the age of a batch of arrivals. Call it before the reads that the batch depends on.
   Age BeginAge();
-  // They go in an entry of their own, in the order of the calls. OK once this node and a majority have applied it.
+  // Sends `records` in an entry of their own, in the order of the calls. Completes with OK once this node and a
+  // majority have applied that entry.
   StatusCompletion AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age);
-  // Ends once this node has applied those that any other holder has by now.
+  // Completes once this node has applied all arrivals that any other holder may have applied by now.
   StatusCompletion AwaitArrivals();
-  std::vector<BucketId> half_filled;  // by a staged cut that is being applied
+  // The buckets that have only some records of a staged cut, because the cut is being applied.
+  std::vector<BucketId> half_filled;
+
+  // Returns INTERNAL if the pipeline and the batches contradict each other. Call it between turns of the loop.
+  absl::Status CheckInvariants() const;
 
   TenureCaches caches{*this};
   TenureEntries entries{*this};
 
-  // The holders whose last batches it has settled before its first job.
+  // The holders whose last batches this tenure has settled before its first job.
   std::vector<MemberId> settled_with;
 
-  // ---- Alone.
-  std::set<RecordKey> unshared;    // were written while the majority was out of reach
-  std::vector<MemberId> rejoined;  // have answered since, whatever gossip says
-  bool in_use = false;             // since the last look for a majority
+  // ---- The state of a tenure that serves alone.
+
+  // The records that were written while no majority was in reach. The other owners get them when the outage ends.
+  std::set<RecordKey> unshared;
+  // The holders that have answered since the outage, whatever gossip says of them. It is empty during the outage.
+  std::vector<MemberId> rejoined;
+  // Whether a job has run since the last probe for a majority.
+  bool in_use = false;
 
  private:
   struct Batch {
-    RecordBatch message;  // all that the holders take at once
-    RecordBatch pending;  // all that they keep as an entry first
+    // What the holders apply at once: the changes of caches, and everything if the tenure uses no entries.
+    RecordBatch message;
+    // What the holders first keep as a pending entry.
+    RecordBatch pending;
+    // Whether the batch leaves as an entry even if `pending` is empty.
     bool needs_entry = false;
+    // The changed keys, each of them once. The batch keeps them loaded.
     std::vector<LoadedKeyPtr> keys;
     std::vector<MintedRecord> minted;
+    // The estimated size of the records and results.
     size_t bytes = 0;
     Era era;
-    RequestAges::Token age;  // from its first key on (P21)
+    // Keeps reaping from passing `era` (P21). It is set from the batch's first key on.
+    RequestAges::Token age;
+    // Tells the peers that this node is busy (T50). It is null for a batch of ordinary size.
     LargeWork::Token large;
     StatusCompletions waiting;
   };
 
-  void SendSoon();
-  void SendOpen();
   bool HasOpenWork() const { return !open_.keys.empty() || !open_.waiting.empty() || open_.needs_entry; }
+  BatchPipeline::Backlog backlog() const { return {HasOpenWork(), !open_.keys.empty(), !arrivals_.empty()}; }
+  // Schedules SendNext() for the end of the turn, if the pipeline allows it.
+  void SendSoon();
+  // Sends what the pipeline chooses.
+  void SendNext();
+  void SendOpenBatch();
   // Fills in the records of the batch from its keys.
   void MintRecords(Batch* batch);
-  // `self` keeps this object.
+  // Sends the batch, and tells the pipeline and the waiters the outcome. `self` keeps this object alive.
   Task<void> Replicate(std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch);
-  // For a batch without content it only confirms the term.
+  // Sends a batch that needs no entry. For a batch without content it only confirms the term.
   Task<absl::Status> AskMajority(std::shared_ptr<Batch> batch);
   Task<absl::Status> SendEntry(const std::shared_ptr<Batch>& batch);
-  // Keeps the batch's keys loaded until this node's replica has taken it (T30).
+  // Returns the callback for this node's own write of the batch. It keeps the keys loaded until then, since a load from
+  // the store would miss their changes (T30).
   absl::AnyInvocable<void(bool)> AwaitOwnWrite(std::shared_ptr<Batch> batch);
-  // Has an entry follow the last one, unless a batch does so first.
+  // Sets a timer for an empty entry after the last one. The next entry cancels the timer.
   void RestLater();
   void CancelRest();
   VoteRequest Confirmation();
@@ -158,21 +194,24 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   const LayoutEpoch epoch_;
   const Actor actor_;
   const bool uses_entries_;
-  std::optional<TimerId> rest_timer_;
+  // The number of records that `actor_` has minted, over all keys.
   uint64_t mints_ = 0;
-  bool ended_ = false;
-  bool is_reserved_ = false;
-  bool holds_batches_ = false;
-  bool sends_large_batch_ = false;
+
+  BatchPipeline pipeline_;
+  // The batch that jobs add to. It has no keys and no waiters once the tenure has ended.
+  Batch open_;
+  // The batches of arrivals that wait to be sent, the oldest first.
+  std::list<std::shared_ptr<Batch>> arrivals_;
+  // The waiters for the arrivals of the last committed entry, which the next entry applies. It has a value only while
+  // there are such arrivals, and a further entry is then due.
+  std::optional<StatusCompletions> awaiting_apply_;
+  // The jobs that wait for the end of a reservation. There are none without a reservation.
   StatusCompletions awaiting_release_;
-  Batch open_{.message = {.number = 1}};
-  uint64_t committed_ = 0;
-  std::list<std::shared_ptr<Batch>> arrivals_;       // take turns with the open batch
-  bool has_sent_arrivals_ = false;                   // last
-  std::optional<StatusCompletions> awaiting_apply_;  // if the last committed entry has arrivals
-  bool sending_ = false;                             // a batch is on its way, or leaves in this turn
-  int own_writes_ = 0;                               // batches that this node's replica has yet to store
-  bool confirms_ = false;                            // in this turn
+  std::optional<TimerId> rest_timer_;
+
+  // Whether a confirmation leaves at the end of this turn.
+  bool is_confirmation_scheduled_ = false;
+  // The reads that wait for that confirmation. There are none unless it is scheduled.
   StatusCompletions confirming_;
 };
 using TenurePtr = std::shared_ptr<Tenure>;

@@ -1,7 +1,7 @@
 // The part of a tenure that replicates its batches as entries (docs/internals/design/0073-whole-batches.md).
 //
-// Owned by its Tenure, which has a term; on the sequencer's loop. The caller of a task keeps the tenure, and runs one
-// task at a time (T5).
+// Owned by its Tenure, which has a term; on the sequencer's loop. The caller of a task keeps the tenure alive. It runs
+// one task at a time, because only one batch may be in flight (T5).
 #pragma once
 
 #include <memory>
@@ -18,16 +18,16 @@ namespace henge {
 
 class Tenure;
 
-// The slots of the holders that have promised a new term.
+// The windows of the holders that have promised a new term.
 struct EntryReports {
   std::vector<MemberId> members;
-  std::vector<EntryWindow> slots;  // of each
-  Era closed;                      // the newest that any has named
+  std::vector<EntryWindow> slots;  // The window of each of `members`, in the same order.
+  Era closed;                      // The newest closed era that any of the holders has reported.
 };
 
-// A record of a batch, by its place in memory.
+// Locates a record of a batch among the loaded keys.
 struct MintedRecord {
-  LoadedKey* key = nullptr;  // its batch keeps it
+  LoadedKey* key = nullptr;  // The batch keeps this key loaded.
   PageNumber page = 0;
   RecordTraits traits;
 };
@@ -36,45 +36,47 @@ class TenureEntries {
  public:
   explicit TenureEntries(Tenure& tenure) : tenure_(tenure) {}
 
-  // Decides on the batches that earlier terms have left pending (T42). Afterwards a majority and this node have applied
-  // those that count.
+  // Decides which of the batches count that earlier terms have left pending (T42). Afterwards a majority and this node
+  // have applied those batches.
   Task<absl::Status> Open(EntryReports reports);
 
   struct Addition {
-    RecordBatch stored;                     // its records and results; both may be empty
-    std::vector<MintedRecord> minted = {};  // one for each of its records
+    RecordBatch stored;                     // The records and results that the entry stores. Both may be empty.
+    std::vector<MintedRecord> minted = {};  // One element for each record of `stored`.
     Era era;
-    std::string caches;          // as in EntryMessage
-    std::shared_ptr<void> keys;  // is kept until a majority and this node have applied the batch
+    std::string caches;          // The encoded changes of caches, or empty.
+    std::shared_ptr<void> keys;  // Keeps the keys loaded until a majority and this node have applied the batch.
   };
-  // Ends once a majority has the next entry, and has applied the batch before.
+  // Sends the next entry. Returns once a majority has taken it, and has applied the batch before it.
   Task<absl::Status> Append(Addition addition, RoundOptions options);
 
   // Tells the holders that the last batch counts, since no entry will follow.
   void End();
 
-  // The last entry that a majority has taken.
+  // Returns the last entry that a majority has taken.
   const EntryHeader& last() const { return last_; }
-  // Holders take no batch of an earlier era.
+  // Returns the era below which the holders take no new batch.
   Era closed() const { return closed_; }
 
  private:
   struct Sent {
     EntryMessage message;
-    std::vector<ScannedRecord> records = {};  // for hints
-    std::vector<MintedRecord> minted = {};    // for as long as `keys`; empty for the batch of an earlier term
+    // The batch's records, from which hints are made for holders that miss it.
+    std::vector<ScannedRecord> records = {};
+    // Valid only while `keys` is set. It is empty for the batch of an earlier term.
+    std::vector<MintedRecord> minted = {};
     std::shared_ptr<void> keys = {};
   };
 
-  // The entry with `batch`, from a holder that has reported it; null if `batch` is empty.
+  // Fetches the entry with `batch` from a holder that has reported it. Returns null if `batch` is empty.
   Task<absl::StatusOr<std::shared_ptr<Sent>>> Fetch(const EntryReports* reports, BatchName batch);
-  // What the batch replaces in this node's replica now, and so in each equal one (P44).
+  // Returns what the batch replaces in this node's replica now, and so in each equal replica (P44).
   std::optional<BatchBase> BaseOf(const Sent& batch) const;
   Task<absl::Status> Send(std::shared_ptr<Sent> sent, RoundOptions options);
 
   Tenure& tenure_;
   EntryHeader last_;
-  std::shared_ptr<Sent> unapplied_;  // the batch that the next entry names as the previous one
+  std::shared_ptr<Sent> unapplied_;  // The committed batch that the next entry names as the previous one, or null.
   Era closed_;
 };
 

@@ -122,6 +122,12 @@ Task<void> TenureTable::AwaitMajority(KeyLoaderPtr loader) {
   outages_.ForgetAll();
 }
 
+absl::Status TenureTable::CheckInvariants(PartitionId partition) const {
+  const Partition* const known = partitions_.Find(partition);
+  if (known == nullptr || known->loader == nullptr) return absl::OkStatus();
+  return known->loader->tenure().CheckInvariants();
+}
+
 void TenureTable::OnArrival(const RecordKey& key, const Object& record) {
   Partition* const known = partitions_.Find(key.partition);
   if (known != nullptr && known->loader != nullptr) known->loader->TakeArrival(key, record);

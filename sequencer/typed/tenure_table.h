@@ -31,6 +31,9 @@ class TenureTable {
   // Notes that the replica writes a record from another site.
   void OnArrival(const RecordKey& key, const Object& record);
 
+  // Checks the invariants of the partition's tenure, if it has one.
+  absl::Status CheckInvariants(PartitionId partition) const;
+
  private:
   struct Partition {
     KeyLoaderPtr loader;

@@ -5,13 +5,14 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/invariant.h"
 
 namespace henge {
 namespace {
 
 constexpr uint64_t kGrowthSlackBytes = 1024;
 
-// With its place in the table of hashes.
+// Returns the memory of an entry, with its place in the table of hashes.
 size_t MemoryOfEntry(const Journal::Entry& entry) { return sizeof(entry) + 32 + entry.key.key.size(); }
 
 }  // namespace
@@ -22,7 +23,8 @@ bool Journal::Add(Entry entry, uint64_t before, MonotonicTime merge_until) {
     const uint64_t number = replaced->second;
     Entry& old = *Find(number);
     const bool has_grown = entry.bytes > 2 * uint64_t{old.bytes} + kGrowthSlackBytes;
-    // A shipment reads the newest form, and must know what that takes. So must one after a restart, by a new row.
+    // A shipment reads the record's newest form, so the earlier entries get the new size. A record that has grown also
+    // gets a new entry, whose stored row keeps that size over a restart.
     for (Entry* earlier = &old; has_grown && earlier != nullptr; earlier = Find(earlier->previous))
       earlier->bytes = entry.bytes;
     entry.bytes = std::min(entry.bytes, old.bytes);
@@ -74,18 +76,42 @@ void Journal::Trim(size_t bytes_max, absl::FunctionRef<void(uint64_t, const Entr
     if (indexed != by_hash_.end() && indexed->second == first_) by_hash_.erase(indexed);
     bytes_ -= MemoryOfEntry(entry);
   }
-  HENGE_CHECK(bytes_ <= bytes_max);  // S12: the journal is bounded
-  // An outage has made the table large.
-  constexpr size_t kIdleSlotsMax = 1 << 15;
-  if (entries_.empty() && by_hash_.capacity() > kIdleSlotsMax) by_hash_ = {};
+  HENGE_CHECK(bytes_ <= bytes_max);  // The journal is bounded (S12).
+  // The table of hashes gives back the memory that it has taken during an outage.
+  constexpr size_t kIdleCapacityMax = 1 << 15;
+  if (entries_.empty() && by_hash_.capacity() > kIdleCapacityMax) by_hash_ = {};
 }
 
 uint64_t Journal::OldestOpen(size_t lane) {
   uint64_t& number = oldest_[lane];
   number = open_[lane] == 0 ? end() : std::max(number, first_);
   while (number < end() && (Find(number)->open & BitOf(lane)) == 0) ++number;
-  HENGE_CHECK(open_[lane] == 0 || number < end());  // S14: a flush passes no open entry
+  HENGE_CHECK(open_[lane] == 0 || number < end());  // A barrier must not pass an open entry (S14).
   return number;
+}
+
+absl::Status Journal::CheckInvariants() const {
+  size_t bytes = 0;
+  std::array<size_t, kLanesMax> open = {};
+  uint64_t number = first_;
+  for (const Entry& entry : entries_) {
+    HENGE_INVARIANT((entry.busy & ~entry.open) == 0);
+    HENGE_INVARIANT(entry.previous < number);
+    for (Lanes left = entry.open; left != 0; left &= left - 1) {
+      const auto lane = static_cast<size_t>(std::countr_zero(left));
+      HENGE_INVARIANT(lane < kLanesMax && oldest_[lane] <= number);
+      ++open[lane];
+    }
+    bytes += MemoryOfEntry(entry);
+    ++number;
+  }
+  HENGE_INVARIANT(bytes == bytes_);
+  HENGE_INVARIANT(open == open_);
+  // order-free: each wrong element gives the same result.
+  for (const auto& [hash, indexed] : by_hash_) {
+    HENGE_INVARIANT(indexed >= first_ && indexed < end() && entries_[indexed - first_].hash == hash);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace henge

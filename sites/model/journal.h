@@ -10,6 +10,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "core/base/time.h"
 #include "core/model/ring/record_key.h"
 #include "core/model/ring/site_map.h"
@@ -18,54 +19,69 @@ namespace henge {
 
 class Journal {
  public:
-  using Lanes = uint64_t;  // a bit for each
+  using Lanes = uint64_t;  // A set of lanes, with one bit for each.
   static constexpr size_t kLanesMax = kSiteEntriesMax;
   static constexpr Lanes BitOf(size_t lane) { return Lanes{1} << lane; }
 
   struct Entry {
     RecordKey key;
-    uint64_t hash = 0;   // the RecordHash after the change; 0 if the other sites may well have the record
-    uint32_t bytes = 0;  // of the record's newest form, which may be up to about twice as large
+    // The RecordHash after the change. It is 0 if the other sites may have the record already.
+    uint64_t hash = 0;
+    // An estimate of the size of the record's newest form, which may be up to about twice as large.
+    uint32_t bytes = 0;
     MonotonicTime at = {};
+    // The lanes whose sites still need the change.
     Lanes open = 0;
-    Lanes busy = 0;               // a shipment is under way, whose read may lack later changes (S8)
-    uint64_t previous = 0;        // the entry of the record that this change has replaced
-    bool typed = false;           // its bucket is
-    bool is_large_merge = false;  // it has siblings, so the other sites may well get the same record by their own merge
+    // The lanes with a shipment of the record in flight, which may lack later changes (S8). All of them are open.
+    Lanes busy = 0;
+    // The number of the entry for the record's previous form, or 0. It is below this entry's number.
+    uint64_t previous = 0;
+    bool typed = false;  // The record's bucket is typed.
+    // The record is large and has siblings, so the other sites may get the same record by a merge of their own.
+    bool is_large_merge = false;
   };
 
-  // `before` is the hash of the replaced record. Returns false if that record's entry stands for this change, too. It
-  // does if it has waited since `merge_until`, so that a long outage costs one entry for each key.
+  // Adds a change of the record whose hash was `before`. Returns false if the record's last entry now stands for this
+  // change too, which it may once it has waited since `merge_until`. So a long outage costs one entry for each key.
   bool Add(Entry entry, uint64_t before, MonotonicTime merge_until);
 
-  // Null once it is open in no lane, and has left.
+  // Returns the entry with this number, or null if Trim() has removed it or it doesn't exist yet.
   Entry* Find(uint64_t number) { return number < first_ || number >= end() ? nullptr : &entries_[number - first_]; }
   uint64_t first() const { return first_; }
   uint64_t end() const { return first_ + entries_.size(); }
   size_t bytes() const { return bytes_; }
 
+  // Closes the entry in `lanes`, and with it the earlier entries of its record.
   void End(uint64_t number, Lanes lanes);
-  // Another owner has shipped a record that includes the one with this hash (S11).
+  // Closes the entry with this hash as End() does, because another owner has shipped a record that includes it (S11).
   void EndEqual(uint64_t hash, Lanes lanes);
   void EndIf(Lanes lanes, absl::FunctionRef<bool(const Entry&)> ends);
 
-  // Lets entries leave that are open in no lane. Then it gives the oldest ones to `overflow` while it has more than
-  // `bytes_max`.
+  // Removes the oldest entries while they are closed in all lanes, or while the journal is larger than `bytes_max`.
+  // `overflow` gets each removed entry that was still open.
   void Trim(size_t bytes_max, absl::FunctionRef<void(uint64_t number, const Entry&)> overflow);
 
-  // end() if there is none.
+  // Returns the number of the oldest entry that is open in the lane, or end() if there is none.
   uint64_t OldestOpen(size_t lane);
   size_t CountOpen(size_t lane) const { return open_[lane]; }
+
+  // Returns INTERNAL if the entries and the fields that summarise them disagree. It walks all entries.
+  absl::Status CheckInvariants() const;
 
  private:
   void Close(Entry& entry, Lanes lanes);
 
   std::deque<Entry> entries_;
+  // The number of the first element of `entries_`.
   uint64_t first_ = 1;
+  // The estimated memory of all entries.
   size_t bytes_ = 0;
+  // Maps a hash to the number of an entry that is present and has that hash.
   absl::flat_hash_map<uint64_t, uint64_t> by_hash_;
+  // For each lane, the number of entries that are open in it.
   std::array<size_t, kLanesMax> open_ = {};
-  std::array<uint64_t, kLanesMax> oldest_ = {};  // no earlier one is open
+  // For each lane, a number below which no entry is open. It only saves OldestOpen() a search.
+  std::array<uint64_t, kLanesMax> oldest_ = {};
 };
 
 }  // namespace henge

@@ -14,7 +14,8 @@ namespace {
 // An entry that has waited for so long also stands for the later changes of its record.
 constexpr Duration kMergeEntriesAfter = std::chrono::seconds(2);
 
-// A smaller record costs less than the round trip of an offer.
+// Returns whether the record has siblings and is large enough to be offered before it is sent. A smaller record costs
+// less than the round trip of an offer.
 bool IsLargeMerge(std::string_view record) {
   constexpr size_t kOfferedMergeBytes = size_t{64} << 10;
   return record.size() > kOfferedMergeBytes && Object::Decode(record).value_or(Object()).siblings().size() > 1;
@@ -37,7 +38,7 @@ absl::StatusOr<std::vector<StoredJournal>> LoadJournal(StoreEngine& engine, uint
   return divided;
 }
 
-// No row says which sites have got its entries, so they are offered to all.
+// A stored row doesn't say which sites have got its entries, so they are offered to all sites.
 JournalKeeper::JournalKeeper(ShardCore& core, StoredJournal stored)
     : core_(core),
       causes_(std::move(stored.ledger.causes)),
@@ -77,7 +78,8 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
     const Bucket* const bucket = state.FindShared(item.key.bucket);
     if (bucket == nullptr || bucket->tablets.IsFormer(item.key.partition)) continue;
     const bool is_cut = bucket->typed && state.sites.uses_cuts();
-    // S39: the only writer builds on the late writes of a former home, so a third site must get these with its own.
+    // The only writer builds on the late writes of a former home, so it passes them on to a third site together with
+    // its own (S39).
     const bool passes_on = is_cut && bucket->role == SiteRole::kOnlyWriter && core_.feeds.size() > 1;
     if (item.arrived && !passes_on) continue;
     item.read_soon = !is_cut && core_.ShipperOf(item.key.partition) == core_.self;
@@ -102,7 +104,7 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
 }
 
 void JournalKeeper::OfferAgain(const RecordKey& key, size_t bytes) {
-  // A reminder must not push out an entry of a write.
+  // A repeated offer must not push the entry of a write out of the journal.
   if (lanes_ == 0 || !owned_[key.partition.value()] || core_.journal.bytes() > bytes_max() / 2) return;
   core_.journal.Add({.key = key,
                      .bytes = static_cast<uint32_t>(bytes),
@@ -134,7 +136,8 @@ void JournalKeeper::Trim() {
 
 void JournalKeeper::FollowRing() {
   FollowSites();
-  // The stored marks, and those from before the cuts, stand for records of both kinds.
+  // Stored marks, and marks from before the sites used cuts, don't tell typed records from others. So each of them is
+  // also made a cut mark.
   if (!std::exchange(has_cut_marks_, core_.sites().uses_cuts())) {
     for (const auto& [site, feed] : core_.feeds) {
       for (const auto& [partition, segments] : feed->MarksOf(MarkKind::kOwn).All())
@@ -160,7 +163,7 @@ void JournalKeeper::FollowSites() {
     if (is_linked(feed.site)) return false;
     feed.is_gone = true;
     core_.journal.EndIf(feed.bit(), [](const Journal::Entry&) { return true; });
-    HENGE_CHECK(core_.journal.CountOpen(feed.lane) == 0);  // S20: nothing waits for a removed site
+    HENGE_CHECK(core_.journal.CountOpen(feed.lane) == 0);  // Nothing waits for a removed site (S20).
     lanes_ &= ~feed.bit();
     return true;
   });
@@ -203,7 +206,7 @@ bool JournalKeeper::FollowCauses() {
   return std::exchange(causes_, heeded) != heeded;
 }
 
-// A table enters the store without entries, so the marks come first.
+// A recovery copies whole tables into the store, which makes no journal entries. So the partitions are marked first.
 void JournalKeeper::NoteRecovering(const std::vector<PartitionId>& partitions) {
   if (core_.feeds.empty()) return;
   std::vector<PartitionId> owned;
@@ -227,7 +230,7 @@ void JournalKeeper::CheckIfDue() {
   const int64_t interval_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(core_.options.check_interval).count();
   if (interval_ms == 0 || std::abs(WallMs() - checked_at_ms_) < interval_ms) return;
-  // A new journal has just marked everything.
+  // The first comparison is skipped, because a new journal has just marked everything.
   if (std::exchange(checked_at_ms_, WallMs()) != 0) BeginCheck(SiteId());
   is_ledger_stale_ = true;
   core_.on_work();

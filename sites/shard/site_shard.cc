@@ -225,6 +225,8 @@ MemberBacklog SiteShard::Report() {
   return report;
 }
 
+const Journal& SiteShard::journal() const { return parts_->core.journal; }
+
 void SiteShard::AddMetrics(FigureList* list) {
   ShardCore& core = parts_->core;
   if (!core.sites().is_site()) return;

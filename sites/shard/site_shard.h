@@ -23,6 +23,7 @@
 namespace henge {
 
 class BackgroundBudget;
+class Journal;
 class Reaper;
 class ReapMember;
 class Recovery;
@@ -108,6 +109,7 @@ class SiteShard {
   MemberBacklog Report();
 
   void AddMetrics(FigureList* list);
+  const Journal& journal() const;
 
  private:
   struct Parts;

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "core/base/check.h"
+#include "core/base/invariant.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/ballots.h"
 #include "sites/model/staged_cuts.h"
@@ -11,16 +12,20 @@
 namespace henge {
 namespace {
 
-size_t WindowPositionOf(const RecordKey& slot) { return slot.key.back() == '0' ? 0 : 1; }
+size_t WindowPositionOf(const RecordKey& record) { return record.key.back() == '0' ? 0 : 1; }
 
 }  // namespace
+
+void EntryHolder::NotifyListeners(PartitionId partition) {
+  for (const std::function<void(PartitionId)>& listener : listeners_) listener(partition);
+}
 
 void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
   Partition& known = partitions_[key.partition];
   known.stored[WindowPositionOf(key)].reset();
   if (record.empty()) {
     // The partition is being given up or discarded, with all that was applied.
-    known.slots.headers[WindowPositionOf(key)] = {};
+    known.window.headers[WindowPositionOf(key)] = {};
     known.applied = 0;
     known.unbroken_until = 0;
     known.unbroken_since.reset();
@@ -28,10 +33,10 @@ void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
     ++known.erasures;
     ++known.gaps;
   } else {
-    known.slots.Merge(EntryHeader::Of(record));
+    known.window.Merge(EntryHeader::Of(record));
     DropUnneeded(key.partition);
   }
-  changed_(key.partition);
+  NotifyListeners(key.partition);
 }
 
 void EntryHolder::OnStagedList(PartitionId partition, const Object& record) {
@@ -47,25 +52,25 @@ void EntryHolder::Load(PartitionId partition, Done done) {
   LoadFrom(partition, has_records ? 0 : kEntryWindowSize, std::move(done));
 }
 
-void EntryHolder::LoadFrom(PartitionId partition, size_t slot, Done done) {
+void EntryHolder::LoadFrom(PartitionId partition, size_t position, Done done) {
   Partition& known = partitions_[partition];
-  if (slot == kEntryWindowSize) {
+  if (position == kEntryWindowSize) {
     known.loaded = true;
-    changed_(partition);
+    NotifyListeners(partition);
     return done(absl::OkStatus());
   }
-  auto loaded = [this, &known, partition, slot, erasures = known.erasures,
+  auto loaded = [this, &known, partition, position, erasures = known.erasures,
                  done = std::move(done)](const absl::StatusOr<ReadReply>& read) mutable {
     if (!read.ok()) return done(read.status());
-    if (known.erasures != erasures) return LoadFrom(partition, slot, std::move(done));
+    if (known.erasures != erasures) return LoadFrom(partition, position, std::move(done));
     if (read->found) {
       const absl::StatusOr<Entry> entry = Entry::FromRecord(read->object);
       if (!entry.ok()) return done(entry.status());
-      known.slots.Merge(entry->header);
+      known.window.Merge(entry->header);
     }
-    LoadFrom(partition, slot + 1, std::move(done));
+    LoadFrom(partition, position + 1, std::move(done));
   };
-  place_.local.ReadStored(EntryRecordKey(partition, slot), std::move(loaded));
+  place_.local.ReadStored(EntryRecordKey(partition, position), std::move(loaded));
 }
 
 // A batch is applied only after a majority has applied all earlier ones, and a floor rises only above settled ones.
@@ -79,9 +84,9 @@ uint64_t EntryHolder::OldestPending(PartitionId partition) {
   const auto consider = [&](const BatchName& batch) {
     if (!IsSettled(partition, batch) && (oldest == 0 || batch.id < oldest)) oldest = batch.id;
   };
-  const EntryHeader& newest = known.slots.newest();
+  const EntryHeader& newest = known.window.newest();
   consider(newest.batch);
-  if (known.slots.Find(newest.previous) != nullptr) consider(newest.previous);
+  if (known.window.Find(newest.previous) != nullptr) consider(newest.previous);
   for (const std::shared_ptr<Held>& held : known.held) {
     if (held->writes > 0) consider(held->name);
   }
@@ -91,7 +96,7 @@ uint64_t EntryHolder::OldestPending(PartitionId partition) {
 EntryReport EntryHolder::Report(PartitionId partition, std::string recall) {
   const Partition& known = partitions_[partition];
   const MonotonicTime now = clock_.Now();
-  return {known.slots, Closed(partition), std::move(recall), known.unbroken_until,
+  return {known.window, Closed(partition), std::move(recall), known.unbroken_until,
           now - known.unbroken_since.value_or(now)};
 }
 
@@ -116,7 +121,7 @@ void EntryHolder::FollowBatches(MonotonicTime until) {
   for (size_t p = 0; p < followed_.size(); ++p) {
     const Partition* const known = partitions_.Find(PartitionId(static_cast<uint16_t>(p)));
     if (known == nullptr) continue;
-    followed_[p].span.has = followed_[p].next = std::max(known->slots.newest().index, known->unbroken_until);
+    followed_[p].span.has = followed_[p].next = std::max(known->window.newest().index, known->unbroken_until);
     if (known->applies_cut) followed_[p].span.needs = BatchSpan::kUnordered;
   }
 }
@@ -129,9 +134,9 @@ std::vector<BatchSpan> EntryHolder::Spans() {
   std::vector<BatchSpan> spans(clock_.Now() < follows_until_ ? followed_.size() : 0);
   for (size_t p = 0; p < spans.size(); ++p) {
     spans[p] = followed_[p].span;
-    // A pending batch that later entries have replaced is missed, too.
+    // The store has also missed a pending batch that later entries have replaced.
     const Partition* const known = partitions_.Find(PartitionId(static_cast<uint16_t>(p)));
-    const uint64_t newest = known == nullptr ? 0 : known->slots.newest().index;
+    const uint64_t newest = known == nullptr ? 0 : known->window.newest().index;
     if (newest > followed_[p].next + 1) spans[p].needs = std::max(spans[p].needs, newest - 1);
   }
   return spans;
@@ -146,7 +151,7 @@ Era EntryHolder::Closed(PartitionId partition) {
 
 bool EntryHolder::Close(PartitionId partition, Era era) {
   Partition& known = partitions_[partition];
-  if (!known.loaded || !known.slots.newest().IsSettledBefore(era)) return false;
+  if (!known.loaded || !known.window.newest().IsSettledBefore(era)) return false;
   known.closed = std::max(Closed(partition), era);
   return true;
 }
@@ -166,18 +171,18 @@ std::shared_ptr<EntryHolder::Held> EntryHolder::Hold(PartitionId partition, Entr
 
 void EntryHolder::DropUnneeded(PartitionId partition) {
   Partition& known = partitions_[partition];
-  const EntryHeader& newest = known.slots.newest();
+  const EntryHeader& newest = known.window.newest();
   std::erase_if(known.held, [&](const std::shared_ptr<Held>& held) {
     const bool replaced = held->name.id < newest.ballot && held->name != newest.batch && held->name != newest.previous;
     return held->writes == 0 && (replaced || IsSettled(partition, held->name));
   });
 }
 
-// The greater ballot wins, and an entry is a value that lasts.
+// An entry replaces the stored one only with a greater ballot. Its record never expires.
 std::optional<Overwrite> EntryHolder::OverwriteOfEntryRecord(PartitionId partition, const EntryHeader& header) {
   const Partition& known = partitions_[partition];
   const std::optional<RecordSummary>& stored = known.stored[header.slot()];
-  if (!stored.has_value() || header.ballot <= known.slots.headers[header.slot()].ballot) return std::nullopt;
+  if (!stored.has_value() || header.ballot <= known.window.headers[header.slot()].ballot) return std::nullopt;
   return Overwrite{*stored, {.kind = KeyKind::Lasting()}};
 }
 
@@ -211,10 +216,11 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
       return absl::OutOfRangeError("stale era: a round of reaping has begun since the batch was made");
     }
     HENGE_RETURN_IF_ERROR(admit());
-    partitions_[partition].slots.Merge(header);
-    // An opening also leaves out a batch that a majority has applied.
+    partitions_[partition].window.Merge(header);
+    // An empty `previous` means that the entry before had no batch, except in the opening of a term: that also omits a
+    // batch that a majority has applied.
     if (!header.opens && header.previous.empty() && header.index > 0) NoteKnown(partition, header.index - 1);
-    changed_(partition);
+    NotifyListeners(partition);
     return absl::OkStatus();
   };
   if (previous != nullptr) {
@@ -236,9 +242,11 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
 }
 
 void EntryHolder::Settle(const Place& place, EntryMessage message, Done done) {
-  // The disk has admitted a batch that lies in a slot.
+  // A batch that lies in the window was admitted to the disk before, so a nearly full disk must not refuse it now.
   const bool stores = message.stores && Slots(place.partition).Find(message.entry.header.batch) == nullptr;
-  if (absl::Status room = place_.local.AdmitWrite(/*tombstone=*/!stores); !room.ok()) return done(std::move(room));
+  if (absl::Status admitted = place_.local.AdmitWrite(/*tombstone=*/!stores); !admitted.ok()) {
+    return done(std::move(admitted));
+  }
   std::shared_ptr<Held> held = Hold(place.partition, std::move(message.entry));
   if (held == nullptr) return done(absl::OkStatus());
   BatchReplica::Merges merges{.stores = stores, .admit = [] { return absl::OkStatus(); }};
@@ -248,7 +256,7 @@ void EntryHolder::Settle(const Place& place, EntryMessage message, Done done) {
 
 absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
                                    std::vector<std::optional<Overwrite>> overwrites, BatchReplica::Merges* merges) {
-  HENGE_CHECK(!IsSettled(partition, committed.name));  // T44: an old batch could bring an erased key back
+  HENGE_CHECK(!IsSettled(partition, committed.name));  // An old batch could bring an erased key back (T44).
   HENGE_ASSIGN_OR_RETURN(RecordBatch batch, RecordBatch::Decode(committed.body, partition));
   if (overwrites.size() != batch.records.size()) overwrites.assign(batch.records.size(), std::nullopt);
   std::ranges::move(merges->records, std::back_inserter(batch.records));
@@ -256,7 +264,7 @@ absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
   merges->records = std::move(batch.records);
   merges->overwrites = std::move(overwrites);
   merges->arrived = batch.arrived;
-  // The sequencer has minted none of these records.
+  // Records from other sites were not minted by the sequencer, so it gets no report of their stored form.
   if (batch.arrived && merges->written) {
     merges->written = [written = std::move(merges->written)](const RecordKey& key,
                                                              const std::optional<RecordSummary>& stored) mutable {
@@ -283,16 +291,37 @@ void EntryHolder::Write(const Place& place, BatchReplica::Merges merges, std::sh
                   done = std::move(done)](absl::Status stored) mutable {
     Partition& known = partitions_[partition];
     if (committed != nullptr) {
+      HENGE_CHECK(committed->writes > 0);
       --committed->writes;
       BatchSpan* const span = FollowedSpan(partition);
       if (span != nullptr && stored.ok()) span->has = std::max(span->has, committed->index + 1);
       if (stored.ok() && known.erasures == erasures) known.applied = std::max(known.applied, committed->name.id);
     }
     DropUnneeded(partition);
-    changed_(partition);
+    NotifyListeners(partition);
     done(std::move(stored));
   };
   place_.batches.MergeAll(place, std::move(merges), std::move(written));
+}
+
+absl::Status EntryHolder::CheckInvariants(PartitionId partition) const {
+  HENGE_INVARIANT(followed_.empty() || followed_.size() == kPartitionCount);
+  const Partition* const known = partitions_.Find(partition);
+  if (known == nullptr) return absl::OkStatus();
+  for (size_t position = 0; position < kEntryWindowSize; ++position) {
+    const EntryHeader& header = known->window.headers[position];
+    if (header.ballot == 0) continue;
+    HENGE_INVARIANT(header.slot() == position);
+    HENGE_INVARIANT(header.batch.id <= header.ballot && header.previous.id < header.ballot);
+    HENGE_INVARIANT(header.batch.empty() || header.previous.id < header.batch.id);
+  }
+  HENGE_INVARIANT((known->unbroken_until != 0) == known->unbroken_since.has_value());
+  for (const std::shared_ptr<Held>& held : known->held) {
+    HENGE_INVARIANT(!held->name.empty() && held->writes >= 0);
+    HENGE_INVARIANT(held->writes > 0 || held->name.id > known->applied);
+    HENGE_INVARIANT(std::ranges::count(known->held, held->name, &Held::name) == 1);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace henge

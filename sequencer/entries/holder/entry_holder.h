@@ -1,8 +1,8 @@
-// A holder's side of entries: it stores them as pending, and applies a batch once it hears that a majority has it
-// (T41).
+// A holder's side of entries. It stores each entry as pending, and applies its batch once it hears that a majority has
+// it (T41).
 //
-// Owned by the Voter, on its loop. It mirrors the headers in its slots, whoever writes them. Each `done` runs once,
-// perhaps inside the call.
+// Owned by the Voter, on its loop. The window of a partition is its last two entry records, and this class mirrors
+// their headers in memory, whoever writes them. Each `done` runs once, perhaps inside the call.
 #pragma once
 
 #include <array>
@@ -29,114 +29,135 @@ class EntryHolder {
   using Place = BatchReplica::Place;
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
-  // All outlive it. `log` gets the results of the batches that it applies.
+  // The arguments outlive the holder. `log` gets the results of the batches that the holder applies.
   EntryHolder(const VoterPlace& place, const Clock& clock, BatchLog& log) : place_(place), clock_(clock), log_(log) {}
 
-  // `changed` runs when a partition's slots or its applied batches change. It must not call the store.
-  void OnChange(std::function<void(PartitionId)> changed) { changed_ = std::move(changed); }
-  // The sequencer of this shard, for the keys that it has in memory. No function may call the store.
+  // Adds a listener that runs when the window or the applied batches of a partition change. It must not call the store.
+  void OnChange(std::function<void(PartitionId)> changed) { listeners_.push_back(std::move(changed)); }
+  // The callbacks by which this shard's sequencer keeps its loaded keys up to date. They must not call the store.
   struct LoadedKeysLink {
-    // Whether it has to hear of each record that others write in the partition.
+    // Returns whether the sequencer has keys of the partition, and so must hear of each record that others write.
     std::function<bool(PartitionId)> has_keys = [](PartitionId) { return false; };
-    // As BatchReplica::Merges::written, for a record that it has minted in this term, or without one.
+    // Reports the stored form of a record that the sequencer has minted in the given term, or without a term.
     std::function<void(Term, const RecordKey&, const std::optional<RecordSummary>&)> written = [](auto&&...) {};
   };
   void LinkLoadedKeys(LoadedKeysLink link) { loaded_keys_ = std::move(link); }
   const LoadedKeysLink& loaded_keys() const { return loaded_keys_; }
 
-  // Somebody else writes a slot. `record` is empty for an erasure.
+  // Notes that a repair, a move or another writer is writing an entry record. `record` is empty for an erasure.
   void OnWrite(const RecordKey& key, const Object& record);
 
-  // Reads the slots, once in each process. The questions below need it.
+  // Reads the partition's window from the store, once in each process. The three functions after IsLoaded() need it.
   void Load(PartitionId partition, Done done);
   bool IsLoaded(PartitionId partition) { return partitions_[partition].loaded; }
-  const EntryWindow& Slots(PartitionId partition) { return partitions_[partition].slots; }
-  // The id of the oldest batch that may be acknowledged and that this store holds only as an entry; 0 if there is none.
+  const EntryWindow& Slots(PartitionId partition) { return partitions_[partition].window; }
+  // Returns the id of the oldest batch that may be acknowledged and that this store holds only as an entry, or 0.
   uint64_t OldestPending(PartitionId partition);
+  // Returns what a new sequencer needs to know of this holder. `recall` is passed on as it is.
   EntryReport Report(PartitionId partition, std::string recall);
 
-  // Takes no new batch from before `era` any more, unless an older one may yet be applied (T44). Returns whether it
-  // does.
+  // Refuses new batches from before `era` from now on, so that reaping may pass it (T44). Returns false, and changes
+  // nothing, if such a batch may yet be applied.
   bool Close(PartitionId partition, Era era);
 
-  // Follows the batches of all partitions from now on, for a cut (T52). The slots are loaded. A past time ends that.
+  // Tracks which batches each partition gets until `until`, so that a backup can make a consistent cut (T52). The
+  // windows must be loaded. A time in the past ends the tracking.
   void FollowBatches(MonotonicTime until);
-  // Null unless it follows them.
+  // Returns the tracked span of the partition, or null if no batches are being tracked.
   BatchSpan* FollowedSpan(PartitionId partition);
-  // Of all partitions; empty unless it follows them. A copy has what this says before it is made, and needs what this
-  // says afterwards.
+  // Returns the spans of all partitions, or none if no batches are being tracked. A copy of the store has at least what
+  // `has` says before the copy, and needs at most what `needs` says after it.
   std::vector<BatchSpan> Spans();
 
-  // Rises whenever this store may have got something of a batch without all that came before it (S30).
+  // Returns a counter that rises whenever this store may have got a part of a batch without all earlier batches (S30).
   uint64_t CountGaps(PartitionId partition) { return partitions_[partition].gaps; }
   void NoteGap(PartitionId partition) { ++partitions_[partition].gaps; }
 
-  // Somebody writes the list of the staged cuts. No copy counts while one of them is half applied (S32).
+  // Notes a write of the partition's list of staged cuts. While such a cut is half applied, a copy of the partition is
+  // not consistent (S32).
   void OnStagedList(PartitionId partition, const Object& record);
 
   struct Offer {
     EntryMessage message;
-    bool own = false;                          // of this shard's sequencer
-    absl::AnyInvocable<absl::Status()> admit;  // as in BatchReplica::Merges
+    bool own = false;  // The entry comes from this shard's sequencer.
+    // Runs right before the write, which an error prevents.
+    absl::AnyInvocable<absl::Status()> admit;
   };
-  // Stores the entry, and applies the batch before it in the same write. `done` gets false if it lacks that batch.
+  // Stores the entry, and applies the batch before it in the same write. `done` gets false if the holder lacks that
+  // batch.
   void Take(const Place& place, Offer offer, absl::AnyInvocable<void(absl::StatusOr<bool>)> done);
   // Applies the batch of an entry that a majority has taken.
   void Settle(const Place& place, EntryMessage message, Done done);
 
+  // Returns INTERNAL if the partition's state breaks an invariant of its fields. Call it between turns of the loop.
+  absl::Status CheckInvariants(PartitionId partition) const;
+
  private:
-  // The body of an entry, so that the next one needs no read.
+  // A pending batch that is kept in memory, so that the next entry can apply it without a read.
   struct Held {
     BatchName name;
-    uint64_t index = 0;
+    uint64_t index = 0;  // The place of its entry in the chain.
     std::string body;
-    int writes = 0;  // that are applying it
+    int writes = 0;  // The number of writes in flight that apply the batch.
   };
   struct Partition {
-    EntryWindow slots;
-    std::array<std::optional<RecordSummary>, kEntryWindowSize>
-        stored;  // of a slot's record, if this object wrote it last
-    bool loaded = false;
-    bool applies_cut = false;
+    // The headers of the entry records, with those that are being written. Each lies at the position that its index
+    // gives, and names no batch with an id above its ballot.
+    EntryWindow window;
+    // The stored form of each entry record, if this object has written it last.
+    std::array<std::optional<RecordSummary>, kEntryWindowSize> stored;
+    bool loaded = false;       // The window has been read from the store.
+    bool applies_cut = false;  // A staged cut is half applied.
+    // Counts the erasures of entry records. A read or a write that overlaps one is out of date.
     uint32_t erasures = 0;
     uint32_t gaps = 0;
-    uint64_t applied = 0;  // the newest batch that this process has applied, durably
+    // The id of the newest batch that this process has applied durably, or 0.
+    uint64_t applied = 0;
+    // New batches of earlier eras are refused. It has a value from its first use on, and only rises.
     std::optional<Era> closed;
-    uint64_t unbroken_until = 0;  // as in EntryReport
+    // Since `unbroken_since`, the log has got the results of each committed entry below this index. It is 0 exactly if
+    // `unbroken_since` has no value.
+    uint64_t unbroken_until = 0;
     std::optional<MonotonicTime> unbroken_since;
+    // The pending batches, each of them once. A batch up to `applied` stays only while a write of it is in flight.
     std::vector<std::shared_ptr<Held>> held;
   };
+  struct Followed {
+    BatchSpan span;
+    uint64_t next = 0;  // The index of the entry that would follow without a gap.
+  };
 
+  void NotifyListeners(PartitionId partition);
   Era Closed(PartitionId partition);
-  // The log has all results of the committed entry with this index.
+  // Notes that the log has all results of the committed entry with this index.
   void NoteKnown(PartitionId partition, uint64_t index);
-  void LoadFrom(PartitionId partition, size_t slot, Done done);
-  // Whether this store needs nothing more of the batch: it has applied it, or a majority has, or nobody ever will.
+  void LoadFrom(PartitionId partition, size_t position, Done done);
+  // Returns whether this store needs nothing more of the batch: it has applied it, or a majority has, or nobody will.
   bool IsSettled(PartitionId partition, const BatchName& batch);
   std::shared_ptr<Held> FindHeld(PartitionId partition, const BatchName& batch);
+  // Keeps the entry's batch in memory and returns it. Returns null if the batch is settled.
   std::shared_ptr<Held> Hold(PartitionId partition, Entry entry);
   void DropUnneeded(PartitionId partition);
-  // What the entry replaces in its slot, if that is known.
+  // Returns what the entry replaces in its entry record, if that is known without a read.
   std::optional<Overwrite> OverwriteOfEntryRecord(PartitionId partition, const EntryHeader& header);
-  // What the records of the previous batch replace. Empty unless this replica is as the sequencer's was (P44).
+  // Returns what the records of the previous batch replace, which saves their reads. The result is empty unless this
+  // replica equals the sequencer's at the time when it sent the entry (P44).
   std::vector<std::optional<Overwrite>> OverwritesOfPrevious(PartitionId partition, Offer* offer) const;
-  // Puts the records of `committed` before those of `merges`. `overwrites` is empty, or should have one for each.
+  // Puts the records of `committed` before those of `merges`. `overwrites` is ignored unless it has one for each
+  // record.
   absl::Status AddBatch(PartitionId partition, const Held& committed, std::vector<std::optional<Overwrite>> overwrites,
                         BatchReplica::Merges* merges);
-  // `merges` has the records of `committed`, which may be null.
+  // Writes `merges`, which include the records of `committed` unless that is null.
   void Write(const Place& place, BatchReplica::Merges merges, std::shared_ptr<Held> committed, Done done);
 
   const VoterPlace& place_;
   const Clock& clock_;
   BatchLog& log_;
-  std::function<void(PartitionId)> changed_ = [](PartitionId) {};
+  std::vector<std::function<void(PartitionId)>> listeners_;
   LoadedKeysLink loaded_keys_;
   PartitionTable<Partition> partitions_;
-  struct Followed {
-    BatchSpan span;
-    uint64_t next = 0;  // the index that would leave no gap
-  };
-  std::vector<Followed> followed_;  // by partition
+  // One element for each partition while batches are tracked. It is out of date from `follows_until_` on.
+  std::vector<Followed> followed_;
   MonotonicTime follows_until_;
 };
 

@@ -8,7 +8,7 @@ namespace {
 
 constexpr size_t kEntryHeaderBytesMax = 96;
 constexpr size_t kOverwriteBytesUsual = 16;
-// So that a claimed number of records, each of one byte, can't take much more memory than the message.
+// Bounds the records of a BatchBase, so that a message of one-byte records can't claim much more memory than its size.
 constexpr size_t kBaseRecordsMax = size_t{1} << 20;
 
 enum class OverwriteForm : uint8_t { kUnknown = 0, kKept = 1, kReaped = 2 };
@@ -31,7 +31,7 @@ void WriteBatchBase(const BatchBase& base, ByteWriter* out) {
   }
 }
 
-// A batch with more records than the bound is read and merged.
+// Reads a BatchBase. One with too many records is dropped, and the holder then reads and merges the batch's records.
 BatchBase ReadBatchBase(ByteReader* in) {
   BatchBase base{.root = in->Fixed64()};
   const size_t count = in->Count(1);

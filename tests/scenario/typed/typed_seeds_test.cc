@@ -101,6 +101,7 @@ constexpr Planted kPlanted[] = {
     {"IgnoredRoots", PlantedBug::kIgnoredRoots, "P44", 1},
     {"UnconfirmedReads", PlantedBug::kUnconfirmedReads, "I31", 11},
     {"NoFirstRead", PlantedBug::kNoFirstRead, "I31", 2},
+    {"MisnamedBatches", PlantedBug::kMisnamedBatches, "I56", 2},
     {"ForgottenJobs", PlantedBug::kForgottenJobs, "I30", 52},
     {"TornBatches", PlantedBug::kTornBatches, "I31", 2},
     {"AppliedAtOnce", PlantedBug::kAppliedAtOnce, "I36", 90},

@@ -52,6 +52,10 @@ void Monitor::NoteVersions(const std::string& key, const Object& object) {
   }
 }
 
+void Monitor::OnBrokenInvariant(int node, std::string_view fault) {
+  violations_.push_back({"I56", absl::StrCat("node ", node, ": ", std::string(fault))});
+}
+
 void Monitor::OnWrongOverwrite(int node, const std::string& key, const std::string& fault) {
   violations_.push_back({"P44", absl::StrCat("node ", node, " wrote ", key, " without a read, and ", fault)});
 }

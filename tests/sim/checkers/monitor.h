@@ -71,6 +71,8 @@ class Monitor {
 
   // A replica has written over a record without a read, and got it wrong (P44).
   void OnWrongOverwrite(int node, const std::string& key, const std::string& fault);
+  // A part of the node has broken an invariant of its own fields (I56).
+  void OnBrokenInvariant(int node, std::string_view fault);
 
   const Violations& violations() const { return violations_; }
   // The dots under which a mutation was minted. There are several if a retry minted it again (P8).

@@ -67,6 +67,7 @@ constexpr std::pair<const char*, PlantedBug> kBugs[] = {
     {"unapplied-batches", PlantedBug::kUnappliedBatches},
     {"adopt-own", PlantedBug::kAdoptOwn},
     {"no-opening", PlantedBug::kNoOpening},
+    {"misnamed-batches", PlantedBug::kMisnamedBatches},
     {"hasty-alone", PlantedBug::kHastyAlone},
     {"unjoined-heads", PlantedBug::kUnjoinedHeads},
     {"stale-pages", PlantedBug::kStalePages},

@@ -63,6 +63,7 @@ enum class PlantedBug : uint8_t {
   kUnappliedBatches,     // a holder counts for an entry although it lacks the batch before (T41 absent)
   kAdoptOwn,             // a new term adopts its own last entry (T42 absent)
   kNoOpening,            // other holders get no opening (T42 absent)
+  kMisnamedBatches,      // other holders get entries that name their own batch as the one before (I56 shows it)
   kHastyAlone,           // an owner takes the others for silent without asking them (T7 absent)
   kUnjoinedHeads,        // a load takes a peer's version of a key for one that it has joined (T11, T34 absent)
   kStalePages,           // a new sequencer trusts its own pages (T2 absent for them)

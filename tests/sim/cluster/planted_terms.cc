@@ -93,6 +93,7 @@ void PlantedTermsTransport::Spoil(VoteRequest* vote) const {
   EntryMessage message = *EntryMessage::Decode(vote->object);
   SpoilBatch(vote->key.partition, &message.entry.body);
   SpoilBatch(vote->key.partition, &message.caches);
+  if (bug_ == PlantedBug::kMisnamedBatches) message.entry.header.previous = message.entry.header.batch;
   vote->object = message.Encode();
 }
 

@@ -209,6 +209,7 @@ absl::Status SimNode::Start() {
                                                [this](ClientRequest request, SimClientServer::ReplyFn reply) {
                                                  OnClientRequest(std::move(request), std::move(reply));
                                                });
+  CheckInvariantsAfterEachTurn();
   if (options_.backups != nullptr) ServeBackups();
   if (options_.extras != nullptr) options_.extras->OnStart(*this);
   PumpBackground();

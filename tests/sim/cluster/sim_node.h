@@ -200,6 +200,7 @@ class SimNode {
  private:
   NodeOptions OptionsOfNode();
   void ServeBackups();
+  void CheckInvariantsAfterEachTurn();
   void AddExtras(NodeEnvironment* environment);
   void PlantTransports(NodeEnvironment* environment);
   PeerHandler* HandlerOf(int shard);

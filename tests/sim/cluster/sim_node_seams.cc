@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "sequencer/model/swaps/swap_message.h"
+#include "tests/sim/checkers/shard_invariants.h"
 #include "tests/sim/cluster/forgetful_transport.h"
 #include "tests/sim/cluster/planted_seams.h"
 #include "tests/sim/cluster/planted_terms.h"
@@ -155,6 +156,15 @@ void SimNode::AddExtras(NodeEnvironment* environment) {
     for (const CommitItem& item : items) process_->workers().OccupyDisk(item.record.object.size());
     if (options_.extras != nullptr) options_.extras->OnCommit(*this, items);
   });
+}
+
+void SimNode::CheckInvariantsAfterEachTurn() {
+  for (int s = 0; s < options_.shards; ++s) {
+    process_->loop(s).AfterEachTurn([this, invariants = ShardInvariants(node_->shard(s))]() mutable {
+      const absl::Status status = invariants.CheckTurn();
+      if (!status.ok()) monitor_.OnBrokenInvariant(static_cast<int>(member().value()), status.ToString());
+    });
+  }
 }
 
 void SimNode::ServeBackups() {

@@ -71,6 +71,7 @@ void SimExecutor::RunTurn() {
   in_turn_ = true;
   loop_.RunTurn(clock_, 1 + random_.Below(options_.turn_closures_max));
   in_turn_ = false;
+  if (after_turn_ && alive()) after_turn_();
   Arrange();
 }
 

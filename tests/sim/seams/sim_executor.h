@@ -51,6 +51,8 @@ class SimExecutor final : public Executor {
 
   // Makes the process slower or faster from the next turn on.
   void SetOptions(SimLoopOptions options) { options_ = options; }
+  // `check` runs after each turn. It must not post anything, or the run would differ from one without it.
+  void AfterEachTurn(Closure check) { after_turn_ = std::move(check); }
 
   // Whether nothing is posted or deferred (timers may be armed).
   bool quiet() const { return !loop_.HasWork(); }
@@ -68,6 +70,7 @@ class SimExecutor final : public Executor {
   const uint64_t id_;
   SimLoopOptions options_;
   TurnLoop loop_;
+  Closure after_turn_;
   std::optional<SimScheduler::EventId> turn_;  // the next one, if it is scheduled
   bool turn_for_work_ = false;                 // turn_ was scheduled for posted work, not for a timer
   SimTime free_at_;

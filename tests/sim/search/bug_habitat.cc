@@ -48,6 +48,7 @@ Profile ProfileFor(PlantedBug bug) {
     case kUnappliedBatches:
     case kAdoptOwn:
     case kNoOpening:
+    case kMisnamedBatches:
     case kHastyAlone:
     case kUnjoinedHeads:
       return Profile::kTyped;

@@ -30,6 +30,22 @@ TEST(JournalTest, S11AReceiptEndsTheEntryWithItsHashAndThoseBeforeButNoLaterOne)
   EXPECT_EQ(journal.CountOpen(1), 3U);
 }
 
+TEST(JournalTest, TheInvariantsShowAnEntryThatWasChangedBehindItsCounters) {
+  Journal journal;
+  for (const uint64_t hash : {11, 12}) journal.Add(Change("a", hash), hash - 1, kNever);
+  journal.End(1, Journal::BitOf(0));
+  EXPECT_EQ(journal.CheckInvariants(), absl::OkStatus());
+  const std::vector<void (*)(Journal::Entry&)> faults = {
+      [](Journal::Entry& entry) { entry.busy = Journal::BitOf(0); }, [](Journal::Entry& entry) { entry.open = kBoth; },
+      [](Journal::Entry& entry) { entry.hash = 99; }, [](Journal::Entry& entry) { entry.previous = 2; },
+      [](Journal::Entry& entry) { entry.key.key = "longer"; }};
+  for (const auto fault : faults) {
+    Journal broken = journal;
+    fault(*broken.Find(1));
+    EXPECT_TRUE(absl::IsInternal(broken.CheckInvariants()));
+  }
+}
+
 TEST(JournalTest, S8AnOldEntryStandsForLaterChangesUnlessItsRecordWasRead) {
   Journal journal;
   EXPECT_TRUE(journal.Add(Change("a", 11), 0, MonotonicTime::max()));
