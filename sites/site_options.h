@@ -9,13 +9,17 @@
 namespace henge {
 
 struct SiteOptions {
-  // Maximum size of the journals of all shards together. It applies in memory, and again on disk.
+  // The maximum size of all shards' journals together. A journal lists the changes that other sites have yet to get.
+  // The limit applies to memory and to the disk separately.
   uint64_t journal_bytes_max = uint64_t{64} << 20;
-  Duration away_max{0};  // A site that is silent for this long is removed by force. 0 means never.
+  Duration away_max{0};  // Another site that is silent for this long is removed by force. 0 means never.
   Duration check_interval = std::chrono::hours(24 * 7);
   Duration heartbeat = std::chrono::seconds(1);
-  Duration ship_pause = std::chrono::milliseconds(10);  // The pause between two shipments of a shard to one site.
-  size_t cut_part_bytes = size_t{1} << 20;  // A larger cut is staged at the other site, in parts of about this size.
+  // The pause between two messages with records that one shard sends to one other site.
+  Duration ship_pause = std::chrono::milliseconds(10);
+  // A consistent copy of a partition (a cut) that exceeds this size is sent in parts of about this size. The other site
+  // keeps the parts until it has them all.
+  size_t cut_part_bytes = size_t{1} << 20;
 };
 
 // Describes a client's wait until other sites have the writes that this site has acknowledged (S14).

@@ -18,7 +18,8 @@ namespace henge {
 namespace {
 
 constexpr char kSpooling[] = "can't keep the collections of the backup on the disk of the data";
-// The spool leaves this much space free, because the restored records and their compaction need the same disk.
+// For each byte that it holds, the spool leaves this many bytes of the disk free, because the restored records and
+// their compaction need the same disk.
 constexpr uint64_t kFreeBytesPerSpooledByte = 2;
 // Blocks are large because the table's index, which stays in memory, has a key for each block.
 constexpr size_t kSpoolBlockBytes = size_t{16} << 10;
@@ -31,7 +32,8 @@ rocksdb::Options SpoolOptions() {
   return options;
 }
 
-// The era is written in native byte order, because only this process reads the table.
+// Encodes a record for the spool. The field `era` is written in native byte order, because only this process reads the
+// spool's file.
 std::string EncodeSpooled(const BackupReader::Record& record) {
   const uint32_t era = record.era.value();
   return std::string(reinterpret_cast<const char*>(&era), sizeof(era)) + record.object.Encode();
@@ -113,7 +115,8 @@ absl::StatusOr<std::optional<CollectionSpool::Record>> CollectionSpool::NextHead
       next_head_ = entry.key + '\0';
       return DecodeSpooled(entry.key, entry.value);
     }
-    // Skip the rest of the segment: its pages follow all its heads.
+    // This record is a page of a collection. Within a segment of the partition, pages sort after all other records, so
+    // skip to the next segment.
     next_head_ = SegmentEnd(LeafOfKey(entry.key));
   }
 }

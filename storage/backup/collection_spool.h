@@ -1,4 +1,5 @@
-// Keeps the heads and pages of one partition's collections while a restore scans the partition.
+// Keeps the records of one partition's collections while a restore scans the partition. A collection consists of a main
+// record (its head) and of further records with its members (its pages).
 //
 // A collection's pages are scattered over its partition. Looking them up in an object store would cost several requests
 // each, and download the partition many times. The spool stays in memory while it is small, and then spills into one
@@ -42,7 +43,8 @@ class CollectionSpool {
   bool is_full() const { return is_full_; }
 
   absl::StatusOr<std::optional<Record>> Find(const RecordKey& key);
-  // Returns the next record that is not a page, or nullopt after the last one.
+  // Returns the next main record of a collection, skipping the pages that hold members. Returns nullopt after the last
+  // one.
   absl::StatusOr<std::optional<Record>> NextHead();
 
  private:

@@ -9,10 +9,12 @@
 
 namespace henge {
 
-// Returns the linked files. A file that `base` already has gets its hash and the name of the backup that holds its
-// bytes. The other files have no hash yet. `base` may be null.
+// Returns the files that are hard-linked into the scratch directory. If the earlier backup `base` already has a file,
+// the result gives that file's hash and the name of the backup that holds its bytes. The other files have no hash yet.
+// `base` is null for a full backup.
 absl::StatusOr<std::deque<BackupFile>> ListLinkedFiles(const BackupPlace& place, const BackupManifest* base);
-// Returns RESOURCE_EXHAUSTED if the data disk, on which the links pin old files, has too little free space.
+// Returns RESOURCE_EXHAUSTED if the data disk has too little free space. A running backup uses up space there, because
+// its hard links keep the files that the store has since deleted.
 absl::Status CheckDataDisk(const BackupPlace& place);
 
 }  // namespace henge

@@ -1,5 +1,5 @@
-// The base class of the archives in a directory and in an object store. Both first hard-link the node's files into its
-// scratch directory. Internal to storage; a worker makes the calls, which block.
+// The base class of both kinds of backup archive: a directory and an object store. Both begin a backup by hard-linking
+// the node's files into the node's scratch directory. Internal to storage. The calls block, and run on a worker thread.
 #pragma once
 
 #include <utility>

@@ -17,7 +17,7 @@ namespace {
 
 constexpr size_t kComparedPiecesAtOnce = 8;
 
-// Downloads files, and compares them with their manifests.
+// Verifies a backup: downloads its files, and compares each file with its entry in the manifest.
 class ObjectCheck final : public SlicedWork {
  public:
   explicit ObjectCheck(ObjectStore& store) : store_(store) {}
@@ -71,7 +71,8 @@ class ObjectArchive final : public LinkingArchive {
   ObjectArchive(BackupPlace place, std::unique_ptr<ObjectStore> store)
       : LinkingArchive(std::move(place)), store_(std::move(store)) {}
 
-  // Checks nothing, because a backup's first step has no time to wait out an outage. Write() reports an unusable store.
+  // Returns OK without contacting the object store, because a backup's first step must be quick and can't wait for an
+  // outage to end. Write() later reports an unusable store.
   absl::Status Check() override { return absl::OkStatus(); }
 
   absl::StatusOr<std::unique_ptr<PartWriter>> Write(BackupManifest head, const std::string& base) override {
@@ -157,8 +158,9 @@ absl::StatusOr<std::vector<BackupPart>> ObjectArchive::Find(const std::string& n
   return parts;
 }
 
-// Hides the manifests, then checks again that no incremental backup needs them; on an error it restores them. An
-// incremental backup that finishes meanwhile is either seen by this check, or misses its base's manifest and gives up.
+// Begins to delete the backup `name` by removing its manifests. Then checks again that no incremental backup builds on
+// `name`, and puts the manifests back on an error. If an incremental backup finishes meanwhile, either this check sees
+// it, or that backup finds its base's manifest missing and gives up.
 absl::Status ObjectArchive::HideManifests(const std::string& name, const std::vector<ObjectPart>& parts) {
   std::map<const ObjectPart*, std::string> hidden;
   absl::Status status;
@@ -187,7 +189,7 @@ absl::Status ObjectArchive::HideManifests(const std::string& name, const std::ve
 
 absl::Status ObjectArchive::Delete(const std::string& name, uint64_t number) {
   HENGE_RETURN_IF_ERROR(CheckBackupName(name));
-  // Every node gets the request to delete, and all but the first find nothing.
+  // Every node gets the request to delete the backup. The first node deletes it, so the others find nothing.
   HENGE_ASSIGN_OR_RETURN(const std::vector<BackupPart> found, Find(name));
   std::vector<ObjectPart> parts;
   for (const BackupPart& one : found) {

@@ -1,9 +1,9 @@
-// An archive of backups in an object store. Its keys equal the paths in a directory of backups (backup_files.h), so any
-// tool can copy between the two.
+// An archive of backups in an object store. Its object keys equal the file paths in a directory of backups
+// (backup_files.h), so any tool can copy backups between a store and a directory.
 //
-// An object store can't rename. So a part is written under its final keys, and the marker object
-// NAME/MEMBER~partial/store exists until the part has its manifest. The marker is written first and deleted last, so
-// that the node's next backup finds any leftovers.
+// An object store can't rename. So each member writes its part of a backup under the final keys, and keeps a marker
+// object NAME/MEMBER~partial/store until the part has its manifest. The marker is written first and deleted last, so
+// that the node's next backup finds whatever an interrupted backup has left.
 #pragma once
 
 #include <memory>

@@ -18,7 +18,8 @@ struct ObjectPart {
   std::string name;  // The backup's name.
   std::string member;
 
-  // Returns the part that holds the bytes of `file`: `part` itself, or the same member's part of an earlier backup.
+  // Returns the backup part that stores the bytes of `file`. That is `part` itself or, if an incremental backup has
+  // reused the file, the same member's part of an earlier backup.
   static ObjectPart Holding(ObjectStore& store, const BackupManifest& part, const BackupFile& file) {
     return {store, file.in.empty() ? part.name : file.in, part.MemberName()};
   }
@@ -26,7 +27,7 @@ struct ObjectPart {
   std::string MarkKey() const { return absl::StrCat(name, "/", member, kPartialSuffix, "/", kOwnerName); }
 
   // Reads the part's manifest. Returns NOT_FOUND if there is none, DATA_LOSS if it is damaged, and OUT_OF_RANGE if its
-  // format is unknown. Other errors say nothing about the part.
+  // format is unknown. Any other error comes from the object store, and doesn't mean that the part is bad.
   absl::StatusOr<BackupManifest> ReadManifest() const;
   // Deletes the whole part. A half-deleted part never appears complete, and a later call can finish the deletion.
   absl::Status Delete() const;
@@ -35,10 +36,11 @@ struct ObjectPart {
 // Returns the files of `part` that the store lacks, or has with a different size.
 absl::StatusOr<std::vector<BackupFile>> FindMissingObjects(ObjectStore& store, const BackupManifest& part);
 
-// Like BackupWriter::Begin, but doesn't verify the contents of the base's files, which would download them all.
+// Starts writing one member's part of a backup, like BackupWriter::Begin. It doesn't verify the contents of the files
+// in the earlier backup `base`, because that would download them all.
 absl::StatusOr<std::unique_ptr<PartWriter>> BeginObjectWriter(ObjectStore& store, BackupPlace place,
                                                               BackupManifest head, const std::string& base);
-// Returns a reader that fetches the parts' tables by ranged requests, without a copy on the disk.
+// Returns a reader that fetches the backup's RocksDB files by ranged requests, without copying them to the disk.
 absl::StatusOr<std::unique_ptr<BackupReader>> OpenObjectReader(ObjectStore& store, BackupPlace place,
                                                                std::vector<BackupManifest> parts);
 

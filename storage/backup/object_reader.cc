@@ -18,13 +18,15 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-// A scan alternates among a few tables of each part, but may alternate among all its blob files. So tables and blob
-// files have separate caches, which share this read-ahead memory in proportion to their bytes.
+// The memory for reading ahead in the backup's files. A scan alternates among only a few table files of each member,
+// but may alternate among all its blob files. So tables and blob files have separate caches, which divide this memory
+// in proportion to the files' sizes.
 constexpr size_t kAllWindowsBytes = size_t{96} << 20;
 constexpr double kShareOfWindowsMin = 0.125;
 constexpr size_t kSpentRangesBytes = size_t{16} << 20;
 constexpr size_t kTablesReadByTurns = 32;
-// Estimates of how much RocksDB reads at a file's ends. If they are too small, opening a file takes more requests.
+// Estimates of how many bytes RocksDB reads at the start or end of a file when it opens the file. If an estimate is too
+// small, opening a file takes more requests.
 constexpr size_t kBlobEndBytes = 64;
 constexpr size_t kTableFooterBytes = 2048;
 
@@ -68,7 +70,8 @@ class ObjectFile final : public rocksdb::FSRandomAccessFile, public rocksdb::FSS
  public:
   explicit ObjectFile(const StoredObject& object) : object_(object) {}
 
-  // Claims success, because RocksDB would otherwise read ahead itself, into buffers that it drops with each iterator.
+  // Does nothing, but reports success. RocksDB would otherwise read ahead by itself, into buffers that it drops with
+  // each iterator.
   IOStatus Prefetch(uint64_t /*offset*/, size_t /*bytes*/, const IOOptions& /*options*/,
                     IODebugContext* /*debug*/) override {
     return IOStatus::OK();

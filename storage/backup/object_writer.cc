@@ -28,7 +28,7 @@ class ObjectWriter final : public PartWriter {
     // MinIO lists an upload only by its exact key.
     absl::Status deleted = upload_.has_value() ? store_.AbortUploads(upload_->key) : absl::OkStatus();
     if (deleted.ok()) deleted = part_.Delete();
-    deleted.IgnoreError();  // discarded: the mark stays, so the next backup deletes the rest
+    deleted.IgnoreError();  // discarded: the marker object stays, so the next backup finds and deletes the rest
   }
   ObjectWriter(const ObjectWriter&) = delete;
   ObjectWriter& operator=(const ObjectWriter&) = delete;
@@ -40,11 +40,12 @@ class ObjectWriter final : public PartWriter {
   uint64_t bytes_total() const override { return bytes_total_; }
 
  private:
-  // Returns this member's manifest of the backup `base`, without the files that are gone. Returns nullopt if there is
-  // no usable one.
+  // Returns this member's manifest of the backup `base`, without the files that the object store no longer has. Returns
+  // nullopt if there is no usable manifest.
   absl::StatusOr<std::optional<BackupManifest>> ReadBase(const std::string& base) const;
   absl::Status DropLeftovers() const;
-  // Returns NOT_FOUND if the part has no marker object, and ALREADY_EXISTS if the marker names another node's store.
+  // Checks that this node owns the unfinished backup part. Returns NOT_FOUND if the part has no marker object, and
+  // ALREADY_EXISTS if the marker holds the store id of another node.
   absl::Status CheckMark() const;
   absl::Status SendPart(const BackupFile& file);
   absl::Status EndFile();
@@ -84,8 +85,8 @@ absl::StatusOr<std::optional<BackupManifest>> ObjectWriter::ReadBase(const std::
   return *std::move(found);
 }
 
-// Deletes what this node's unfinished backups have left. Other clusters may share the prefix and have a member of the
-// same name, so the store id in the marker decides.
+// Deletes what this node's unfinished backups have left. Another cluster may use the same key prefix and have a member
+// of the same name. So leftovers count as this node's only if their marker object holds this node's store id.
 absl::Status ObjectWriter::DropLeftovers() const {
   HENGE_ASSIGN_OR_RETURN(const ObjectStore::Listing backups, store_.List("", ObjectStore::Depth::kOneLevel));
   for (const std::string& name : backups.directories) {
@@ -102,7 +103,8 @@ absl::Status ObjectWriter::DropLeftovers() const {
   return absl::OkStatus();
 }
 
-// Two clusters with the same schedule may choose the same name. The cluster that writes the marker last gets the part.
+// Two clusters with the same backup schedule may choose the same backup name. The cluster that writes the marker object
+// last may continue, and this check stops the other.
 absl::Status ObjectWriter::CheckMark() const {
   HENGE_ASSIGN_OR_RETURN(const std::string owner, store_.Get(part_.MarkKey()));
   if (owner == absl::StrCat(manifest_.store.value())) return absl::OkStatus();
@@ -150,7 +152,7 @@ absl::Status ObjectWriter::EndFile() {
   source_.reset();
   upload_.reset();
   unsent_.clear();
-  // Remove the link early: it may be all that keeps a file that the store has since replaced.
+  // Remove the hard link at once to free disk space: if the store has deleted the file since, only this link keeps it.
   std::error_code error;  // Ignored: the destructor deletes the remaining links.
   fs::remove(fs::path(place_.scratch) / file.path, error);
   manifest_.files.push_back(std::move(file));
@@ -182,8 +184,8 @@ absl::StatusOr<bool> ObjectWriter::Work(size_t bytes_max) {
   return left_.empty();
 }
 
-// Checks that the backups on which this one builds still exist. A concurrent delete can't go unnoticed: it hides the
-// manifest before its second search for incremental backups.
+// Checks that the earlier backups whose files this backup reuses still exist. A concurrent deletion of such a backup
+// can't go unnoticed: the deletion first removes the manifest, and then searches once more for backups that need it.
 absl::Status ObjectWriter::CheckBases() const {
   std::set<std::string> bases;
   for (const BackupFile& file : manifest_.files) {
@@ -206,13 +208,15 @@ absl::Status ObjectWriter::Finish(int64_t ended_ms) {
   HENGE_RETURN_IF_ERROR(store_.AbortUploads(part_.KeyOf("")));
   HENGE_RETURN_IF_ERROR(CheckBases());
   manifest_.ended_ms = ended_ms;
-  // Keep the files from here on: even if the request fails, the manifest may still arrive and must find them.
+  // From here on, a failure must not delete the uploaded files. Even if the next request seems to fail, it may have
+  // stored the manifest, which refers to those files.
   is_unfinished_ = false;
   HENGE_RETURN_IF_ERROR(store_.Put(part_.KeyOf(kManifestName), manifest_.Encode()));
   // Check again, because a delete of the base may have begun before this part was visible.
   absl::Status bases = CheckBases();
   is_unfinished_ = !bases.ok();
-  if (bases.ok()) store_.Delete(std::vector{part_.MarkKey()}).IgnoreError();  // discarded: the next backup deletes it
+  // discarded: the next backup deletes the marker object
+  if (bases.ok()) store_.Delete(std::vector{part_.MarkKey()}).IgnoreError();
   return bases;
 }
 

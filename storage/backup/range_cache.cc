@@ -57,7 +57,8 @@ absl::Status RangeCache::Fetch(Source& source, uint64_t offset, size_t bytes) {
   if (offset < options_.header_bytes) {
     return Download(source, gap_begin, std::min<uint64_t>(end, options_.header_bytes), ends_);
   }
-  // A backward read resets the read-ahead: the object isn't read in order, or its window was evicted.
+  // A read before the end of the last download resets the read-ahead size. Either the object isn't read in order, or
+  // the bytes that were read ahead have been evicted.
   source.read_ahead =
       std::min(offset < source.last_end ? kReadAheadBytesFirst : 2 * source.read_ahead, read_ahead_max_);
   end = std::min<uint64_t>(end, offset + std::clamp(bytes, source.read_ahead, kDownloadBytesMax));
@@ -89,7 +90,8 @@ void RangeCache::MoveToFront(RangeRef range, Queue& queue) {
 }
 
 void RangeCache::Evict() {
-  // Retire the oldest windows here, because no read finishes the window of a table that the scan has left early.
+  // If the read-ahead ranges (windows) exceed their capacity, treat the oldest as already read. A scan may leave a
+  // table early, and that table's window would otherwise stay forever.
   while (windows_.bytes > options_.window_bytes) MoveToFront(std::prev(windows_.ranges.end()), spent_);
   while (spent_.bytes + windows_.bytes > options_.spent_bytes + options_.window_bytes) {
     HENGE_CHECK(!spent_.ranges.empty());

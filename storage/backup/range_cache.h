@@ -24,7 +24,7 @@ namespace henge {
 class RangeCache {
  public:
   struct Options {
-    size_t window_bytes = 0;  // The capacity for all windows together.
+    size_t window_bytes = 0;  // The capacity for the read-ahead ranges of all objects together.
     size_t windows = 1;       // How many objects are read alternately.
     size_t spent_bytes = 0;   // The capacity for ranges that were already read.
     // This many bytes at each object's start and end are never evicted: RocksDB reads them whenever it reopens the
@@ -67,7 +67,8 @@ class RangeCache {
     std::optional<RangeRef> window = {};
   };
 
-  // Downloads a range that has the byte at `offset`, or learns that the object ends before it.
+  // Downloads a range that includes the byte at `offset`. If the object ends before `offset`, records its true size in
+  // `source` instead.
   absl::Status Fetch(Source& source, uint64_t offset, size_t bytes);
   absl::Status Download(Source& source, uint64_t begin, uint64_t end, Queue& queue);
   void MoveToFront(RangeRef range, Queue& queue);

@@ -7,10 +7,12 @@
 namespace henge {
 namespace {
 
-// Returns the index before which the merge of `copies` has all batches. `copies` must be sorted by `needs`.
+// Returns an index such that the merge of `copies` has every batch of writes before that index. `needed` is the number
+// of copies that overlaps every majority. `copies` must be sorted by `needs`.
 uint64_t ReachOfCopies(std::span<const BatchSpan> copies, size_t needed) {
   HENGE_CHECK(needed >= 1 && needed <= copies.size());
-  // A batch is applied only once a majority has applied all earlier ones (T41).
+  // A batch is applied only once a majority has applied all earlier batches (T41). Any `needed` copies include one of
+  // that majority. So the merge has all batches before the highest index that `needed` copies have reached.
   std::vector<uint64_t> ends(copies.size());
   std::ranges::transform(copies, ends.begin(), &BatchSpan::has);
   std::ranges::sort(ends, std::greater());

@@ -37,8 +37,8 @@ bool ReadEntryRecord(const Object& record, EntryHeader* header, std::string_view
 
 }  // namespace
 
-// A term's opening entry settles nothing: until a majority has it, a later term may adopt any entry that it was meant
-// to replace.
+// The first entry of a term (`opens`) proves nothing about earlier batches. Until a majority has stored that entry, a
+// later term may still adopt any of the older entries that it was meant to replace.
 bool EntryHeader::IsSettledBefore(Era era) const {
   return !opens && (batch.empty() || batch.era >= era) && (previous.empty() || previous.era >= era);
 }
@@ -88,7 +88,8 @@ std::string Entry::ToRecord(PartitionId partition) const {
   out.Byte(kEntryVersion);
   header.Write(&out);
   out.String(body);
-  // A promise may have the same ballot. To get a different dot, entries are minted under a bucket that doesn't exist.
+  // The record's version id (its dot) is built from the ballot, the partition and a bucket. The partition's promise
+  // record may have the same ballot, so entries use a bucket that doesn't exist, which keeps the two dots distinct.
   const RecordKey minter{partition, BucketId(kPageBucketBit), ""};
   return RecordUnder(header.ballot, minter, std::move(version)).Encode();
 }
@@ -112,8 +113,8 @@ bool IsSlot(BucketId bucket, std::string_view key) {
   return bucket == kPromiseBucket && key.size() == kPartitionTagBytes + 1;
 }
 
-// Forgets the previous batch if no window of the majority has it. The entry two places later has then overwritten it,
-// so it is already applied.
+// Clears `previous` in the result if no member of the majority still stores that batch. Only the entry two indexes
+// later can have overwritten the batch, and that entry is sent only after the batch was applied.
 EntryHeader EntryToAdopt(std::span<const EntryWindow> majority) {
   EntryHeader newest;
   for (const EntryWindow& window : majority) {

@@ -1,8 +1,9 @@
 // The places of a bucket: the partitions in which a store may have its records. They let the scan of a small bucket
 // skip all other partitions.
 //
-// A pure value. The engine keeps one for each bucket, and stores it with the batch that changes it
-// (docs/internals/FORMAT.md, "Places of a bucket"). It may name too many partitions, but never too few.
+// A plain value. The engine keeps one for each bucket, and stores it in the same write batch as the record that changes
+// it (docs/internals/FORMAT.md, "Places of a bucket"). It may list partitions without a record of the bucket, but never
+// omits a partition that has one.
 #pragma once
 
 #include <bitset>
@@ -18,7 +19,8 @@ namespace henge {
 
 class BucketPlaces {
  public:
-  // A bucket in more partitions than this counts as being in all. Its stored note then never changes again.
+  // A bucket with records in more partitions than this counts as being in all partitions. Its stored list then needs no
+  // further updates.
   static constexpr size_t kPlacesMax = kPartitionCount / 4;
 
   // Notes that the bucket has a record in `partition`.
@@ -30,7 +32,7 @@ class BucketPlaces {
   // Returns the first partition at or after `from` that may have a record, or kPartitionCount if there is none.
   int Next(int from) const;
 
-  // Returns whether the places have changed since the last call.
+  // Returns whether this object has changed since the last call, and so must be stored again.
   bool TakeChange();
   std::string Encode() const;
   // Returns nullopt if `bytes` is malformed.
@@ -40,7 +42,7 @@ class BucketPlaces {
   bool everywhere() const { return count_ > kPlacesMax; }
 
   std::bitset<kPartitionCount> places_;
-  size_t count_ = 0;  // The number of places. It stops at kPlacesMax + 1.
+  size_t count_ = 0;  // The number of partitions in places_. It stops growing at kPlacesMax + 1.
   int known_until_ = 0;
   bool changed_ = false;
 };

@@ -34,14 +34,16 @@ class Generations {
   bool Hides(std::string_view storage_key, std::string_view value) const;
 
   Leftovers leftovers() const { return {dropped_at_s_.load(), leftover_bytes_.load()}; }
-  // Notes that no table written at or before `dropped_at_s` is left. Any thread may call this.
+  // Records that compactions have removed all table files written at or before `dropped_at_s`. Any thread may call
+  // this.
   void NoteRemoved(uint64_t dropped_at_s) { removed_until_s_.store(dropped_at_s); }
   bool has_leftovers() const { return removed_until_s_.load() < dropped_at_s_.load(); }
 
-  // Returns the note to store (docs/internals/FORMAT.md, "Metadata") in order to drop these partitions, which hold
-  // `bytes`. It changes nothing in memory.
+  // Returns the metadata value (docs/internals/FORMAT.md, "Metadata") that the engine must store in order to drop the
+  // partitions `dropped`, whose records take `bytes` bytes. This object doesn't change until Load() gets that value.
   std::string EncodeAfter(std::span<const PartitionId> dropped, uint64_t bytes, uint64_t now_s) const;
-  // Takes the generations from a note, which must be durable. Returns DATA_LOSS if the note is malformed.
+  // Sets the generations from `note`, a result of EncodeAfter() that is already durable. Returns DATA_LOSS if `note` is
+  // malformed.
   absl::Status Load(std::string_view note);
 
  private:

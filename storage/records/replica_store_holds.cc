@@ -1,5 +1,6 @@
-// The part of ReplicaStore that reads the base records of several keys together. It holds each base in the overlay,
-// where other writes keep it up to date, until the last one has been read.
+// The part of ReplicaStore that reads the current records of several keys together, as the bases for a write. Until the
+// last record has been read, each one is pinned (held) in the overlay, the in-memory map of recent writes. Other writes
+// keep it up to date there.
 #include <memory>
 #include <utility>
 
@@ -21,8 +22,9 @@ ReplicaStore::Impl::Overlay::value_type* ReplicaStore::Impl::Hold(BaseRecord bas
   return &*held;
 }
 
-// Drops a hold. A durable entry stays until the end of the turn, because a read of this turn that found it has asked
-// neither the cache nor the engine.
+// Unpins an entry of the overlay. If its record is already durable, the entry stays until the end of this turn of the
+// loop. A read in this turn may have found the entry and therefore skipped the cache and the engine, so that read still
+// needs it.
 void ReplicaStore::Impl::Release(Overlay::value_type* held) {
   HENGE_CHECK(held->second.holds > 0);
   if (held->second.batch != nullptr) {

@@ -23,8 +23,9 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
  public:
   struct Batch;
 
-  // The newest record of a key in the overlay. It is not durable yet, or it is durable while a hold or a disk read of
-  // the key is outstanding. An erased record is an empty object.
+  // The newest record of a key, in the overlay (the in-memory map of recent writes). The entry exists until the record
+  // is durable, and longer while HoldBases pins it or a disk read of the key is outstanding. An erased record is an
+  // empty object.
   struct Entry {
     Object object;
     std::string undecoded;  // If not empty, the encoded object. AsBase decodes it into `object` on demand.
@@ -41,10 +42,12 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   // A node map, because batches point at its entries.
   using Overlay = absl::node_hash_map<RecordKey, Entry>;
 
-  // The writes of one turn on their way to the disk, and the callbacks that wait for them.
+  // The writes of one turn of the event loop on their way to the disk, and the callbacks that wait for them.
   struct Batch {
     struct Written {
-      Overlay::value_type* entry;  // Stays valid until the entry's newest batch has ended. Batches end in order.
+      // The key's entry in the overlay. It stays valid until the last batch that writes the key has ended. Batches end
+      // in order.
+      Overlay::value_type* entry;
       size_t key_hash;
       uint64_t sequence;
       RecordCache::Place last_seen;  // Where the cache had the record that this write replaces.
@@ -117,9 +120,11 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void Prefetch(const std::vector<Request>& requests) const;
   void FlushReads();
   bool NeedsStore(const Request& request) const;
-  // Returns whether the engine is ingesting a table into the partition or dropping it, which bypasses the batches.
+  // Returns whether the engine is ingesting a table file into the partition, or dropping the partition. Both change
+  // records without going through this store's write batches.
   bool IsReplaced(PartitionId partition) const { return in_table_[partition.value()] || dropping_[partition.value()]; }
-  // Moves the requests for bases that a table or a drop may change to `parked_`.
+  // Moves to `parked_` each request that reads a record in order to modify it, if the ingestion of a table file or the
+  // drop of a partition may be changing that record.
   void Park(std::vector<Request>* requests);
   void Unpark();
   bool MayBeCached(const RecordKey& key) const {
@@ -139,13 +144,14 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   std::pair<Overlay::iterator, bool> EnterOverlay(HashedKey key);
   void LeaveOverlay(HashedKey key);
 
-  // Summarizes the newest record of `key`. That is the overlay's entry at `overlaid`, or else the base being delivered.
+  // Summarizes the newest record of `key`. That is the overlay's entry at `overlaid` if there is one, and otherwise the
+  // stored record that the running ReadBase callback has received.
   RecordSummary SummaryOfBase(const RecordKey& key, Overlay::const_iterator overlaid) const;
-  // Adds the item to the open batch, replacing the record that the overlay's entry describes. Updates the entry's
-  // summary.
+  // Adds `item` to the open batch as the key's new record. Updates the summary in the key's overlay entry, which until
+  // now describes the replaced record.
   void AddItem(Batch::Written written, KeyKind kind, CommitItem item, DurableCallback durable);
 
-  // Keeps the base that is being delivered in the overlay.
+  // Pins `base`, the record that the running ReadBase callback has received, in the overlay until Release().
   Overlay::value_type* Hold(BaseRecord base);
   void Release(Overlay::value_type* held);
 
@@ -159,18 +165,20 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   DiskReads<Request> from_disk_{engine_, loop_, [this](Request request, StoreEngine::ReadResult result) {
                                   OnDiskRead(std::move(request), std::move(result));
                                 }};
-  std::set<LeafId> dropped_;                // Dropped leaves. The cache may still hold their deleted records.
-  std::bitset<kPartitionCount> damaged_;    // the partitions whose trees may not match their records
+  // The Merkle leaves whose records DropLeaf has deleted. The cache may still hold those records.
+  std::set<LeafId> dropped_;
+  std::bitset<kPartitionCount> damaged_;    // The partitions whose Merkle trees may not match their records.
   std::bitset<kPartitionCount> in_table_;   // the partitions of the table that is being ingested
-  absl::flat_hash_set<size_t> table_keys_;  // The hashes of that table's keys.
+  absl::flat_hash_set<size_t> table_keys_;  // The hashes of the keys in the table file that is being ingested.
   std::bitset<kPartitionCount> dropping_;
   std::vector<Request> parked_;
   PartitionTable<uint64_t> open_deltas_;  // What the open batch XORs into each partition's Merkle root.
   bool used_ = false;                     // The store was used since the last RestIfIdle().
   Overlay overlay_;
   std::vector<Overlay::node_type> spare_entries_;  // Overlay nodes kept for reuse, with their strings' capacity.
-  // Keys whose base is being read from the disk, with the waiting callbacks in order. While a key is here, its entry
-  // stays in the overlay (invariant 2).
+  // The keys whose record ReadBase is reading from the disk, each with its waiting callbacks in order. While a key is
+  // here, its entry stays in the overlay, because the disk read may return an older record (invariant 2 in
+  // replica_store.h).
   absl::flat_hash_map<RecordKey, std::vector<BaseCallback>> disk_reads_;
   std::vector<Request> requests_;  // The reads queued in this turn.
   std::shared_ptr<Batch> batch_;   // The open batch of this turn; null until a write needs it.

@@ -1,8 +1,8 @@
-// The changes of a ReplicaStore that bypass the overlay: ingested tables of copied records (P45), and dropped
-// partitions (P46).
+// The changes of a ReplicaStore that go straight to the engine instead of through write batches: ingesting table files
+// of copied records (P45), and dropping partitions (P46).
 //
-// No write may build on a base record that such a change replaces. So requests for those bases are parked until the
-// change has ended.
+// No write may be computed from a record that such a change is replacing. So ReadBase requests for those records wait
+// (are parked) until the change has ended.
 #include <algorithm>
 #include <utility>
 
@@ -22,7 +22,8 @@ void ReplicaStore::Impl::Park(std::vector<Request>* requests) {
     (waits(request) ? parked_ : *requests).push_back(std::move(request));
 }
 
-// Requeues the parked requests ahead of this turn's, so that the requests for one key stay in order.
+// Puts the requests that waited in `parked_` back into the queue. They go ahead of the newer requests, so that the
+// requests for one key stay in order.
 void ReplicaStore::Impl::Unpark() {
   const size_t later = requests_.size();
   for (Request& request : std::exchange(parked_, {})) Enqueue(std::move(request));
@@ -87,7 +88,8 @@ std::optional<uint64_t> ReplicaStore::Impl::DurableLeaf(const RecordKey& key) co
   return engine_.ReadLeaf({key.partition, SegmentOf(key.bucket, key.key)});
 }
 
-// Reads the roots first, because the engine makes a record visible a moment before it updates the record's leaf.
+// Compares the Merkle roots before it reads the leaf. Equal roots show that no write is under way. The leaf alone could
+// mislead, because the engine makes a record visible a moment before it updates the record's leaf.
 bool ReplicaStore::Impl::IsLeafSettled(LeafId leaf, uint64_t hash) const {
   return NewestRoot(leaf.partition) == engine_.ReadRoot(leaf.partition) && engine_.ReadLeaf(leaf) == hash;
 }

@@ -1,5 +1,5 @@
-// The writes and erasures of a ReplicaStore. Each enters the overlay and the turn's batch, and leaves the overlay once
-// it is durable.
+// The writes and erasures of a ReplicaStore. Each joins the write batch of the event loop's current turn, and stays in
+// an in-memory map (the overlay) until it is durable.
 #include <algorithm>
 #include <utility>
 
@@ -60,7 +60,8 @@ RecordChange ReplicaStore::Impl::Write(Object object, CommitItem item, DurableCa
   RecordSummary before = SummaryOfBase(key, found);
   if (found == overlay_.end()) {
     item.leaf_from_scan = delivery_.broken && engine_.tree_key() != ClusterId{};
-    // The copy that replaces an unreadable record most likely equals it.
+    // The old record is unreadable, so its kind is unknown. Assume the kind of the new record, which is most likely
+    // another replica's copy of the old one.
     if (item.leaf_from_scan) before.kind = kind;
     found = EnterOverlay({key, key_hash}).first;
     found->second.summary = before;
@@ -157,8 +158,8 @@ void ReplicaStore::Impl::Erase(RecordKey key, uint64_t hash, Sync sync, EraseCal
         });
 }
 
-// The root and the overlay together reveal any change of the records: a write that the root doesn't show yet is still
-// in the overlay.
+// Detects any change to the records since they were listed. A committed write has changed the partition's Merkle root,
+// and a write that is not yet committed is still in the overlay.
 void ReplicaStore::Impl::EraseListed(std::vector<ListedRecord> records, uint64_t root, EraseCallback done) {
   HENGE_CHECK(!records.empty());
   const auto in_use = [this](const ListedRecord& record) {
@@ -204,7 +205,8 @@ void ReplicaStore::Impl::OnCommitted(Batch& batch, const absl::Status& status, s
       Entry& entry = written.entry->second;
       const HashedKey key(written.entry->first, written.key_hash);
       if (entry.sequence != written.sequence) {
-        cache_.Erase(key);  // The cached record is stale, and a later batch is about to replace this one.
+        // The cached record is stale. Don't cache this batch's record either: a later batch is about to replace it.
+        cache_.Erase(key);
         continue;
       }
       entry.batch = nullptr;

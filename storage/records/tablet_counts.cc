@@ -8,7 +8,8 @@
 namespace henge {
 namespace {
 
-// Returns whether the key begins with its partition's tag. A page's key has a tag of its own before its head's key.
+// Returns whether the key begins with the hash tag that selects its partition, as the stored keys of tablets do. The
+// key of a collection's page has an extra tag in front, which is skipped.
 bool HasTabletTag(const RecordKey& key) {
   const size_t begin = IsPageBucket(key.bucket) ? kPartitionTagBytes : 0;
   const std::string_view head = std::string_view(key.key).substr(std::min(begin, key.key.size()));

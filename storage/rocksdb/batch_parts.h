@@ -1,4 +1,5 @@
-// Adds the store's own rows, metadata notes and Merkle leaves, to a write batch. Internal to storage; pure.
+// Adds the store's bookkeeping to a RocksDB write batch: named metadata values (notes) and Merkle leaves. Internal to
+// storage. The functions do no I/O.
 #pragma once
 
 #include <rocksdb/write_batch.h>

@@ -13,8 +13,9 @@
 namespace henge {
 namespace {
 
-// One visit takes at most kSharesPerVisit times a run's even share of the page, but may always take kRowsPerVisitMin.
-// Without a limit, the first runs would fill the page with keys that later runs displace. Few runs need a second visit.
+// These limit the rows that one visit to a sorted run adds to the result: kSharesPerVisit times the result's row limit
+// divided by the number of runs, but at least kRowsPerVisitMin. Without a limit, the first runs would fill the result
+// with keys that later runs displace. Few runs need a second visit.
 constexpr size_t kSharesPerVisit = 3;
 constexpr size_t kRowsPerVisitMin = 4;
 
@@ -28,8 +29,9 @@ class RowPicker {
     at_ = OpenIterator(db, options);
   }
 
-  // Takes up to `rows_max` rows of the run. `after` is the last key of the previous visit, or empty. Returns the last
-  // key of this visit if the run may have more rows for the page, and an empty string otherwise.
+  // Adds up to `rows_max` rows with the key prefix `run` to the result. `after` is the last key that the previous call
+  // took from this run, or empty. Returns the last key taken if the run may have more rows for the result, and ""
+  // otherwise.
   std::string Visit(const std::string& run, std::string_view after, size_t rows_max) {
     if (!after.empty() && !open_.Contains(after)) return {};
     Seek(run, after);
@@ -103,7 +105,7 @@ class RowPicker {
     }
   }
 
-  RecordRange open_;  // the keys that may still enter the page
+  RecordRange open_;  // The range of keys that may still enter the result.
   const size_t bytes_max_;
   std::map<std::string, Rows, Order> best_;
   size_t bytes_ = 0;  // The size of all rows in `best_`.

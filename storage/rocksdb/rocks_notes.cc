@@ -1,4 +1,5 @@
-// The part of RocksEngine that reads metadata notes, writes several of them atomically, and takes snapshots.
+// The part of RocksEngine that reads named metadata values (notes), writes several of them atomically, and takes
+// snapshots.
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/base/text.h"

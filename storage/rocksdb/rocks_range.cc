@@ -18,8 +18,8 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadRangePage(PartitionId partiti
   std::vector<std::string> runs;
   for (int segment = 0; segment < kTreeLeaves; ++segment) {
     const LeafId leaf{partition, static_cast<uint8_t>(segment)};
-    // Skip the segments with an empty leaf, so that a small partition needs few seeks. That is safe, because a write
-    // sets its leaf before it is acknowledged.
+    // Skip each segment whose Merkle leaf is 0, which means that it has no records. A small partition then needs few
+    // seeks. No acknowledged write is missed, because a write updates its leaf before it is acknowledged.
     if (tree_key_ == ClusterId{} || leaves_.Leaf(leaf) != 0) runs.push_back(LeafKey(leaf) + bucket);
   }
   FirstRows first = ReadFirstRows(*parts_.db, runs, range, bytes_max);
@@ -33,7 +33,7 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadRangePage(PartitionId partiti
   return page;
 }
 
-// Skips damaged hints. The delivery of hints sets them aside.
+// Skips damaged hints without an error, because hinted handoff deals with them when it tries to deliver them.
 absl::StatusOr<HintStore::Page> RocksHintStore::RangeNow(const RangeQuery& query, size_t bytes_max) {
   std::vector<std::string> runs;
   runs.reserve(query.targets.size());

@@ -1,6 +1,6 @@
-// The BucketPlaces of all buckets in one store. Owned by the engine. Its commit worker adds places, and so does its
-// scan worker for a bucket that is older than its stored note. No loop takes the lock, and nobody waits for other work
-// while holding it.
+// For each bucket of one store, the partitions that may have its records. Owned by the engine. The engine's commit
+// worker adds partitions as it writes. The scan worker adds those of records that were written before the bucket's list
+// was kept. No event loop takes the lock, and nobody waits for other work while holding it.
 #pragma once
 
 #include <map>

@@ -19,8 +19,8 @@ class VersionTable {
     return index < versions_.size() ? versions_[index].load(std::memory_order_relaxed) : 0;
   }
 
-  // Records the version that a compare-and-set has returned. A failed comparison also reveals the version, and counts
-  // as an ordinary request.
+  // Records the version that a compare-and-set of key `index` has returned. `has_held` is false if the comparison
+  // failed. Such a reply still reveals the current version, and the benchmark doesn't count it as an error.
   void Note(uint64_t index, bool has_held, uint64_t version) {
     if (index < versions_.size()) versions_[index].store(version, std::memory_order_relaxed);
     if (!has_held) failed_.fetch_add(1, std::memory_order_relaxed);

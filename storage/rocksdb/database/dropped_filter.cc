@@ -6,8 +6,8 @@
 namespace henge {
 namespace {
 
-// Removes hidden records without leaving tombstones. That is safe, because all older versions of their keys are hidden
-// too.
+// Removes the records of dropped partitions without leaving tombstones. No older version of such a key can reappear,
+// because the drop hides all older versions too.
 class DroppedFilter final : public rocksdb::CompactionFilter {
  public:
   explicit DroppedFilter(const Generations& generations) : generations_(generations) {}
@@ -22,7 +22,8 @@ class DroppedFilter final : public rocksdb::CompactionFilter {
     return Decision::kRemoveAndSkipUntil;
   }
 
-  // Keeps a blob by its key alone where possible, because RocksDB would otherwise read it from its blob file.
+  // Decides from the key alone to keep a value that lies in a blob file, unless the record may belong to a dropped
+  // partition. RocksDB would otherwise read each such value just to pass it to the filter.
   Decision FilterBlobByKey(int /*level*/, const rocksdb::Slice& key, std::string* /*new_value*/,
                            std::string* /*skip_until*/) const override {
     const bool may_be_hidden = generations_.has_leftovers() && generations_.OfKey(key.ToStringView()) != 0;

@@ -10,7 +10,8 @@
 
 namespace henge {
 
-// Both return the checksum of the bytes that `crc` covers, followed by `data`.
+// Both functions extend the checksum `crc` of some earlier bytes by `data`. The first is RocksDB's original, and the
+// second replaces it.
 uint32_t ExtendCrcByLibrary(uint32_t crc, const char* data, size_t size) asm("__real_" HENGE_FAST_CRC);
 uint32_t ExtendCrc(uint32_t crc, const char* data, size_t size) asm("__wrap_" HENGE_FAST_CRC);
 

@@ -17,7 +17,7 @@
 namespace henge {
 namespace {
 
-// The largest read that a loop makes itself. A larger one would hold the loop up for too long.
+// The largest read that an event loop makes on its own thread. A larger read would hold the loop up for too long.
 constexpr size_t kPageCacheReadBytesMax = size_t{64} << 10;
 
 thread_local OnlyPageCache* only_page_cache = nullptr;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
@@ -28,7 +28,8 @@ rocksdb::IOStatus MissPageCache() {
   return rocksdb::IOStatus::IOError("needs the disk");
 }
 
-// Words the error as RocksDB's own file system does, because rocks_status.h tells errors apart by their text.
+// Returns the error for a failed system call, in the same wording as RocksDB's own file system, because rocks_status.h
+// classifies errors by their text.
 rocksdb::IOStatus FailedFileCall(const char* call, const std::string& path) {
   const int error = errno;
   const std::string text = absl::StrCat("While ", call, ": ", path, ": ", std::strerror(error));

@@ -1,6 +1,6 @@
-// Lets a loop read records from the system's page cache, without ever waiting for the disk. Internal to storage.
+// Lets an event loop read records from the system's page cache, without ever waiting for the disk. Internal to storage.
 //
-// RocksDB passes no such option from a read to its file system, so the option is a thread-local variable.
+// RocksDB has no read option for this that reaches its file system, so a thread-local variable carries the request.
 #pragma once
 
 #include <memory>

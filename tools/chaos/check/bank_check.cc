@@ -1,5 +1,6 @@
-// Checks the histories of banks (docs/reference/histories.md, "Banks"). Both accounts of a transfer count it. Each
-// audit therefore shows how many transfers each pair of accounts has had, and whether any was applied by half.
+// Checks the histories of the bank workload (docs/reference/histories.md, "Banks"). A transfer increments a counter in
+// both of its accounts. An audit, which reads all accounts, therefore shows how many transfers each pair of accounts
+// has had, and whether a transfer reached only one of its accounts.
 #include <algorithm>
 #include <array>
 #include <map>

@@ -59,7 +59,8 @@ absl::Status FindFinalRead(KeyHistory& key) {
 }
 
 void CheckPhantoms(const KeyHistory& key, Tally& tally) {
-  // The server computes the values of accounts, so no client has written them.
+  // This check looks for values that no client has written. It doesn't apply to bank accounts, whose values the server
+  // computes.
   HENGE_CHECK(!key.operations.empty());
   if (key.operations.front()->model == Model::kBank) return;
   for (const Operation* read : key.operations) {
@@ -76,8 +77,8 @@ void CheckPhantoms(const KeyHistory& key, Tally& tally) {
   }
 }
 
-// Returns the values of a final read in a form that must be equal on all nodes: without values that may expire, and
-// sorted unless their order matters.
+// Returns the values that a final read has shown, in a form that must be equal on all nodes. Values that may expire are
+// left out, and the rest are sorted unless their order matters.
 std::vector<std::string_view> LastingValues(const KeyHistory& key, const Operation& read) {
   std::vector<std::string_view> values;
   for (const std::string& value : read.values) {
@@ -89,7 +90,7 @@ std::vector<std::string_view> LastingValues(const KeyHistory& key, const Operati
 }
 
 void CheckAgreement(const KeyHistory& key, Tally& tally) {
-  // A cache may evict between two reads.
+  // The final reads of a cache need not agree, because it may evict the key between two of them.
   if (key.final_read == nullptr || key.final_read->model == Model::kCache) return;
   const std::vector<std::string_view> first = LastingValues(key, *key.final_read);
   for (const Operation* read : key.operations) {

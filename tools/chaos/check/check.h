@@ -1,4 +1,4 @@
-// Checks a history, using only what its clients sent and saw. The check is pure: it asks no server.
+// Checks a history, using only what its clients sent and saw. The check asks no server.
 #pragma once
 
 #include "absl/status/statusor.h"

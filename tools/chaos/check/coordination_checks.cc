@@ -6,13 +6,14 @@
 namespace henge::chaos {
 
 void CheckLock(const KeyHistory& key, const ClockJumps& clocks, Tally& tally) {
-  const Operation* holder = nullptr;  // The earlier grant whose client relied on it until the latest time.
+  // Among the grants of the lock so far, the one that its client relied on the longest into the future.
+  const Operation* holder = nullptr;
   std::map<int64_t, const Operation*> tokens;
   std::map<Micros, const Operation*> greatest_at;  // Maps a time to the grant with the greatest token until then.
   for (const Operation* grant : key.Acknowledged(Verb::kAcquire)) {
     tally.Checked();
     const Micros until = grant->end + grant->duration;
-    // A grant may reach its client after it has run out. The client then holds nothing.
+    // A grant of the lock may reach its client after its TTL has run out. The client then doesn't hold the lock.
     const bool holds = until > grant->end;
     const bool timely = holds && clocks.SkewWithin(grant->start, until) == Micros(0);
     if (timely && holder != nullptr && grant->end < holder->end + holder->duration) {
@@ -32,7 +33,7 @@ void CheckLock(const KeyHistory& key, const ClockJumps& clocks, Tally& tally) {
 }
 
 void CheckWatch(const KeyHistory& key, Tally& tally) {
-  std::map<int64_t, const Operation*> last_views;  // by client
+  std::map<int64_t, const Operation*> last_views;  // The last observation of the key by each watching client.
   for (const Operation* view : key.Acknowledged(Verb::kSee)) last_views[view->client] = view;
   if (last_views.empty() || !key.WasReadAtRest(tally)) return;
   for (const auto& [client, view] : last_views) {

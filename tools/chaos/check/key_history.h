@@ -1,4 +1,4 @@
-// The operations of one key, and the pure checkers that judge them. All pointers point into one history.
+// The operations of one key, and the functions that check them. All pointers point into one history.
 //
 // Apart from sorting, each checker takes time linear in the size of the operations.
 #pragma once
@@ -25,14 +25,15 @@ inline const Operation* Find(const ByValue& operations, std::string_view value) 
 
 struct KeyHistory {
   Operations operations;  // Sorted by start time.
-  // Maps each value to its first write that may have taken effect. If the value has no such write, it maps to a write
-  // without effect.
+  // Maps each value to its first write that may have taken effect. If all writes of the value surely had no effect, the
+  // value maps to one of those writes.
   ByValue writers;
-  // One answered final get, or null. It represents all final gets, since they must agree.
+  // One of the successful reads of the key after the load ended, or null. It represents all such final reads, since
+  // they must agree.
   const Operation* final_read = nullptr;
   ValueSet final_values;
 
-  // Returns whether the key has a final read. If it has none, marks `tally` as undecided.
+  // Returns whether the key was read successfully after the load ended. If not, marks `tally` as undecided.
   bool WasReadAtRest(Tally& tally) const;
   // Returns the acknowledged operations with this verb, sorted by end time.
   Operations Acknowledged(Verb verb) const;

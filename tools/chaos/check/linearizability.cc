@@ -19,9 +19,9 @@ struct RegisterCall {
   Micros end = Micros::max();  // The call has taken effect by this time.
 };
 
-// Drops each write with an unknown outcome whose value no call needs. If such a write is the only source of a needed
-// value, ends it at the value's first sighting. Left open, each of these writes would double the states for the rest of
-// the history.
+// Simplifies the writes with an unknown outcome. Drops each such write whose value no call has observed. If such a
+// write is the only source of an observed value, sets its end to the time of the first observation. A write without an
+// end would double the number of states to search for the rest of the history.
 void SettleUnknownWrites(size_t values, std::vector<RegisterCall>* calls) {
   struct Use {
     int writers = 0;
@@ -77,9 +77,9 @@ struct RegisterModel {
   SearchBudget& budget;
 };
 
-// Returns the evidence against `stuck`, the call that no order explains. It consists of `stuck`, the write of the value
-// that `stuck` needs, and the last two calls that left another value: one that ended before `stuck` began, and one that
-// may overlap with it.
+// Returns the operations to show as evidence when no order explains the call `stuck`. They are `stuck` itself, the
+// write of the value that `stuck` observed, and two calls that left a different value in the register: the last one
+// that ended before `stuck` began, and the last one that may overlap with `stuck`.
 Operations WitnessesAgainst(const RegisterCall& stuck, const std::vector<RegisterCall>& calls) {
   const Operation* source = nullptr;
   const Operation* before = nullptr;

@@ -1,4 +1,5 @@
-// Checks whether some order of a register's operations explains all replies and agrees with their times (I27). Pure.
+// Checks whether some order of a register's operations explains all replies and agrees with their times (I27). The code
+// does no I/O.
 #pragma once
 
 #include <algorithm>
@@ -8,8 +9,8 @@
 
 namespace henge::chaos {
 
-// Bounds how many operations of one key may overlap. A write with an unknown outcome counts until its value is read. If
-// the value is never read, the write doesn't count.
+// The most operations of one key that may overlap in time. A write with an unknown outcome counts as running until its
+// value is first read. If the value is never read, the write doesn't count.
 inline constexpr int kOverlappingMax = 64;
 
 // Counts the search steps that are left for one history. Each operation adds kStepsPerOperation to the budget.

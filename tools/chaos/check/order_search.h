@@ -1,9 +1,9 @@
-// Searches for an order of calls that explains all replies and agrees with their times (I27). The search is pure. The
-// drills and the simulator each supply a model of their keys.
+// Searches for an order of calls that explains all replies and agrees with their times (I27). The search does no I/O.
+// The chaos drills and the simulator each supply a model of their keys.
 //
-// The search walks from the end of one call to the end of the next, and tracks the states that the key may be in. A
-// call takes effect only when a reply needs it. The cost therefore depends on how many calls overlap, not on the length
-// of the history.
+// The search steps through the end times of the calls in order, and tracks the states that the key may be in. It lets a
+// call take effect only when some reply requires that. The cost therefore depends on how many calls overlap, not on the
+// length of the history.
 #pragma once
 
 #include <algorithm>
@@ -30,24 +30,26 @@ struct CallSpan {
 };
 
 enum class Traversal : uint8_t {
-  kBreadthFirst,  // Finds all states at each end and forgets earlier ends. Suits long histories.
-  kDepthFirst,    // Follows the first state and backtracks if that fails. Suits many calls that never end.
+  // Finds all possible states at each call's end, and then forgets the earlier ends. Suits long histories.
+  kBreadthFirst,
+  kDepthFirst,  // Follows the first state and backtracks if that fails. Suits many calls that never end.
 };
 
 struct OrderVerdict {
   enum class Kind : uint8_t { kFound, kNone, kOutOfSteps, kTooManyOpen };
 
   Kind kind = Kind::kFound;
-  size_t call = 0;       // The call at which the longest order got stuck.
+  size_t call = 0;       // The call whose reply could not be explained, in the order that got furthest.
   size_t explained = 0;  // The number of call ends that were explained before `call`.
 };
 
-// Calls are named by their indexes. A Model has:
-//   State                   hashable; the default one is that of the beginning
-//   kOpenMax                of the calls that may overlap
-//   Apply(state, call)      the state after the call; none if its reply rules `state` out
-//   Expire(state, time)     the state that the key may have reached by itself until then, if there is another
-//   Earn(), Spend()         for each call that begins, and each step; false ends the search
+// Runs one search. A call is identified by its index. `Model` must provide:
+//   State                   the key's state, which is hashable; a default State is the initial one
+//   kOpenMax                the most calls that may overlap
+//   Apply(state, call)      the state after the call, or nullopt if the call's reply is impossible in `state`
+//   Expire(state, time)     the state that expiry may have led to by `time`, or nullopt if nothing can have expired
+//   Earn()                  adds to the budget of search steps; called for each call that begins
+//   Spend()                 takes one step from that budget; returning false ends the search
 template <class Model>
 class OrderSearch {
  public:
@@ -63,7 +65,7 @@ class OrderSearch {
   OrderVerdict Run() {
     if (!AddNextEnd()) return verdict_;
     ends_.front().waiting.emplace_back();
-    std::vector<Position> passed;  // The positions that have got past ends_[at].
+    std::vector<Position> passed;  // The search states in which the call that ends at ends_[at] has taken effect.
     for (size_t at = 0;;) {
       End& end = ends_[at];
       while (!end.waiting.empty() && (passed.empty() || traversal_ == Traversal::kBreadthFirst)) {
@@ -107,7 +109,8 @@ class OrderSearch {
     return verdict_;
   }
 
-  // Advances to the next end of a call and appends it to ends_. Returns false if the verdict is final.
+  // Advances to the next time at which a call ends, and appends it to ends_. Returns false if the search is over, with
+  // its result in verdict_.
   bool AddNextEnd() {
     const auto end_of = [this](const OpenCall& one) { return std::pair(calls_[one.call].end, one.call); };
     while (next_event_ < events_.size()) {
@@ -132,7 +135,8 @@ class OrderSearch {
     return false;
   }
 
-  // Expands one waiting position of `end`. The likeliest successors are added last, so they are tried first.
+  // Takes one search state from `end.waiting`, and tries each open call as the next one to take effect. The likeliest
+  // successors are added last, so they are tried first.
   void Step(End& end, std::vector<Position>* passed) {
     HENGE_CHECK(!end.waiting.empty());
     auto [state, done] = std::move(end.waiting.back());

@@ -1,4 +1,5 @@
-// Turns what a drill on sites has measured into observations for its history. Pure.
+// Turns the measurements of a drill with several sites into the pass-or-fail observations that its history records. The
+// functions do no I/O.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +17,15 @@ struct SiteProbes {
 };
 Observation JudgeProbes(std::string claim, SiteProbes probes);
 
-// The highest journal metrics among the members of a site, while another site was away.
+// The highest values that any member of a site reported for its journal, the list of changes that an unreachable site
+// has yet to get.
 struct JournalPeak {
   uint64_t bytes = 0;
   uint64_t limit_bytes = 0;
   uint64_t overflows = 0;
 };
-// Judges whether the journal kept its limit. A run without an overflow fails too, because it did not test the limit.
+// Judges whether the journal of unsent changes stayed within its size limit. A run in which the journal never
+// overflowed fails too, because it did not test the limit.
 Observation JudgeJournal(const JournalPeak& peak);
 
 // Judges whether the sites hold equal records. Comparing no record at all fails, because it proves nothing.

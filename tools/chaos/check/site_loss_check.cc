@@ -72,7 +72,8 @@ void SiteLossCheck::CountRepeatedItems(const KeyHistory& key) {
       if (!IsInDoubt(*taker)) {
         repeated_items_ += taken_in_doubt.erase(value);
       } else if (!taken_in_doubt.insert(value).second) {
-        // The loss doesn't excuse an item that the lost site itself delivered twice.
+        // The loss of a site excuses an item that is delivered again at the surviving site, but not one that the lost
+        // site itself delivered twice.
         Tally& tally = verdict_.promises[Promise::kQueues];
         tally.Checked();
         tally.Violated(Quote(value) + " has come twice at the lost site", {Find(key.writers, value), taker});

@@ -27,7 +27,8 @@ struct CounterRange {
 }  // namespace
 
 void CheckCounter(const KeyHistory& key, Tally& tally) {
-  // A read that is not final may miss any increment, which may be on the other side of a network partition.
+  // A read during the load may miss any increment, because the increment may be on the other side of a network
+  // partition. Only the final reads must see them all.
   CounterRange begun;
   auto next = key.operations.begin();
   for (const Operation* read : key.Acknowledged(Verb::kGet)) {
@@ -87,7 +88,8 @@ void CheckQueue(const KeyHistory& key, Tally& tally) {
   size_t unanswered = 0;
   for (const Operation* pop : key.operations) {
     if (pop->verb != Verb::kPop || pop->ending != Ending::kUnknown) continue;
-    // A pop that a lost site has answered can have taken only the item that it has shown.
+    // This pop has a reply, and counts as unknown only because its site was lost. It can have taken no item other than
+    // the one in its reply.
     unanswered += pop->values.empty() ? 1 : 0;
     for (const std::string& value : pop->values) delivered.try_emplace(value, pop);
   }
@@ -100,8 +102,8 @@ void CheckQueue(const KeyHistory& key, Tally& tally) {
   }
 }
 
-// Checks that no hit shows a replaced value. A miss is always correct. A delete replaces earlier values even if it
-// found no key.
+// Checks that no cache hit shows a value that a later write had replaced. A miss is always correct. A delete counts as
+// replacing earlier values even if it found no key.
 void CheckCache(const KeyHistory& key, Tally& tally) {
   Operations writes;
   std::ranges::copy_if(key.operations, std::back_inserter(writes), [](const Operation* one) {

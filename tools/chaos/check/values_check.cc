@@ -1,4 +1,5 @@
-// Checks sessions, and keys whose writes name the values that they replace (I1, I4, I7) and whose values may expire.
+// Checks the histories of login sessions, and of keys with siblings. Each write of such a key names the values that it
+// replaces (I1, I4, I7), and a value may expire.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -8,7 +9,8 @@
 namespace henge::chaos {
 namespace {
 
-// Bounds how many ancestors of each sibling are followed, which keeps the check linear.
+// Bounds how far the check follows the chain of values that a sibling has replaced, which keeps its running time
+// linear.
 constexpr size_t kAncestorsMax = 64;
 // Expiry times may be off by this much, because servers round their times and their clocks are slewed.
 constexpr Micros kExpiryTolerance = std::chrono::milliseconds(100);
@@ -18,8 +20,9 @@ bool MayHaveExpired(const Operation& put, const Operation& read, const ClockJump
          put.start + put.duration <= read.end + clocks.SkewWithin(put.start, read.end) + kExpiryTolerance;
 }
 
-// Returns the replaced values, which the final reads need not show. Reads show neither tombstones nor expired values,
-// so each delete and each expired put that may have taken effect also supersedes its ancestors.
+// Returns the values that another write has replaced, directly or indirectly, so that the final reads need not show
+// them. The replacing write is either visible in the final read, or is one that no read can show: a delete or an
+// expired put that may have taken effect.
 ValueSet Superseded(const KeyHistory& key, const ClockJumps& clocks) {
   HENGE_CHECK(key.final_read != nullptr);
   Operations waiting;
@@ -66,7 +69,8 @@ void CheckNothingCameBack(const KeyHistory& key, Tally& tally) {
   }
 }
 
-// Returns an ancestor of `put` whose value is in `shown`, or null. No write of a shown value began before `oldest`.
+// Returns a write that `put` has replaced, directly or indirectly, although its value is still in `shown`. Returns null
+// if there is none. The search stops at the time `oldest`, before which no value in `shown` was written.
 const Operation* ShownAncestor(const KeyHistory& key, const Operation& put, const ValueSet& shown, Micros oldest) {
   Operations line = {&put};
   size_t steps = 0;
@@ -129,8 +133,8 @@ void CheckValues(const KeyHistory& key, const ClockJumps& clocks, Verdict& verdi
   }
 }
 
-// Checks that a renewed session stays alive. Other sites may miss the session until the end of the run, so only
-// renewals and final reads are judged.
+// Checks that a login session, a key with a TTL, stays alive while its client renews it. Other sites may not see the
+// key until the end of the run, so only renewals and final reads are judged.
 void CheckSession(const KeyHistory& key, Tally& tally) {
   const Operation* renewal = nullptr;  // The last renewal that surely took effect.
   for (const Operation* one : key.operations) {

@@ -35,7 +35,8 @@ enum class Promise : uint8_t {
   kRecoveryPoint,
   kShipped,
 };
-// NameOf returns a promise's name for programs, and ClaimOf a sentence for people.
+// A promise is a guarantee that the checker tests. NameOf returns its name for programs, and ClaimOf states it as a
+// sentence for people.
 const char* NameOf(Promise promise);
 const char* ClaimOf(Promise promise);
 
@@ -53,7 +54,7 @@ struct Evidence {
   std::vector<const Operation*> operations;  // At least one operation, all of one key, sorted by start time.
 };
 
-// The checks and violations of one promise.
+// Counts how often one guarantee (a promise) was checked and violated, and keeps the evidence.
 class Tally {
  public:
   static constexpr size_t kEvidenceMax = 3;
@@ -62,7 +63,7 @@ class Tally {
   // Records a violation with its evidence. Drops null and repeated entries of `operations`.
   void Violated(std::string text, std::vector<const Operation*> operations);
   void Undecided(std::string text, const Operation& operation);
-  // Notes something that the promise allows but people should know.
+  // Sets a remark for the report, about something that is no violation but that people should know.
   void Remark(std::string text) { remark_ = std::move(text); }
 
   Result result() const;
@@ -82,9 +83,11 @@ class Tally {
 };
 
 struct Verdict {
-  std::map<Promise, Tally> promises;  // Holds only the promises that the history has tested.
-  Result result = Result::kHolds;     // The worst result among the promises and the history's observations.
-  // Copies, with an unknown outcome, of the writes that may have been lost with a site. Evidence may point to them.
+  // The result for each guarantee that the history has tested. Untested guarantees are absent.
+  std::map<Promise, Tally> promises;
+  Result result = Result::kHolds;  // The worst result among the promises and the history's observations.
+  // Owns a copy of each write that may have been lost with a site. The copies have an unknown outcome, and evidence may
+  // point to them.
   std::shared_ptr<std::deque<Operation>> writes_in_doubt;
 };
 

@@ -16,7 +16,7 @@ TlsOptions ClientFilesIn(const std::string& directory);
 absl::Status CertifyNode(const std::string& directory, const std::string& name, const std::string& host);
 std::vector<std::string> TlsFlagsOf(const std::string& directory, const std::string& name);
 
-// Issues the certificate for the link port of the node `name` of `site`.
+// Issues the certificate with which the node `name` of `site` connects to other sites.
 absl::Status CertifySiteNode(const std::string& directory, const std::string& name, const std::string& site);
 std::vector<std::string> SiteTlsFlagsOf(const std::string& directory, const std::string& name);
 

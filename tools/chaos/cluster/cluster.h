@@ -1,4 +1,5 @@
-// Servers that the harness may break. Nodes count from 0, also across sites, and are called n1, n2 and so on.
+// The servers into which the chaos harness injects faults. Nodes are numbered from 0 in one sequence across all sites.
+// Node 0 is called n1, node 1 is called n2, and so on.
 #pragma once
 
 #include <chrono>
@@ -35,7 +36,8 @@ class Servers {
   virtual ~Servers() = default;
 
   virtual Nodes members() const = 0;
-  // Returns the members of each site that is not lost. The first site is the home of the shared buckets.
+  // Returns the members of each site that is not lost. The first site is the home of the buckets that the sites share,
+  // which means that it takes the writes that only one site may take.
   virtual std::vector<Nodes> sites() const { return {members()}; }
   // Returns the node's gRPC address, or "" if the servers are not Henge.
   virtual std::string ClientAddress(int node) const = 0;

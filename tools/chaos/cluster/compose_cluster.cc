@@ -20,8 +20,8 @@ constexpr std::chrono::seconds kContainerStartTime{60};
 constexpr char kDockerAdvice[] = "install Docker, or leave out --compose";
 constexpr char kContainerColumns[] = R"({{.Label "com.docker.compose.service"}} {{.ID}} {{.Label "henge.chaos"}})";
 
-// Only container ids and IPv4 addresses go into these shell commands, and both are validated. The nodes may not change
-// their own routes, so a short-lived container of their image changes them.
+// Only container ids and IPv4 addresses go into these shell commands, and both are validated. A node's container lacks
+// the permission to change its routes, so a short-lived container in the same network namespace changes them.
 constexpr char kInNetworkOf[] =
     "docker run --rm --user 0 --cap-drop ALL --cap-add NET_ADMIN --network container:$0 "
     "\"$$(docker inspect --format '{{.Image}}' $0)\" sh -ec '$1'";

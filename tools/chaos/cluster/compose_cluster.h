@@ -1,5 +1,6 @@
 // The nodes of deploy/docker-compose.yml, driven through the docker command. The class neither creates nor removes the
-// containers, and leaves their volumes alone. They must carry the label that HENGE_CHAOS=yes gives them.
+// containers, and leaves their volumes alone. The containers must have been created with HENGE_CHAOS=yes, which gives
+// them the label that permits faults.
 //
 // A blackhole route in the sender's network namespace blocks a link. Clients reach each node through a proxy on
 // 127.0.0.1. The node's certificate names that address, and the proxy stays when the container gets another address.
@@ -42,7 +43,8 @@ class ComposeCluster final : public Cluster {
   absl::Status FindContainers();
   // Points the proxies at the containers' present addresses, and waits until all nodes serve.
   absl::Status AwaitServing();
-  // Arranges for the shell command `remedy` to run at the heal or at the end of this process. Then runs `fault`.
+  // Runs the shell command `fault`. Before that, it registers the shell command `remedy`, which undoes the fault, to
+  // run in Heal() or when this process ends.
   absl::Status Inflict(const std::string& fault, const std::string& remedy);
   absl::Status ArrangeCleanUp();
 

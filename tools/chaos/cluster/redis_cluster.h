@@ -1,8 +1,9 @@
 // A Redis primary with replicas on this machine. Each node is a redis-server and a Sentinel.
 //
-// Sentinel announces one address for each server, so a link can't have its own proxy. Instead, each node's connections
-// come from its own loopback host, and the proxy in front of each server has rules for each such host. A client counts
-// as running on the machine of one node: it asks that node's Sentinel for the primary, and shares that node's links.
+// Sentinel announces one address for each server, so each pair of nodes can't have its own proxy. Instead, each node
+// connects from its own loopback address, and the proxy in front of each server applies faults by source address. A
+// client counts as running on the machine of one node: it asks that node's Sentinel for the primary, and suffers that
+// node's network faults.
 #pragma once
 
 #include <array>
@@ -47,7 +48,8 @@ class RedisCluster final : public Cluster {
 
   std::vector<std::string> ChosenSettings(Role role) const;
   absl::Status Configure(int node, Role role);
-  // Returns "" if the servers are one primary with replicas that have all its data. Otherwise returns what is missing.
+  // Returns "" if the servers are one primary with replicas that have all its data. Otherwise returns a text that says
+  // why they are not.
   std::string Unsettled() const;
 
   const RedisClusterOptions options_;

@@ -51,7 +51,7 @@ std::string HowEnded(int status) {
 }  // namespace
 
 absl::Status Sandbox::Open(const std::string& prefix) {
-  RaiseFileLimit();  // each link takes several descriptors
+  RaiseFileLimit();  // The proxy between each pair of nodes takes several file descriptors.
   const std::lock_guard lock(mutex_);
   if (removed_) return absl::CancelledError("interrupted");
   std::array<int, 2> ends{};

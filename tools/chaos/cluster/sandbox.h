@@ -38,7 +38,8 @@ class Sandbox {
   const std::string& directory() const { return directory_; }
   std::string PathOf(const std::string& name) const { return directory_ + "/" + name; }
   absl::Status WriteFile(const std::string& name, const std::string& text) const;
-  // Returns a loopback address that the system gives to nobody else, even while its server is down.
+  // Returns a loopback address with a port that the system gives to no other program, even while the server on that
+  // port is down.
   absl::StatusOr<std::string> ReserveAddress();
 
   // Starts a child process called `name`. The child's output goes to NAME.log.

@@ -17,7 +17,8 @@ namespace {
 constexpr std::chrono::seconds kSiteOrderTime{20};
 constexpr std::chrono::seconds kSiteChangeTime{120};
 
-// Polls each of `sites` until `missing` returns "" for all their views.
+// Polls the status of each of `sites` until `missing`, which describes what is still awaited, returns "" for all of
+// them.
 absl::Status AwaitSiteViews(const Servers& servers, const std::vector<Nodes>& sites, std::chrono::seconds time,
                             const std::function<std::string(const SitesView&)>& missing) {
   return AwaitCondition(time, [&]() -> std::string {
@@ -68,7 +69,7 @@ absl::StatusOr<SitesView> OrderSite(const Servers& servers, const Nodes& site, c
 
 absl::Status JoinAsSites(const LocalCluster& cluster) {
   using enum SitesOrder::Action;
-  // A single node has no other store to wait for.
+  // Wait until the first members have registered their stores with each other. A single node needs no such wait.
   if (cluster.MembersOf(0).size() > 1) HENGE_RETURN_IF_ERROR(AwaitFormed(cluster.ClientAddresses(), cluster.tls()));
   const Nodes first = cluster.MembersOf(0);
   HENGE_ASSIGN_OR_RETURN(

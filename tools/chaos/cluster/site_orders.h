@@ -11,12 +11,13 @@
 
 namespace henge::chaos {
 
-// Sends `order` to any node of `site`.
+// Sends the administrative request `order` to any node of `site`, and returns that node's view of all sites.
 absl::StatusOr<SitesView> OrderSite(const Servers& servers, const Nodes& site, const SitesOrder& order);
 
-// Makes the first cluster a site, and adds the others.
+// Links the local clusters as sites: makes the first cluster a site, and then adds the others to it.
 absl::Status JoinAsSites(const LocalCluster& cluster);
-// Waits until each node serves at least `count` shared buckets, and no bucket is loading.
+// Waits until each node serves at least `count` buckets that the sites share, and no bucket is still being copied from
+// another site.
 absl::Status AwaitSharedBuckets(const Servers& servers, size_t count);
 // Waits until every site that is not lost has all writes that any of these sites acknowledged before this call.
 absl::Status AwaitShipped(const Servers& servers, std::chrono::seconds time);

@@ -21,9 +21,11 @@ constexpr LinkRule kCut{.cut = true};
 constexpr LinkRule kSlowLink{.delay = milliseconds(200)};
 constexpr std::chrono::minutes kClockJump{10};
 constexpr seconds kNoticeTime{60};
-// A wipe waits for the cluster twice, so a random run draws it only if this much time is left.
+// Wiping a disk waits twice for the replicas to catch up, so the drill `random` picks that fault only if this much time
+// is left.
 constexpr seconds kTimeLeftForWipe{60};
-// Once in this many rounds, a blackout blocks no link and starts all nodes together.
+// In the drill that repeatedly kills all nodes, one round in this many is a plain kill: it blocks no link first, and
+// restarts all nodes together.
 constexpr int kRoundsOfPlainKill = 3;
 
 Nodes Victim(const Stage& stage) { return {stage.order[0]}; }
@@ -43,8 +45,9 @@ absl::Status Partition(Stage& stage, const Nodes& one, const Nodes& other, Micro
                        [&] { return stage.cluster.SetBothWays(one, other, kCut); });
 }
 
-// Injects `faults` into the victim, and waits until the node notices them. An unnoticed fault, as with a statically
-// linked henged, would prove nothing.
+// Injects `faults` into the machine of the first node in stage.order, and waits until `noticed` holds for that node's
+// status. A fault that has no effect, as with a statically linked henged, would make the drill pass without testing
+// anything.
 absl::Status BreakMachine(Stage& stage, MachineFaults faults, const std::function<bool(const NodeStatus&)>& noticed) {
   HENGE_RETURN_IF_ERROR(stage.local().SetMachineFaults(stage.order[0], faults));
   return AwaitCondition(kNoticeTime, [&] {
@@ -125,9 +128,9 @@ absl::Status RestartInTurn(Stage& stage) {
   return absl::OkStatus();
 }
 
-// Kills all nodes between the first and the second copy of some writes. A plain kill seldom hits that gap, so for a
-// moment only the `late` nodes receive messages. The other nodes restart first, and continue without the writes that
-// only the `late` nodes have.
+// Kills all nodes at a moment when some writes have reached only a minority of their replicas. A plain kill seldom hits
+// such a moment, so for a short time before the kill only the `late` nodes receive messages. The other nodes restart
+// first, and continue without the writes that only the `late` nodes have.
 absl::Status KillBetweenCopies(Stage& stage, const Nodes& late) {
   const Nodes early = Without(stage.order, late);
   HENGE_RETURN_IF_ERROR(stage.cluster.SetLinks(stage.order, early, kCut));
@@ -156,11 +159,12 @@ absl::Status KillAllAgainAndAgain(Stage& stage) {
   return absl::OkStatus();
 }
 
-// Injects random faults, one after the other. The last node is never the victim, because a leak shows only in a process
-// that lives through the whole run.
+// Injects random faults, one after the other. The last node is never the victim, because a leak of memory or
+// descriptors shows only in a process that lives through the whole run.
 absl::Status DrawFaults(Stage& stage) {
   const Micros end = stage.recorder.Now() + stage.length;
-  // Only the drills before the first two-site drill are drawn. Append new drills, so that a seed keeps its faults.
+  // The random choice covers only the drills that AllDrills() lists before the first two-site drill. Add new drills at
+  // the end of that list, so that a given seed keeps choosing the same faults.
   const auto of_one_site =
       static_cast<uint64_t>(std::ranges::find(AllDrills(), 2, &Drill::sites) - AllDrills().begin());
   for (Micros left = stage.length; left > seconds(0); left = end - stage.recorder.Now()) {
@@ -176,8 +180,8 @@ absl::Status DrawFaults(Stage& stage) {
   return absl::OkStatus();
 }
 
-// Injects random faults with long pauses, in which a task that needs all nodes can finish. The last node is never the
-// victim, so that leaks show in it.
+// Injects random faults with long pauses between them, in which an operator's task that needs all nodes can finish. The
+// last node is never the victim, so that its process lives long enough to show resource leaks.
 absl::Status DrawFaultsForTasks(Stage& stage) {
   constexpr Drill::Step kFaults[] = {KillOne, PauseOne, Isolate, Split, BlockOneWay, Flap, FillDisk};
   for (const Micros end = stage.recorder.Now() + stage.length; stage.recorder.Now() < end;) {

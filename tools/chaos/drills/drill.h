@@ -1,4 +1,5 @@
-// The drills: what happens to a cluster while its clients work. They run on the thread that drives the cluster.
+// A drill is a scenario of faults that strike a cluster while its clients work. Drills run on the thread that drives
+// the cluster.
 #pragma once
 
 #include <chrono>
@@ -32,7 +33,8 @@ struct Stage {
   std::function<void(const std::string&)> announce;
 
   LocalCluster& local() const { return dynamic_cast<LocalCluster&>(cluster); }
-  // Runs `act`, waits until `time` has passed after it, heals, and records the fault.
+  // Injects a fault by calling `act`, waits for `time`, and then ends all faults. Records the fault in the history
+  // under the description `text`.
   absl::Status Inflict(const std::string& text, Micros time, const std::function<absl::Status()>& act,
                        Micros clock_jump = Micros(0));
 };
@@ -44,13 +46,14 @@ struct Drill {
   const char* description;
   Step strike;  // Injects the faults, and leaves the cluster healed.
   Needs needs = Needs::kNodes;
-  bool is_drawn = false;     // Whether the drill `random` may draw this drill.
-  bool keeps_quorum = true;  // Whether a quorum always stays reachable, so that no sloppy write may fail.
-  // Whether the nodes keep their votes. If not, strict and linearizable buckets promise nothing.
+  bool is_drawn = false;     // Whether the drill `random` may pick this drill as one of its faults.
+  bool keeps_quorum = true;  // Whether enough nodes always stay reachable that no write with a sloppy quorum may fail.
+  // False if a node forgets what it has voted for, as when it restarts from an old disk. Strict and linearizable
+  // buckets then guarantee nothing.
   bool keeps_votes = true;
   int nodes_least = 3;
   Step prepare = nullptr;  // If set, runs under load before the measured time.
-  Step inspect = nullptr;  // If set, runs once the cluster is at rest.
+  Step inspect = nullptr;  // If set, runs after the load has ended and the replicas have converged.
   int sites = 1;
   bool at_home = false;                // If true, clients work only at the first site.
   bool loses_site = false;             // If true, a site is lost, and only Redis clients continue at the next site.

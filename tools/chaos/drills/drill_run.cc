@@ -18,7 +18,7 @@
 namespace henge::chaos {
 namespace {
 
-// Reports each second of the load, and records what the nodes' processes use.
+// Reports the clients' results for each second, and records the resources that the nodes' processes use.
 class Meter {
  public:
   Meter(Cluster& cluster, Recorder& recorder, const DrillOptions& options)
@@ -143,7 +143,8 @@ absl::StatusOr<DrillResult> RunDrill(Cluster& cluster, const DrillOptions& optio
                            too_slow});
   if (is_healed && options.drill->inspect != nullptr) HENGE_RETURN_IF_ERROR(options.drill->inspect(stage));
 
-  // Without a heal a node may still be down, and a write that only that node holds would look lost.
+  // Skip the final reads unless all faults were ended. A node might still be down, and a write that only that node
+  // holds would look lost.
   if (is_healed) {
     options.on_phase("reading each key through each node");
     load.ReadAll();

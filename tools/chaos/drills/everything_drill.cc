@@ -15,7 +15,7 @@ struct RepeatedTask {
   const char* name;
   const char* claim;
   absl::Status (Operator::*run)();
-  std::chrono::seconds pause_max;  // before each round
+  std::chrono::seconds pause_max;  // The longest pause before each run of the task.
 };
 
 constexpr RepeatedTask kRepeatedTasks[] = {

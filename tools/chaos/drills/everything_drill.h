@@ -6,7 +6,8 @@
 
 namespace henge::chaos {
 
-// Runs `faults` on this thread, and each task at least once on a thread of its own. Returns when all have ended.
+// Runs `faults` on this thread. Meanwhile runs each operator's task, such as a backup, at least once on a thread of its
+// own. Returns when the faults and all tasks have ended.
 absl::Status RunTasksBeside(Stage& stage, Drill::Step faults);
 
 }  // namespace henge::chaos

@@ -24,7 +24,8 @@ constexpr char kLedgerBucket[] = "chaos-ledger";
 
 constexpr int kLedgerAccounts = 400;
 constexpr int64_t kLedgerBalance = 1000;
-constexpr int kFlushedKeys = 2100;  // Exceeds the number of keys that a flush deletes one by one.
+// More keys than FLUSHDB deletes one by one, so that the task tests the flush of a large database.
+constexpr int kFlushedKeys = 2100;
 constexpr uint32_t kUsualWeight = 100;
 constexpr uint32_t kRaisedWeight = 106;
 
@@ -149,17 +150,19 @@ absl::Status Operator::CreateLastingBuckets() {
   return CallUntilAnswered(kLedgerDatabase, OpeningOfAccounts()).status();
 }
 
-// Each transfer shares an account with the next one, so a copy that skips one has a wrong sum.
+// Each transfer shares an account with the next transfer. So a backup that misses one transfer but has the next one
+// holds half of the missed transfer, and its balances have a wrong sum.
 void Operator::Transfer() {
   const Words words = {"EVAL", "redis.call('decr', KEYS[1]) redis.call('incr', KEYS[2])", "2",
                        absl::StrCat("account", calls_ % kLedgerAccounts),
                        absl::StrCat("account", (calls_ + 1) % kLedgerAccounts)};
-  // discarded: the sum stays whether it has run or not.
+  // discarded: the sum of the balances is the same whether or not the transfer has run.
   Call(kLedgerDatabase, words, kOperatorTimeout).IgnoreError();
 }
 
 absl::Status Operator::Flush() {
-  // An unanswered attempt may still run after the flush, so each attempt writes its own keys.
+  // An unanswered MSET may still run after the FLUSHDB, and its keys would seem to have survived the flush. So each
+  // attempt writes its own keys, and only those of the answered attempt are checked.
   std::string prefix;
   HENGE_RETURN_IF_ERROR(Insist([&] {
     prefix = NewName() + ":";
@@ -176,7 +179,8 @@ absl::Status Operator::Convert() {
   const std::string bucket = NewName();
   HENGE_RETURN_IF_ERROR(CreateDatabase(bucket, kConvertedDatabase));
   HENGE_RETURN_IF_ERROR(CallUntilAnswered(kConvertedDatabase, OpeningOfAccounts()).status());
-  // The blocked reader may lose its node. If its connection survives, it must receive the entry.
+  // A reader blocks in XREAD during the conversion. A fault may break its connection, but otherwise it must receive the
+  // stream entry that is added afterwards.
   absl::StatusOr<RespConnection> reader = Connect(kConvertedDatabase);
   std::future<bool> missed = std::async(std::launch::async, [&reader] {
     if (!reader.ok()) return false;
@@ -205,7 +209,7 @@ absl::Status Operator::BackUpAndRestore() {
   HENGE_RETURN_IF_ERROR(Insist([&] {
     backup = NewName();
     absl::Status taken = RunHenge({"backup", "create", backup});
-    // discarded: the attempt may have left nothing.
+    // discarded: the failed attempt may have left no backup to delete.
     if (!taken.ok()) RunHenge({"backup", "delete", backup, "--yes"}).IgnoreError();
     return taken;
   }));

@@ -12,8 +12,8 @@
 
 namespace henge::chaos {
 
-// Runs operator tasks. One thread, other than the one that drives the cluster, owns and uses the object. A task that
-// fails has found a violation.
+// Runs an operator's tasks, such as backups and flushes. One thread, other than the one that drives the cluster, owns
+// and uses the object. If a task fails, the cluster has violated a guarantee.
 class Operator {
  public:
   // `henge` is the path of the henge program. The names of the operator's files and buckets contain `name`.
@@ -39,7 +39,7 @@ class Operator {
   // Repeats `attempt` until it succeeds, or until it has failed for longer than any fault can explain.
   absl::Status Insist(const std::function<absl::Status()>& attempt);
   absl::Status RunHenge(const Words& arguments);
-  // Creates a strict Redis database with the placement together, and waits until each node knows it.
+  // Creates a Redis database in strict mode, with all its keys in one partition, and waits until each node knows it.
   absl::Status CreateDatabase(const std::string& bucket, int database);
   absl::Status DropDatabase(const std::string& bucket);
   absl::StatusOr<RespConnection> Connect(int database);

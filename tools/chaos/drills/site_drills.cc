@@ -29,15 +29,16 @@ constexpr int kWest = 1;
 constexpr int kNorth = 2;
 constexpr char kVersionedProbes[] = "probes";
 constexpr char kTypedProbes[] = "typed-probes";
-// Bounds one step of a drill. It is generous, because clients may use most of the machine meanwhile.
+// The timeout for one step of a drill. It is generous, because clients may use most of the machine meanwhile.
 constexpr std::chrono::seconds kSiteStepTimeMax{300};
 constexpr std::chrono::seconds kSiteAskTime{10};
 constexpr std::chrono::seconds kProbeTimeMax{30};
 constexpr std::chrono::milliseconds kProbeReadPause{5};
 constexpr std::chrono::milliseconds kJournalPollInterval{200};
-// The link fails this long before its site does, so that some writes are sure to be lost.
+// The link between the sites is cut this long before a site is destroyed, so that some writes are sure to be lost.
 constexpr std::chrono::milliseconds kPartitionBeforeLoss{500};
-// A journal entry holds the key, so long keys fill the journal soon.
+// The size of the keys that fill the journal of changes for the other site. A journal entry holds its key, so long keys
+// fill the journal soon.
 constexpr size_t kBallastKeyBytes = 2000;
 constexpr int kBallastKeysPerCheck = 100;
 
@@ -54,7 +55,8 @@ void BlockSiteLink(const Stage& stage, int one, int other) {
   stage.local().SetSiteLink(other, one, {.cut = true});
 }
 
-// Returns the time from the acknowledgement until `reader` shows the key.
+// Writes `key` through `writer`. Returns the time from the write's acknowledgement until a read through `reader` shows
+// the key.
 absl::StatusOr<Micros> ProbeOnce(const Stage& stage, Client& writer, Client& reader, const char* bucket,
                                  const std::string& key) {
   const bool typed = bucket == std::string_view(kTypedProbes);
@@ -79,7 +81,8 @@ absl::StatusOr<std::vector<Micros>> ProbeUntil(const Stage& stage, int from, int
   return delays;
 }
 
-// Runs probes on both `ways` at once, for the length of the stage. A way is a pair of a writing and a reading site.
+// Measures how long writes take to appear at another site, for the length of the stage. Each of the two `ways` is a
+// pair of a writing and a reading site, and both are measured at once.
 void ProbeSites(const Stage& stage, const std::array<std::pair<int, int>, 2>& ways, const std::string& place) {
   const Micros end = stage.recorder.Now() + stage.length;
   const auto probe = [&](const char* bucket, const char* kind) {
@@ -97,8 +100,8 @@ void ProbeSites(const Stage& stage, const std::array<std::pair<int, int>, 2>& wa
   stage.recorder.Add(typed.get());
 }
 
-// Forces the homes of all shared buckets to `survivor`. Returns the recovery point that the survivor reported
-// beforehand, on the history's clock.
+// Makes the site `survivor` the home of all shared buckets, without waiting for the site `lost`. Returns the time up to
+// which the survivor reported having all writes of `lost` (its recovery point), on the history's clock.
 absl::StatusOr<Micros> ForceHomes(const Stage& stage, int lost, int survivor) {
   const Nodes nodes = stage.local().MembersOf(survivor);
   HENGE_ASSIGN_OR_RETURN(const SitesView view, OrderSite(stage.cluster, nodes, {}));
@@ -115,7 +118,8 @@ absl::StatusOr<Micros> ForceHomes(const Stage& stage, int lost, int survivor) {
   return std::max(Micros(0), now - std::chrono::ceil<Micros>(age));
 }
 
-// Returns `peak`, raised to the current journal metrics of east's members. Skips members that are down.
+// Returns the maximum of `peak` and the current journal metrics of the members of the site east. Skips members that are
+// down.
 JournalPeak SampleJournals(const Stage& stage, JournalPeak peak) {
   for (const std::string& address : AddressesAt(stage, kEast)) {
     const absl::StatusOr<NodeStatus> status = FetchNodeStatus(address, {kSiteAskTime, stage.cluster.tls()});
@@ -142,7 +146,8 @@ absl::Status FillJournals(const Stage& stage) {
 
 absl::Status ReplaceDiskAtHome(const Stage& stage) {
   const int node = stage.local().MembersOf(kEast).back();
-  // The replicas catch up before and after the wipe: two faults could destroy a write that has only two copies.
+  // Wait for the replicas to catch up before and after wiping the disk. Otherwise this fault and another one together
+  // could destroy a write that has only two copies.
   HENGE_RETURN_IF_ERROR(AwaitCaughtUp(AddressesAt(stage, kEast), kSiteStepTimeMax, stage.cluster.tls()));
   HENGE_RETURN_IF_ERROR(stage.local().WipeDisk(node));
   HENGE_RETURN_IF_ERROR(stage.local().Revive({node}));

@@ -15,8 +15,8 @@ absl::Status LoseHomeSite(Stage& stage);
 absl::Status OutlastJournal(Stage& stage);
 
 absl::Status CompareSites(Stage& stage);
-// Waits until all deleted records are erased, and then compares the sites. The final reads follow this step, so they
-// show any key that came back after reaping.
+// Waits until the tombstones of all deleted records are erased, and then compares the sites. The final reads follow
+// this step, so they show any deleted key that came back once its tombstone was gone.
 absl::Status ReapAndCompareSites(Stage& stage);
 
 }  // namespace henge::chaos

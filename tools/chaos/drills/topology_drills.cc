@@ -12,13 +12,13 @@
 namespace henge::chaos {
 namespace {
 
-// Bounds one topology change. It is generous, because clients may use most of the machine meanwhile.
+// The timeout for one topology change. It is generous, because clients may use most of the machine meanwhile.
 constexpr std::chrono::seconds kChangeTimeMax{300};
 constexpr Micros kDownTimeMax = std::chrono::seconds(5);
 
 TimeLimit ChangeLimit() { return std::chrono::steady_clock::now() + kChangeTimeMax; }
 
-// Returns the node that takes the operator's orders. No drill kills or removes that node.
+// Returns the node to which the drill sends its administrative requests. No drill kills or removes that node.
 AskedNode OperatorsNode(const Stage& stage) {
   return {stage.cluster.ClientAddress(stage.order[1]), stage.cluster.tls()};
 }
@@ -60,7 +60,8 @@ LostDisks DisksOf(const Stage& stage) { return {stage.local(), stage.order[0], s
 }  // namespace
 
 absl::Status WipeOneDisk(Stage& stage) {
-  // The replicas catch up before and after the wipe: two faults could destroy a write that has only two copies.
+  // Wait for the replicas to catch up before and after wiping the disk. Otherwise this fault and another one together
+  // could destroy a write that has only two copies.
   HENGE_RETURN_IF_ERROR(AwaitAllCopies(stage));
   HENGE_RETURN_IF_ERROR(stage.Inflict("wipe the disk of " + NodeName(stage.order[0]), stage.length / 4,
                                       [&] { return stage.local().WipeDisk(stage.order[0]); }));

@@ -1,4 +1,5 @@
-// Exports a history in Jepsen's format: one EDN map for each invocation and each completion, in time order. Pure.
+// Exports a history in Jepsen's format: one EDN map for each invocation and each completion, in time order. The code
+// does no I/O.
 #pragma once
 
 #include <functional>

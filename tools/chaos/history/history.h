@@ -21,7 +21,7 @@ using Micros = std::chrono::microseconds;
 
 inline double InSeconds(Micros time) { return std::chrono::duration<double>(time).count(); }
 
-// Selects the promises by which a key is judged.
+// The kind of data in a key, which selects the guarantees that the checker tests for it.
 enum class Model : uint8_t { kValues, kCounter, kSet, kQueue, kRegister, kLock, kWatch, kCache, kBank, kSession };
 inline constexpr std::array<std::string_view, 10> kModelNames = {"values", "counter", "set",   "queue", "register",
                                                                  "lock",   "watch",   "cache", "bank",  "session"};
@@ -47,12 +47,14 @@ struct Operation {
   Model model = Model::kValues;
   Verb verb = Verb::kGet;
   Ending ending = Ending::kOk;
-  bool is_final = false;  // True for a read of the cluster at rest, after all writes.
-  bool retried = false;   // True if the client retried. A retried put may have made two versions (P8).
-  bool shipped = false;   // True if another site confirmed all writes that were acknowledged by `end`.
+  // True for a final read: one made after all writes have ended and the replicas have converged.
+  bool is_final = false;
+  bool retried = false;  // True if the client retried. A retried put may have made two versions (P8).
+  bool shipped = false;  // True if another site confirmed all writes that were acknowledged by `end`.
   std::string key;
   std::string value;
-  // The values that a read or a pop showed or that a write replaces, or the two accounts of a transfer.
+  // For a read or a pop, the values that it returned. For a write, the values that it replaces. For a transfer, its two
+  // accounts.
   std::vector<std::string> values;
   // The amount added to or read from a counter, the token of a lock, or the number of a transfer.
   std::optional<int64_t> number;
@@ -85,15 +87,15 @@ struct FaultSpan {
 struct SiteLoss {
   std::string site;
   Micros time{0};
-  Micros recovery_point{0};  // The recovery point that the surviving site reported.
+  Micros recovery_point{0};  // The time up to which the surviving site reported having all writes of the lost site.
 };
 
-// A finding of the recording program, beyond the operations. No checker can confirm it.
+// A pass-or-fail finding that the recording program made itself. The checkers can't confirm it from the operations.
 struct Observation {
   std::string claim;
   bool holds = true;
   std::string detail;
-  // True if the machine was too slow even before any fault, which may be why the claim doesn't hold.
+  // True if the machine was too slow even before any fault, which may be why the observation failed.
   bool too_slow = false;
 };
 

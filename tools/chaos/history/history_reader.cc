@@ -20,7 +20,8 @@ namespace {
 // Bounds the times in a history. Sums of a few such times can't overflow, and every JSON library writes them exactly.
 constexpr int64_t kHistoryTimeMax = int64_t{1} << 53;
 
-// Removes the fields from one line's object as they are read, and remembers the first error.
+// Reads the fields of one line's JSON object, and remembers the first error. Each field is removed as it is read, so
+// that Done() can report unknown fields.
 class LineFields {
  public:
   explicit LineFields(nlohmann::json object) : object_(std::move(object)) {}

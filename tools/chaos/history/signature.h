@@ -1,12 +1,12 @@
-// The operations that each model has, with their fields in a history's file. Pure.
+// Lists the operations that each kind of key (model) allows, and the JSON fields of each operation in a history file.
 #pragma once
 
 #include "tools/chaos/history/history.h"
 
 namespace henge::chaos {
 
-// Describes one operation of a model. The last four members give the JSON field under which the file stores that member
-// of Operation, or null if the operation doesn't use it.
+// Describes one operation of a model. `value`, `values`, `number` and `duration` each name the JSON field that stores
+// the member of Operation with the same name. They are null if the operation doesn't use that member.
 struct Signature {
   Model model;
   Verb verb;

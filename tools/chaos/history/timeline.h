@@ -1,4 +1,4 @@
-// Throughput and latency of a history over time. Pure.
+// Throughput and latency of a history over time. The code does no I/O.
 #pragma once
 
 #include <chrono>
@@ -25,8 +25,8 @@ struct FailedCall {
   std::string why;
 };
 
-// Summarizes the operations of one time interval. Final reads and watchers' views are not load, so they don't count.
-// The wait for a lock doesn't count as latency.
+// Summarizes the throughput and latency of one time interval. It ignores the reads after the load and the observations
+// of watchers, which are not part of the load. The wait for a lock doesn't count as latency.
 class RowBuilder {
  public:
   void Add(const Operation& operation);

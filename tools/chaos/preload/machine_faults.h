@@ -5,8 +5,8 @@
 
 namespace henge::chaos {
 
-// Names the environment variable that holds the file's path. It begins with an underscore, because henged would take a
-// HENGE_ variable for a setting.
+// Names the environment variable that holds the path of the file with the faults. The name begins with an underscore,
+// because henged treats every variable that begins with HENGE_ as a setting.
 inline constexpr char kFaultsVariable[] = "_HENGE_FAULTS";
 
 struct MachineFaults {

@@ -1,4 +1,4 @@
-// Draws a line chart over the time of a history, with the faults marked, as HTML with inline SVG. Pure.
+// Draws a line chart over the time of a history, with the faults marked, as HTML with inline SVG. The code does no I/O.
 #pragma once
 
 #include <string>

@@ -140,7 +140,7 @@ std::string Conclusion(const History& history, const Verdict& verdict) {
 std::string HtmlReport(const History& history, const Verdict& verdict) {
   const std::string title = history.title.empty() ? "A history" : Markup(history.title);
   Timeline timeline = TimelineOf(history, history.origin);
-  // The load ended within the last row, which would look like a drop in throughput.
+  // Drop the last interval. The load ended within it, so it would look like a fall in throughput.
   if (timeline.rows.size() > 1) timeline.rows.pop_back();
   const double seconds = InSeconds(timeline.step) * static_cast<double>(timeline.rows.size());
   std::string page =

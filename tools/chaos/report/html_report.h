@@ -1,4 +1,4 @@
-// Renders a history and its verdict as one HTML page, which loads nothing and has no script. Pure.
+// Renders a history and its verdict as one HTML page, which loads nothing and has no script. The code does no I/O.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Escapes any text for use as the content of an HTML element. Pure.
+// Escapes any text for use as the content of an HTML element. The code does no I/O.
 #pragma once
 
 #include <string>

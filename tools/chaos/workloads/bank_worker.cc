@@ -64,9 +64,9 @@ class BankWorker final : public Worker {
   }
 
  private:
-  // Returns the accounts that transfers currently use. Account 0 is always busy, and the others take turns. A transfer
-  // that is applied late is torn only if just one of its accounts was written meanwhile, so some accounts must stay
-  // idle at any rate of requests.
+  // Returns the accounts that transfers currently use. Account 0 is always among them, and the others take turns. Some
+  // accounts must stay idle at any request rate, to expose a transfer that the server wrongly applies late: such a
+  // transfer shows as half applied only if just one of its two accounts was written meanwhile.
   std::array<int64_t, 3> BusyAccounts() const {
     const int64_t shift = session_.Now() / kAccountShift;
     return {0, 1 + shift % (kAccountsOfBank - 1), 1 + (shift + 1) % (kAccountsOfBank - 1)};

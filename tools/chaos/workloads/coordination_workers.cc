@@ -61,7 +61,7 @@ class LockWorker final : public Worker {
   using Worker::Worker;
 
   void Step() override {
-    // Some grants are held long enough for a renewal, and for a fault to begin meanwhile.
+    // Sometimes hold the lock so long that it must be renewed, and that a fault may begin while it is held.
     const Millis time = session_.Below(40) == 0 ? kLockTtl / 2 : kLockHoldTime;
     Operation grant = session_.Begin(Verb::kAcquire, AnyKey());
     session_.speaks_grpc() ? HoldByGrpc(grant, time) : HoldByResp(grant, time);
@@ -113,7 +113,8 @@ class WatchWorker final : public Worker {
   }
 
   void Step() override {
-    // Keys with higher numbers change more rarely, so each fault covers the last change of some key.
+    // Keys with higher numbers change more rarely. So some key's last change happens during each fault, and no later
+    // write hides a watcher's failure to see that change.
     const uint64_t among = std::max(1, keys_ >> session_.Below(6));
     const std::string key = absl::StrCat(prefix_, session_.Below(among));
     const bool puts = session_.Below(5) > 0;
@@ -130,7 +131,7 @@ class WatchWorker final : public Worker {
     for (int i = 0; i < keys_; ++i) {
       const std::string key = absl::StrCat(prefix_, i);
       const auto stale = [&] { return session_.Now() > limit || IsCurrent(key) ? "" : key; };
-      // discarded: the checker judges what the watcher has by then.
+      // discarded: after a timeout, the checker judges the stale value that the watcher still has.
       AwaitCondition(limit - session_.Now(), stale).IgnoreError();
       session_.Record(Look(key));
     }

@@ -64,7 +64,7 @@ absl::Status Load::AddClients(const Workload& workload) {
                           .connect_timeout = kSetUpTime,
                           .retry = {.patience = options_.patience},
                           .endpoints_only = !servers_.is_routable()};
-  // Only the home site takes the writes of a strict bucket.
+  // A strict bucket takes writes only at its home site, which is the first site.
   const bool at_home = options_.at_home || workload.bucket == BucketUse::kStrict;
   std::vector<std::optional<Client>> shared(at_home ? 1 : servers_.sites().size());
   for (int i = 0; i < options_.clients; ++i) {
@@ -97,8 +97,8 @@ absl::Status Load::Start() {
   return absl::OkStatus();
 }
 
-// Runs one client until Stop(). All clients of a model start their steps at the same instants, so that the steps
-// overlap even at a low rate.
+// Runs one client until Stop(). All clients that work on the same kind of key start their steps at the same instants,
+// so that the steps overlap even at a low rate.
 void Load::Work(Member& member) {
   const Micros beat = options_.rate == 0 ? Micros(0) : Micros(std::chrono::seconds(members_.size())) / options_.rate;
   const Micros phase = beat * static_cast<int>(member.workload.model) / std::ssize(kModelNames);
@@ -164,7 +164,8 @@ void Load::ReadAll() {
 }
 
 bool Load::WasTooSlow(Micros first_fault) const {
-  // Only versioned buckets count. Other workloads may wait by design, for example for a lock.
+  // Only the workloads on versioned buckets count, since their writes never have to wait. Other workloads may wait by
+  // design, for example for a lock.
   return std::ranges::any_of(members_, [&](const Member& one) {
     return one.workload.bucket == BucketUse::kVersioned && one.session.first_delay() < first_fault;
   });

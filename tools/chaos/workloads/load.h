@@ -44,11 +44,12 @@ class Load {
   // Stops the clients, and waits until each has finished its last operation.
   void Stop();
 
-  // Returns whether a write took a second or more before `first_fault`, in which case later timeouts prove nothing.
-  // Call it after Stop().
+  // Returns whether a write took a second or more before the time `first_fault`. The machine is then overloaded, so
+  // later timeouts can't be blamed on the cluster. Call it after Stop().
   bool WasTooSlow(Micros first_fault) const;
 
-  // Reads each key through each node, and adds its observations to the history. Call it after Stop().
+  // Reads each key through each node, and records in the history whether all reads succeeded and each workload had an
+  // acknowledged write. Call it after Stop().
   void ReadAll();
   // Adds an observation on whether any write to a versioned bucket failed. Call it after Stop().
   void JudgeAvailability(bool too_slow = false);

@@ -13,8 +13,8 @@ namespace henge::chaos {
 namespace {
 
 constexpr std::chrono::seconds kRespConnectTime{1};
-// The timeout for a RESP reply, which exceeds a node's deadline. A command that a node holds through a longer outage
-// has an unknown outcome.
+// The timeout for a RESP reply. It is longer than a node's own deadline for a command. If a node keeps a command
+// waiting even longer, as during an outage, the command is recorded with an unknown outcome.
 constexpr std::chrono::seconds kRespReplyTime{6};
 // After this long on another node, a client tries its own node again. Otherwise all clients would gather on the nodes
 // that no fault has struck.
@@ -25,9 +25,7 @@ constexpr int kDetoursMax = 3;  // Bounds the connection attempts for one comman
 constexpr std::string_view kRefusals[] = {
     "ERR the command had no effect", "CLUSTERDOWN", "LOADING", "TRYAGAIN", "READONLY", "NOREPLICAS", "MASTERDOWN"};
 
-Ending EndingOf(Outcome outcome) {
-  return outcome == Outcome::kNotApplied ? Ending::kFailed : Ending::kUnknown;
-}
+Ending EndingOf(Outcome outcome) { return outcome == Outcome::kNotApplied ? Ending::kFailed : Ending::kUnknown; }
 
 // Stores a gRPC or RESP reply in `operation`, and returns the reply as an integer.
 template <class Reply>
@@ -71,11 +69,7 @@ void Session::End(Operation& operation, const WriteResult& result) const {
                             ? absl::IsAborted(result.status) && result.outcome == Outcome::kNotApplied
                         : operation.verb == Verb::kTouch ? absl::IsNotFound(result.status)
                                                          : false;
-  End(operation,
-      result.ok() ? Ending::kOk
-      : declined  ? Ending::kDeclined
-                  : EndingOf(result.outcome),
-      result.status);
+  End(operation, result.ok() ? Ending::kOk : declined ? Ending::kDeclined : EndingOf(result.outcome), result.status);
   operation.retried = result.facts.attempts > 1;
 }
 
@@ -86,7 +80,8 @@ void Session::Record(const Operation& operation) {
   acknowledged_writes_ += operation.ok() && !operation.reads() ? 1 : 0;
   const Micros delayed_at = operation.start + std::chrono::seconds(1);
   if (operation.end >= delayed_at) first_delay_ = std::min(first_delay_, delayed_at);
-  // The SDK doesn't retry a put whose value has expired meanwhile.
+  // A put that outlasts its own TTL doesn't count as a failed write, because the SDK stops retrying once the value has
+  // expired.
   const bool expired = operation.duration > Micros(0) && operation.end - operation.start >= operation.duration;
   if (operation.served() || expired) return;
   ++failed_writes_;

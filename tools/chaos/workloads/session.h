@@ -24,8 +24,9 @@ struct SessionOptions {
   std::optional<Client> sdk;  // The gRPC client. Without one, the session speaks RESP.
   // Returns the RESP route to the node that comes `detours` places after the client's own node.
   std::function<absl::StatusOr<RespRoute>(int detours)> route;
-  std::string note;       // Copied into the note of each operation.
-  bool is_final = false;  // If true, the session's reads are final reads.
+  std::string note;  // Text for people, which is copied into Operation::note of each operation.
+  // If true, the session's reads are recorded as final reads, which check the state after all writes have ended.
+  bool is_final = false;
 };
 
 class Session {
@@ -42,9 +43,9 @@ class Session {
   std::string UniqueValue();
 
   Operation Begin(Verb verb, std::string key, std::string value = "") const;
-  // Send() and End() complete `operation` with its end time and outcome. Send() also runs `command`, stores what a read
-  // shows, and returns the reply as an integer. A reply of null or 0 marks a write as declined, unless the write is a
-  // pop or goes to a counter.
+  // Send() and End() set the end time and the outcome of `operation`. Send() first runs `command`, stores the values
+  // that a read returns, and returns the reply as an integer. A reply of null or 0 means that a write was served
+  // without effect (kDeclined), unless the write is a pop or changes a counter.
   int64_t Send(Operation& operation, const std::vector<std::string>& command);
   void End(Operation& operation, const WriteResult& result) const;
   void End(Operation& operation, Ending ending, const absl::Status& status = absl::OkStatus()) const;

@@ -7,8 +7,8 @@
 namespace henge::chaos {
 namespace {
 
-// Bounds the members that one client keeps, so that a long run doesn't grow. Together, the clients' members still fill
-// pages beyond a set's head.
+// The most members that one client keeps in the sets, so that the sets don't grow without end in a long run. All
+// clients together still add enough members that a set is stored in several records.
 constexpr size_t kOwnMembersMax = 400;
 
 class CounterWorker final : public Worker {
@@ -46,7 +46,8 @@ class MemberWorker final : public Worker {
 
   void Step() override {
     if (own_.size() >= kOwnMembersMax || (!own_.empty() && session_.Below(4) == 0)) {
-      // If the member was lost, the removal is declined, and the final read reveals the loss.
+      // If the cluster has lost the member, the removal finds nothing and is recorded as having no effect. The final
+      // read then reveals the loss.
       const auto [key, member] = own_.front();
       own_.pop_front();
       session_.Run(Verb::kRemove, {hashes_ ? "HDEL" : "SREM", key, member}, member);

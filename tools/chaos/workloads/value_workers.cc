@@ -1,4 +1,5 @@
-// The workloads for carts with siblings, deletes, expiry, sessions and receipts.
+// The workloads on plain values: shopping carts with siblings, deletes, expiry, login sessions, and keys that are
+// written once and kept (receipts).
 #include <deque>
 
 #include "core/base/check.h"
@@ -115,8 +116,9 @@ class ExpiryWorker final : public OnceWorker {
   }
 };
 
-// Keeps one session alive, and reads the session of the previous client, which works at another site. During a network
-// partition that session looks expired at the reader's site, and the read must not end it.
+// Keeps one login session, a key with a TTL, alive by renewing it. Also reads the session of the previous client, which
+// works at another site. During a network partition the renewals don't reach the reader's site, so that session looks
+// expired there. The read must not make it expire at its own site too.
 class SessionWorker final : public Worker {
  public:
   using Worker::Worker;

@@ -23,7 +23,7 @@ class Worker {
   virtual bool Read(const std::string& key) { return session_.Get(key).ok(); }
   // Called once after the worker's last step.
   virtual void Finish() {}
-  // Called once the cluster is at rest, before the final reads.
+  // Called after the replicas have converged, and before each key is read for the last time.
   virtual void Conclude() {}
 
  protected:

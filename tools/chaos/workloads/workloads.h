@@ -12,7 +12,8 @@ namespace henge::chaos {
 enum class Protocol : uint8_t { kGrpc, kResp };
 inline const char* NameOf(Protocol protocol) { return protocol == Protocol::kGrpc ? "gRPC" : "RESP"; }
 
-// The kind of bucket that a workload needs. Typed buckets are spread, so that each node has keys to lose.
+// The kind of bucket that a workload needs. A typed bucket gets its keys spread over all nodes, so that a fault on any
+// node affects some keys.
 enum class BucketUse : uint8_t { kVersioned, kTyped, kStrict, kLinearizable, kCached };
 const char* NameOf(BucketUse use);
 
@@ -28,7 +29,7 @@ struct Workload {
 };
 
 std::span<const Workload> AllWorkloads();
-// Returns the workload of carts through gRPC, which every release of Henge serves.
+// Returns the workload that writes shopping carts with siblings through gRPC. Every release of Henge can serve it.
 inline const Workload& SiblingWorkload() { return AllWorkloads().front(); }
 
 }  // namespace henge::chaos

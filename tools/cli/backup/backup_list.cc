@@ -51,7 +51,8 @@ ListedBackups SumUp(const std::vector<SeenPart>& parts) {
     std::ranges::sort(begun_ms);
     backups[name].begun_ms = begun_ms[(begun_ms.size() - 1) / 2];
   }
-  std::set<std::pair<std::string, std::string>> usable;  // backup and member
+  // The pairs of a backup's name and a member for which that member's files are usable.
+  std::set<std::pair<std::string, std::string>> usable;
   for (const auto& [part, seen_by] : parts) {
     if (!part.status.ok()) continue;
     backups[part.name].missing.erase(part.member);
@@ -89,7 +90,9 @@ KeptBackups FindKept(const ListedBackups& backups, const Retention& retention, K
     if (is_last) kept[name] = "recent";
     if (kept.contains(name)) oldest = age;
   }
-  // A backup that lacks a member may be the only backup of its time. A backup with a problem may still be in progress.
+  // Keep two kinds of incomplete backup. One that lacks a member's files is kept unless it is older than all that the
+  // policy keeps, because it may be the only backup of its time. One with unusable files is kept because it may still
+  // be in progress.
   for (const auto& [name, backup] : backups) {
     if (!backup.problem.empty() || (!backup.whole() && AgeOf(backup) >= oldest)) kept.try_emplace(name, "not whole");
   }

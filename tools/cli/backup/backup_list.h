@@ -1,4 +1,5 @@
-// Groups a list of backup parts into backups, and decides which backups a retention policy keeps. Pure.
+// Groups backup parts, which are the files of one member each, into backups. Decides which backups a retention policy
+// keeps. The functions do no I/O.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +13,14 @@
 namespace henge::cli {
 
 struct ListedBackup {
-  uint64_t begun_ms = 0;  // The median start time of the parts, so that one wrong clock among three does no harm.
+  // The median of the times at which the members began, so that one wrong clock among three doesn't misdate the backup.
+  uint64_t begun_ms = 0;
   size_t parts = 0;
   uint64_t bytes = 0;
   uint64_t bytes_here = 0;
   std::set<std::string> needs;
-  std::set<std::string> missing;  // The members that have no usable part.
-  std::string problem;            // Why a part can't be used. Empty if all parts are usable.
+  std::set<std::string> missing;  // The members whose part of this backup is absent or unusable.
+  std::string problem;            // Why some member's part of this backup can't be used. Empty if all parts are usable.
   uint64_t sequence = 0;          // Orders the backups by age. 0 if the backup has no sequence number.
 
   bool whole() const { return problem.empty() && missing.empty(); }
@@ -28,18 +30,19 @@ using ListedBackups = std::map<std::string, ListedBackup>;  // by name
 
 ListedBackups SumUp(const std::vector<SeenPart>& parts);
 
-// A retention policy. It keeps the `last` newest whole backups, and the newest backup of each of the last `daily` days
-// and `weekly` weeks that have a backup. Days are UTC days, and a week begins on Monday.
+// A retention policy. It keeps the `last` newest complete backups. It also keeps the newest backup of each of the last
+// `daily` days, and of each of the last `weekly` weeks, counting only days and weeks that have a backup. Days are UTC
+// days, and a week begins on Monday.
 struct Retention {
   int last = 0;
   int daily = 0;
   int weekly = 0;
 };
-// Maps the name of each backup that stays to the reason. Backups that are not listed may be deleted.
+// Maps the name of each backup that is kept to the reason for keeping it. Backups that are not listed may be deleted.
 using KeptBackups = std::map<std::string, std::string>;
 // Returns the backups that `retention` keeps, and all of `spared` with their reasons. A backup without a sequence
-// number is ordered by its time. If that time lies after `now_ms` or after the newest numbered backup, its age is
-// unknown and it stays.
+// number is ordered by its start time. If that time lies after `now_ms`, or after the start of the newest backup with a
+// number, the backup's age is unknown and it is kept.
 KeptBackups FindKept(const ListedBackups& backups, const Retention& retention, KeptBackups spared,
                      uint64_t now_ms = UINT64_MAX);
 

@@ -1,4 +1,4 @@
-// backup prune: deletes the backups that a policy doesn't keep.
+// `henge backup prune`: deletes the backups that a retention policy doesn't keep.
 #include <algorithm>
 #include <set>
 

@@ -66,7 +66,8 @@ absl::Status BringSettings(Context& context, const ClusterState& now, const Want
   }
   if (keeps_settings) return absl::OkStatus();
   if (into == RestoreInto::kEmpty) return BringBucket(context, options);
-  // A database without any record is as good as new. If its placement fits it is kept, and its clients notice nothing.
+  // An existing database without any record, even a deleted one, can be reused. If its placement matches the backup's,
+  // it is kept instead of recreated, so its clients notice nothing.
   if (there != nullptr) {
     HENGE_ASSIGN_OR_RETURN(auto keys, CountKeys(context, now));
     if (keys[there->id.value()].records == 0) return BringBucket(context, options);

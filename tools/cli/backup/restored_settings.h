@@ -20,8 +20,8 @@ struct WantedBucket {
   std::optional<int> number() const { return to == from->name ? from->redis_db : std::nullopt; }
 };
 
-// Returns ALREADY_EXISTS if another bucket keeps the database number, which would hide the restored keys from Redis
-// clients.
+// Returns ALREADY_EXISTS if another bucket has the Redis database number of `wanted` and won't give it up. Redis
+// clients could then not reach the restored keys.
 absl::Status CheckNumberIsFree(Context& context, const ClusterState& now, const WantedBucket& wanted);
 
 // Gives a new or empty bucket the settings from the backup. An empty bucket with a new name keeps its own settings,

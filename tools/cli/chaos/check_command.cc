@@ -1,4 +1,4 @@
-// chaos check: the verdict on a history, for people and for programs.
+// `henge chaos check`: checks a recorded history, and prints the verdict as text or JSON.
 #include <CLI/App.hpp>
 #include <cerrno>
 #include <cstring>

@@ -1,4 +1,4 @@
-// chaos list, chaos run: drills on a cluster of their own.
+// `henge chaos list` and `henge chaos run`: list the fault scenarios (drills), and run one under load.
 #include <CLI/App.hpp>
 #include <algorithm>
 #include <filesystem>
@@ -27,8 +27,8 @@ namespace {
 
 constexpr int kDrillSecondsMax = 7200;  // Bounds a drill's length, because the check holds the whole history in memory.
 constexpr int kDrillNodes = 5;
-// Drills with sites use fewer nodes and less load. The clusters share one machine, and an overload would hide the delay
-// of their links.
+// Drills with several sites use fewer nodes and less load. All sites run on one machine, and an overload would distort
+// the measured delay between them.
 constexpr int kDrillNodesPerSite = 3;
 constexpr int kDrillClientsPerSite = 2;
 constexpr int kSiteDrillRate = 200;
@@ -36,7 +36,8 @@ constexpr int kDrillClientsMax = 64;
 constexpr int kDrillRateMax = 1'000'000;
 // Bounds the time without faults at the start and at the end of a drill.
 constexpr chaos::Micros kCalmTimeMax = std::chrono::seconds(10);
-constexpr uint64_t kMeterBarWidth = 16;  // The width of the bar for the best second before the faults.
+// The width, in characters, of the throughput bar for the best second before the faults.
+constexpr uint64_t kMeterBarWidth = 16;
 
 struct DrillFlags {
   std::string drill;
@@ -157,7 +158,8 @@ std::unique_ptr<chaos::Cluster> ClusterFor(const DrillFlags& flags, const chaos:
     return std::make_unique<chaos::RedisCluster>(
         chaos::RedisClusterOptions{nodes, chaos::FirstVictim(flags.seed, nodes), flags.redis_settings});
   }
-  // The nodes share one machine. With small buffers they also flush and compact within a drill.
+  // The nodes share one machine, so they get small buffers. Small buffers also make them flush and compact within the
+  // short time of a drill.
   chaos::LocalClusterOptions options{
       .henged = flags.henged,
       .nodes = nodes,

@@ -1,4 +1,4 @@
-// Formats the caches for `henge status`, from the metrics of the members that answer. Pure.
+// Formats the caches for `henge status`, from the metrics of the members that answer. The code does no I/O.
 #pragma once
 
 #include <ostream>

@@ -130,7 +130,8 @@ ExitCode AwaitConversion(Context& context, const ConvertFlags& flags, Conversion
       line_due = progress.seconds() + kConversionLineSeconds;
     }
     std::this_thread::sleep_for(kConversionPollInterval);
-    // The poll names no goal, because "auto" may mean another number of tablets at the next node.
+    // The poll doesn't repeat the wanted layout, because the next node might resolve "auto" to a different number of
+    // tablets.
     absl::StatusOr<ConversionView> next =
         ConvertBucket(context.flags().endpoints, flags.name, ConversionAction::kLook, context.ForAdmin());
     // A node that has restarted may not know of the conversion yet.
@@ -163,8 +164,9 @@ bool AgreesToConvert(Context& context, const ConvertFlags& flags) {
   return answer == "y" || answer == "yes";
 }
 
-// Warns of other databases that have the same tablets as the bucket `name`: commands that use both will fail after the
-// conversion. The cluster records such commands only in together buckets.
+// Warns of other Redis databases whose slots are divided into the same tablets as those of the bucket `name`. A command
+// that uses both databases, such as MOVE, will fail after the conversion. Skips a bucket with the placement "together",
+// for which the cluster itself records whether clients use such commands.
 void WarnOfSiblingDatabases(Context& context, const std::string& name) {
   const absl::StatusOr<Ring> ring = FetchRing(context);
   const Bucket* const bucket = ring.ok() ? ring->state().FindBucket(name) : nullptr;

@@ -1,4 +1,4 @@
-// bucket convert: changes the placement or the tablets of a typed bucket while clients work.
+// `henge bucket convert`: changes how a typed bucket's keys are divided among partitions, while clients keep working.
 #pragma once
 
 #include <CLI/App.hpp>

@@ -28,14 +28,17 @@ struct KeysOfBucket {
 // since a silent node could hold the only copies.
 absl::StatusOr<std::map<uint32_t, KeysOfBucket>> CountKeys(Context& context, const ClusterState& state);
 
-// Returns whether `bucket` has the name, number and settings of a Redis database that was created by its first use.
+// Returns whether `bucket` looks like a Redis database that the cluster created automatically when a client first used
+// it: it has the default name, number and settings.
 bool IsAsOfFirstUse(const Bucket& bucket);
 
-// Returns the ids of the buckets that have `name` or the database `number`, and that give way.
+// Returns the ids of the buckets that have `name` or the Redis database `number`, and that a restore or an import may
+// replace because they were created automatically and hold no key.
 absl::StatusOr<std::vector<uint32_t>> BucketsGivingWay(Context& context, const ClusterState& state,
                                                        const std::string& name, std::optional<int> number);
 
-// Returns the bucket that has the database `number` under another name and doesn't give way, or null.
+// Returns the bucket that has the Redis database `number`, is not called `name`, and is not among the replaceable
+// buckets in `giving_way`. Returns null if there is none.
 const Bucket* KeeperOfNumber(const ClusterState& state, const std::string& name, std::optional<int> number,
                              const std::vector<uint32_t>& giving_way);
 

@@ -35,7 +35,7 @@ absl::StatusOr<std::vector<std::string>> FetchLibraries(Context& context, const 
 absl::Status StoreLibraries(Context& context, const Client& client, const std::vector<std::string>& texts,
                             bool replaces) {
   constexpr size_t kShownBytesMax = 60;
-  // Any typed bucket will do, since all typed buckets share the functions.
+  // Any typed bucket will do, since all typed buckets share the same libraries of Redis functions.
   const std::string bucket = context.flags().bucket_given ? context.flags().bucket : "";
   const Redis redis(client, {.bucket = bucket, .timeout = context.flags().timeout});
   size_t stored = 0;

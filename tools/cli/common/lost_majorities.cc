@@ -16,7 +16,8 @@ void LostMajorities::Poll() {
   for (const Member& member : ring->state().members) {
     if (FetchClusterState(member.client_address, context_.ForAdmin()).ok()) answering_.insert(member.id);
   }
-  // Behind a load balancer no member answers at its own address, so total silence proves nothing.
+  // If no member answered, draw no conclusion. The cluster may be behind a load balancer, where no member can be
+  // reached at its own address.
   if (!answering_.empty()) ring_.emplace(*std::move(ring));
 }
 

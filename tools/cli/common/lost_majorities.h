@@ -1,5 +1,5 @@
-// Tracks which keys of a bucket have lost the majority of their owners, so that an export waits only once for a
-// sequencer that can't exist. One thread uses the object, and its calls block.
+// Tracks which keys of a bucket have lost the majority of their owners. No node can run commands on such a key, so
+// after one timeout an export can stop waiting for these keys. One thread uses the object, and its calls block.
 #pragma once
 
 #include <optional>

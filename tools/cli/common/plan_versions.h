@@ -1,4 +1,4 @@
-// Tells which versions of the cluster state identify a given plan. Pure.
+// Decides which versions of the cluster state identify a given plan of membership changes.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,8 @@
 
 namespace henge::cli {
 
-// Returns whether `plan` is the plan of state `version`. Several versions can match, because a tablet split changes the
-// version but leaves the plan valid.
+// Returns whether `plan` is the plan that the cluster state had at `version`. Several versions can match, because a
+// tablet split changes the version but leaves the plan valid.
 inline bool IsPlanOf(const PlanView& plan, uint64_t version) {
   const uint64_t oldest = plan.valid_since != 0 ? plan.valid_since : plan.state_version;
   return version >= oldest && version <= plan.state_version;

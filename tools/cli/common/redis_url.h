@@ -1,4 +1,5 @@
-// The address of a Redis server as its clients write it: redis[s]://[[USER]:PASSWORD@]HOST[:PORT][/DB]. Pure.
+// The address of a Redis server as its clients write it: redis[s]://[[USER]:PASSWORD@]HOST[:PORT][/DB]. The code does
+// no I/O.
 #pragma once
 
 #include <optional>

@@ -110,7 +110,8 @@ absl::StatusOr<GuardedCommand::End> GuardedCommand::Run(const std::vector<std::s
   if (!signals_.valid() || !stop_.valid()) return absl::ResourceExhaustedError("this process has no descriptors left");
   for (Poll(0); arguments.empty() && !stopped_ && signal_ == 0;) Poll(-1);
   if (stopped_ || signal_ != 0) return End{arguments.empty() ? 0 : kSignalStatusBase + signal_, stopped_};
-  // A command that reads the terminal from its own process group would be stopped.
+  // The command gets its own process group only if the input is not a terminal. The kernel would stop a command that
+  // reads the terminal from a background group.
   const bool has_group = isatty(STDIN_FILENO) == 0;
   const absl::StatusOr<pid_t> child = StartCommand(arguments, variables, has_group);
   if (!child.ok()) return child.status();

@@ -1,4 +1,4 @@
-// lock, elect: run a command while this process holds a lock, or leads.
+// `henge lock` and `henge elect`: run a command while this process holds a lock, or is the elected leader.
 #include <unistd.h>
 
 #include <CLI/App.hpp>

@@ -1,4 +1,4 @@
-// Lets a command that prints a watch's changes wait until the watch ends, and tells the user when the watch breaks.
+// Lets a command that prints a watch's changes wait until the watch ends. Tells the user when the watch is interrupted.
 //
 // The object lives on the command's stack. The watch's thread prints, and the command's thread only waits.
 #pragma once
@@ -17,7 +17,7 @@ class StreamEnd {
  public:
   explicit StreamEnd(Context& context) : context_(context) {}
 
-  // Returns the watch's callback for breaks. This object must outlive the watch.
+  // Returns the callback that the watch calls when it is interrupted. This object must outlive the watch.
   Watch::BreakFunction OnBreak();
   // Flushes the output, and ends the wait if the write fails. Call it after each line of output.
   void Flush();

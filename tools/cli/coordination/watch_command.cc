@@ -1,4 +1,4 @@
-// watch: prints the values of a key or a prefix, and then their changes.
+// `henge watch`: prints the values of a key or a prefix, and then their changes.
 #include <CLI/App.hpp>
 #include <memory>
 
@@ -47,7 +47,8 @@ ExitCode WatchKeys(Context& context, WatchFlags flags) {
   };
   absl::Status status;
   {
-    // A large snapshot, or a slow reader of the output, takes longer than a request, so the default is no timeout.
+    // The default is no timeout, because printing the initial values may take far longer than a request if there are
+    // many, or if the output is read slowly.
     const Millis timeout = context.flags().timeout_given ? context.flags().timeout : Millis::max();
     const absl::StatusOr<LiveMap> keys = LiveMap::Open(*client, flags.scope, print, end.OnBreak(), timeout);
     status = keys.ok() ? end.Await() : keys.status();

@@ -23,7 +23,8 @@ namespace {
 
 constexpr size_t kOrderBytesMax = size_t{64} << 10;
 constexpr timeval kOrderTime{.tv_sec = 2};
-constexpr timeval kOrderReplyTime{.tv_sec = 90};  // a heal waits for nodes to start
+// The timeout for a reply. It is long, because `henge chaos heal` waits for nodes to start.
+constexpr timeval kOrderReplyTime{.tv_sec = 90};
 
 // Returns a socket on which `call`, which is bind or connect, has succeeded. The socket's address goes through a
 // descriptor of the directory, because the directory's path may be too long for an address.

@@ -16,11 +16,11 @@ inline constexpr char kDemoPrefix[] = "henge-demo-";
 
 // Opens the demo's control socket. `endpoints` distinguish this demo from others.
 absl::StatusOr<FileDescriptor> ListenForOrders(const chaos::Sandbox& demo, const std::string& endpoints);
-// Accepts one connection, passes its order to `obey`, and sends the reply. `listener` must be readable.
+// Accepts one connection, passes the JSON request on it to `obey`, and sends the reply. `listener` must be readable.
 void ServeOrder(const FileDescriptor& listener, const std::function<absl::StatusOr<Json>(const Json&)>& obey);
 
-// Sends `order` to the user's demo that has all of `endpoints`, and returns the reply. If `endpoints` is empty, the
-// user must have exactly one demo.
+// Sends the request `order` to a running `henge demo` of this user, and returns the reply. It picks the demo that
+// serves all of `endpoints`. If `endpoints` is empty, the user must have exactly one demo.
 absl::StatusOr<Json> SendOrder(const std::string& endpoints, const Json& order);
 
 }  // namespace henge::cli

@@ -1,5 +1,5 @@
-// The faults that a user orders for a demo. They accumulate until the next heal. The demo owns the object, and uses it
-// on its own thread.
+// The faults that a user injects into a `henge demo`. They accumulate until the next `henge chaos heal`. The demo owns
+// the object, and uses it on its own thread.
 #pragma once
 
 #include <map>
@@ -32,7 +32,7 @@ class ManualFaults {
   absl::Status Obey(const FaultOrder& order);
   // Returns the JSON document of `henge chaos status`.
   Json Describe() const;
-  // Returns whether the user has killed nodes, and so is expected to order a heal.
+  // Returns whether the user has killed nodes, and so is expected to restart them with `henge chaos heal`.
   bool has_killed() const { return has_killed_; }
 
  private:

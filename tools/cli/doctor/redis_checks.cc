@@ -9,15 +9,16 @@
 namespace henge::cli {
 namespace {
 
-// A member that has recently both lost and won this many terms gets a warning. A single failover ends each term only
-// once.
+// A member gets a warning if it has recently both lost and won the role of a partition's sequencer (its leader) this
+// many times. That means flapping: a single failover moves each partition only once.
 constexpr uint64_t kTermsLostWarn = 3;
 constexpr double kLoopShareWarn = 0.85;
-// A loop's load is judged only after this much time, because a process is also busy while it starts.
+// An event loop's load is judged only over at least this much time, because a process is also busy while it starts.
 constexpr uint64_t kLoopMicrosecondsMin = 10'000'000;
 constexpr double kCollectionShareWarn = 0.8;
 constexpr uint64_t kCacheReadsMin = 1000;
-constexpr double kHitRateShareWarn = 0.7;  // Warn if the hit rate falls below this share of the earlier rate.
+// Warn if a cache's recent hit rate falls below this fraction of its earlier rate.
+constexpr double kHitRateShareWarn = 0.7;
 
 double PartOfWhole(uint64_t part, uint64_t whole) {
   return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);

@@ -1,4 +1,5 @@
-// The checks of `henge doctor` on one member's Redis and Memcached ports. They judge the member's recent metrics. Pure.
+// The checks of `henge doctor` on one member's Redis and Memcached ports. They judge the member's recent metrics. The
+// code does no I/O.
 #pragma once
 
 #include <string>

@@ -31,7 +31,8 @@ void CheckWaitingSplits(const ExaminedCluster& cluster, std::vector<Finding>* fi
     const std::optional<SplitView>& split = answer.status->split;
     if (!split.has_value() || split->waits_for.empty()) continue;
     if (split->first_slot == split->last_slot) {
-      // CheckLargeSlots() covers this case, except on nodes of release 0.5, which report no large slots or hash tags.
+      // The tablet is a single slot, which can't split. CheckLargeSlots() warns of that, except for nodes of release
+      // 0.5, which report no large slots or hash tags.
       if (!answer.status->large_slots.empty()) continue;
       findings->push_back({Urgency::kWarning, answer.member->name,
                            absl::StrCat("slot ", split->first_slot, " of bucket ", split->bucket,
@@ -62,8 +63,9 @@ void CheckLargeSlots(const ExaminedCluster& cluster, std::vector<Finding>* findi
   }
 }
 
-// Returns the member's share of the slots divided by its share of the ring. Counts the slots that the member owns
-// first, or those that it owns at all, whichever gives the higher load.
+// Returns the member's fraction of the bucket's slots divided by its fraction of the ring, so 1 means a fair load. The
+// fraction of slots is computed twice, for the slots of which the member is the first owner and for all slots that it
+// owns, and the higher result counts.
 double TabletLoadOf(const ExaminedCluster& cluster, const TabletMap& tablets, const MemberAnswer& answer) {
   if (answer.ownership.owned == 0) return 0;
   double ring_copies = 0;

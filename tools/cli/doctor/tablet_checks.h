@@ -1,4 +1,4 @@
-// The checks of `henge doctor` on the tablets of spread buckets. Pure.
+// The checks of `henge doctor` on tablets, the ranges of slots into which a bucket is divided. The checks do no I/O.
 #pragma once
 
 #include <vector>

@@ -59,7 +59,8 @@ std::optional<std::string> ShortestSpelling(char column, const std::string& word
 absl::StatusOr<MemberRow> ParseMemberRow(Section section, const Json& json, bool encoded) {
   if (kSectionForms[section].columns.size() == 1 ? !json.is_string() : !json.is_array()) return BadSection(section);
   MemberRow row;
-  // Iterating over a JSON string yields the string itself, which covers rows of one word.
+  // A row of one word is a plain JSON string instead of a list. This loop handles both, because iterating over a JSON
+  // string yields the string itself.
   for (const Json& word : json) {
     const bool is_bytes = ColumnOf(section, row.size()) == 'b';
     if (!word.is_string() && (is_bytes || !word.is_number())) return BadSection(section);
@@ -93,8 +94,8 @@ absl::Status TakeSection(Section section, Json& line, CollectionPart* part) {
   return absl::OkStatus();
 }
 
-// Rejects a stream part whose commands would fail on import. A transaction continues after a failed command, so such a
-// part would leave half of a stream.
+// Rejects an exported piece of a stream if one of the commands that import it would fail. A Redis transaction continues
+// after a failed command, so the import would leave an incomplete stream.
 absl::Status CheckStreamPart(const CollectionPart& part) {
   EntryId last;
   for (const MemberRow& entry : part.sections[kStreamEntries]) {

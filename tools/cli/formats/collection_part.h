@@ -1,8 +1,9 @@
 // A collection of a typed bucket, or one part of a large collection, as one line of an export holds it
-// (docs/reference/export.md). Pure.
+// (docs/reference/export.md). The code does no I/O.
 //
-// The members are rows of words, grouped in sections. A stream has five sections, and every other type has one. A long
-// string also takes this form.
+// Each member is a row, which is a list of strings (words) such as a hash field's name and value. The rows are grouped
+// in sections. A stream has five sections, and every other type has one. A long string is also exported in this form,
+// with one row for each piece.
 #pragma once
 
 #include <array>
@@ -37,9 +38,9 @@ enum Section : uint8_t {
 struct SectionForm {
   const char* name;
   std::string_view type;
-  // One letter for each word of a row: b bytes, s score, i stream id, n count, r count or -1, t Unix milliseconds. A
-  // stream entry repeats its last two columns, and a hash field may add its expiry. In JSON, a row of one word is a
-  // plain string instead of a list.
+  // One letter for the type of each word in a row: b = bytes, s = score, i = stream id, n = count, r = count or -1, t =
+  // Unix milliseconds. A stream entry repeats its last two columns, and a hash field may add its expiry. In JSON, a row
+  // of one word is a plain string instead of a list.
   std::string_view columns;
   const char* example;
 };

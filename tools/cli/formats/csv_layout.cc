@@ -17,16 +17,17 @@ namespace {
 constexpr size_t kSampleRows = 100;
 constexpr size_t kTitleRowsMax = 20;
 constexpr size_t kColumnsShownMax = 8;
-// The candidate delimiters. Among those that fit equally well, the earliest wins: text seldom contains a tab, and few
-// files use the bar.
+// The candidate delimiters. Among those that fit a file equally well, the earliest in this list wins: a tab seldom
+// occurs in ordinary text, and few files use '|'.
 constexpr std::string_view kDelimiters = "\t,;|";
-// The column names that mark a header. The first word of each list counts in any row. The other words count only in the
-// first row after the titles, and only if that row has two filled cells.
+// The column names by which a row is recognized as the header. The first name of each list is recognized in any row.
+// The other names are recognized only in the first row below any title rows, and only if that row has exactly two
+// non-empty cells.
 constexpr std::string_view kKeyWords[] = {"key",    "keys",     "name",     "id",        "k",         "setting",
                                           "option", "property", "variable", "parameter", "schlüssel", "clé"};
 constexpr std::string_view kValueWords[] = {"value", "values", "val", "v", "wert", "valeur"};
 
-// The first rows, as one dialect reads them.
+// The first rows of the file, parsed with one candidate dialect (delimiter and padding).
 struct CsvSample {
   CsvDialect dialect;
   std::vector<CsvRow> rows;
@@ -49,7 +50,7 @@ CsvSample SampleCsv(std::string_view head, bool whole, CsvDialect dialect) {
   return sample;
 }
 
-// Returns the number, from 1, that `column` spells, or 0 if `column` is a name.
+// Parses `column` as a column number, counted from 1. Returns 0 if `column` is a name instead.
 size_t ColumnNumber(const std::string& column) {
   size_t number = 0;
   return absl::SimpleAtoi(column, &number) ? number : 0;

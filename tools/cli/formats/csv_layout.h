@@ -1,4 +1,5 @@
-// Infers the delimiter, the header, and the key and value columns of a CSV file from its first rows. Pure.
+// Infers the delimiter, the header, and the key and value columns of a CSV file from its first rows. The code does no
+// I/O.
 #pragma once
 
 #include <cstdint>

@@ -23,7 +23,8 @@ absl::Status CheckCsvRow(const CsvLayout& layout, const CsvRow& row) {
                                                  Cited({&layout.dialect.delimiter, 1}), " in quotes"));
 }
 
-// Holds a record back until the next row shows that it has no further sibling.
+// Collects the rows of an export that are siblings (concurrent versions) of one key. A record is passed on only when
+// the next row shows that it has no further sibling.
 class SiblingRows {
  public:
   explicit SiblingRows(const RecordSink& sink) : sink_(sink) {}

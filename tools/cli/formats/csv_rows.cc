@@ -74,8 +74,8 @@ class CsvRows::Parser {
   }
   static void OnRow(int, void* self) { static_cast<Parser*>(self)->row_ended_ = true; }
 
-  // Returns `ready` up to and including the next byte that may end a cell. Feeding the parser in such pieces lets the
-  // first byte of each cell choose the parser's options.
+  // Returns `ready` up to and including the next byte that may end a cell. The parser is fed in such pieces so that its
+  // options can change between cells: it checks quotes strictly only in a cell that begins with a quote.
   std::string_view NextPiece(std::string_view ready) {
     HENGE_CHECK(!ready.empty());
     const auto ends = [this](char c) { return c == dialect_.delimiter || c == '\n' || c == '\r'; };

@@ -1,7 +1,7 @@
 // Splits CSV into rows with libcsv, within the limits of reading.h. One thread uses a CsvRows.
 //
-// In a cell that doesn't begin with a quote, a quote is plain text. In a quoted cell, a lone quote is an error.
-// Otherwise an unclosed quote would swallow the following rows.
+// In a cell that doesn't begin with a quote, a quote is plain text. In a quoted cell, a quote that is neither doubled
+// nor at the cell's end is an error. Without that rule, an unclosed quote would silently swallow the following rows.
 #pragma once
 
 #include <cstdint>

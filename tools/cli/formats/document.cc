@@ -76,7 +76,8 @@ absl::Status Document::Place(DocumentValue value) {
   held_ = {};
   if (open_.empty() && reading_.format == FileFormat::kEtcd && value.Find("header") != nullptr) return EndOfEtcd(value);
   if (open_.empty() || open_.back().value.kind == Kind::kList) return TakeEntry(std::move(value));
-  // A YAML or TOML file nests the names of settings. In JSON, a nested object may as well be the value of one key.
+  // In YAML and TOML, nested names form the key of a setting. In JSON, a nested object may also be the value of one
+  // key, so the user must choose.
   if (reading_.format == FileFormat::kJson && !reading_.options.nesting.has_value() && HoldsObject(value)) {
     return Refuse(absl::StrCat(Cited(value.name), " holds an object, which could be one value or several keys: say ",
                                "--nested json for one value, or --nested dots for keys such as a.b"));
@@ -107,8 +108,8 @@ absl::Status Document::TakeSetting(const std::string& key, DocumentValue value) 
 absl::Status Document::TakeEntry(DocumentValue entry) {
   any_value_ |= entry.Find("value") != nullptr;
   absl::StatusOr<ImportRecord> record = RecordOfEntry(reading_, std::move(entry));
-  // A bad first entry stops the import, and so does a bad bucket entry (DATA_LOSS): the records after it would go into
-  // the wrong bucket.
+  // A bad first entry stops the import. So does a bad entry that names a bucket (DATA_LOSS), because the records after
+  // it would go into the wrong bucket.
   if (!record.ok() && (entries_ == 0 || absl::IsDataLoss(record.status()))) {
     return Refuse(std::string(record.status().message()));
   }

@@ -29,7 +29,7 @@ class Document {
   absl::Status Add(DocumentValue value);
   absl::Status Close();
 
-  // Returns whether the next part must be a name.
+  // Returns whether the parser must next report the name of an object's member.
   bool wants_name() const;
   // Returns the list or object that Close() would end, or null if its items become records instead of being stored. A
   // list or object must be open.
@@ -53,7 +53,9 @@ class Document {
   std::optional<std::string> name_;
   DocumentSize held_;  // The size of the current entry so far.
   uint64_t entries_ = 0;
-  bool any_value_ = false;  // Whether any entry had a field "value". An etcd dump without one may hold only keys.
+  // Whether any entry had a field "value". An etcd dump in which no entry has that field may have been made with keys
+  // only.
+  bool any_value_ = false;
 };
 
 }  // namespace henge::cli

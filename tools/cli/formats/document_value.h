@@ -1,4 +1,4 @@
-// A part of a document of JSON, YAML or TOML. Pure.
+// One value within a JSON, YAML or TOML document, as a tree.
 #pragma once
 
 #include <cstdint>

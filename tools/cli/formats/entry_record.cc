@@ -51,7 +51,8 @@ absl::StatusOr<ImportRecord> RecordOfOtherStore(const Reading& reading, const Do
 }
 
 absl::StatusOr<ImportRecord> RecordOfColumns(const ReadOptions& options, const DocumentValue& entry) {
-  // If an entry has only two fields and a flag names one of them, the other field is the other column.
+  // If an entry has only two fields and --key-column names one of them, the other field is the value. The same holds in
+  // reverse for --value-column.
   const auto find = [&entry](const std::string& named, const char* usual, const std::string& other) {
     const DocumentValue* field = entry.Find(named.empty() ? usual : named);
     if (field != nullptr || !named.empty() || entry.items.size() != 2 || entry.Find(other) == nullptr) return field;

@@ -26,8 +26,8 @@ constexpr char kExpiryFormat[] = "%Y-%m-%dT%H:%M:%E3SZ";
 // spreadsheets also accept.
 constexpr std::string_view kFormulaStarts[] = {"=", "+", "-", "@", "\t", "＝", "＋", "－", "＠"};
 
-// Returns whether `cell` needs a leading apostrophe so that it doesn't run as a formula. Existing apostrophes are
-// skipped, so that an import can tell the added one from those of the text.
+// Returns whether `cell` needs a leading apostrophe so that a spreadsheet doesn't run it as a formula. A formula that
+// already has apostrophes in front gets one more, so that an import can always remove exactly one.
 bool NeedsApostrophe(std::string_view cell) {
   cell.remove_prefix(std::min(cell.find_first_not_of("' \n\""), cell.size()));
   return std::ranges::any_of(kFormulaStarts, [cell](std::string_view start) { return cell.starts_with(start); });

@@ -1,4 +1,5 @@
-// The CSV that export writes for spreadsheets, and that import reads back unchanged (docs/internals/FORMAT.md). Pure.
+// The CSV that `henge export` writes for spreadsheets, and that `henge import` reads back unchanged
+// (docs/internals/FORMAT.md). The functions do no I/O.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,8 @@ namespace henge::cli {
 std::string ExportCsvHeader();
 // Returns one row for each version of `item`.
 std::string ExportCsvRows(const ScanItem& item);
-// Returns the text that ends a failed export. Its unclosed quote keeps any reader from taking the file as complete.
+// Returns the text that ends a failed export. It has an unclosed quote, so that no CSV reader mistakes the file for a
+// complete one.
 std::string ExportCsvFailure();
 
 // Returns whether `cells` are the header of an export. The rows of such a file need ParseExportCsvRow.

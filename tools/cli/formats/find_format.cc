@@ -203,7 +203,8 @@ absl::StatusOr<FileFormat> FindFormat(TextInput& input, const std::string& path,
   if (BeginsAsRdb(head)) return FileFormat::kRdb;
   const HeadLines lines = LinesOfHead(head);
   if (lines.empty()) HENGE_RETURN_IF_ERROR(input.status());
-  // An empty dump comes from a failed copy, so it goes to the Redis reader instead of passing as an empty export.
+  // An empty file with the name of a Redis dump comes from a failed copy. Leave it to the Redis reader, instead of
+  // accepting it as an empty export.
   if (named.has_value() && IsOfRedis(*named) && lines.empty()) return *named;
   if (lines.empty()) return FileFormat::kJsonLines;
   if (IsExportCsvHeader(absl::StrSplit(std::string(lines[0].substr(0, kNameBytesMax)), ','))) return FileFormat::kCsv;
@@ -211,7 +212,8 @@ absl::StatusOr<FileFormat> FindFormat(TextInput& input, const std::string& path,
     return StopAtLine(1, "the file begins with ```, as code in Markdown does: remove those lines");
   }
   const bool named_json = named == FileFormat::kJson || named == FileFormat::kJsonLines;
-  // An export's first record may be longer than the head, and then can't be parsed here.
+  // An export's first record may be longer than `head`, the bytes examined here, and then can't be parsed. Recognize it
+  // by its first bytes instead.
   const bool long_export = lines[0].size() == head.size() && !input.ended() && head.starts_with("{\"key");
   if (IsExportLine(lines[0]) || long_export || (BeginsAsJson(head) && (!named.has_value() || named_json))) {
     return FormatOfJson(head, lines, named, options);

@@ -1,4 +1,4 @@
-// Detects the format of a file from its first bytes, and from its name where those leave a choice.
+// Detects the format of a file from its first bytes. If the bytes fit several formats, the file's name decides.
 //
 // The output of `henge export` is recognized under any name. Detection consumes no input, and for an export it waits
 // only for the first line.

@@ -1,5 +1,5 @@
 // Describes how a JSON text begins, which reveals the program that wrote it. Reads at most one object, which may be
-// truncated. Pure.
+// truncated. The code does no I/O.
 #pragma once
 
 #include <string>
@@ -17,7 +17,7 @@ struct JsonShape {
   size_t end = 0;         // The offset just past that object. Valid only if `complete`.
 
   bool Has(std::string_view field) const;
-  // Returns whether any field, ignoring case, is a field of a record.
+  // Returns whether any of `fields`, ignoring case, has a name that a record in an export uses, such as "key".
   bool has_record_field() const;
   // Returns whether the object is complete, and has the fields of a record or a bucket in an export.
   bool is_export_line() const;

@@ -40,8 +40,8 @@ absl::StatusOr<ImportRecord> ParseLine(const Reading& reading, const std::string
   return record;
 }
 
-// Adds a note if a TSV line looks like a header, or like a title above a header. Returns whether a header may still
-// follow.
+// Adds a warning for the user if a TSV line looks like a header row, or like a title above one. Returns whether a
+// header may still follow.
 bool NoteHeaderLine(const Reading& reading, const std::string& line, uint64_t number) {
   const size_t tab = line.find('\t');
   if (tab == std::string::npos || line.find_first_not_of(" \t", tab) == std::string::npos) {
@@ -83,7 +83,8 @@ absl::Status ReadLineRecords(const Reading& reading) {
     if (absl::IsDataLoss(record.status())) {
       return absl::DataLossError(absl::StrCat("line ", number, ": ", record.status().message()));
     }
-    // A bad value loses only its record. A first line of the wrong shape shows that the whole file has another format.
+    // A bad value fails only its own record. But a first line of the wrong shape stops the import, because it shows
+    // that the whole file has another format.
     if (is_first && !record.ok() && !reading.skips_first_line && !(json && ShapeOfJson(line).is_export_line())) {
       return StopAtLine(number, std::string(record.status().message()));
     }

@@ -1,4 +1,5 @@
-// Groups the rows of one collection into parts of bounded size. One thread uses a PartSplitter.
+// Divides the members (rows) of one collection into parts of bounded size, each of which fits one line of an export.
+// One thread uses a PartSplitter.
 #pragma once
 
 #include <cstddef>
@@ -36,7 +37,7 @@ class PartSplitter {
  private:
   const size_t key_bytes_;
   const PartSink& sink_;
-  // The open part. It goes to the sink only when another row needs a new part, so the last part is never empty.
+  // The part that is being filled. It goes to the sink only when a row no longer fits, so the last part is never empty.
   CollectionPart part_;
   size_t rows_ = 0;
   size_t bytes_ = 0;

@@ -73,8 +73,8 @@ struct ReadOptions {
 class ReadNotes {
  public:
   void Add(std::string text) { notes_.push_back({.text = std::move(text)}); }
-  // Counts an occurrence for a note such as "3 lines TEXT". `one` and `several` are the singular and plural of what is
-  // counted. The arguments must be literals.
+  // Counts one occurrence for a summary message such as "3 lines TEXT". `one` and `several` are the singular and plural
+  // of what is counted. The arguments must be string literals.
   void Count(const char* one, const char* several, const char* text);
   std::vector<std::string> Texts() const;
 
@@ -110,7 +110,8 @@ absl::Status ReadJsonRecords(const Reading& reading);  // also those of Consul a
 absl::Status ReadYamlRecords(const Reading& reading);
 absl::Status ReadTomlRecords(const Reading& reading);
 absl::Status ReadSettingRecords(const Reading& reading);  // INI, env and properties
-// Reads an RDB file. A record that names the database as a bucket, with its number, precedes each database's keys.
+// Reads an RDB file. Before the keys of each Redis database, it yields a record that names the database's bucket and
+// number.
 absl::Status ReadRdbRecords(const Reading& reading);
 // Yields the same records as ReadRdbRecords, but keeps all keys in memory.
 absl::Status ReadAofRecords(const Reading& reading);

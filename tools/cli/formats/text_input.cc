@@ -167,7 +167,8 @@ bool TextInput::ReadUnpacked(std::string* out) {
 
 void TextInput::Begin() {
   begun_ = true;
-  // Reading stops at a newline, so that a line of one letter is served without waiting for the next line.
+  // Reads enough bytes to recognize a byte order mark. It stops early at a newline, so that a very short line from a
+  // pipe is served without waiting for the next line.
   const auto read_mark = [this] {
     while (encoded_.size() < kMarkBytes && !encoded_.ends_with('\n') && ReadUnpacked(&encoded_)) {
     }

@@ -1,4 +1,4 @@
-// incr: adds to a counter in a typed or linearizable bucket.
+// `henge incr`: adds to a counter in a typed or linearizable bucket.
 #include <CLI/App.hpp>
 #include <charconv>
 #include <memory>

@@ -1,4 +1,4 @@
-// redis: runs one Redis command, and prints its reply.
+// `henge redis`: runs one Redis command, and prints its reply.
 #include <CLI/App.hpp>
 #include <memory>
 #include <optional>

@@ -21,8 +21,8 @@
 namespace henge::cli {
 namespace {
 
-// The time at which most commands are replayed. It precedes every logged expiry, so no command treats an expiry as a
-// deletion.
+// The clock time at which most commands are replayed. It precedes every logged expiry. With the real time, a command
+// that sets an expiry that has since passed would delete its key, although a later command may renew the key.
 constexpr int64_t kBeforeAllExpiriesMs = 0;
 constexpr size_t kShownBytesMax = 100;
 
@@ -59,8 +59,8 @@ size_t PlaceOfTarget(const CommandWords& words) {
   return 0;
 }
 
-// Sorts the reply of a command whose order is unspecified. Redis does the same in a script that is logged verbatim,
-// since the order would otherwise depend on its hash tables.
+// Sorts the reply of a command whose order is unspecified, such as SMEMBERS. Redis sorts such replies too when it logs
+// a script's text instead of its effects, so the replayed script must see the same order.
 void SortIfUnordered(std::string_view name, std::string* reply) {
   constexpr std::string_view kUnordered[] = {"smembers", "sinter", "sunion", "sdiff", "hkeys", "hvals", "keys"};
   if (std::ranges::count(kUnordered, name) == 0) return;
@@ -75,8 +75,8 @@ void SortIfUnordered(std::string_view name, std::string* reply) {
 
 }  // namespace
 
-// Runs the commands that one script calls. Any doubt fails the script, because there is no telling which keys a wrong
-// reply would spoil.
+// Runs the commands that one logged script calls. If a command can't be replayed exactly, the whole script fails,
+// because a wrong reply could make the script write wrong values to any key.
 class LogReplay::Script final : public ScriptHost {
  public:
   Script(LogReplay& replay, WorkBudget& budget) : replay_(replay), budget_(budget) {}
@@ -88,7 +88,7 @@ class LogReplay::Script final : public ScriptHost {
     return status_.ok();
   }
   std::optional<bool> Permits(std::string_view /*command*/) override { return true; }
-  // Redis begins each such script with math.randomseed(0), which gives this state.
+  // Redis calls math.randomseed(0) before each script whose text it logs, which gives its generator this state.
   uint64_t Random() override { return 0x330E; }
 
   const absl::Status& status() const { return status_; }
@@ -147,7 +147,8 @@ void LogReplay::Load(const DumpedKey& key, RowSource rows) {
   keys_->BeginCommand(key.database, key.database, kBeforeAllExpiriesMs);
   keys_->Delete(key.name);
   const absl::Status status = rows([&](RdbSection section, RdbRow row) {
-    // Each row gets its own call, because the work of one call is bounded.
+    // Each member of the collection is restored in its own call, because a command handler may do only a bounded amount
+    // of work.
     Call(spec, words, [&](CommandCall& call) { RestoreRow(call, section, std::move(row)); });
   });
   if (!status.ok()) keys_->Lose(key.name, std::string(status.message()));
@@ -283,7 +284,8 @@ absl::Status LogReplay::RunOnKeys(CommandWords words) {
   const std::string error = Call(row->spec, words, [row](CommandCall& call) { row->Run(call); });
   if (error.empty()) return absl::OkStatus();
 
-  // The command succeeded in Redis, or it wouldn't be in the log. The keys that it writes are therefore lost.
+  // The replay has failed, but the command succeeded in Redis, or it wouldn't be in the log. So the values of the keys
+  // that it writes are unknown, and these keys are marked as lost.
   std::vector<std::string_view> written;
   AppendKeys(row->spec, words, &written);
   if (written.empty() || target != selected_) return CantReplay(words, error);

@@ -32,7 +32,7 @@ struct DumpedKey {
   int64_t expires_at_ms = 0;  // 0 = never
 };
 
-// Passes the rows of one value to a sink. An error says why Henge can't store that value.
+// Passes the members of one key's value to a sink, one row each. An error says why Henge can't store that value.
 using RowSource = absl::FunctionRef<absl::Status(RdbRowSink)>;
 // Receives one key, and must call the RowSource exactly once. Returning an error ends the walk over the keys.
 using DumpedKeySink = absl::FunctionRef<absl::Status(const DumpedKey&, RowSource)>;
@@ -47,9 +47,9 @@ class LogReplay {
   // Adds a key of the snapshot with which the log begins.
   void Load(const DumpedKey& key, RowSource rows);
   absl::Status LoadLibrary(const std::string& text);
-  // Runs one logged command. `words` must not be empty. A command that Henge can't run spoils only its own keys, which
-  // WalkKeys() then reports with an error instead of rows. If the command may have created further keys, one more error
-  // stands for those keys.
+  // Runs one logged command. `words` must not be empty. If Henge can't run the command, only the keys that the command
+  // writes are affected: WalkKeys() reports an error for each of them instead of its value. If the command may also
+  // have created keys with unknown names, WalkKeys() reports one more error for all of those.
   absl::Status Run(CommandWords words);
 
   // Returns the numbers of the databases that have keys.
@@ -65,7 +65,8 @@ class LogReplay {
   absl::Status RunOnSlots(const CommandWords& words);
   absl::Status RunOnLibraries(const CommandWords& words);
   absl::Status RunOnKeys(CommandWords words);
-  // Handles a command that Henge lacks, by marking as lost each key that the command may have written.
+  // Handles a command that Henge lacks. Marks each key that the command may have written as lost, which means that its
+  // value is unknown.
   void RunUnknown(const CommandWords& words);
   absl::Status RunScript(const CommandWords& words);
   // Prepares the keyspace for the command. Returns the database into which the command writes.
@@ -78,8 +79,8 @@ class LogReplay {
   const std::unique_ptr<ScriptEngine> scripts_;
   std::map<std::string, std::string> bodies_;     // The bodies of scripts, by SHA-1.
   std::map<std::string, std::string> libraries_;  // The sources of function libraries, by name.
-  // The unknown commands that may have created keys which the replay lacks. Maps a database and a command name to the
-  // first key of the command's first use.
+  // The logged commands that Henge lacks and that may have created keys, which are then missing from the replay. Maps a
+  // database number and a command name to the first key argument in that command's first use.
   std::map<int, std::map<std::string, std::string>> unknown_;
   int selected_ = 0;
 };

@@ -112,8 +112,8 @@ void ReplayNewerBitOp(CommandCall& call) {
     if (!call.FindToRead(key, KeyType::kString)) return;
     size = std::max(size, sources.emplace_back(call.TextOrEmpty(key)).size());
   }
-  // Each operation keeps some of three kinds of bits: those only in the first source, those only in the others, and
-  // those in both.
+  // Each operation keeps some of three kinds of bits: bits set only in the first source key, bits set only in the other
+  // source keys, and bits set both in the first and in another.
   const std::string& operation = call.words[1];
   const bool is_one = IsWord(operation, "one");
   const bool keeps_only_first = is_one || IsWord(operation, "diff");

@@ -1,7 +1,8 @@
-// Bridges the differences between the commands in a Redis log and those that Henge serves. Pure. Command names are in
-// lower case.
+// Bridges the differences between the commands in a Redis log and those that Henge serves. The code does no I/O.
+// Command names are in lower case.
 //
-// A server logs only commands that changed something. Their conditions therefore held, and can be left out.
+// A server logs only commands that changed something. A logged command's conditions, such as NX, were therefore met,
+// and the replay can leave them out.
 #pragma once
 
 #include <string_view>
@@ -16,10 +17,11 @@ bool HasNoKeptEffect(std::string_view name);
 bool WritesOnlyFirstKey(std::string_view name);
 // Rewrites the command into a form that Henge serves and that has the same effect.
 void SimplifyLoggedCommand(CommandWords& words);
-// Returns the row that handles a simplified command, or null if there is none.
+// Returns the command table's entry for a command that SimplifyLoggedCommand has rewritten, or null if Henge lacks the
+// command.
 const CommandRow* FindLoggedRow(const CommandWords& words);
-// Returns whether a simplified command must run at the present time: it has a relative time, or a time that must not
-// lie in the future.
+// Returns whether a command must be replayed with the real clock, instead of a time before all expiries. That is so if
+// it has a relative time, or a time that must not lie in the future. `words` must have passed SimplifyLoggedCommand.
 bool NeedsPresentTime(const CommandWords& words);
 
 }  // namespace henge::cli

@@ -36,7 +36,7 @@ class ReplayKeyspace final : public Keyspace {
     std::string text;
     std::unique_ptr<OwnedMembers> members;  // null for a string
     int64_t expires_at_ms = 0;
-    const std::string* loss = nullptr;  // Why the key is lost, or null if it is not.
+    const std::string* loss = nullptr;  // If the replay could not compute the key's value, the reason. Null otherwise.
   };
   using Database = std::map<std::string, Value, std::less<>>;
 
@@ -50,7 +50,8 @@ class ReplayKeyspace final : public Keyspace {
   void BeginCommand(int own, int target, int64_t now_ms);
   // Returns the error of the current command's Abort(), or "". An abort undoes nothing.
   const std::string& error() const { return error_; }
-  // Marks `key` as lost. The key keeps its expiry and, if it is lost already, its earlier reason.
+  // Marks `key` as lost: its value is unknown, for the reason `why`. The key keeps its expiry. A key that is already
+  // lost keeps its earlier reason.
   void Lose(std::string_view key, const std::string& why);
   // Removes the keys of these hash slots from all databases. Only the first call reads all keys.
   void FlushSlots(int first, int last);
@@ -95,13 +96,13 @@ class ReplayKeyspace final : public Keyspace {
                  int64_t expires_at_ms);
 
   std::map<int, Database> databases_;
-  // The key names of all databases, by hash slot. It may still list names that FLUSHDB or FLUSHALL removed. Most logs
-  // never flush a slot, so the first FlushSlots() builds it.
+  // The key names of all databases, by hash slot. The index may still list names that FLUSHDB or FLUSHALL removed. Most
+  // logs never flush a slot, so the index is built only by the first FlushSlots().
   std::optional<std::map<int, std::set<std::string, std::less<>>>> names_by_slot_;
   std::set<std::string> losses_;
   uint64_t writes_ = 0;  // Counts the writes of members.
 
-  // The members below belong to the current command.
+  // The fields below describe the command that is being replayed.
   JobDatabase database_{.number = kOwnDatabase, .role = Role::kWrite};
   int own_ = 0;
   int target_ = 0;

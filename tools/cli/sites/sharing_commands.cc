@@ -1,4 +1,5 @@
-// bucket share, bucket home: choose which buckets all sites have, and which site takes their exclusive writes.
+// `henge bucket share` and `henge bucket home`: choose which buckets all sites have, and which site (the home) takes
+// the writes that only one site may take.
 #include <CLI/App.hpp>
 #include <memory>
 #include <string>
@@ -37,8 +38,8 @@ ExitCode ShareBucket(Context& context, const SharingFlags& flags) {
   const absl::StatusOr<SitesView> before = LookAtOwnSite(context);
   if (!before.ok()) return context.Fail(before.status());
   const SitesView::OfBucket* const known = FindSharedBucket(*before, flags.bucket);
-  // Without --writers, a bucket that is already shared keeps its writers. Otherwise a repeated command would open it to
-  // all sites.
+  // Without --writers, a bucket that is already shared keeps its setting of which sites may write. Otherwise repeating
+  // the command would let all sites write.
   const SitesOrder order{.action = SitesOrder::Action::kShare,
                          .bucket = flags.bucket,
                          .writers = known != nullptr && flags.writers.empty() ? known->writers : flags.writers};
@@ -58,7 +59,8 @@ ExitCode ShareBucket(Context& context, const SharingFlags& flags) {
   return code;
 }
 
-// Returns what the move of the home still waits for, or "" once the new home serves.
+// Returns what the move of a bucket's home to another site still waits for, or "" once that site serves the bucket as
+// its home.
 absl::StatusOr<std::string> WhatHomeLacks(const SitesView& view, const SharingFlags& flags) {
   const SitesView::OfBucket* const bucket = FindSharedBucket(view, flags.bucket);
   if (bucket == nullptr) return NotShared(flags.bucket);
@@ -93,7 +95,8 @@ ExitCode MoveBucketHome(Context& context, const SharingFlags& flags) {
                {"forced", flags.force}};
   const SitesView::OfSite* const former = FindSiteNamed(*view, bucket->home);
   if (flags.force && former != nullptr && former->name != flags.site) {
-    // Each site has its own recovery point, and this command knows only the one of the site that it asked.
+    // This command knows only up to what time the site that it asked has the former home's writes. So it can state the
+    // writes at risk precisely only if it asked a site other than the former home.
     absl::StrAppend(&text, "\n", Escape(former->is_self ? flags.site : view->self), " may lack ",
                     former->is_self ? "the last writes of this site" : WritesAtRiskText(*view, *former),
                     ".\nThey merge once ", Escape(former->name),

@@ -1,5 +1,5 @@
-// site add: joins another cluster to this site, and shows the progress of the copy. The user must administer both
-// clusters.
+// `henge site add`: joins another cluster to this site, and shows the progress of copying the shared buckets to it. The
+// user must administer both clusters.
 #include <CLI/App.hpp>
 #include <algorithm>
 #include <memory>
@@ -42,8 +42,8 @@ class Newcomer {
 
   absl::StatusOr<SitesView> Order(const SitesOrder& order) const { return OrderAt(flags_.at, order); }
 
-  // Returns the addresses of --address. Without that option, combines the host of each node of --at with that node's
-  // link port.
+  // Returns the addresses at which other sites reach the joining cluster. They are those of --address if it is given.
+  // Otherwise each node of --at contributes its host and the port on which it accepts other sites.
   absl::StatusOr<std::vector<std::string>> LinkAddresses() const {
     std::vector<std::string> found;
     for (const absl::string_view part : absl::StrSplit(flags_.at, ',', absl::SkipWhitespace())) {
@@ -74,7 +74,7 @@ class Newcomer {
   AdminOptions options_;
 };
 
-// Returns whether `other` was reported by the site that `own` lists as `name`.
+// Returns whether the status `other` comes from the site that the status `own` lists as `name`.
 bool IsViewOf(const SitesView& own, const std::string& name, const SitesView& other) {
   const SitesView::OfSite* const known = FindSiteNamed(own, name);
   const SitesView::OfSite* const self = FindSiteNamed(other, other.self);
@@ -102,7 +102,8 @@ absl::Status JoinNewcomer(Context& context, const SiteAddFlags& flags, const New
                                                   Escape(flags.name), " --force'"));
 }
 
-// Describes the progress of the copy at each poll. Returns "" once the new site serves all shared buckets.
+// Describes, at each poll, how far the shared buckets have been copied to the new site. The description is "" once the
+// new site serves them all.
 class CopyWatch {
  public:
   CopyWatch(std::string name, const Newcomer& newcomer) : name_(std::move(name)), newcomer_(newcomer) {}
@@ -119,7 +120,8 @@ class CopyWatch {
       const SitesView::OfBucket* const copy = FindSharedBucket(*other, bucket.name);
       if (copy == nullptr || copy->loading) loading.push_back(bucket.name);
     }
-    // The new site's links may fail although ours work, and then the copy would never end.
+    // The new site may be unable to connect to this site although the opposite direction works. The copy would then
+    // never end, so show that problem.
     const SitesView::OfSite* const back = FindSiteNamed(*other, own.self);
     if (back != nullptr && !back->connected) return absl::StrCat("at ", Escape(name_), ": ", LinkTroubleText(*back));
     if (loading.empty()) return "";

@@ -53,7 +53,8 @@ std::optional<SitesView> SitesIfAny(Context& context) {
   return *std::move(view);
 }
 
-// Only the members of a site report the journal limit metric, so other clusters are spared the request.
+// Only the members of a site report the metric for the journal's size limit. If no member reports it, the cluster is
+// not a site, and no request is needed.
 std::optional<SitesView> SitesOfMembers(Context& context, const std::vector<MemberAnswer>& answers) {
   const bool is_site = std::ranges::any_of(answers, [](const MemberAnswer& answer) {
     return answer.status.ok() && answer.status->figure("henge_site_journal_limit_bytes") > 0;

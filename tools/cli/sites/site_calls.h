@@ -1,5 +1,5 @@
-// Helpers that the site commands share for sending orders to a cluster and for waiting. They block the command's
-// thread.
+// Helpers with which the `henge site` commands send administrative requests (orders) to a cluster, and wait for their
+// effect. They block the command's thread.
 #pragma once
 
 #include <functional>
@@ -19,10 +19,10 @@ absl::StatusOr<SitesView> OrderSitesAt(const std::string& endpoints, const Sites
                                        const AdminOptions& options);
 // Sends `order` to the cluster of --endpoint.
 absl::StatusOr<SitesView> OrderOwnSite(Context& context, const SitesOrder& order);
-// Returns the view of the cluster of --endpoint, or FAILED_PRECONDITION if that cluster is not a site.
+// Returns what the cluster of --endpoint knows about all sites, or FAILED_PRECONDITION if that cluster is not a site.
 absl::StatusOr<SitesView> LookAtOwnSite(Context& context);
-// Returns the view of the cluster of --endpoint, or nullopt if it is not a site or doesn't answer. Commands that only
-// mention sites use this.
+// Like LookAtOwnSite, but returns nullopt if the cluster is not a site or doesn't answer. It is for commands in whose
+// output sites are only an extra.
 std::optional<SitesView> SitesIfAny(Context& context);
 // Like SitesIfAny, but sends no request if the members' `answers` show that the cluster is not a site.
 std::optional<SitesView> SitesOfMembers(Context& context, const std::vector<MemberAnswer>& answers);
@@ -39,8 +39,8 @@ absl::StatusOr<std::vector<SitesView::OfSite>> LinkedSites(const SitesView& view
 using SitesCondition = std::function<absl::StatusOr<std::string>(const SitesView&)>;
 absl::StatusOr<SitesView> AwaitSites(Context& context, const SitesCondition& missing);
 
-// Waits briefly until the connected sites know the latest change. Prints and returns the names of the sites that don't
-// know it yet.
+// Waits briefly until the connected sites have learnt of the latest change to the sites or their shared buckets. Prints
+// and returns the names of the sites that don't know of it yet.
 std::vector<std::string> AwaitSameMap(Context& context);
 
 }  // namespace henge::cli

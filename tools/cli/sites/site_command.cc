@@ -1,4 +1,4 @@
-// site: makes a cluster a site, shows how far the other sites lag, and changes or ends the links to them.
+// `henge site`: makes a cluster a site, shows how far the other sites lag, and changes or ends the links to them.
 #include <CLI/App.hpp>
 #include <algorithm>
 #include <memory>
@@ -61,8 +61,9 @@ ExitCode ShowSites(Context& context, const SiteFlags& /*flags*/) {
   return ExitCode::kOk;
 }
 
-// Returns why the site `name`, or any site if `name` is empty, still lacks writes up to `until_ms`, or "" if none does.
-// A site in the state "behind" never gets them, which is an error.
+// Returns why the site `name`, or any site if `name` is empty, still lacks writes from before `until_ms`. Returns "" if
+// no site does. Returns an error for a site in the state "behind", whose links have stopped, so that it would never get
+// the writes.
 absl::StatusOr<std::string> WhatSitesLack(const SitesView& view, const std::string& name, int64_t until_ms) {
   if (view.self.empty()) return absl::FailedPreconditionError(NoSiteText(view));
   const SitesView::OfSite* const self = FindSiteNamed(view, view.self);
@@ -78,8 +79,8 @@ absl::StatusOr<std::string> WhatSitesLack(const SitesView& view, const std::stri
   return "";
 }
 
-// Fetches the first view for a command that works on links. Returns an error if there is no link, since success would
-// then prove nothing.
+// Fetches the status of the sites for a command that waits for other sites or compares with them. Returns an error if
+// no other site is linked, since the command would then succeed without proving anything.
 absl::StatusOr<SitesView> FetchLinks(Context& context, const std::string& name) {
   HENGE_ASSIGN_OR_RETURN(SitesView view, LookAtOwnSite(context));
   HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
@@ -106,12 +107,12 @@ ExitCode WaitForSites(Context& context, const SiteFlags& flags) {
   return ExitCode::kOk;
 }
 
-// Returns what a verification still waits for, or "" once it is done. Raises `marks_most`, the highest number of marks
-// seen, against which progress is measured.
+// Returns what a comparison of the sites still waits for, or "" once it is done. Updates `marks_most`, the highest
+// number of segments seen waiting to be compared, which is the total for the progress bar.
 absl::StatusOr<std::string> WhatCheckLacks(const SitesView& view, const std::string& name, int64_t begun_ms,
                                            uint64_t& marks_most) {
   HENGE_ASSIGN_OR_RETURN(std::string lacking, WhatSitesLack(view, name, begun_ms));
-  // The sums lack the marks of members that didn't answer.
+  // The counts of segments left to compare omit the members that didn't answer, so a count of 0 would prove nothing.
   if (!view.silent_members.empty())
     return "waiting for an answer of " + Escape(absl::StrJoin(view.silent_members, ", "));
   HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
@@ -141,7 +142,8 @@ ExitCode VerifySites(Context& context, const SiteFlags& flags) {
   const std::vector<SitesView::OfSite> sites = *LinkedSites(*last, flags.name);
   for (const SitesView::OfSite& site : sites) {
     const SitesView::OfSite* const before = FindSiteNamed(*first, site.name);
-    // A member that has restarted counts from 0 again.
+    // Returns how much a counter has grown during the comparison. It may also have fallen, because a restarted member
+    // counts from 0 again.
     const auto growth = [&](uint64_t SitesView::OfSite::*count) {
       return site.*count - std::min(site.*count, before == nullptr ? 0 : before->*count);
     };

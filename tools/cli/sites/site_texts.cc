@@ -30,7 +30,8 @@ std::string InstantText(int64_t unix_ms, int64_t age_ms) {
                       " (", SpanText(age_ms), " ago)");
 }
 
-// Returns the age of the site's recovery point, which is a time on that site's clock.
+// Returns how long ago the recovery point was: the time up to which this site has all writes of `site`. That time is on
+// the clock of `site`, so the offset between the clocks is applied.
 int64_t RecoveryAgeMs(const SitesView& view, const SitesView::OfSite& site) {
   return std::max<int64_t>(0, view.now_ms + site.clock_offset_ms - site.recovery_point_ms);
 }

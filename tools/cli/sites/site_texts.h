@@ -1,4 +1,4 @@
-// Formats the sites of a cluster as text and as JSON. Pure.
+// Formats the sites of a cluster as text and as JSON. The code does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -22,12 +22,12 @@ std::string LinkTroubleText(const SitesView::OfSite& site);
 std::string SharingText(const SitesView::OfBucket& bucket);
 // Returns a text such as "site east, linked to west (lag 12 ms); shared buckets: web, carts".
 std::string SitesSummary(const SitesView& view);
-// Returns a bar such as "[======>    ]  31 %" for a walk that has `marks` of `marks_most` marked segments left.
-// `marks_most` must not be 0.
+// Returns a progress bar such as "[======>    ]  31 %" for a comparison with another site. `marks` is the number of
+// segments left to compare, and `marks_most` the total, which must not be 0.
 std::string WalkBar(uint64_t marks, uint64_t marks_most);
 // Returns one sentence for each problem that an operator should know of.
 std::vector<std::string> SiteProblems(const SitesView& view);
-// Returns a warning if a Redis database is shared but the functions are not, and "" otherwise.
+// Returns a warning if the sites share a Redis database but not the libraries of Redis functions. Returns "" otherwise.
 std::string UnsharedFunctionsText(const SitesView& view, const ClusterState& state);
 inline constexpr char kShareFunctionsCommand[] = "henge bucket share redis-functions";
 

@@ -1,5 +1,5 @@
-// A hash of a collection that doesn't depend on how the collection is divided into parts, so that verify need not keep
-// any part. Pure.
+// A hash of a collection that doesn't depend on how the collection is divided into parts. `henge verify` can therefore
+// compare two collections without keeping either in memory.
 #pragma once
 
 #include <array>
@@ -13,8 +13,9 @@ namespace henge::cli {
 class CollectionDigest {
  public:
   void Add(const CollectionPart& part);
-  // Returns whether this collection equals `wanted`. Ignores delivery times, and fields that have expired by `now_ms`.
-  // Also ignores a stream's state and consumers if `wanted` has none.
+  // Returns whether this collection equals `wanted`. Ignores the delivery times of a stream's pending entries, and hash
+  // fields that have expired by `now_ms`. Also ignores a stream's metadata and its consumers if `wanted` doesn't list
+  // them.
   bool Matches(const CollectionDigest& wanted, int64_t now_ms) const;
   uint64_t bytes() const { return bytes_; }
 

@@ -62,7 +62,7 @@ std::string EntryIdAfter(const std::string& text) {
 
 absl::Status StrangeReply() { return absl::FailedPreconditionError("the server's reply is not that of Redis"); }
 
-// Turns replies into rows.
+// Converts a server's replies into the rows of an exported collection, and passes them on in parts of bounded size.
 class PartBuilder {
  public:
   PartBuilder(const std::string& key, const std::string& type, const PartSink& sink) : splitter_(key, type, sink) {}
@@ -249,8 +249,9 @@ class CollectionReader {
     }
   }
 
-  // Reads the groups' cursors first, then the last id, and the pending entries last. In this order, an entry that is
-  // delivered meanwhile may be delivered again, but is never skipped.
+  // Reads a stream that clients may be consuming. It reads each consumer group's last delivered id first, then the
+  // stream's last id, and the pending entries last. With this order, the copy may deliver an entry again that the
+  // original delivered meanwhile, but never skips an entry.
   absl::Status ReadStream() {
     HENGE_ASSIGN_OR_RETURN(const std::vector<RedisValue> groups, AskForInfos(read_.FirstCommand()));
     HENGE_ASSIGN_OR_RETURN(const RedisValue info, Ask({"XINFO", "STREAM", read_.key}));
@@ -299,7 +300,8 @@ class CollectionReader {
           HENGE_ASSIGN_OR_RETURN(const RedisValue entry, Ask({"XRANGE", read_.key, id, id}));
           if (entry.elements.empty()) continue;
         }
-        // An entry that XNACK has released is idle for -1 ms, and anyone may claim it.
+        // Redis reports an idle time of -1 for an entry that XNACK has released. Delivery time 0 keeps it claimable by
+        // any consumer.
         const int64_t at_ms = facts[2].integer < 0 ? 0 : now_ms - std::min(facts[2].integer, now_ms);
         HENGE_RETURN_IF_ERROR(parts_.Add(
             kStreamPending, {group, facts[1].text, id, absl::StrCat(at_ms), absl::StrCat(facts[3].integer)}));
@@ -341,8 +343,8 @@ std::vector<std::string> FieldExpiriesCommand(const std::string& key, std::span<
   return command;
 }
 
-// A value that expires becomes a list of the value and its expiry time. A field that has disappeared meanwhile gets a
-// time in the distant past.
+// Replaces each value in `fields` that has an expiry by a list of the value and its expiry time. A field that has
+// disappeared since it was read gets a time in the distant past.
 absl::Status TakeFieldExpiries(const absl::StatusOr<RedisValue>& reply, std::span<RedisValue> fields) {
   constexpr int64_t kNoExpiry = -1;
   const bool is_error = !reply.ok() || reply->kind == RedisValue::Kind::kError;

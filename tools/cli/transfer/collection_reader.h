@@ -1,4 +1,5 @@
-// Reads a collection from Henge or Redis, and turns the replies into parts. One thread runs each read.
+// Reads a collection from Henge or Redis, and turns the replies into parts of bounded size, as an export holds them.
+// One thread runs each read.
 //
 // A single command reads a collection at one instant, but needs memory for all of it. Reading in pages holds only one
 // reply and one part at a time, but the caller must detect changes of the key between pages.

@@ -93,8 +93,8 @@ class Preview {
     return CheckSiteRole(*cluster_, *bucket_, BucketUse::kWrite);
   }
 
-  // Checks `record`, and counts it if it fails or has expired. Returns false if the record, or an earlier part of its
-  // key, is left out.
+  // Checks `record` against its bucket, and counts it if it would fail or has expired. Returns false if the import
+  // would leave out this record, or has left out an earlier piece of the same collection.
   bool Admit(uint64_t number, const ImportRecord& record) {
     if (record.begins_key()) key_bytes_ = 0;
     if (!key_bytes_.has_value()) return false;
@@ -135,8 +135,8 @@ class Preview {
   std::optional<uint64_t> key_bytes_;  // The size of the current key's parts so far. Empty once the key is left out.
 };
 
-// Formats `bytes` for the table, with "<tab>" instead of scan's "\t". That notation would look like an escape in the
-// file that was never decoded.
+// Formats `bytes` for the preview table. A tab becomes "<tab>", not "\t" as in `henge scan`, because the user would
+// mistake "\t" for an escape in the file that the import failed to decode.
 std::string PreviewCell(const std::string& bytes) {
   return absl::StrReplaceAll(OneLine(bytes, kPreviewCellBytes),
                              {{"\\\\", "\\"}, {"\\t", "<tab>"}, {"\\n", "<newline>"}, {"\\r", "<return>"}});

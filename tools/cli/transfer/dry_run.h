@@ -1,5 +1,5 @@
-// import --dry-run: reads a whole file, shows its first records as they would be stored, and checks each record against
-// its bucket.
+// `henge import --dry-run`: reads a whole file, shows its first records as they would be stored, and checks each record
+// against its bucket.
 //
 // The dry run asks the cluster only for the settings of the buckets. If no node answers, it assumes the settings of a
 // new cluster.

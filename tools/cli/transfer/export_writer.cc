@@ -12,7 +12,8 @@
 namespace henge::cli {
 namespace {
 
-// This level compresses faster than the cluster delivers records. The default level doesn't.
+// At this gzip level, compression is faster than the cluster delivers records. The default level would slow the export
+// down.
 constexpr int kExportGzipLevel = 3;
 constexpr int kExportGzipMemory = 8;  // zlib's default
 
@@ -51,7 +52,8 @@ void ExportWriter::End() {
   if (form_.rdb) Write(rdb_.End());
 }
 
-// Sealing ends the current gzip member. A gzip file may have several members, so writing can continue.
+// Ends the current gzip stream. A gzip file may consist of several concatenated streams, so writing can continue
+// afterwards.
 void ExportWriter::Seal() {
   if (gzip_ == nullptr || std::exchange(sealed_, true)) return;
   Deflate("", Z_FINISH);
@@ -61,7 +63,7 @@ void ExportWriter::Seal() {
 void ExportWriter::EndWithFailure(const absl::Status& why, const std::string& cursor) {
   Json json = FailureJson(why);
   if (!cursor.empty()) json["cursor"] = cursor;
-  // An RDB file needs no failure mark, because its missing end shows the failure.
+  // An RDB file needs no line that reports the failure, because readers notice that its end is missing.
   if (!form_.rdb) Write(form_.csv ? ExportCsvFailure() : OneLineJson(json) + '\n');
   Seal();
 }

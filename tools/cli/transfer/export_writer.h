@@ -43,8 +43,8 @@ class ExportWriter {
   void End();
   // Makes the bytes written so far a well-formed file. More records may follow.
   void Seal();
-  // Ends the output with a mark by which import and other readers can tell that it is incomplete. `cursor` may be
-  // empty.
+  // Ends the output in a way that shows `henge import` and other readers that the export is incomplete. `cursor` is the
+  // position at which the scan stopped, and may be empty.
   void EndWithFailure(const absl::Status& why, const std::string& cursor);
 
  private:

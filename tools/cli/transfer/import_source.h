@@ -19,7 +19,7 @@ class ImportSource {
   virtual absl::Status Read(const RecordSink& sink) = 0;
 
   virtual std::string format_name() const = 0;
-  // Returns whether the buckets that the records name are just the numbers of Redis databases.
+  // Returns whether the source consists of numbered Redis databases rather than of named buckets.
   virtual bool has_databases() const = 0;
   // Returns the paths of the files that the source reads. The list is empty for standard input or a server.
   virtual std::vector<std::string> files() const { return {}; }

@@ -12,7 +12,7 @@
 
 namespace henge::cli {
 
-// The content of one key. It has neither text nor parts if the key was absent.
+// The content of one key: a string or the parts of a collection. It has neither if the key was absent.
 struct KeyCopy {
   int64_t expires_at_ms = 0;  // 0 = never
   std::optional<std::string> text = {};

@@ -1,9 +1,11 @@
-// Reads the collections whose members a page of a scan has omitted. One thread uses the object, and its calls block.
+// Reads the members of the collections that a scan has listed without their members. One thread uses the object, and
+// its calls block.
 //
 // A key is read in pages as long as its version stays the same, which delays no other client. If the key changes, one
-// transaction reads all of it. Either way, its members and its expiry are from one instant. A key that keeps changing
-// and is too large for one reply is read in pages anyway, because paging misses no member that stays. That doesn't hold
-// for a list, so such a list fails.
+// transaction reads all of it. Either way, its members and its expiry are from one instant.
+//
+// A key that keeps changing and is too large for one reply is read in pages anyway, because paging finds every member
+// that exists throughout the read. Paging through a changing list may miss items, so the read of such a list fails.
 #pragma once
 
 #include <deque>
@@ -24,20 +26,21 @@ class OmittedMembers {
   // `lost` must outlive this object.
   OmittedMembers(Redis redis, LostMajorities& lost) : redis_(std::move(redis)), lost_(lost) {}
 
-  // Reads the first of `items`, which are the rest of the page and must not be empty. Returns FAILED_PRECONDITION if
-  // only this key failed, and other keys may succeed.
+  // Reads the collection of items[0]. `items` is the rest of the scan's page, which lets the call read ahead, and must
+  // not be empty. Returns FAILED_PRECONDITION if only this key failed, and other keys may succeed.
   absl::StatusOr<KeyCopy> Read(std::span<const ScanItem> items);
 
  private:
-  // What is known of a key at `version`. It is valid while the key has that version.
+  // The result of a first request for a key: its type, its first members and its expiry. It is valid while the key
+  // still has `version`.
   struct Glance {
     CollectionRead read;
     int64_t version = 0;
     int64_t expires_at_ms = 0;
   };
 
-  // Fills ahead_ for the next omitted keys with one batch. Most collections are small, so their first page is all that
-  // they need.
+  // Fills ahead_ with the first members of the next collections in `items`, using one batch of commands. Most
+  // collections are small, and need no further request.
   void ReadAhead(std::span<const ScanItem> items);
   absl::StatusOr<Glance> GlanceAt(const std::string& key) const;
   // Reads the key in pages. Returns ABORTED if the key changes meanwhile.

@@ -1,4 +1,5 @@
-// Forwards the records of a source, and fails a collection whose parts are not consecutive. One thread uses the object.
+// Forwards the records of an import. A large collection arrives as several numbered records (parts), and is reported as
+// failed if they are not consecutive. One thread uses the object.
 #pragma once
 
 #include <cstdint>

@@ -14,8 +14,8 @@ namespace {
 
 using RedisCommands = std::vector<std::vector<std::string>>;
 
-// These bound Measured::weight(): for a key that counts as small, for a batch of small keys, and for any key read with
-// one command.
+// Limits on the estimated memory of a reply (Measured::weight()). In order, they apply to a key that counts as small,
+// to a batch of small keys, and to any key that is read with one command.
 constexpr int64_t kSmallKeyBytesMax = int64_t{8} << 20;
 constexpr int64_t kSmallKeysBytesMax = int64_t{64} << 20;
 constexpr int64_t kWholeKeyBytesMax = int64_t{1} << 30;
@@ -178,15 +178,15 @@ absl::StatusOr<KeyCopy> RedisKeyReader::AttemptAlone(const std::string& key) {
 
 absl::StatusOr<KeyCopy> RedisKeyReader::ReadWatched(const Measured& key) {
   const std::string& type = key.type.text;
-  // Redis's WATCH misses a stream's deliveries and acknowledgements. Comparing the groups' cursors and counts before
-  // and after detects them.
+  // Redis's WATCH doesn't notice when a stream's entries are delivered or acknowledged. So the reply to XINFO GROUPS is
+  // compared before and after the read to detect such changes.
   std::vector<std::string> unwatched = {"EXISTS", key.key};
   if (type == "stream") unwatched = {"XINFO", "GROUPS", key.key};
   HENGE_RETURN_IF_ERROR(link_->Call({"WATCH", key.key}).status());
   HENGE_ASSIGN_OR_RETURN(const auto before, link_->Pipeline({{"TYPE", key.key}, unwatched}));
   if (before[0].text != type) return KeyKeepsChanging();
   KeyCopy copy;
-  // The items are counted, because reading a list that grows as fast as it is read would never end.
+  // Count the items in order to stop the read, which would never end if a list grew as fast as it is read.
   int64_t items = 0;
   const PartSink keep = [&](CollectionPart part) {
     items += std::ssize(part.sections[kListItems]);

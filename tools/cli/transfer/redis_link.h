@@ -1,4 +1,5 @@
-// An import's connection to a Redis server. It logs in, and words errors for the user. One thread uses a link.
+// An import's connection to a Redis server. It logs in, and turns failures into messages for the user. One thread uses
+// a link.
 #pragma once
 
 #include <chrono>

@@ -2,7 +2,8 @@
 // server.
 //
 // It uses SCAN, so it finds every key that exists during the whole import. Each key is read at one instant, or becomes
-// a failed record. A record that names the database as a bucket, with its number, precedes each database's keys.
+// a failed record. Before the keys of each database, the source yields a record that names the database's bucket and
+// number.
 #pragma once
 
 #include <atomic>

@@ -101,7 +101,8 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
       appended_ = std::ssize(part.sections[kListItems]) + std::ssize(part.sections[kStreamEntries]);
       if (appended_ > 0) measure_ = part.type == "list" ? "LLEN" : "XLEN";
     }
-    // WATCH prevents an abandoned attempt from running after a later part.
+    // A request that timed out may still run later. WATCH makes it fail if the key has changed since, so that it can't
+    // run after a later part of the same collection.
     watches_ = if_absent || (record.begins_key() ? has_more_ : appended_ > 0);
   }
 
@@ -138,8 +139,8 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
   }
 
   void OnEnded(const RedisResult& result) {
-    // Repeating the transaction is harmless unless it appends. If it appends, OnSeen() tells from the key's length
-    // whether it has run.
+    // Repeating the transaction is harmless unless it appends to a list or a stream. In that case, OnSeen() first finds
+    // out from the key's length whether the earlier attempt has run.
     const bool lost =
         (absl::IsUnavailable(result.status) || absl::IsUnknown(result.status)) && result.outcome == Outcome::kUnknown;
     if (retry_timeout_.Extend(result.status)) return Attempt();
@@ -158,7 +159,8 @@ class TypedWrite : public std::enable_shared_from_this<TypedWrite> {
   const TypedWriteDone done_;
   bool watches_ = false;
   const char* measure_ = "EXISTS";
-  int64_t appended_ = 0;  // The items or entries that this part appends. 0 for a key's first part.
+  // The number of list items or stream entries that this record appends. 0 for the first record of a key.
+  int64_t appended_ = 0;
   int64_t size_before_ = 0;
   bool may_have_run_ = false;
   int attempts_ = 0;

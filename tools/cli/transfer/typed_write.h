@@ -14,8 +14,8 @@ namespace henge::cli {
 // means that the record has expired, and INVALID_ARGUMENT that the bucket refuses it.
 using TypedWriteDone = std::function<void(const absl::Status&)>;
 
-// Starts writing `record`, which must hold a part or exactly one value. `done` runs once, either inside this call or on
-// an IO thread. `client` must stay alive until then.
+// Starts writing `record`, which must hold either a part of a collection or exactly one value. `done` runs once, either
+// inside this call or on an IO thread. `client` must stay alive until then.
 void WriteTypedRecord(const Client& client, const std::string& bucket, Patience retry_timeout,
                       const ImportRecord& record, bool if_absent, TypedWriteDone done);
 

@@ -100,7 +100,7 @@ absl::StatusOr<std::vector<std::string>> FilesOfAofDirectory(const std::string& 
   bool has_parts = false;
   for (std::filesystem::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();
-    // A rewrite leaves "temp-" files behind, and a copy from macOS leaves "._" files.
+    // Redis leaves "temp-" files behind when it rewrites its log, and a copy from macOS leaves "._" files.
     if (name.starts_with("temp-") || name.starts_with("._")) continue;
     if (name.ends_with(kManifestSuffix)) manifests.push_back(at->path());
     has_parts = has_parts || IsNameOfAofPart(name) || name == "appendonlydir";

@@ -79,7 +79,8 @@ class RdbKey {
  private:
   bool IsLeftOut(RdbSection section, const RdbRow& row) const {
     if (section == RdbSection::kField) return row.size() > 2 && std::stoll(row[2]) <= now_ms_;
-    // No command can make a deleted entry pending, so the import skips such a row, and verify must not look for it.
+    // No command can add a deleted stream entry to a consumer group's pending list. So the import skips such a row, and
+    // `henge verify` must not look for it.
     return section == RdbSection::kPending && !std::ranges::binary_search(entries_, RdbStreamId::Parse(row[2]));
   }
 

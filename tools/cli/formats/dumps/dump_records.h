@@ -1,8 +1,8 @@
 // Turns the keys of a dump or of a replayed log into the records of an import. One thread uses the object.
 //
-// For --skip and resume files, a key takes one record number for each line that it would have in an export. Expired
-// fields count too, so that the numbers don't change with time. All parts of a key carry its last number, so that a key
-// is skipped only as a whole.
+// The records are numbered for --skip and for resume files. A key uses up one number for each line that it would have
+// in an export. Expired hash fields count too, so that the numbers don't change with time. If a key is split into
+// several records, they all carry the key's last number, so that the key is skipped only as a whole.
 #pragma once
 
 #include <cstdint>

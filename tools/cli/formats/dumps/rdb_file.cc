@@ -17,7 +17,8 @@ namespace {
 
 constexpr size_t kRdbHeaderBytes = 9;
 constexpr int kFirstRdbVersionWithChecksum = 5;
-// A diskless sync ends with this many random hex digits, which redis-cli can't remove when it writes to a pipe.
+// The dump that Redis sends in a diskless sync ends with this many random hex digits. redis-cli can't remove them when
+// it writes to a pipe.
 constexpr size_t kEndMarkBytes = 40;
 // KeyDB writes this version, as Redis 5 and 6 do.
 constexpr int kRdbVersionOfKeyDb = 9;
@@ -47,7 +48,8 @@ size_t SyncPrefixBytes(std::string_view head) {
 
 bool BeginsAsRdb(std::string_view head) {
   head.remove_prefix(SyncPrefixBytes(head));
-  // In an RDB file an opcode follows the header, and no text contains such a byte.
+  // In an RDB file, the header is followed by an opcode. Opcodes are bytes that never occur in UTF-8, so a text file
+  // can't match.
   return head.size() > kRdbHeaderBytes && VersionOfRdbHeader(head.substr(0, kRdbHeaderBytes)).has_value() &&
          static_cast<uint8_t>(head[kRdbHeaderBytes]) >= static_cast<uint8_t>(RdbOpcode::kAuxiliary);
 }

@@ -25,7 +25,8 @@ class RdbFile {
   explicit RdbFile(TextInput& input) : input_(input) {}
 
   // Passes each key to `sink`, and leaves the input positioned after the dump. Call it only once. Returns
-  // FAILED_PRECONDITION if the dump is damaged. The rows of a damaged key end with DATA_LOSS.
+  // FAILED_PRECONDITION if the dump is damaged. If the damage lies within a key's value, the RowSource that `sink` got
+  // for that key returns DATA_LOSS.
   absl::Status Read(DumpedKeySink sink);
 
   uint64_t offset() const { return in_.offset(); }

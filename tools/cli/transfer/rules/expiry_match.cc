@@ -7,7 +7,8 @@
 namespace henge::cli {
 namespace {
 
-// A key may expire earlier by a tenth of the time that it has left, within these bounds.
+// An expiry still matches if it is earlier than wanted by at most a tenth of the key's remaining time. That tolerance
+// is clamped to the two bounds below.
 constexpr int64_t kEarlierShare = 10;
 constexpr int64_t kEarlierMsMin = 2000;
 constexpr int64_t kEarlierMsMax = 60'000;

@@ -1,4 +1,4 @@
-// Judges whether a key in the cluster expires as a file says. Pure.
+// Judges whether a key in the cluster expires as a file says. The code does no I/O.
 #pragma once
 
 #include <cstdint>

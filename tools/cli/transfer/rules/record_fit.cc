@@ -10,8 +10,8 @@
 namespace henge::cli {
 namespace {
 
-// A node's overhead for each member: its version and its index entries. A member with a score or a position takes
-// kHeldRankBytes more.
+// The memory that a node needs for each member of a collection beyond its bytes: its version and its index entries. A
+// member of a sorted set or a list, which has a score or a position, takes kHeldRankBytes more.
 constexpr uint64_t kHeldMemberBytes = 76;
 constexpr uint64_t kHeldRankBytes = 22;
 

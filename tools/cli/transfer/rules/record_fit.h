@@ -1,4 +1,5 @@
-// Decides which records an import leaves out, and which a bucket refuses. Pure. All errors are INVALID_ARGUMENT.
+// Decides which records an import leaves out, and which a bucket refuses. The code does no I/O. All errors are
+// INVALID_ARGUMENT.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +20,8 @@ bool HasExpired(const ImportRecord& record, int64_t now_ms);
 absl::Status CheckRecordShape(const ImportRecord& record, const std::string& bucket, bool typed);
 // Returns the bytes of the record's values or, for a collection, roughly the memory that its members take in a node.
 uint64_t HeldBytes(const ImportRecord& record);
-// Checks the record's shape and the nodes' limits. `key_bytes` is the sum of HeldBytes over this part and the key's
-// earlier parts.
+// Checks that `record` suits the kind of bucket and stays within the nodes' size limits. A large collection spans
+// several records, so `key_bytes` is the sum of HeldBytes over this record and the key's earlier records.
 absl::Status CheckRecordFits(const ImportRecord& record, uint64_t key_bytes, const Bucket& bucket);
 
 absl::Status MergeWithoutContext(uint64_t line);

@@ -3,18 +3,18 @@
 namespace henge::cli {
 namespace {
 
-// A reply is slow if it takes more than the timeout divided by this. It is early if it takes less than half as long as
-// that.
+// A reply counts as slow if it takes longer than timeout / kSlowAnswerParts. It counts as early if it takes less than
+// half of that time.
 constexpr int kSlowAnswerParts = 4;
 
 }  // namespace
 
 void SendPace::End(uint64_t bytes, Clock::time_point begun, Clock::time_point now) {
-  // The window grows only while it is at least half full. Requests that leave it empty say nothing about a larger
-  // window.
+  // The limit on bytes in flight (the window) grows only while at least half of it is used. Fast replies under a light
+  // load don't show that the nodes could handle more.
   const bool was_used = 2 * in_flight_ >= window_;
   in_flight_ -= bytes;
-  // A request that began before the last halving reflects the old window, so it is ignored.
+  // Ignore a request that began before the window was last halved, because its latency reflects the old, larger window.
   if (begun < halved_at_) return;
   const Clock::duration slow = timeout_ / kSlowAnswerParts;
   if (now - begun > slow) {

@@ -1,5 +1,5 @@
 // Limits the bytes that an import or a verification keeps in flight, so that busy nodes answer well within the timeout.
-// Pure.
+// The code does no I/O.
 //
 // The window starts small, grows while replies come early, and halves when a reply is slow.
 #pragma once
@@ -16,9 +16,9 @@ class SendPace {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // The smallest window. It is large enough for short records to keep their full concurrency.
+  // The lowest limit on the bytes in flight. It is high enough that small records are still sent with full concurrency.
   static constexpr uint64_t kBytesMin = uint64_t{256} << 10;
-  // The largest window, which is enough to keep a cluster busy.
+  // The highest limit on the bytes in flight, which is enough to keep a cluster busy.
   static constexpr uint64_t kBytesMax = uint64_t{16} << 20;
 
   explicit SendPace(std::chrono::milliseconds timeout) : timeout_(timeout) {}
@@ -44,8 +44,8 @@ class Patience {
  public:
   static constexpr int kRepeatsMax = 3;
 
-  // If `awaits_owners` is true, UNAVAILABLE also counts as a timeout. A node returns UNAVAILABLE both for owners that
-  // are late and for owners that are gone.
+  // If `awaits_owners` is true, UNAVAILABLE also counts as a timeout. A node returns UNAVAILABLE not only if a key's
+  // replicas are down, but also if they are merely slow.
   Patience(std::chrono::milliseconds timeout, bool awaits_owners) : timeout_(timeout), awaits_owners_(awaits_owners) {}
 
   std::chrono::milliseconds timeout() const { return timeout_; }
