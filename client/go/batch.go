@@ -13,11 +13,12 @@ import (
 
 const (
 	batchCallsMax = 256
-	// More bytes in flight would only delay the other calls of the client, such as the renewals of its locks.
+	// batchBytesMax bounds the bytes that a batch has in flight. More would only delay the other calls of the client,
+	// such as the renewals of its locks.
 	batchBytesMax = 32 << 20
 )
 
-// A BatchError has the error of each key of a batch that has failed. The others have their results.
+// A BatchError holds the error of each failed key of a batch. The batch still returns the results of the other keys.
 type BatchError struct {
 	Failed map[string]error
 	first  error
@@ -38,12 +39,12 @@ func (e *BatchError) Is(target error) bool {
 	return target != ErrNotApplied && errors.Is(e.first, target)
 }
 
-// GetMany reads many keys at once, each by itself. The first failure ends the batch with a [*BatchError].
+// GetMany reads many keys concurrently, with one request each. The first failure ends the batch with a [*BatchError].
 func (c *Client) GetMany(ctx context.Context, keys []string, options ...Option) (map[string]Read, error) {
 	return batch(keys, batchCallsMax, func(key string) (Read, error) { return c.Get(ctx, key, options...) })
 }
 
-// PutMany is like [Client.GetMany], for puts.
+// PutMany writes many keys concurrently, not atomically. It fails as [Client.GetMany] does.
 func (c *Client) PutMany(ctx context.Context, values map[string][]byte, options ...Option) (map[string]Receipt, error) {
 	calls := batchCallsMax
 	for _, value := range values {
@@ -54,7 +55,7 @@ func (c *Client) PutMany(ctx context.Context, values map[string][]byte, options 
 	})
 }
 
-// DeleteMany is like [Client.GetMany], for deletes.
+// DeleteMany deletes many keys concurrently, not atomically. It fails as [Client.GetMany] does.
 func (c *Client) DeleteMany(ctx context.Context, keys []string, options ...Option) (map[string]Receipt, error) {
 	return batch(keys, batchCallsMax, func(key string) (Receipt, error) { return c.Delete(ctx, key, options...) })
 }
@@ -68,7 +69,7 @@ func batch[T any](keys []string, callsMax int, call func(key string) (T, error))
 		workers.Go(func() {
 			mutex.Lock()
 			defer mutex.Unlock()
-			// After a failure no further key is sent, or each would wait for a whole timeout.
+			// No further key is sent after a failure, because each one might wait for a whole timeout.
 			for len(keys) > 0 && failures.first == nil {
 				key := keys[0]
 				keys = keys[1:]

@@ -1,7 +1,8 @@
 // Package henge is the Go SDK of Henge, a key-value cluster in the style of Dynamo.
 //
-// A [Client] sends each call to an owner of its key, and tries other nodes until the call's time is over. A write
-// counts once, however often it is sent. If it fails, its error is either [ErrNotApplied] or [ErrOutcomeUnknown].
+// A [Client] sends each call to an owner of its key, and tries other nodes until the call times out. A write takes
+// effect at most once, however often it is sent. The error of a failed write is either [ErrNotApplied] or
+// [ErrOutcomeUnknown].
 package henge
 
 import (
@@ -64,14 +65,14 @@ func Connect(ctx context.Context, endpoints string, options ...ConnectOption) (*
 	return client, nil
 }
 
-// Close ends all calls, watches and renewals of locks, also those of its views, and waits for the end of its
-// connections. The error is always nil.
+// Close ends all calls, watches and lock renewals of the client and its views, and waits until the connections are
+// closed. The error is always nil.
 func (c *Client) Close() error {
 	c.cluster.close()
 	return nil
 }
 
-// With returns a view whose calls have these options. It shares the connections.
+// With returns a view of the client whose calls have these options. The view shares the client's connections.
 func (c *Client) With(options ...Option) *Client {
 	if len(options) == 0 {
 		return c
@@ -83,12 +84,12 @@ func (c *Client) With(options ...Option) *Client {
 	return &view
 }
 
-// Owners returns the addresses of the nodes that own a key, the best to ask first.
+// Owners returns the addresses of the nodes that own a key, in the order in which to ask them.
 func (c *Client) Owners(key string, options ...Option) []string {
 	return slices.Clone(c.cluster.ring.Load().owners(c.With(options...).bucket, key))
 }
 
-// check refuses what the protocol can't carry. The node checks the rest.
+// check rejects settings that the protocol can't carry. The node checks the rest.
 func (s *settings) check() error {
 	switch {
 	case len(s.bucket) > bucketBytesMax || !utf8.ValidString(s.bucket):
@@ -110,7 +111,7 @@ func checkKey(key string, bytesMin int) error {
 	return nil
 }
 
-// checkValues keeps a request from ending the stream that it shares with others.
+// checkValues rejects oversized values, because an oversized request would end the stream that all calls share.
 func checkValues(values ...[]byte) error {
 	for _, value := range values {
 		if len(value) > valueBytesMax {
@@ -120,7 +121,7 @@ func checkValues(values ...[]byte) error {
 	return nil
 }
 
-// deadline is the end of a call that begins now.
+// deadline returns the deadline of a call that begins now.
 func (s *settings) deadline(ctx context.Context) time.Time {
 	own := time.Now().Add(cmp.Or(s.timeout, defaultTimeout))
 	if given, ok := ctx.Deadline(); ok && (s.timeout == 0 || given.Before(own)) {

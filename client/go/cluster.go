@@ -16,32 +16,32 @@ import (
 )
 
 const (
-	settleTime        = 250 * time.Millisecond // The other nodes get so long once the first is connected.
+	settleTime        = 250 * time.Millisecond // Connect waits this long for the other nodes after the first.
 	reconnectPauseMin = 50 * time.Millisecond
 	reconnectPauseMax = time.Second
 )
 
-// A cluster has the connections that a client and its views share.
+// A cluster holds the connections that a client and its views share.
 type cluster struct {
 	dialing
 	life          context.Context
 	end           context.CancelFunc
 	goroutines    sync.WaitGroup
 	ring          atomic.Pointer[ring]
-	newestVersion atomic.Uint64 // It is the newest that any node has named.
-	changed       chan struct{} // It wakes settle.
+	newestVersion atomic.Uint64 // The highest cluster state version that any node has reported.
+	changed       chan struct{} // Wakes settle when a node connects or fails.
 	quota         retryQuota
 
 	mutex     sync.Mutex
 	nodes     map[string]*node
-	addresses []string         // They are the keys of nodes, sorted.
-	links     map[string]*link // They take requests.
+	addresses []string         // The keys of nodes, sorted.
+	links     map[string]*link // The links that currently take requests, by address.
 }
 
 // A node is an address that a goroutine keeps connected.
 type node struct {
 	stop    context.CancelFunc
-	failure *failure // It says why the node has no link.
+	failure *failure // Why the node has no link.
 }
 
 func newCluster(how dialing) *cluster {
@@ -88,7 +88,7 @@ func (c *cluster) settle(ctx context.Context) error {
 	}
 }
 
-// survey says whether a node is connected, whether one is worth waiting for, and why Connect would fail now.
+// survey reports whether any node is connected, whether any is still worth waiting for, and why Connect would fail now.
 func (c *cluster) survey() (ready, pending bool, err error) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
@@ -110,7 +110,7 @@ func (c *cluster) survey() (ready, pending bool, err error) {
 	return ready, pending, err
 }
 
-// keep dials these addresses and no others. The caller has the mutex.
+// keep dials these addresses, and drops the connections to all others. The caller must hold the mutex.
 func (c *cluster) keep(addresses []string) {
 	for address, n := range c.nodes {
 		if !slices.Contains(addresses, address) {
@@ -130,7 +130,8 @@ func (c *cluster) keep(addresses []string) {
 	c.addresses = slices.Sorted(maps.Keys(c.nodes))
 }
 
-// stayConnected makes a new connection each time. That has the present certificates, and none of gRPC's backoff.
+// stayConnected keeps a node connected until ctx ends. Each attempt makes a new gRPC connection, which uses the current
+// certificates and starts without gRPC's backoff.
 func (c *cluster) stayConnected(ctx context.Context, address string, n *node) {
 	publish := func(l *link, why *failure) {
 		c.mutex.Lock()
@@ -155,7 +156,7 @@ func (c *cluster) stayConnected(ctx context.Context, address string, n *node) {
 	}
 }
 
-// install takes a ring if it is newer, and returns the id of the client's cluster.
+// install adopts the ring if it is a newer one of the client's cluster, and returns the id of that cluster.
 func (c *cluster) install(reply *pb.RingReply) string {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
@@ -174,7 +175,7 @@ func (c *cluster) install(reply *pb.RingReply) string {
 	return c.ring.Load().Cluster
 }
 
-// whyNone explains why no node is connected. The caller has the mutex.
+// whyNone explains why no node is connected. The caller must hold the mutex.
 func (c *cluster) whyNone() *failure {
 	var parts []string
 	for _, address := range c.addresses {
@@ -187,7 +188,8 @@ func (c *cluster) whyNone() *failure {
 	return &failure{cause: unsent, code: codes.Unavailable, message: "no node is connected: " + strings.Join(parts, "; ")}
 }
 
-// codeOfRefusal sends a call on if a node with an older state has refused it, as it may one to a new bucket.
+// codeOfRefusal turns a refusal by a node with an older cluster state into Unavailable, so that the call is retried.
+// Such a node may refuse what other nodes serve, such as a call to a new bucket.
 func (c *cluster) codeOfRefusal(code codes.Code, version uint64) codes.Code {
 	byState := code == codes.NotFound || code == codes.InvalidArgument || code == codes.FailedPrecondition
 	if byState && version > 0 && version < c.newestVersion.Load() {
@@ -196,7 +198,7 @@ func (c *cluster) codeOfRefusal(code codes.Code, version uint64) codes.Code {
 	return code
 }
 
-// interruption returns the error of a call that was cancelled, or whose client is closed.
+// interruption returns an error if the call was cancelled or the client is closed, and nil otherwise.
 func (c *cluster) interruption(ctx context.Context) *Error {
 	if c.life.Err() != nil {
 		return &Error{Code: codes.Canceled, Message: ErrClosed.Error(), cause: ErrClosed}
@@ -207,7 +209,7 @@ func (c *cluster) interruption(ctx context.Context) *Error {
 	return nil
 }
 
-// sleep ends early with the context or the client.
+// sleep waits for the pause, but returns early if the context ends or the client closes.
 func (c *cluster) sleep(ctx context.Context, pause time.Duration) {
 	if pause > 0 {
 		select {

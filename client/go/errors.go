@@ -8,13 +8,13 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// Each [*Error] is exactly one of these two for [errors.Is].
+// Each [*Error] matches exactly one of these two errors under [errors.Is].
 var (
 	ErrNotApplied     = errors.New("henge: the call has changed nothing, and never will")
 	ErrOutcomeUnknown = errors.New("henge: the write may have taken effect, or may yet")
 )
 
-// These tell [errors.Is] why a call was not applied.
+// Test for these errors with [errors.Is] to learn why a call was not applied.
 var (
 	ErrUnavailable     = errors.New("henge: the cluster could not serve the call in time, or has no room")
 	ErrInvalidArgument = errors.New("henge: an argument is out of range, or doesn't fit the bucket")
@@ -34,11 +34,11 @@ var (
 
 // An Error is the failure of a call.
 type Error struct {
-	Code    codes.Code // docs/reference/errors.md explains each one.
+	Code    codes.Code // docs/reference/errors.md explains each code.
 	Message string
-	Unknown bool // The write may have taken effect, or may yet.
+	Unknown bool // True if the write may have taken effect, or may yet.
 
-	// After a failed condition in a linearizable bucket, these show the key.
+	// Value and Version hold the key's current state after a failed condition in a linearizable bucket.
 	Value   []byte
 	Version uint64
 
@@ -47,7 +47,7 @@ type Error struct {
 
 func (e *Error) Error() string { return "henge: " + e.Message }
 
-// Unwrap returns what has ended the call from outside, such as the cause of its context.
+// Unwrap returns the underlying cause, such as the cause of the call's cancelled context.
 func (e *Error) Unwrap() error { return e.cause }
 
 // Is matches the errors of this package, and those of package context.
@@ -71,7 +71,7 @@ var reasons = map[codes.Code]error{
 	codes.PermissionDenied: ErrAccessDenied, codes.Unauthenticated: ErrAccessDenied, codes.Aborted: ErrConditionFailed,
 }
 
-// isTransient says whether the same call may succeed a moment later.
+// isTransient reports whether a call that failed with this code may succeed a moment later.
 func isTransient(code codes.Code) bool { return reasons[code] == ErrUnavailable }
 
 func (e *Error) because(cause error) *Error {
@@ -93,7 +93,7 @@ func invalid(format string, values ...any) *Error {
 	return notApplied(codes.InvalidArgument, format, values...)
 }
 
-// refusalOf returns the code of a call that was not applied, and OK after any other end.
+// refusalOf returns the code of an error that means "not applied". It returns OK for any other error, and for nil.
 func refusalOf(err error) codes.Code {
 	if failed, ok := err.(*Error); ok && !failed.Unknown {
 		return failed.Code

@@ -10,17 +10,17 @@ import (
 	"henge/internal/pb"
 )
 
-const commandBytesMax = 8<<20 - 64<<10 // The rest of what a node takes is for the other fields.
+const commandBytesMax = 8<<20 - 64<<10 // A node takes 8 MiB. The rest is left for the request's other fields.
 
 // A CommandError is the answer of a Redis command that has failed, such as WRONGTYPE.
 type CommandError string
 
 func (e CommandError) Error() string { return string(e) }
 
-// Execute runs one Redis command that doesn't block, in a typed or linearizable bucket. The result is nil, a string,
-// an int64 or a []any, in which the names and values of a map alternate.
+// Execute runs one Redis command that doesn't block, in a typed or linearizable bucket. The result is nil, a string, an
+// int64 or a []any. A map becomes a []any in which names and values alternate.
 //
-// If a reply is lost, only a command that reads runs again. The error of any other is [ErrOutcomeUnknown].
+// If a reply is lost, a read command runs again. Any other command fails with [ErrOutcomeUnknown].
 func (c *Client) Execute(ctx context.Context, words []string, options ...Option) (any, error) {
 	c = c.With(options...)
 	command, way, size := &pb.ExecuteRequest_Command{}, route{bucket: c.bucket, traffic: pinned}, 0
@@ -48,7 +48,8 @@ func (c *Client) Execute(ctx context.Context, words []string, options ...Option)
 				return err
 			})
 		}
-		if to.isTrial && to.hasOthers { // A suspect node gets an empty request first, since a write would be left in doubt.
+		// Probe a suspect node first, because a write that it doesn't answer stays in doubt.
+		if to.isTrial && to.hasOthers {
 			if why := ask(&pb.ExecuteRequest{}, to.patience(c.cluster.failoverTimeout)); why != nil {
 				return why, nil
 			}
@@ -64,7 +65,7 @@ func (c *Client) Execute(ctx context.Context, words []string, options ...Option)
 		switch code := codes.Code(reply.Code); {
 		case code == codes.OK && len(reply.Results) > 0:
 			return nil, nil
-		case code == codes.Aborted && unanswered != nil: // The node has found that the command writes.
+		case code == codes.Aborted && unanswered != nil: // The node refuses the retry, because the command writes.
 			return nil, a.giveUp(unanswered)
 		case reply.Outcome != pb.Outcome_OUTCOME_NOT_APPLIED:
 			return nil, unknown(code, "%s", reply.Message)

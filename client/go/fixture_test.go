@@ -108,7 +108,7 @@ type relay struct {
 	address  string
 	delay    atomic.Int64
 	isBroken atomic.Bool
-	answers  sync.RWMutex // They wait while a test holds it.
+	answers  sync.RWMutex // The relay holds back answers while a test holds this lock.
 	open     sync.Map
 }
 

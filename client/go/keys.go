@@ -11,7 +11,7 @@ import (
 
 const coversNothing = "this Seen covers no value: read the key, and pass the Seen of that read"
 
-// Get reads a key. An absent one is no error: it has no values, but a Seen.
+// Get reads a key. An absent key is not an error: its Read has no values, but it has a Seen.
 func (c *Client) Get(ctx context.Context, key string, options ...Option) (Read, error) {
 	c = c.With(options...)
 	reply, err := c.newRequest(ctx, c.deadline(ctx), key, &pb.Request{Op: pb.Op_OP_GET}).send()
@@ -32,8 +32,8 @@ func (c *Client) Delete(ctx context.Context, key string, options ...Option) (Rec
 	return c.With(options...).replace(ctx, key, pb.Op_OP_DELETE, nil, nil)
 }
 
-// PutOver replaces only the values that seen covers. Any other stays as a sibling, so with nil it replaces nothing.
-// A linearizable or typed bucket keeps no siblings: there the error is [ErrConditionFailed] if the key has changed.
+// PutOver replaces only the values that seen covers. Other values stay as siblings, so a nil seen replaces nothing.
+// Linearizable and typed buckets keep no siblings: there the error is [ErrConditionFailed] if the key has changed.
 func (c *Client) PutOver(ctx context.Context, key string, value []byte, seen Seen, options ...Option) (Receipt, error) {
 	c = c.With(options...)
 	return c.writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_PUT, Value: value, Context: seen, TtlMs: c.ttlMs()})
@@ -48,18 +48,18 @@ func (c *Client) DeleteSeen(ctx context.Context, key string, seen Seen, options 
 }
 
 func (c *Client) writeOver(ctx context.Context, key string, m *pb.Request) (Receipt, error) {
-	// A typed bucket compares the context only on request.
+	// A typed bucket compares the context only if the request sets IfUnchanged.
 	m.IfUnchanged = len(m.Context) > 0 && c.cluster.ring.Load().bucket(c.bucket).GetKind() == "typed"
 	return c.write(ctx, key, m)
 }
 
-// Touch lets the values of a key last for the [TTL] from now, or for that of the bucket.
+// Touch makes the values of a key expire after the [TTL], counted from now. The default is the bucket's TTL.
 func (c *Client) Touch(ctx context.Context, key string, options ...Option) (Receipt, error) {
 	c = c.With(options...)
 	return c.write(ctx, key, &pb.Request{Op: pb.Op_OP_TOUCH, TtlMs: c.ttlMs()})
 }
 
-// Persist lets the values of a key last forever.
+// Persist removes the expiry of a key's values.
 func (c *Client) Persist(ctx context.Context, key string, options ...Option) (Receipt, error) {
 	return c.With(options...).write(ctx, key, &pb.Request{Op: pb.Op_OP_PERSIST})
 }
@@ -83,7 +83,7 @@ func HasValue(value []byte) Condition {
 	return Condition{kind: pb.Condition_CONDITION_VALUE, value: value}
 }
 
-// HasVersion holds if the key has this version, which is 0 for an absent one. It needs a linearizable bucket.
+// HasVersion holds if the key has this version. An absent key has version 0. It needs a linearizable bucket.
 func HasVersion(version uint64) Condition {
 	if version == 0 {
 		return Absent()
@@ -115,7 +115,8 @@ func (c *Client) writeIf(ctx context.Context, key string, when Condition, withSe
 	return c.write(ctx, key, m)
 }
 
-// Increment adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new one gets the [TTL].
+// Increment adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new counter gets the
+// [TTL].
 func (c *Client) Increment(ctx context.Context, key string, by int64, options ...Option) (int64, error) {
 	if c = c.With(options...); c.sites != 0 {
 		return 0, invalid("Increment can't tell how many sites have it: give it Sites(0), or use WAITSITES on a Redis port")
@@ -140,7 +141,7 @@ func (c *Client) replace(ctx context.Context, key string, op pb.Op, value []byte
 	if mayBeVersioned && known.ReplacingWrites {
 		return write(op, true, nil)
 	}
-	// Before cluster version 0.6 the client reads what it replaces.
+	// Before cluster version 0.6, the client must read the key to get the context of the values that it replaces.
 	for rounds := (attempts{ctx: ctx, cluster: c.cluster, deadline: deadline}); mayBeVersioned; {
 		read, err := c.readBefore(ctx, deadline, key, op == pb.Op_OP_PUT)
 		if err != nil {
@@ -168,7 +169,8 @@ func (c *Client) replace(ctx context.Context, key string, op pb.Op, value []byte
 	return write(op, false, nil)
 }
 
-// readBefore returns nil if a put should go on without the read, because a sloppy one is always taken.
+// readBefore reads the key before a put or delete. It returns nil if the read fails and the put should go on blind,
+// because a sloppy put is always accepted.
 func (c *Client) readBefore(ctx context.Context, deadline time.Time, key string, forPut bool) (*pb.Reply, error) {
 	mayBeBlind := forPut && !c.isStrict()
 	read := func(quorum int, limit time.Duration) (*pb.Reply, bool, error) {
@@ -178,7 +180,8 @@ func (c *Client) readBefore(ctx context.Context, deadline time.Time, key string,
 		return reply, refusalOf(err) == codes.Unavailable || refusalOf(err) == codes.DeadlineExceeded, err
 	}
 	quorum := 0
-	if c.quorum == 1 && !c.isStrict() { // The bucket's quorum sees more, but one replica must be enough.
+	// Try the bucket's quorum first, which sees more versions, and then fall back to one replica.
+	if c.quorum == 1 && !c.isStrict() {
 		if reply, isOutOfReach, err := read(0, min(time.Until(deadline)/2, c.cluster.failoverTimeout)); !isOutOfReach {
 			return reply, err
 		}

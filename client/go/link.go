@@ -23,12 +23,12 @@ import (
 
 const (
 	frameRequestsMax = 1024
-	frameBytes       = 1 << 20 // A frame ends with the request that passes this.
+	frameBytes       = 1 << 20 // A frame ends with the request that takes it past this size.
 	messageBytesMax  = 64 << 20
-	windowBytes      = 4 << 20 // gRPC would find a size by itself, but with a ping after nearly each frame.
+	windowBytes      = 4 << 20 // A fixed flow control window. gRPC's own sizing pings after nearly each frame.
 	pingInterval     = 20 * time.Second
 	ringTimeout      = 2 * time.Second
-	clockDriftParts  = 2000 // The node's clock may be slower by one part in so many.
+	clockDriftParts  = 2000 // The node's clock may run slower than ours by one part in this many.
 )
 
 // A link is one connection to a node, with its stream of requests.
@@ -40,11 +40,11 @@ type link struct {
 	kv         pb.KvClient
 	metadata   metadata.MD
 	opened     time.Time
-	clockBase  atomic.Int64 // The node's clock showed at least so many microseconds at opened.
+	clockBase  atomic.Int64 // A lower bound for the node's clock at the time opened, in microseconds.
 	lastID     atomic.Uint64
 	inFlight   atomic.Int64
 	hasQueued  chan struct{}
-	isBehind   chan struct{} // The node has a newer ring.
+	isBehind   chan struct{} // Signals that the node has a newer ring.
 
 	mutex   sync.Mutex
 	waiting map[uint64]*pending
@@ -52,14 +52,14 @@ type link struct {
 	ended   *failure
 }
 
-// A pending request gets its reply, or nil if the link ends first.
+// A pending is a request that waits for its reply. It receives nil instead if the link ends first.
 type pending struct {
 	id    uint64
-	data  []byte // It is nil once the request has left, or was withdrawn.
+	data  []byte // The encoded request, or nil once it was sent or withdrawn.
 	reply chan *pb.Reply
 }
 
-// run connects, calls ready, and hands out replies until the stream ends.
+// run connects, calls ready, and delivers replies until the stream ends. It returns why the link has ended.
 func (l *link) run(ctx context.Context, ready func()) *failure {
 	transport, pairs, err := l.cluster.secrets()
 	if err == nil {
@@ -90,7 +90,7 @@ func (l *link) run(ctx context.Context, ready func()) *failure {
 	if err != nil {
 		return l.failureOf(err)
 	}
-	// A stream without the node's clock has failed, and Recv says why.
+	// If the greeting lacks the node's clock, the stream has failed. Recv then returns the reason.
 	greeting, _ := stream.Header()
 	clock, err := strconv.ParseInt(strings.Join(greeting.Get("henge-time-us"), ""), 10, 64)
 	if err == nil && patience.Stop() {
@@ -133,7 +133,7 @@ func (l *link) noteVersion(version uint64) {
 func (l *link) followRing(ctx context.Context) {
 	for awaits(ctx, l.isBehind) {
 		if l.cluster.newestVersion.Load() > l.cluster.ring.Load().Version {
-			l.fetchRing(ctx, ringTimeout) // If this fails, the next reply asks again.
+			l.fetchRing(ctx, ringTimeout) // If this fetch fails, the next reply triggers another.
 		}
 	}
 }
@@ -147,13 +147,13 @@ func awaits(ctx context.Context, wake <-chan struct{}) bool {
 	}
 }
 
-// elapsedUs is the least time that has passed on the node's clock since the stream was opened.
+// elapsedUs returns a lower bound for the time that has passed on the node's clock since the stream was opened.
 func (l *link) elapsedUs(at time.Time) int64 {
 	elapsed := at.Sub(l.opened).Microseconds()
 	return elapsed - elapsed/clockDriftParts
 }
 
-// nodeTimeUs is the least that the node's clock shows at a time of ours.
+// nodeTimeUs returns a lower bound for the node's clock at the moment when our clock shows at.
 func (l *link) nodeTimeUs(at time.Time) uint64 {
 	return uint64(max(l.clockBase.Load()+l.elapsedUs(at), 1))
 }
@@ -177,11 +177,12 @@ func (l *link) read(stream pb.Kv_SessionClient) error {
 	}
 }
 
-// write sends all waiting requests in one frame. Each is a frame already, and Protobuf reads several in a row as one.
+// write sends the queued requests until the link ends. Each request is already encoded as a frame. write concatenates
+// these frames, which Protobuf parses as one.
 func (l *link) write(ctx context.Context, stream pb.Kv_SessionClient) {
 	var data []byte
 	for awaits(ctx, l.hasQueued) {
-		runtime.Gosched() // Callers that are about to send get into the same frame.
+		runtime.Gosched() // Yield, so that callers that are about to send get into the same frame.
 		data = data[:0]
 		l.mutex.Lock()
 		taken := 0
@@ -198,12 +199,13 @@ func (l *link) write(ctx context.Context, stream pb.Kv_SessionClient) {
 		frame := &pb.ClientFrame{}
 		frame.ProtoReflect().SetUnknown(data)
 		if len(data) > 0 && stream.Send(frame) != nil {
-			return // The reader learns why.
+			return // The read loop receives the stream's error.
 		}
 	}
 }
 
-// send queues a copy of the request, so the caller may reuse its bytes whenever the call ends. It must call forget.
+// send queues an encoded copy of the request, so the caller may reuse the request's bytes whenever the call ends. The
+// caller must call forget afterwards.
 func (l *link) send(request *pb.Request) (*pending, error) {
 	request.Id = l.lastID.Add(1)
 	data, err := proto.Marshal(&pb.ClientFrame{Requests: []*pb.Request{request}})
@@ -225,7 +227,8 @@ func (l *link) send(request *pb.Request) (*pending, error) {
 	return p, nil
 }
 
-// forget withdraws a request if it can. It says whether the request has left, and why the link has ended.
+// forget withdraws the request if it is still queued. It reports whether the request was sent and, if the link has
+// ended, why.
 func (l *link) forget(p *pending, isAnswered bool) (hasLeft bool, ended *failure) {
 	if l.inFlight.Add(-1); isAnswered {
 		return true, nil
@@ -237,7 +240,7 @@ func (l *link) forget(p *pending, isAnswered bool) (hasLeft bool, ended *failure
 	return hasLeft, l.ended
 }
 
-// end fails the requests before it closes the connection, which may take a while.
+// end fails the pending requests, and only then closes the connection, because closing may take a while.
 func (l *link) end(why *failure) {
 	l.mutex.Lock()
 	for _, p := range l.waiting {
@@ -264,7 +267,7 @@ var meanings = []struct {
 		"it closed the connection at once: is this its client port, and does it need TLS with a certificate?"},
 }
 
-// failureOf puts an error of gRPC into plain words.
+// failureOf converts a gRPC error into a failure with a message in plain words.
 func (l *link) failureOf(err error) *failure {
 	end := status.Convert(err)
 	why := &failure{cause: lost, code: end.Code(), message: end.Message()}

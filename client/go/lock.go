@@ -15,9 +15,10 @@ import (
 
 const (
 	renewalsPerTTL = 3
-	marginsPerTTL  = 10 // The last of these is for clocks that run apart, and for the holder to stop.
+	// The last tenth of the TTL is a margin. It allows for clock drift, and gives the holder time to stop.
+	marginsPerTTL  = 10
 	nodeWaitMax    = 5 * time.Second
-	lockAnswerTime = time.Second // A node has so long beyond the wait, for an election and a write.
+	lockAnswerTime = time.Second // A node gets this long beyond the wait, for an election and a write.
 	leaveTimeout   = time.Second
 	overtakePause  = 200 * time.Millisecond
 	lockPause      = 20 * time.Millisecond
@@ -30,7 +31,7 @@ type Lock struct {
 	name          string
 	ttl           time.Duration
 	holder, token uint64
-	mayBeListed   bool // A node may know the holder, in the lock or in its queue.
+	mayBeListed   bool // True if a node may list this holder, as the lock's owner or in its queue.
 	life          context.Context
 	end           context.CancelCauseFunc
 
@@ -38,8 +39,9 @@ type Lock struct {
 	trustedUntil time.Time
 }
 
-// Lock waits for a lock until the context ends, which then has no further effect on it. The error is [ErrLockHeld] if
-// another client still has it at the deadline. The ttl is how long the lock outlives a holder that has died.
+// Lock waits for a lock until the context ends. The context has no effect on the lock once it is held. The error is
+// [ErrLockHeld] if another client still has the lock at the deadline. The ttl is how long the lock outlives a holder
+// that has died.
 func (c *Client) Lock(ctx context.Context, name string, ttl time.Duration, options ...Option) (*Lock, error) {
 	return c.With(options...).lock(ctx, name, nil, ttl, true)
 }
@@ -55,14 +57,15 @@ func (c *Client) Campaign(ctx context.Context, name string, value []byte, ttl ti
 	return c.With(options...).lock(ctx, name, value, ttl, true)
 }
 
-// Token is greater than that of each earlier holder. The resource should refuse one below the greatest it has seen.
+// Token returns the fencing token, which is greater than the token of each earlier holder. The protected resource
+// should refuse a token below the greatest that it has seen.
 func (l *Lock) Token() uint64 { return l.token }
 
-// Context ends with the lock. After a loss its cause is [ErrLockLost], a tenth of the TTL before another client can
-// get the lock.
+// Context returns a context that ends when the lock is released or lost. A loss ends it with the cause [ErrLockLost], a
+// tenth of the TTL before another client can get the lock.
 func (l *Lock) Context() context.Context { return l.life }
 
-// Held asks the clock, so it is right even after a pause of the process.
+// Held reports whether the lock is still held. It checks the clock, so it is right even after a pause of the process.
 func (l *Lock) Held() bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
@@ -72,14 +75,14 @@ func (l *Lock) Held() bool {
 	return l.life.Err() == nil
 }
 
-// Unlock releases the lock, even if the context has ended. The error is [ErrLockLost] if the lock has ended before.
-// If no node answers, the work was protected all the same, and the lock ends with its TTL.
+// Unlock releases the lock, even if the context has ended. The error is [ErrLockLost] if the lock was lost before.
+// Unlock succeeds if no node answers, because the lock has protected the work and expires with its TTL.
 func (l *Lock) Unlock(ctx context.Context) error {
 	wasHeld := l.Held()
 	if l.end(nil); context.Cause(l.life) != context.Canceled {
 		return context.Cause(l.life)
 	} else if !wasHeld {
-		return nil // It was released before.
+		return nil // The lock was already released.
 	}
 	err := l.release(ctx, min(cmp.Or(l.client.timeout, defaultTimeout), l.ttl))
 	if refusalOf(err) == codes.FailedPrecondition {
@@ -105,7 +108,8 @@ func (c *Client) lock(ctx context.Context, name string, value []byte, ttl time.D
 	l := &Lock{client: c, name: name, ttl: ttl, holder: rand.Uint64() | 1}
 	asked, err := l.acquire(ctx, value, waits)
 	if err != nil {
-		// The lock and the place in its queue both end with the TTL if this fails. It may overtake the call of Lock.
+		// Give up the lock or the place in its queue. Both expire with the TTL if this fails. The release may overtake
+		// the Lock call, so a refused release is repeated once.
 		if l.mayBeListed && refusalOf(l.release(ctx, leaveTimeout)) == codes.FailedPrecondition {
 			c.cluster.sleep(context.WithoutCancel(ctx), overtakePause)
 			l.release(ctx, leaveTimeout)
@@ -123,7 +127,7 @@ func (c *Client) lock(ctx context.Context, name string, value []byte, ttl time.D
 	return l, nil
 }
 
-// acquire returns when the call that got the lock was sent.
+// acquire waits for the lock. It returns the time at which the successful request was sent.
 func (l *Lock) acquire(ctx context.Context, value []byte, waits bool) (asked time.Time, err error) {
 	cluster, tried, pause := l.client.cluster, []string(nil), time.Duration(0)
 	deadline, isBounded := ctx.Deadline()
@@ -150,7 +154,7 @@ func (l *Lock) acquire(ctx context.Context, value []byte, waits bool) (asked tim
 			why = refusal(codes.DeadlineExceeded, "the lock was granted too late for its TTL: give a longer one")
 		}
 		if why.code == codes.Aborted {
-			// The same node is asked again at once, so the holder keeps its place in the queue.
+			// Ask the same node again at once, so that this client keeps its place in the queue.
 			held, tried, pause = &Error{Code: why.code, Message: why.message, cause: ErrLockHeld}, tried[:len(tried)-1], 0
 		}
 		isOver := isBounded && time.Until(deadline) < pause+returnMax+to.roundTrip
@@ -188,14 +192,16 @@ func (l *Lock) ask(ctx context.Context, to choice, limit time.Duration, m *pb.Re
 	return nil
 }
 
-// confirm counts from when the call was sent, because the node's TTL may have begun right then.
+// confirm extends the time for which the lock is trusted. It counts from when the request was sent, because the TTL may
+// have begun at the node right then.
 func (l *Lock) confirm(asked time.Time) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.trustedUntil = asked.Add(l.ttl - l.ttl/marginsPerTTL)
 }
 
-// keep is the only goroutine that changes trustedUntil, so it reads that without the mutex.
+// keep renews the lock until it is released or lost. No other goroutine changes trustedUntil, so keep reads that field
+// without the mutex.
 func (l *Lock) keep(asked time.Time) {
 	for due := asked.Add(l.ttl / renewalsPerTTL); ; {
 		l.client.cluster.sleep(l.life, min(time.Until(due), time.Until(l.trustedUntil)))
@@ -205,7 +211,7 @@ func (l *Lock) keep(asked time.Time) {
 		m := &pb.Request{Op: pb.Op_OP_RENEW, Holder: l.holder, Version: l.token, TtlMs: milliseconds(l.ttl)}
 		_, err := l.client.newRequest(l.life, l.trustedUntil, l.name, m).send()
 		switch code := refusalOf(err); {
-		case err == nil && l.Held(): // A lock that has once counted as lost stays so.
+		case err == nil && l.Held(): // A lock that has once counted as lost stays lost.
 			l.confirm(asked)
 			due = asked.Add(l.ttl / renewalsPerTTL)
 		case err != nil && (code == codes.FailedPrecondition || code == codes.NotFound ||

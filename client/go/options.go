@@ -14,7 +14,7 @@ import (
 	"henge/internal/pb"
 )
 
-// An Option holds for one call. Given to [Connect] or [Client.With], it holds for all calls of that client.
+// An Option applies to one call. Given to [Connect] or [Client.With], it applies to all calls of the returned client.
 type Option func(*settings)
 
 type settings struct {
@@ -34,12 +34,12 @@ func Quorum(replicas int) Option { return func(s *settings) { s.quorum = replica
 // Strict lets only the owners of a key count towards the quorum.
 func Strict(strict bool) Option { return func(s *settings) { s.strict = strict } }
 
-// Sites lets a write in a shared bucket wait for so many other sites. It also succeeds with fewer once its time is
-// over, so compare Receipt.Facts.Sites.
+// Sites makes a write in a shared bucket wait for this many other sites. At its timeout the write succeeds with fewer
+// sites, so check Receipt.Facts.Sites.
 func Sites(others int) Option { return func(s *settings) { s.sites = others } }
 
 // Timeout bounds a call with all its retries, as does the deadline of its context. With neither, a call has 5 seconds.
-// Only its context bounds the wait of [Client.Lock] or [Client.Campaign].
+// Timeout does not bound the wait of [Client.Lock] or [Client.Campaign]: only their context does.
 func Timeout(timeout time.Duration) Option { return func(s *settings) { s.timeout = timeout } }
 
 // TTL is how long a written value lasts; 0 is forever. Without it, the bucket decides.
@@ -57,7 +57,7 @@ func (s *settings) ttlMs() *uint64 {
 	return milliseconds(s.ttl)
 }
 
-// milliseconds rounds up, because 0 means forever.
+// milliseconds converts a TTL to milliseconds. It rounds up, because 0 means forever.
 func milliseconds(ttl time.Duration) *uint64 {
 	count := (uint64(ttl) + uint64(time.Millisecond) - 1) / uint64(time.Millisecond)
 	return &count
@@ -78,7 +78,7 @@ func (s *settings) mode() pb.QuorumMode {
 	return pb.QuorumMode_QUORUM_MODE_SLOPPY
 }
 
-// A ConnectOption says how [Connect] reaches the nodes. Each [Option] is one, too.
+// A ConnectOption says how [Connect] reaches the nodes. Each [Option] is also a ConnectOption.
 type ConnectOption interface{ configure(*dialing) }
 
 type dialOption func(*dialing)
@@ -99,7 +99,7 @@ type dialing struct {
 // EndpointsOnly dials no other node than the endpoints. Use it behind a load balancer.
 func EndpointsOnly() ConnectOption { return dialOption(func(d *dialing) { d.endpointsOnly = true }) }
 
-// ClusterID refuses the nodes of any other cluster. Without it, the client stays with the first that answers.
+// ClusterID refuses the nodes of any other cluster. Without it, the client stays with the first cluster that answers.
 func ClusterID(id string) ConnectOption { return dialOption(func(d *dialing) { d.clusterID = id }) }
 
 // ConnectTimeout bounds the wait for a connection. The default is 3 seconds.
@@ -107,12 +107,12 @@ func ConnectTimeout(timeout time.Duration) ConnectOption {
 	return dialOption(func(d *dialing) { d.connectTimeout = timeout })
 }
 
-// FailoverTimeout sends calls to another node once theirs has served none for so long. The default is 500 ms.
+// FailoverTimeout sends a call to another node once its node has served no call for this long. The default is 500 ms.
 func FailoverTimeout(timeout time.Duration) ConnectOption {
 	return dialOption(func(d *dialing) { d.failoverTimeout = timeout })
 }
 
-// Token names the client to nodes that have an access file.
+// Token authenticates the client to nodes that have an access file.
 func Token(token string) ConnectOption {
 	return dialOption(func(d *dialing) { d.token = func() ([]byte, error) { return []byte(token), nil } })
 }

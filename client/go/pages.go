@@ -20,27 +20,27 @@ const (
 // An Item is a key of a scan or a range.
 type Item struct {
 	Read
-	Type   string // It is set in a typed bucket, where only a string has a value.
-	Cursor []byte // A scan or range from here repeats the page of this item.
+	Type   string // The Redis type, in a typed bucket. There only a string has a value.
+	Cursor []byte // A scan or range from this cursor repeats the page of this item.
 }
 
 // A ScanQuery selects keys. Its zero value is the whole bucket.
 type ScanQuery struct {
 	Prefix      string
 	Cursor      []byte
-	Part, Parts int // A parallel scan has Parts, and each key is in one of them. Part counts from 0.
+	Part, Parts int // A parallel scan divides the keys into Parts parts, and reads number Part, counted from 0.
 }
 
 // A RangeQuery selects keys under a hash tag.
 type RangeQuery struct {
-	Prefix     string // It must contain a whole hash tag, as "{user7}:order:" does.
-	Start, End string // These are keys with the prefix, or empty. Start is included, and End is not.
+	Prefix     string // The prefix must contain a whole hash tag, as "{user7}:order:" does.
+	Start, End string // Each bound is a whole key with the prefix, or empty. Start is included, and End is not.
 	Reverse    bool
-	Limit      int // With 0 there is none.
+	Limit      int // The most keys to yield, or 0 for all.
 	Cursor     []byte
 }
 
-// Scan yields the live keys of a bucket in the order of the ring. An error is the last thing that it yields.
+// Scan yields the live keys of a bucket in the order of the ring. The sequence ends after an error.
 func (c *Client) Scan(ctx context.Context, query ScanQuery, options ...Option) iter.Seq2[Item, error] {
 	c = c.With(options...)
 	parts := cmp.Or(query.Parts, 1)
@@ -60,7 +60,7 @@ func (c *Client) Scan(ctx context.Context, query ScanQuery, options ...Option) i
 	})
 }
 
-// Range yields the live keys under a hash tag in sorted order. An error is the last thing that it yields.
+// Range yields the live keys under a hash tag in sorted order. The sequence ends after an error.
 func (c *Client) Range(ctx context.Context, query RangeQuery, options ...Option) iter.Seq2[Item, error] {
 	c = c.With(options...)
 	wrong := cmp.Or(checkKey(query.Prefix, 0), checkKey(query.Start, 0), checkKey(query.End, 0))
@@ -124,7 +124,7 @@ func (c *Client) fetchPage(ctx context.Context, key string, ask pageRequest, cal
 	a := attempts{ctx: ctx, cluster: c.cluster, deadline: c.deadline(ctx)}
 	err = a.run(route{c.bucket, key, reads}, func(to choice, sent time.Time) (*failure, error) {
 		limit := a.deadline.Sub(sent)
-		if to.hasOthers { // The node returns what it has by then, so this loses no work.
+		if to.hasOthers { // A shorter timeout loses no work, because the node returns what it has by then.
 			limit = min(limit, a.stretched(to.patience(2*c.cluster.failoverTimeout)))
 		}
 		ask.budgetUs = budgetUs(limit, to.roundTrip)
@@ -146,7 +146,7 @@ func (c *Client) fetchPage(ctx context.Context, key string, ask pageRequest, cal
 	return reply, err
 }
 
-// call makes a single call beside the stream, and notes whether the node has answered.
+// call makes a unary call outside the request stream, and records in the link's health whether the node has answered.
 func (l *link) call(ctx context.Context, limit time.Duration, invoke func(context.Context) error) *failure {
 	ctx, cancel := context.WithTimeout(l.outgoing(ctx), limit)
 	defer cancel()

@@ -12,8 +12,8 @@ import (
 	"henge/internal/pb"
 )
 
-// A node may begin the first attempt of a replacing write only for a short time, because after a lost connection the
-// retry has to wait that long.
+// These constants set the time within which a node must begin the first attempt of a replacing write. The time is
+// short, because after a lost connection the retry has to wait that long.
 const (
 	validityMin          = 20 * time.Millisecond
 	validityMax          = 500 * time.Millisecond
@@ -30,14 +30,14 @@ type request struct {
 	message  *pb.Request
 	reply    *pb.Reply
 	begun    time.Time
-	givesWay bool // The read ends at once if no owner is in reach.
+	givesWay bool // If true, this read fails at once when no owner is reachable.
 }
 
 func (c *Client) newRequest(ctx context.Context, deadline time.Time, key string, m *pb.Request) *request {
 	m.Key, m.Bucket, m.Quorum, m.Mode = []byte(key), c.bucket, c.quorumField(), c.mode()
 	way := route{c.bucket, key, reads}
 	if m.Op != pb.Op_OP_GET {
-		// The system seeds this generator, and a program can't.
+		// The system seeds this generator and a program can't, so processes don't repeat each other's op ids.
 		m.OpIdHigh, m.OpIdLow, way.traffic = rand.Uint64(), rand.Uint64(), writes
 		if m.Holder == 0 { // A lock stays in one site.
 			m.Sites = uint32(c.sites)
@@ -80,7 +80,7 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 	m, left := r.message, r.deadline.Sub(now)
 	timeout := r.stretched(to.patience(r.cluster.failoverTimeout))
 	wait := min(timeout, left)
-	if m.Sites > 0 { // A node that waits for other sites is not slow, and another one would have to wait, too.
+	if m.Sites > 0 { // Don't fail over, because another node would have to wait for the other sites just as long.
 		wait = left
 	}
 	due := now.Add(wait)
@@ -136,7 +136,7 @@ func (r *request) await(to choice, p *pending, wait, timeout time.Duration) *pb.
 			return nil
 		case <-timer.C:
 		}
-		// While other calls succeed there, this one is slow, not the node.
+		// Keep waiting while the node serves other calls: then this call is slow, not the node.
 		r.cluster.note(to.link, func(h *health, now time.Time) {
 			if wait = timeout; len(r.cluster.links) > 1 {
 				wait = h.servedAt.Add(timeout).Sub(now)
@@ -167,7 +167,8 @@ func (r *request) mayUndoLaterWrites() bool {
 		r.cluster.ring.Load().bucket(m.Bucket).GetConflict() != "siblings"
 }
 
-// judge keeps a good reply. Of any other it says whether it ends the attempt or the call.
+// judge stores a successful reply. For any other reply it returns a failure, which ends only the attempt, or an error,
+// which ends the call.
 func (r *request) judge(to choice, reply *pb.Reply, sent time.Time) (*failure, error) {
 	m, code, facts := r.message, codes.Code(reply.Code), reply.Facts
 	isNotApplied := reply.Outcome == pb.Outcome_OUTCOME_NOT_APPLIED
@@ -191,7 +192,7 @@ func (r *request) judge(to choice, reply *pb.Reply, sent time.Time) (*failure, e
 		r.reply = reply
 		return nil, nil
 	case bySequencer || (code == codes.Aborted && isNotApplied):
-		// A sequencer speaks for all attempts, and so does a node that finds the key changed.
+		// A sequencer's answer gives the outcome of all attempts. So does the answer that the key has changed.
 		err := &Error{Code: code, Message: reply.Message, Unknown: !isNotApplied, Version: reply.Version}
 		if len(reply.Values) > 0 {
 			err.Value = reply.Values[0]
@@ -207,7 +208,8 @@ func (r *request) failureOf(to choice, reply *pb.Reply) *failure {
 	m := r.message
 	why := &failure{cause: failed, code: codes.Code(reply.Code), message: reply.Message,
 		retryAfter: time.Duration(reply.RetryAfterMs) * time.Millisecond}
-	// A node that has sought no quorum calls a retry unknown only because of the earlier attempt.
+	// A retry for which the node sought no quorum counts as refused. Its outcome is unknown only because of the earlier
+	// attempt.
 	isRefused := reply.Facts.GetNeeded() == 0
 	if r.writes() {
 		isRefused = reply.Outcome == pb.Outcome_OUTCOME_NOT_APPLIED || (m.Retry && isRefused)
@@ -217,9 +219,9 @@ func (r *request) failureOf(to choice, reply *pb.Reply) *failure {
 	}
 	switch {
 	case isRefused && reply.BusyKey:
-		r.tried = nil // Another node would wait for the same lease.
+		r.tried = nil // Retry the same node, since another would wait for the same lease.
 	case isRefused && why.code == codes.DataLoss:
-		why.code = codes.Unavailable // Only this node's copy is damaged.
+		why.code = codes.Unavailable // Only this node's copy is damaged, so another node may succeed.
 	case !isTransient(why.code):
 	case !isRefused:
 		r.cluster.note(to.link, func(h *health, now time.Time) { h.noteFailure(now, r.cluster.failoverTimeout) })

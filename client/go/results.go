@@ -9,7 +9,7 @@ import (
 )
 
 // Seen is the context of a read or a write: opaque bytes that say which values the caller has seen. It never expires,
-// and fits only its key.
+// and is valid only for its key.
 type Seen []byte
 
 // Facts tell how the cluster has served a call. docs/reference/api.md explains the fields.
@@ -18,14 +18,14 @@ type Facts = pb.Facts
 // A State is what a key holds.
 type State struct {
 	Key     string
-	Values  [][]byte // There are several after concurrent writes, the newest first, and none if the key is absent.
-	Version uint64   // In a linearizable bucket, each write to the key makes a greater one.
+	Values  [][]byte // The values, newest first. Concurrent writes leave several, and an absent key has none.
+	Version uint64   // In a linearizable bucket, each write to the key raises the version.
 }
 
-// Exists says whether the key has a value.
+// Exists reports whether the key has a value.
 func (s State) Exists() bool { return len(s.Values) > 0 }
 
-// Value returns the only value, or nil for an absent key. It returns [ErrConflict] rather than drop one of several.
+// Value returns the key's only value, or nil for an absent key. The error is [ErrConflict] if the key has several.
 func (s State) Value() ([]byte, error) {
 	switch len(s.Values) {
 	case 0:
@@ -40,7 +40,7 @@ func (s State) Value() ([]byte, error) {
 // A Read is the result of a get.
 type Read struct {
 	State
-	Seen  Seen // A write with it replaces these values.
+	Seen  Seen // Pass Seen to the write that replaces these values.
 	Facts *Facts
 
 	expiriesMs []int64
@@ -88,10 +88,10 @@ func readOf(key string, reply *pb.Reply) Read {
 
 // A Receipt is the result of a write that the quorum has on disk.
 type Receipt struct {
-	Seen     Seen // It covers this write, and no value that the caller has not read.
-	Siblings int  // The key has so many values now.
+	Seen     Seen // Seen covers this write, and no value that the caller has not read.
+	Siblings int  // The number of values that the key has after the write.
 	Version  uint64
 	Facts    *Facts
-	Attempts int  // It is 0 if an update had nothing to write.
-	Blind    bool // No owner was in reach, so the value has replaced only what their stand-ins hold.
+	Attempts int  // The number of attempts, or 0 if an update had nothing to write.
+	Blind    bool // True if no owner was reachable, so that the write replaced only what fallbacks hold.
 }

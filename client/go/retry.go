@@ -13,14 +13,14 @@ import (
 const (
 	backoffFirst        = 25 * time.Millisecond
 	attemptMin          = 20 * time.Millisecond // With less time, an attempt would only leave a write in doubt.
-	returnMax           = 50 * time.Millisecond // The node leaves so long for the way of its answer.
+	returnMax           = 50 * time.Millisecond // The most time that a node's budget leaves for the reply to travel.
 	busyPause           = 20 * time.Millisecond
 	refusalsBeforePause = 3
 	fullDisksMax        = 3
 	doublingsMax        = 10
 	newBucketAttempts   = 6
 
-	retryInterval = 56 * time.Millisecond // While no call succeeds, a client makes one costly retry in each.
+	retryInterval = 56 * time.Millisecond // While no call succeeds, the quota allows one retry per interval.
 	retryBurst    = 36 * retryInterval
 	successRefund = 4 * time.Millisecond
 )
@@ -29,10 +29,10 @@ const (
 type cause int
 
 const (
-	unsent  cause = iota // The request has not left.
-	foreign              // The node is of another cluster.
+	unsent  cause = iota // The request was not sent.
+	foreign              // The node belongs to another cluster.
 	refused              // The node did nothing.
-	failed               // The node tried.
+	failed               // The node tried and failed.
 	lost                 // The connection broke.
 	silent               // No answer came in time.
 )
@@ -40,30 +40,31 @@ const (
 var backoffMax = [...]time.Duration{unsent: 100 * time.Millisecond, refused: 250 * time.Millisecond,
 	failed: time.Second, lost: time.Second, silent: 0}
 
-// A failure is the end of one attempt.
+// A failure says why one attempt has failed.
 type failure struct {
 	cause      cause
 	code       codes.Code
 	message    string
 	retryAfter time.Duration
-	validFor   time.Duration // The node may still begin the write for so long, and would undo later ones.
+	validFor   time.Duration // For this long the node may still begin the write, which could undo later writes.
 }
 
 func (f *failure) mayHaveRun() bool { return f.cause >= failed }
 
-// refusal stands for a reply that can't say how long to wait.
+// refusal returns the failure for a refusal whose reply has no field retry_after_ms.
 func refusal(code codes.Code, message string) *failure {
 	return &failure{cause: refused, code: code, message: message,
 		retryAfter: busyPause * time.Duration(oneIf(code == codes.ResourceExhausted))}
 }
 
-// budgetUs is the node's part of the time. The rest is for the ways there and back.
+// budgetUs returns the node's share of the time left, in microseconds. The rest is for the network round trip.
 func budgetUs(left, roundTrip time.Duration) uint64 {
 	left -= min(roundTrip, left/2)
 	return uint64(max((left - min(left/10, returnMax)).Microseconds(), 1))
 }
 
-// A retryQuota keeps retries from feeding an overload. Each puts the client in debt, which time and successes pay off.
+// A retryQuota keeps retries from adding to an overload. Each retry puts the client in debt, which time and successful
+// calls pay off.
 type retryQuota struct {
 	mutex  sync.Mutex
 	paidAt time.Time
@@ -92,13 +93,13 @@ type attempts struct {
 	deadline      time.Time
 	tried         []string
 	retries, slow int
-	cost          time.Duration // The last attempt has taken so much of the quota.
+	cost          time.Duration // How much of the quota the last attempt has cost.
 	roundTrip     time.Duration
-	doubt         string // It says why a write may have been applied.
-	answer        string // It is that of the last node that gave one.
+	doubt         string // Why a write may have been applied, or empty.
+	answer        string // The message of the last node that has answered.
 }
 
-// run calls ask with one node after another, until it names no failure or the call must end.
+// run calls ask with one node after another, until an attempt succeeds or the call must end.
 func (a *attempts) run(way route, ask func(to choice, now time.Time) (*failure, error)) error {
 	for {
 		if err := a.cluster.interruption(a.ctx); err != nil {
@@ -134,7 +135,7 @@ func (a *attempts) stretched(timeout time.Duration) time.Duration {
 func (a *attempts) pause(why *failure) error {
 	deadline := a.deadline
 	if why.cause == refused || why.cause == failed {
-		// An attempt whose answer may come too late would only hide this one.
+		// Leave time for the next attempt's answer. Its timeout would only hide this error.
 		deadline, a.answer = deadline.Add(-2*a.roundTrip), why.message
 	}
 	left, backoff := time.Until(deadline), min(backoffFirst<<min(a.retries, doublingsMax), backoffMax[why.cause])
@@ -149,7 +150,7 @@ func (a *attempts) pause(why *failure) error {
 		return a.giveUp(why)
 	}
 	a.cluster.sleep(a.ctx, pause)
-	// Only an attempt that made the cluster work has a cost, and the first move to another node has none.
+	// A retry costs quota only if the failed attempt made the cluster work. The first failover is free.
 	if a.cost = 0; why.mayHaveRun() && !isFailover && why.code != codes.ResourceExhausted {
 		for a.cost = retryInterval; !a.cluster.quota.take(time.Now()); a.cluster.sleep(a.ctx, pause) {
 			pause = retryInterval/2 + rand.N(retryInterval)
@@ -174,7 +175,8 @@ func (a *attempts) giveUp(why *failure) error {
 	return a.conclude(err)
 }
 
-// conclude adds what the earlier attempts have left open.
+// conclude marks the outcome as unknown if an earlier attempt may have been applied, and adds the number of attempts to
+// the message.
 func (a *attempts) conclude(err *Error) error {
 	if a.doubt != "" {
 		if a.doubt != err.Message {
@@ -188,7 +190,8 @@ func (a *attempts) conclude(err *Error) error {
 	return err
 }
 
-// codeWithoutVersion is codeOfRefusal for replies that don't tell whether their node is behind.
+// codeWithoutVersion turns NotFound for a bucket that the client knows into Unavailable, during the first attempts. It
+// replaces codeOfRefusal for replies that don't tell whether their node's state is older.
 func (c *Client) codeWithoutVersion(code codes.Code, retries int) codes.Code {
 	if code == codes.NotFound && retries+1 < newBucketAttempts && c.cluster.ring.Load().bucket(c.bucket) != nil {
 		return codes.Unavailable

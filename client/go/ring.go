@@ -10,14 +10,14 @@ import (
 
 const (
 	slotCount     = 16384
-	crcPolynomial = 0x1021 // It is that of CRC-16/XMODEM, which Redis Cluster uses too.
+	crcPolynomial = 0x1021 // The polynomial of CRC-16/XMODEM, which Redis Cluster uses too.
 )
 
 // A ring is one version of the cluster's layout. It never changes, so goroutines share it.
 type ring struct {
 	*pb.RingReply
 	buckets   map[string]*pb.RingBucket
-	addresses [][]string // They are those of the owners of each range.
+	addresses [][]string // The addresses of the owners of each range in Ranges.
 }
 
 func newRing(reply *pb.RingReply) *ring {

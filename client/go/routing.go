@@ -10,29 +10,29 @@ import (
 
 const (
 	avoidAfterRefusal = 100 * time.Millisecond
-	trialInterval     = time.Second            // A suspect node gets one call in each.
-	trialTimeout      = 100 * time.Millisecond // It has so long to answer, besides the round trip.
+	trialInterval     = time.Second            // A suspect node gets one trial call per interval.
+	trialTimeout      = 100 * time.Millisecond // A suspect node has this long to answer, plus the round trip.
 	failuresToSuspect = 3
-	roundTripMax      = 500 * time.Millisecond // Later answers are late because of the node's work, not its distance.
+	roundTripMax      = 500 * time.Millisecond // Slower answers are due to the node's work, not its distance.
 
 	latencyWindow     = 400 * time.Millisecond
 	windowAnswersMin  = 2
 	latencyMargin     = 5 * time.Millisecond
-	latencyMemory     = time.Minute // A node that has not answered for so long may have become quick.
-	usualParts        = 8           // An answer is one part in so many of the usual time.
+	latencyMemory     = time.Minute // Older measurements expire, because the node may have become quick.
+	usualParts        = 8           // An answer has a weight of 1/usualParts in the moving average.
 	outlierFactor     = 4
 	callsPerTrial     = 32
 	latenciesPerTrial = 10
 	trialPauseMax     = 2 * time.Second
 )
 
-// A traffic is a kind of call whose latency counts by itself.
+// A traffic is a kind of call whose latency is tracked separately.
 type traffic int
 
 const (
 	reads traffic = iota
 	writes
-	pinned // These keep to the first owner however slow it is, so that the writers of a key meet at one node.
+	pinned // Pinned calls stay with the first owner however slow it is, so that a key's writers meet at one node.
 )
 
 // A route says where a call should go. Without a key, any node will do.
@@ -50,8 +50,8 @@ type health struct {
 	latencies              [pinned]latency
 }
 
-// latency follows the quickest answer of the last one or two windows. So a slow key doesn't count, and one quick
-// answer clears a node.
+// A latency tracks the quickest answer of the last one or two windows. So a slow key doesn't count against a node, and
+// one quick answer makes the node count as quick again.
 type latency struct {
 	recent, usual, previousMin, windowMin time.Duration
 	windowBegan, answeredAt, triedAt      time.Time
@@ -71,7 +71,8 @@ func (l *latency) note(took time.Duration, now time.Time) {
 	l.recent, l.answeredAt = min(l.previousMin, l.windowMin), now
 }
 
-// isMuchSlowerThan takes a node of which nothing recent is known for quick, so that calls find out.
+// isMuchSlowerThan reports whether calls should prefer the other node. A node without recent answers counts as quick,
+// so that calls go there and measure it.
 func (l *latency) isMuchSlowerThan(other *latency, now time.Time) bool {
 	if now.Sub(other.answeredAt) >= latencyMemory {
 		return l.recent > latencyMargin
@@ -79,7 +80,8 @@ func (l *latency) isMuchSlowerThan(other *latency, now time.Time) bool {
 	return l.recent > 2*max(other.usual, other.recent)+latencyMargin
 }
 
-// takeTrial counts a call that would avoid the node, and says whether it should find out if the node is quick again.
+// takeTrial counts a call that would avoid the node. It reports whether the call should go there anyway, to find out
+// whether the node is quick again.
 func (l *latency) takeTrial(now time.Time) bool {
 	if l.avoided++; l.avoided < callsPerTrial || now.Sub(l.triedAt) < min(latenciesPerTrial*l.recent, trialPauseMax) {
 		return false
@@ -101,7 +103,7 @@ func (h *health) noteRefusal(now time.Time) {
 	}
 }
 
-// noteFailure waits for several, because one call may fail for its own key.
+// noteFailure counts a failed call. Only several make the node suspect, because one call may fail due to its own key.
 func (h *health) noteFailure(now time.Time, timeout time.Duration) {
 	if h.failures++; h.failures >= failuresToSuspect {
 		h.noteSilence(now, timeout)
@@ -114,14 +116,14 @@ func (h *health) noteSilence(now time.Time, timeout time.Duration) {
 	}
 }
 
-// A choice is the node for one attempt, with what was known of it then.
+// A choice is the link for one attempt, with a snapshot of the node's health.
 type choice struct {
 	*link
 	isTrial, hasOthers     bool
 	roundTrip, replaceTook time.Duration
 }
 
-// patience shortens the wait for a suspect node.
+// patience returns how long to wait for the node's answer: the usual timeout, or less for a suspect node.
 func (to choice) patience(usual time.Duration) time.Duration {
 	if to.isTrial {
 		return min(usual, trialTimeout+to.roundTrip)
@@ -129,7 +131,8 @@ func (to choice) patience(usual time.Duration) time.Duration {
 	return usual
 }
 
-// choose takes the first healthy owner that the call has not tried, or else the next best node. It adds that to tried.
+// choose returns the first healthy owner that the call has not tried, or else the next best node. It adds the chosen
+// node to tried.
 func (c *cluster) choose(way route, tried *[]string, now time.Time) (choice, *failure) {
 	var owners []string
 	if way.key != "" {
@@ -162,7 +165,8 @@ func (c *cluster) choose(way route, tried *[]string, now time.Time) (choice, *fa
 }
 
 func (c *cluster) nextBest(way route, owners, tried []string, now time.Time) (best *link) {
-	// An endpoint may be an owner under another name, so the conditional writes of a key keep to one here, too.
+	// An endpoint may be an owner under another address. So the pinned calls of a key always try the endpoints in the
+	// same order.
 	first := uint64(rand.Uint32())
 	if way.traffic == pinned && way.key != "" {
 		first = uint64(crc32.ChecksumIEEE([]byte(way.key)))
@@ -173,7 +177,7 @@ func (c *cluster) nextBest(way route, owners, tried []string, now time.Time) (be
 		if candidate == nil {
 			continue
 		}
-		// The node of the last attempt comes last, and before it those that are avoided.
+		// The node of the last attempt ranks last, and the avoided nodes rank just before it.
 		turn, place := slices.Index(tried, address), slices.Index(owners, address)
 		if place < 0 {
 			place = len(owners) + int((first+uint64(i))%uint64(len(c.addresses)))
@@ -209,7 +213,7 @@ func (c *cluster) quickest(best *link, kind traffic, owners, tried []string, now
 	return best
 }
 
-// note changes the health of a connection.
+// note applies change to the health of a link, under the mutex.
 func (c *cluster) note(l *link, change func(h *health, now time.Time)) {
 	now := time.Now()
 	c.mutex.Lock()

@@ -89,7 +89,7 @@ func TestRetriesRunOutAndComeBack(t *testing.T) {
 	}
 }
 
-// Real nodes seldom leave the write of an update beside another one, so these cases feed the plan itself.
+// Real nodes seldom give the write of an update a concurrent version, so these cases drive the plan directly.
 func TestAnUpdateSettlesConcurrentVersions(t *testing.T) {
 	for name, c := range map[string]struct {
 		strict, leased, merges bool

@@ -13,13 +13,15 @@ import (
 )
 
 const (
-	rivalWait     = 250 * time.Millisecond // The writer of the newer version waits so long for that of the older one.
-	bystanderWait = time.Second            // A third writer waits so long for both.
+	// rivalWait is how long the writer of the newer of two concurrent versions waits for the other writer.
+	rivalWait = 250 * time.Millisecond
+	// bystanderWait is how long a third writer waits for the writers of two concurrent versions to settle them.
+	bystanderWait = time.Second
 	roundPause    = time.Millisecond
 	roundPauseMax = 20 * time.Millisecond
 )
 
-// The function of [Client.Update] returns one of these in the place of an error if it has no new value.
+// The change function of [Client.Update] returns one of these as its error if it has no new value to write.
 var (
 	//lint:ignore ST1012 It is a result, as fs.SkipDir is.
 	KeepKey = errors.New("henge: leave the key as it is")
@@ -27,8 +29,8 @@ var (
 	DeleteKey = errors.New("henge: delete the key")
 )
 
-// Update reads the key, and writes what change returns for it. If somebody writes in between, it starts again, so
-// change may run several times. Its error ends the update, unless that is [KeepKey] or [DeleteKey].
+// Update reads the key, and writes what change returns for it. If somebody else writes in between, Update starts again,
+// so change may run several times. An error of change ends the update, unless it is [KeepKey] or [DeleteKey].
 //
 // A [Resolver] first merges concurrent values. The value keeps its expiry, unless a [TTL] is given.
 func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]byte, error),
@@ -65,23 +67,23 @@ func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]by
 	}
 }
 
-// An updatePlan has the decisions of Update, without I/O. All SDKs share its rules, because the writers of a key settle
-// their concurrent versions by them. client/src/calls/update_plan.h explains them.
+// An updatePlan makes the decisions of Update, without I/O. All SDKs share its rules, because the writers of a key
+// settle their concurrent versions by them. client/src/calls/update_plan.h explains the rules.
 //
-// A step returns a write to send, or the receipt of the update. With neither, the key must be read again.
+// A step returns a write to send, or the receipt of the update. If it returns neither, the key must be read again.
 type updatePlan struct {
 	*settings
 	change             func(Read) ([]byte, error)
 	isStrict, isLeased bool
-	sought             [2]uint64 // It is the op id of written, or of a refused write that may still come to light.
-	written            *Receipt  // It is of a write that stood beside other versions.
-	lastSeen           Seen      // The last write had it.
-	awaited            Seen      // It covers versions that their writers may resolve.
+	sought             [2]uint64 // The op id of written, or of a refused write whose version may still appear.
+	written            *Receipt  // The last applied write that had concurrent versions.
+	lastSeen           Seen      // The context that the last write was sent with.
+	awaited            Seen      // The context of concurrent versions that their writers may still resolve.
 
 	settledBy, leftOutAfter, unseenAt, lastStepAt time.Time
 }
 
-// onRead gets the place of the sought write's value as own, counted from 1.
+// onRead decides what follows a read. own is the position of the sought write's value, from 1, or 0 if it is absent.
 func (p *updatePlan) onRead(read Read, own int, now time.Time) (*pb.Request, *Receipt, error) {
 	if own == 0 {
 		p.unseenAt = p.lastStepAt
@@ -99,7 +101,7 @@ func (p *updatePlan) onRead(read Read, own int, now time.Time) (*pb.Request, *Re
 	case p.written != nil && (replaced || isNewest || !conflict):
 		receipt := *p.written
 		if receipt.Siblings = len(read.Values); own == 1 && !conflict {
-			receipt.Seen = read.Seen // Otherwise it would cover a value that the function has never seen.
+			receipt.Seen = read.Seen // Only in this case does read.Seen cover no value that change has never seen.
 		}
 		return nil, &receipt, nil
 	case conflict && merges:
@@ -121,7 +123,7 @@ func (p *updatePlan) onRead(read Read, own int, now time.Time) (*pb.Request, *Re
 	return p.decide(read.only(2-own), false)
 }
 
-// isSloppyLease says whether the last write had a lease, although others may write the key without one.
+// isSloppyLease reports whether the last write had a lease, although others may write the key without one.
 func (p *updatePlan) isSloppyLease() bool { return p.isLeased && !p.isStrict }
 
 func (p *updatePlan) awaits(read Read, own int, now time.Time) bool {
@@ -186,7 +188,7 @@ func (p *updatePlan) onWritten(write *pb.Request, receipt Receipt, err error, re
 		if retried && p.written == nil {
 			p.sought, p.unseenAt = id, begun
 		}
-	case refusalOf(err) != codes.OutOfRange || write.ExpiresAtMs == 0: // A value that has just expired is read again.
+	case refusalOf(err) != codes.OutOfRange || write.ExpiresAtMs == 0: // If the value has just expired, read it again.
 		return nil, err
 	}
 	return nil, nil
@@ -194,7 +196,7 @@ func (p *updatePlan) onWritten(write *pb.Request, receipt Receipt, err error, re
 
 func (p *updatePlan) onError(err error) (Receipt, error) {
 	if p.written != nil && p.resolver != nil {
-		return *p.written, nil // The next reader merges the versions.
+		return *p.written, nil // The change is stored, and the next reader merges the versions.
 	}
 	if p.sought == [2]uint64{} || errors.Is(err, ErrOutcomeUnknown) {
 		return Receipt{}, err

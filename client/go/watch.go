@@ -20,10 +20,11 @@ const (
 	watchPauseMax   = time.Second
 )
 
-// Watch yields the state of a key if it exists, and then after each change. A slow reader misses states in between, but
-// never the last. Once it has begun, it outlasts the loss of any node, and keeps a copy of its keys for that.
+// Watch yields the state of a key if the key exists, and then its state after each change. A slow reader misses
+// intermediate states, but never the last. Once the watch has begun, it survives the loss of any node. It keeps a copy
+// of its keys to find out what changed meanwhile.
 //
-// It ends with the loop, or with an error such as that of its context.
+// The watch ends when the caller leaves the loop, or with an error such as that of its context.
 func (c *Client) Watch(ctx context.Context, key string, options ...Option) iter.Seq2[State, error] {
 	return c.With(options...).watch(ctx, key, false)
 }
@@ -38,8 +39,8 @@ type watcher struct {
 	request  *pb.WatchRequest
 	yield    func(State, error) bool
 	present  map[string]State
-	unnamed  map[string]State // The present snapshot has not named these yet.
-	beginBy  time.Time        // It is zero once a snapshot has ended.
+	unnamed  map[string]State // The known keys that the incoming snapshot has not listed yet.
+	beginBy  time.Time        // The deadline for the next part of the first snapshot. Zero once that has ended.
 	failures int
 }
 
@@ -55,7 +56,7 @@ func (c *Client) watch(ctx context.Context, key string, isPrefix bool) iter.Seq2
 	}
 }
 
-// run returns nil if the loop of the caller has ended.
+// run follows the watch at one node after another. It returns nil once the caller has left its loop.
 func (w *watcher) run(ctx context.Context) error {
 	cluster := w.client.cluster
 	for tried := []string(nil); ; w.failures++ {
@@ -77,12 +78,12 @@ func (w *watcher) run(ctx context.Context) error {
 	}
 }
 
-// follow reads the watch at one node.
+// follow reads the watch at one node until that fails. It returns nil once the caller has left its loop.
 func (w *watcher) follow(ctx context.Context, to choice) *failure {
 	ctx, cancel := context.WithCancel(to.outgoing(ctx))
 	defer cancel()
 	patience := watchSilenceMax
-	if !w.beginBy.IsZero() && to.hasOthers { // A silent node must not use up the time for the beginning.
+	if !w.beginBy.IsZero() && to.hasOthers { // A silent node must not use up the time for the first snapshot.
 		patience = min(patience, max(time.Until(w.beginBy)/2, w.client.cluster.failoverTimeout))
 	}
 	silence := time.AfterFunc(patience, cancel)
@@ -91,7 +92,7 @@ func (w *watcher) follow(ctx context.Context, to choice) *failure {
 	for err == nil {
 		var reply *pb.WatchReply
 		if reply, err = stream.Recv(); err == nil {
-			silence.Stop() // The time that the caller takes says nothing about the node.
+			silence.Stop() // The time that the caller spends on a reply does not count as the node's silence.
 			if !w.take(reply) {
 				return nil
 			}
@@ -127,7 +128,7 @@ func (w *watcher) take(reply *pb.WatchReply) bool {
 	return true
 }
 
-// apply yields only what is news, because each new connection begins with a snapshot.
+// apply yields a state only if it differs from the known one, because each new connection repeats a snapshot.
 func (w *watcher) apply(state State) bool {
 	known := w.present[state.Key]
 	if slices.EqualFunc(known.Values, state.Values, bytes.Equal) && (known.Version == state.Version || !state.Exists()) {
@@ -137,7 +138,7 @@ func (w *watcher) apply(state State) bool {
 	if state.Exists() {
 		kept := State{Version: state.Version}
 		for _, value := range state.Values {
-			kept.Values = append(kept.Values, bytes.Clone(value)) // The caller may change its own.
+			kept.Values = append(kept.Values, bytes.Clone(value)) // The caller may change the value that it gets.
 		}
 		w.present[state.Key] = kept
 	}

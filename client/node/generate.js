@@ -12,7 +12,7 @@ root.resolveAll();
 const types = new Set(USED.map((name) => root.lookupType(`henge.v1.${name}`)));
 const enums = new Set();
 
-/** How one value of a field is typed, read from `r` and written to `w`. */
+/** Returns the TypeScript type of one value of a field, and the code that reads it from `r` and writes it to `w`. */
 function shapeOf({ name, type, resolvedType: inner }) {
   if (inner instanceof protobuf.Type) {
     types.add(inner);

@@ -24,7 +24,7 @@ def create_buckets() -> None:
     client.create_bucket("limits", kind="typed", exist_ok=True)
 
 
-@functools.cache  # at the first request, so that each worker has its own
+@functools.cache  # The map is made at the first request, so that each worker process has its own.
 def flags() -> henge.LiveMap:
     return client.live_map("flag:")
 
@@ -42,7 +42,7 @@ def check_rate(user: str) -> None:
     try:
         count = limits.increment(f"{user}:{time.time() // 60:.0f}", ttl=120, timeout=1)
     except (henge.Unavailable, henge.OutcomeUnknown):
-        return  # better one request too many than a customer turned away
+        return  # Serving one request too many is better than turning a customer away.
     if count > REQUESTS_PER_MINUTE:
         flask.abort(429)
 
@@ -66,7 +66,7 @@ def add(item: str) -> ResponseReturnValue:
     try:
         carts.update(user, lambda cart: union([*cart.values, added]), resolver=union)
     except (henge.Unavailable, henge.OutcomeUnknown):
-        carts.put(user, added, blind=True)  # needs no read; the next update merges it
+        carts.put(user, added, blind=True)  # A blind put needs no read. The next update merges the added item.
     return {"added": item}
 
 

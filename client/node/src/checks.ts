@@ -1,7 +1,8 @@
-// Checks and conversions of arguments. They don't trust the types, because JavaScript has none.
+// Checks and conversions of arguments. The checks don't rely on the declared types, which JavaScript callers can
+// ignore.
 import { invalid } from "./errors.js";
 
-/** A string stands for its UTF-8. An array is copied, so the caller may reuse it at once. */
+/** A key or value. A string is encoded as UTF-8. An array is copied, so the caller may reuse it at once. */
 export type Bytes = string | Uint8Array;
 
 const KEY_BYTES_MAX = 4096;
@@ -36,7 +37,7 @@ export function big(given: unknown, name: string, least: bigint, most: bigint): 
   throw invalid(`${name} is the ${typeof given} ${String(given)}: give a bigint from ${least} to ${most}`);
 }
 
-/** It rounds up, because 0 has a meaning of its own. */
+/** Checks a time in milliseconds. Rounds fractions up, because 0 has a special meaning. */
 export const milliseconds = (given: unknown, name: string, least = 1, most = TIMER_MAX_MS): number =>
   integer(typeof given === "number" && given > 0 ? Math.ceil(given) : given, name, least, most);
 
@@ -52,13 +53,13 @@ export function callable(given: unknown, name: string): void {
   if (typeof given !== "function") throw invalid(`${name} is of type ${typeof given}: give a function`);
 }
 
-/** It refuses a string, which would pass as a list of its characters. */
+/** Copies an iterable into an array. Rejects a string, which would pass as a list of its characters. */
 export function list<T>(given: Iterable<T>, name: string): T[] {
   if (typeof given !== "string" && !ArrayBuffer.isView(given) && Symbol.iterator in Object(given)) return [...given];
   throw invalid(`${name} is no list: give an array`);
 }
 
-/** A misspelt option would otherwise go unnoticed, such as a TTL that is never set. */
+/** Rejects unknown option names. A misspelt option, such as a TTL, would otherwise be ignored silently. */
 export function names(given: unknown, known: readonly string[], more: readonly string[] = []): void {
   if (typeof given !== "object" || given === null) throw invalid("the options are no object: write { name: value }");
   for (const name in given) {

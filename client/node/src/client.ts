@@ -18,7 +18,10 @@ const CONNECT = ["tls", "token", "tokenFile", "cluster", "endpointsOnly", "conne
   "inFlightMax"];
 const GET = ["resolver"], PUT = ["context", "ttlMs", "blind"], TTL = ["ttlMs"];
 
-/** Connects to any nodes of a cluster: an array of host:port, or a string with commas. `signal` ends only this call. */
+/**
+ * Connects to a cluster. `endpoints` names any of its nodes as host:port, in an array or separated by commas.
+ * `options.signal` aborts only the connecting, not later calls.
+ */
 export async function connect(endpoints: string | readonly string[], options: o.ConnectOptions = {}): Promise<Client> {
   checks.names(options, CALL_OPTIONS, CONNECT);
   const cluster = new Cluster(checks.endpoints(endpoints), { ...options });
@@ -32,7 +35,7 @@ export async function connect(endpoints: string | readonly string[], options: o.
   return new Client({ ...scope, signal: undefined });
 }
 
-/** Make one for a process with `connect`. It keeps the process alive until it is closed. */
+/** A client of one cluster. Make one per process with `connect`. It keeps the process alive until it is closed. */
 export class Client implements AsyncDisposable {
   readonly #scope: Scope;
 
@@ -45,7 +48,7 @@ export class Client implements AsyncDisposable {
     return this.#scope.cluster.ring.reply.cluster;
   }
 
-  /** A view with other defaults, on the same connections. */
+  /** Returns a view with other default options. The view shares the client's connections. */
   with(options: o.CallOptions): Client {
     return new Client(narrowed(this.#scope, options));
   }
@@ -54,12 +57,15 @@ export class Client implements AsyncDisposable {
     return this.with({ bucket: checks.bucket(name) });
   }
 
-  /** The addresses of the key's owners, the best to ask first. */
+  /** Returns the addresses of the key's owners, in the order in which to ask them. */
   owners(key: Bytes): string[] {
     return [...this.#scope.cluster.ring.owners(this.#scope.bucket, checks.key(key))];
   }
 
-  /** An absent key has no values, but a context. A resolver merges several values into one, and writes nothing. */
+  /**
+   * Reads a key. The result for an absent key has no values, but it has a context. A resolver merges several values
+   * into one for this result, and writes nothing.
+   */
   async get(key: Bytes, options?: o.GetOptions): Promise<Read> {
     const scope = narrowed(this.#scope, options, GET), raw = checks.key(key), resolver = options?.resolver;
     if (resolver !== undefined) checks.callable(resolver, "resolver");
@@ -68,31 +74,32 @@ export class Client implements AsyncDisposable {
       factsOf(reply));
   }
 
-  /** Replaces the values that `context` covers, or without one those that the key has now. */
+  /** Replaces the values that `context` covers. Without a context, replaces all current values of the key. */
   async put(key: Bytes, value: Bytes, options?: o.PutOptions): Promise<Receipt> {
     return await mutate(narrowed(this.#scope, options, PUT), Op.PUT, checks.key(key),
       { value: checks.bytes(value, "value"), ttlMs: checks.ttl(options?.ttlMs) }, options);
   }
 
-  /** Deletes the values that `context` covers, or without one those that the key has now. */
+  /** Deletes the values that `context` covers. Without a context, deletes all current values of the key. */
   async delete(key: Bytes, options?: o.DeleteOptions): Promise<Receipt> {
     return await mutate(narrowed(this.#scope, options, ["context"]), Op.DELETE, checks.key(key), {}, options);
   }
 
-  /** Rejects with ConditionFailedError unless the condition holds. */
+  /** Writes the value only if the condition holds. Otherwise rejects with ConditionFailedError. */
   async putIf(key: Bytes, value: Bytes, condition: o.Condition, options?: o.TtlOptions): Promise<Receipt> {
     return await mutateIf(narrowed(this.#scope, options, TTL), Op.PUT, checks.key(key),
       { value: checks.bytes(value, "value"), ttlMs: checks.ttl(options?.ttlMs) }, condition);
   }
 
-  /** Rejects with ConditionFailedError unless the condition holds. */
+  /** Deletes the key only if the condition holds. Otherwise rejects with ConditionFailedError. */
   async deleteIf(key: Bytes, condition: o.Condition, options?: o.CallOptions): Promise<Receipt> {
     return await mutateIf(narrowed(this.#scope, options), Op.DELETE, checks.key(key), {}, condition);
   }
 
   /**
-   * Reads the key, and writes what `change` returns for it: a value, DELETE or KEEP. If somebody writes in between, it
-   * starts again. `resolver` first merges concurrent values. The value keeps its expiry, unless `ttlMs` is given.
+   * Reads the key, and writes what `change` returns for it: a value, DELETE or KEEP. If somebody else writes in
+   * between, the update starts again. `resolver` first merges concurrent values. The value keeps its expiry, unless
+   * `ttlMs` is given.
    */
   async update(key: Bytes, change: Updater, options?: o.GetOptions & o.TtlOptions): Promise<Receipt> {
     const scope = narrowed(this.#scope, options, [...GET, ...TTL]);
@@ -101,13 +108,16 @@ export class Client implements AsyncDisposable {
     return await update(scope, checks.key(key), change, options?.resolver, checks.ttl(options?.ttlMs));
   }
 
-  /** Lets the values last for `ttlMs` from now, or for the bucket's TTL. Without a value the code is NOT_FOUND. */
+  /**
+   * Makes the key's values expire `ttlMs` from now, by default after the bucket's TTL. Rejects with the code NOT_FOUND
+   * if the key has no value.
+   */
   async touch(key: Bytes, options?: o.TtlOptions): Promise<Receipt> {
     return await new Call(narrowed(this.#scope, options, TTL), Op.TOUCH, checks.key(key),
       { ttlMs: checks.ttl(options?.ttlMs) }).write();
   }
 
-  /** Lets the values last forever. Without a value the code is NOT_FOUND. */
+  /** Removes the expiry of the key's values. Rejects with the code NOT_FOUND if the key has no value. */
   async persist(key: Bytes, options?: o.CallOptions): Promise<Receipt> {
     return await new Call(narrowed(this.#scope, options), Op.PERSIST, checks.key(key)).write();
   }
@@ -121,13 +131,13 @@ export class Client implements AsyncDisposable {
       { delta, ttlMs: checks.ttl(options?.ttlMs) }).send()).number;
   }
 
-  /** Reads each key by itself, with a timeout of its own. It may reject with BatchError. */
+  /** Reads many keys at once. The timeout applies to each key. Rejects with BatchError if any key fails. */
   async getMany(keys: Iterable<Bytes>, options?: o.GetOptions): Promise<Read[]> {
     narrowed(this.#scope, options, GET);
     return await batch(checks.list(keys, "keys").map(checks.key), (key) => this.get(key, options));
   }
 
-  /** As getMany, for puts. */
+  /** Writes many keys at once, not atomically. Times out and fails as getMany does. */
   async putMany(entries: Iterable<readonly [Bytes, Bytes]>, options?: Omit<o.PutOptions, "context">):
     Promise<Receipt[]> {
     narrowed(this.#scope, options, [...TTL, "blind"]);
@@ -136,26 +146,26 @@ export class Client implements AsyncDisposable {
     return await batch(pairs, ([key, value]) => this.put(key, value, options));
   }
 
-  /** As getMany, for deletes. */
+  /** Deletes many keys at once, not atomically. Times out and fails as getMany does. */
   async deleteMany(keys: Iterable<Bytes>, options?: o.CallOptions): Promise<Receipt[]> {
     narrowed(this.#scope, options);
     return await batch(checks.list(keys, "keys").map(checks.key), (key) => this.delete(key, options));
   }
 
-  /** The keys of the bucket, in the order of the ring. The timeout is for each page. */
+  /** Yields the keys of the bucket, in the order of the ring. The timeout applies to each page. */
   async *scan(options: o.ScanOptions = {}): AsyncGenerator<Item, void> {
     yield* scan(narrowed(this.#scope, options, ["prefix", "cursor", "part", "parts"]), options);
   }
 
-  /** The keys with a prefix that has a whole hash tag, such as "{ada}:order:", in the order of their bytes. */
+  /** Yields the keys with a prefix, sorted by their bytes. The prefix needs a whole hash tag, as in "{ada}:order:". */
   async *range(prefix: Bytes, options: o.RangeOptions = {}): AsyncGenerator<Item, void> {
     yield* range(narrowed(this.#scope, options, ["start", "end", "reverse", "limit", "cursor"]),
       checks.keyPart(prefix, "prefix"), options);
   }
 
   /**
-   * Yields the present keys and then each change, also after the loss of a node. A slow reader misses states in
-   * between, but never the last. The loop ends without an error once `signal` is aborted or the client is closed.
+   * Yields the present keys and then each change, also after the loss of a node. A slow reader misses intermediate
+   * states, but never the last. The loop ends without an error once `signal` is aborted or the client is closed.
    */
   async *watch(key: Bytes, options: o.WatchOptions = {}): AsyncGenerator<Entry, void> {
     const scope = narrowed(this.#scope, options, ["prefix"]), { prefix = false } = options;
@@ -163,20 +173,20 @@ export class Client implements AsyncDisposable {
       { bucket: scope.bucket, key: prefix ? checks.keyPart(key, "prefix") : checks.key(key), prefix });
   }
 
-  /** Takes a lock in a linearizable bucket. It rejects with ConditionFailedError once `waitMs` is over. */
+  /** Takes a lock in a linearizable bucket. Rejects with ConditionFailedError if it is still held after `waitMs`. */
   async lock(name: Bytes, options: o.LockOptions = {}): Promise<Lock> {
     const scope = narrowed(this.#scope, options, ["ttlMs", "waitMs", "value"]);
     return await new Lock(scope, checks.key(name), options.ttlMs).acquire(scope.signal, options);
   }
 
-  /** Runs one Redis command that doesn't block, in a typed bucket. The default is that of Redis database 0. */
+  /** Runs one Redis command that doesn't block, in a typed bucket. The default bucket is that of Redis database 0. */
   async execute(command: readonly Word[], options?: o.CallOptions): Promise<CommandResult> {
     const scope = narrowed(this.#scope, options);
     refuseSites(scope, "a Redis command");
     return await execute(scope, command);
   }
 
-  /** Closes the connections of the client and all its views. Calls that are under way end with the code CANCELLED. */
+  /** Closes the connections of the client and all its views. Calls in flight end with the code CANCELLED. */
   close(): Promise<void> {
     return this.#scope.cluster.close();
   }

@@ -1,4 +1,4 @@
-// The connections of one client and its views, and the choice among them.
+// The connections that a client and its views share, and the choice of a node for each call.
 import * as checks from "./checks.js";
 import { Dialer } from "./dialer.js";
 import { type Code, isTransient, NotAppliedError } from "./errors.js";
@@ -12,7 +12,7 @@ import { Ring, slotOf } from "./ring.js";
 import { now, sleep } from "./time.js";
 
 const CONNECT_TIMEOUT_MS = 3000, FAILOVER_TIMEOUT_MS = 500, FETCH_MS = 2000, CONNECT_POLL_MS = 4;
-const SETTLE_MS = 250; // So long the other nodes may take, once the first is connected.
+const SETTLE_MS = 250; // How long `connect` waits for the other nodes once the first is connected.
 const RECONNECT_FIRST_MS = 50, RECONNECT_MAX_MS = 1000;
 const GET_RING = { name: "Admin/GetRing", request: RingRequest, reply: RingReply };
 
@@ -20,7 +20,7 @@ interface Member {
   readonly address: string;
   readonly dropped: AbortController;
   dialed?: Link;
-  /** It is set while the node takes requests. Otherwise `failure` says why not. */
+  /** The connection, set while the node takes requests. Otherwise `failure` says why it doesn't. */
   link?: Link;
   failure?: Failure;
   isForeign?: boolean;
@@ -91,7 +91,10 @@ export class Cluster {
     }
   }
 
-  /** Each new channel looks the name up again, has the present certificates, and none of gRPC's backoff. */
+  /**
+   * Keeps a node connected until it is dropped. Each attempt gets a new channel, which resolves the host name again,
+   * uses the current certificates, and starts without gRPC's backoff.
+   */
   async #stayConnected(member: Member): Promise<void> {
     for (let pause = RECONNECT_FIRST_MS; !member.dropped.signal.aborted;) {
       try {
@@ -127,7 +130,7 @@ export class Cluster {
     return undefined;
   }
 
-  /** If the ring can't be fetched, the next reply asks again. */
+  /** Fetches the ring if the node's version is newer. If the fetch fails, the next reply triggers another. */
   noteVersion(link: Link, version: number): void {
     const member = version > this.ring.reply.version ? this.#members.get(link.address) : undefined;
     if (!member || member.isFetching) return;
@@ -137,7 +140,7 @@ export class Cluster {
     this.#fetchRing(member, link, FETCH_MS).then(done, done);
   }
 
-  /** The first healthy owner that the call has not tried, or else the next best node. It is added to `tried`. */
+  /** Returns the first healthy owner that the call has not tried, or else the next best node. Adds it to `tried`. */
   choose(owners: readonly string[], tried: string[], request?: Routed): Link | undefined {
     const at = now();
     let link = tried.length === 0 ? this.#members.get(owners[0] ?? "")?.link : undefined;
@@ -154,10 +157,11 @@ export class Cluster {
     return link;
   }
 
-  /** The owners in their order, and then the other nodes. */
+  /** Returns the links to the owners in their order, followed by the links to the other nodes. */
   #candidates(owners: readonly string[], request?: Routed): Link[] {
     const others = [...this.#members.keys()].filter((address) => !owners.includes(address)).sort();
-    // An endpoint may be an owner under another name, so the conditional writes of a key keep to one here, too.
+    // An endpoint may be an owner under another address. So the conditional writes of a key always try the endpoints in
+    // the same order.
     const first = request?.ifUnchanged ? slotOf(request.key) % others.length :
       Math.floor(Math.random() * others.length);
     return [...owners, ...others.slice(first), ...others.slice(0, first)]
@@ -194,7 +198,10 @@ export class Cluster {
     return new Failure("unsent", "UNAVAILABLE", `no node is connected: ${reasons.join("; ")}`);
   }
 
-  /** A node with an older cluster state may refuse what another one serves, such as a call to a new bucket. */
+  /**
+   * Turns a refusal by a node with an older cluster state into UNAVAILABLE, so that the call is retried. Such a node
+   * may refuse what other nodes serve, such as a call to a new bucket.
+   */
   codeOfRefusal(code: Code, version: number): Code {
     const isByState = code === "NOT_FOUND" || code === "INVALID_ARGUMENT" || code === "FAILED_PRECONDITION";
     return isByState && version > 0 && version < this.#newestVersion ? "UNAVAILABLE" : code;

@@ -1,5 +1,5 @@
 // One Redis command, through Kv.Execute. The client can't tell reads from writes. So after an unanswered attempt it
-// marks the next one as a retry, which a node runs only if it reads.
+// marks the next attempt as a retry. A node runs a retry only if the command is a read.
 import * as checks from "./checks.js";
 import { codeOf, CommandError, invalid, OutcomeUnknownError } from "./errors.js";
 import { type CommandValue, ExecuteReply, ExecuteRequest, Kind, Outcome } from "./messages.js";
@@ -12,7 +12,10 @@ const COMMAND_BYTES_MAX = (8 << 20) - 1024;
 const EXECUTE = { name: "Kv/Execute", request: ExecuteRequest, reply: ExecuteReply };
 
 export type Word = checks.Bytes | number | bigint;
-/** An integer is a bigint, a status is a string, and a map is an array in which each name is followed by its value. */
+/**
+ * The result of a Redis command. An integer is a bigint, a status is a string, and a map is an array in which each name
+ * is followed by its value.
+ */
 export type CommandResult = Buffer | string | bigint | number | boolean | null | CommandResult[];
 
 function resultOf({ kind, text, integer, elements }: CommandValue): CommandResult {

@@ -12,7 +12,8 @@ import { HANG_UP, hostOf, SCHEME } from "./sockets.js";
 const MESSAGE_BYTES_MAX = 64 << 20;
 const WINDOW_BYTES = 4 << 20;
 const PING_MS = 20_000;
-// grpc-js would send an IP address as the name of the server, which TLS forbids, and Node.js warns of.
+// grpc-js would send an IP address as the TLS server name. TLS forbids that and Node.js warns of it, so channels to an
+// IP address send this placeholder.
 const NAMELESS = { "grpc.ssl_target_name_override": "henge.invalid" };
 const CHANNEL = { "grpc.enable_http_proxy": 0, "grpc.enable_retries": 0, "grpc.enable_channelz": 0,
   "grpc.use_local_subchannel_pool": 1, "grpc-node.flow_control_window": WINDOW_BYTES,
@@ -63,7 +64,7 @@ function secrets({ tls, token, tokenFile }: ConnectOptions) {
   }
 }
 
-/** It reads its files again for each connection. */
+/** Opens gRPC channels. Reads the TLS and token files again for each channel. */
 export class Dialer {
   #secrets: ReturnType<typeof secrets>;
 
@@ -75,7 +76,7 @@ export class Dialer {
     try {
       this.#secrets = secrets(this.options);
     } catch {
-      // A file may be half replaced, so its last contents count.
+      // A file may be in the middle of being replaced, so keep its last good contents.
     }
     const metadata = new Metadata(), { bearer, context } = this.#secrets, host = hostOf(address);
     if (bearer !== undefined) metadata.set("authorization", `Bearer ${bearer}`);
@@ -92,7 +93,7 @@ export function failureOf(address: string, { code: number, details }: StatusObje
   if (code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED") {
     words = MEANINGS.find(([part]) => part.test(words))?.[1] ?? words;
   }
-  // These are gRPC's other words for a broken connection.
+  // gRPC also reports a broken connection with these codes.
   if (code === "OK" || code === "CANCELLED" || code === "UNKNOWN" || code === "INTERNAL") code = "UNAVAILABLE";
   return new Failure(code === "DEADLINE_EXCEEDED" ? "silent" : "lost", code, `${address}: ${words}`);
 }

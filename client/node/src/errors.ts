@@ -9,7 +9,7 @@ export type Code = (typeof CODES)[number];
 
 export const codeOf = (number: number): Code => CODES[number] ?? "UNKNOWN";
 
-/** Whether the same call may succeed a moment later. */
+/** Returns whether a call that failed with this code may succeed a moment later. */
 export const isTransient = (code: Code): boolean =>
   code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED" || code === "RESOURCE_EXHAUSTED";
 
@@ -27,7 +27,10 @@ export class NotAppliedError extends HengeError {}
 /** The write may have taken effect, or may yet. Read the key to find out. */
 export class OutcomeUnknownError extends HengeError {}
 
-/** The key has changed, or another client has the lock. In a linearizable bucket, `value` and `version` show it. */
+/**
+ * The key has changed, or another client has the lock. In a linearizable bucket, `value` and `version` hold the key's
+ * current state.
+ */
 export class ConditionFailedError extends NotAppliedError {
   constructor(message: string, readonly value?: Buffer, readonly version = 0n) {
     super("ABORTED", message);

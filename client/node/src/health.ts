@@ -2,21 +2,25 @@
 import { Op, type Request } from "./messages.js";
 import { now } from "./time.js";
 
-const WINDOW_MS = 400, WINDOW_ANSWERS_MIN = 2; // A window ends once it has both.
+const WINDOW_MS = 400, WINDOW_ANSWERS_MIN = 2; // A window ends once it has lasted this long and has this many answers.
 const MARGIN_MS = 5;
-const USUAL_PARTS = 8, OUTLIER_FACTOR = 4; // An answer is one part of the usual time, and at most so many times that.
-const MEMORY_MS = 60_000; // A node that has not answered for so long may have become quick.
+// An answer has a weight of 1/USUAL_PARTS in the moving average, and is capped at OUTLIER_FACTOR times that average.
+const USUAL_PARTS = 8, OUTLIER_FACTOR = 4;
+const MEMORY_MS = 60_000; // Measurements expire after this time, because the node may have become quick.
 const CALLS_PER_TRIAL = 32, LATENCIES_PER_TRIAL = 10, TRIAL_PAUSE_MAX_MS = 2000;
 const AVOID_MS = 100, FAILURES_TO_SUSPECT = 3;
-const ROUND_TRIP_MAX_MS = 500; // Answers that take longer are late because of the node's work, not its distance.
+const ROUND_TRIP_MAX_MS = 500; // The cap on estimates. Slower answers are due to the node's work, not its distance.
 const VALID_MIN_MS = 20, VALID_ANSWERS = 4, VALID_MS_PER_CALL = 0.25, VALID_MS_PER_BYTE = 0.001;
 export const VALID_MAX_MS = 500;
 export const SUSPECT_INTERVAL_MS = 1000;
 export const SUSPECT_PATIENCE_MS = 100;
 
-/** The shortest answer of the last windows counts. So a slow key doesn't, and one quick answer clears a node. */
+/**
+ * Tracks a node's shortest answer time in the last one or two windows. So a slow key doesn't count against the node,
+ * and one quick answer makes the node count as quick again.
+ */
 export class Latency {
-  /** It is 0 until the first window has ended. */
+  /** The shortest recent answer time in milliseconds, or 0 until the first window has ended. */
   shortest = 0;
   #usual = 0;
   #previousMin = 0;
@@ -37,18 +41,21 @@ export class Latency {
     this.#answeredAt = at;
   }
 
-  /** Whether no node can be much quicker. */
+  /** Whether the latency is so low that no other node can be much quicker. */
   get isQuick(): boolean {
     return this.shortest <= MARGIN_MS;
   }
 
-  /** A node of which nothing recent is known counts as quick, so that calls find out. */
+  /**
+   * Returns whether calls should prefer the other node. A node without recent answers counts as quick, so that calls go
+   * there and measure it.
+   */
   isMuchSlowerThan(other: Latency, at: number): boolean {
     const usual = at - other.#answeredAt < MEMORY_MS ? Math.max(other.#usual, other.shortest) : 0;
     return this.shortest > 2 * usual + MARGIN_MS;
   }
 
-  /** Counts a call that would avoid this node, and tells whether it should try the node all the same. */
+  /** Counts a call that would avoid this node. Returns true if it should go here anyway, to measure the node again. */
   takeTrial(at: number): boolean {
     const pause = Math.min(LATENCIES_PER_TRIAL * this.shortest, TRIAL_PAUSE_MAX_MS);
     if (++this.#avoided < CALLS_PER_TRIAL || at - this.#triedAt < pause) return false;
@@ -62,7 +69,7 @@ export type Routed = Pick<Request, "op" | "key" | "ifUnchanged" | "sites">;
 export class Health {
   servedAt = -Infinity;
   avoidUntil = 0;
-  /** A suspect node gets one call in each interval. */
+  /** A suspect node gets only one trial call every SUSPECT_INTERVAL_MS. */
   isSuspect = false;
   greetingTook = 0;
   readonly reads = new Latency();
@@ -70,10 +77,13 @@ export class Health {
   #failures = 0;
   #usualReplace = 0;
 
-  /** There is none if the request keeps to its first owner, however slow that is. */
+  /**
+   * Returns the latency that routes the request, or undefined if it stays with its first owner however slow that is.
+   */
   latencyOf({ op, ifUnchanged, sites }: Routed): Latency | undefined {
     if (op === Op.GET) return this.reads;
-    // Conditional writes at two owners would compete for the key's lease. Locks and other sites make a node wait.
+    // Conditional writes at two owners would compete for the key's lease. Lock requests and writes that wait for other
+    // sites take long at any node.
     return ifUnchanged || sites > 0 || op === Op.RENEW || op === Op.UNLOCK ? undefined : this.#writes;
   }
 
@@ -82,7 +92,10 @@ export class Health {
     return Math.min(Math.min(reads, writes) || reads || writes || this.greetingTook, ROUND_TRIP_MAX_MS);
   }
 
-  /** How long the node may begin the first attempt of a replacing write. A retry may have to wait that long. */
+  /**
+   * Returns the milliseconds within which the node must begin the first attempt of a replacing write. A retry may have
+   * to wait that long.
+   */
   replaceValidity(bytes: number, callsAhead: number): number {
     if (!this.#usualReplace) return VALID_MAX_MS;
     const waiting = Math.max(VALID_MIN_MS, VALID_ANSWERS * this.#usualReplace, VALID_MS_PER_CALL * callsAhead);
@@ -103,7 +116,7 @@ export class Health {
     this.avoidUntil = Math.max(this.avoidUntil, now() + AVOID_MS);
   }
 
-  /** One call may fail because of its own key. */
+  /** Counts a failed call. Only several make the node suspect, because one call may fail due to its own key. */
   noteFailure(patience: number): void {
     if (++this.#failures >= FAILURES_TO_SUSPECT) this.noteSilence(patience);
   }

@@ -1,5 +1,5 @@
-// Bounds the requests that are under way. In a larger burst, their timers and retries would leave the event loop no
-// time to send them.
+// Bounds the requests in flight. In a larger burst, their timers and retries would leave the event loop no time to send
+// them.
 import { now, onAbort } from "./time.js";
 
 export const IN_FLIGHT_MAX = 1024;
@@ -22,7 +22,9 @@ export class InFlight {
     return true;
   }
 
-  /** If it returns true, `leave` must follow. So it is with `awaitTurn`. */
+  /**
+   * Admits a call if it need not wait. If this method or `awaitTurn` gives true, the caller must call `leave` later.
+   */
   enter(bytes: number): boolean {
     return !this.#first && this.#admit(bytes);
   }

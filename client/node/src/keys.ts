@@ -21,7 +21,8 @@ export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Re
   const coversNothing = context.length === 0 || context.equals(COVERS_NOTHING);
   if (options?.context !== undefined && coversNothing && op !== Op.PUT) throw invalid(COVERS_NO_VALUE);
   if (context.length > 0 || options?.blind) {
-    // A typed bucket keeps no siblings, so there only a condition protects a value that the context doesn't cover.
+    // A typed bucket keeps no siblings, so there the write is conditional. Otherwise it would overwrite a value that
+    // the context doesn't cover.
     if (!coversNothing) [fields.context, fields.ifUnchanged] = [context, kind === "typed"];
     return new Call(scope, op, key, fields).write();
   }
@@ -33,12 +34,12 @@ export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Re
   return new Call(scope, op, key, fields).write();
 }
 
-/** Before cluster version 0.6 the client reads what it replaces. */
+/** Reads the key, and replaces the values that the read has found. Clusters before version 0.6 need this. */
 async function readAndReplace(scope: Scope, op: number, key: Buffer, fields: Partial<Request>): Promise<Receipt> {
   const deadline = now() + scope.timeoutMs, rounds = new Attempts(scope, deadline), isPut = op === Op.PUT;
   for (;;) {
     const seen = await readBefore(scope, key, deadline, isPut && !isStrict(scope)), facts = seen && factsOf(seen);
-    // With a context, it would be a compare-and-set in these buckets.
+    // Linearizable and typed buckets get no context, because it would turn the write into a compare-and-set.
     if (facts?.linearizable || facts?.typed) return new Call(scope, isPut ? Op.SET : op, key, fields, deadline).write();
     if (facts?.withoutOwner && !isPut) {
       throw new NotAppliedError("UNAVAILABLE",
@@ -54,7 +55,10 @@ async function readAndReplace(scope: Scope, op: number, key: Buffer, fields: Par
   }
 }
 
-/** Returns nothing if a put should go on without it, because a sloppy put is always taken. */
+/**
+ * Reads the key before a put or delete. Returns undefined if the read fails and the put should go on blind, because a
+ * sloppy put is always accepted.
+ */
 async function readBefore(scope: Scope, key: Buffer, deadline: number, mayBeBlind: boolean):
   Promise<Reply | undefined> {
   const quorums = scope.quorum === 1 && !isStrict(scope) ? [undefined, 1] : [undefined];
@@ -92,7 +96,10 @@ export function mutateIf(scope: Scope, op: number, key: Buffer, fields: Partial<
   return new Call(scope, op === Op.PUT ? Op.SET : Op.DELETE_IF, key, fields).write();
 }
 
-/** After a failure it starts no further call, or each window would wait for a whole timeout. */
+/**
+ * Makes a call for each item, BATCH_WINDOW at a time. Starts no further call after a failure, or each window would wait
+ * for a whole timeout.
+ */
 export async function batch<T, R>(items: T[], call: (item: T) => Promise<R>): Promise<R[]> {
   const results: PromiseSettledResult<R>[] = [], queue = items.entries();
   let first: HengeError | undefined, unsent: HengeError | undefined;

@@ -1,4 +1,4 @@
-// One connection to a node, with its stream of requests and its single calls.
+// One connection to a node, with its stream of requests and its unary calls.
 import type { Client, ClientDuplexStream, ClientReadableStream, Metadata, StatusObject } from "@grpc/grpc-js";
 import { type Dialer, failureOf } from "./dialer.js";
 import { Health } from "./health.js";
@@ -8,7 +8,7 @@ import { now, onAbort } from "./time.js";
 import { type Codec, decoder, encoder } from "./wire.js";
 
 const FRAME_REQUESTS_MAX = 1024;
-const FRAME_BYTES = 1 << 20; // A frame ends with the request that passes this.
+const FRAME_BYTES = 1 << 20; // A frame ends with the request that takes it past this size.
 const CLOCK_DRIFT_MAX = 1 / 2000;
 
 export interface Method<Q, R> { name: string; request: Codec<Q>; reply: Codec<R> }
@@ -45,7 +45,7 @@ export class Link {
     return new Failure("unsent", "UNAVAILABLE", `${this.address}: the connection has ended`);
   }
 
-  /** The node's clock shows at least this when ours shows `ours`. */
+  /** Returns a lower bound for the node's clock at the moment when our clock shows `ours`. */
   nodeTime(ours: number): number {
     return ours + this.#clockLead - (ours - this.#clockHeardAt) * CLOCK_DRIFT_MAX;
   }
@@ -56,7 +56,7 @@ export class Link {
     this.#clockHeardAt = at;
   }
 
-  /** Makes a single call. */
+  /** Makes a unary call, outside the request stream. */
   ask<Q, R>(method: Method<Q, R>, request: Partial<Q>, timeoutMs: number, signal?: AbortSignal): Promise<R | Failure> {
     if (this.#isClosed) return Promise.resolve(this.#gone);
     const deadline = Date.now() + Math.ceil(timeoutMs);
@@ -80,7 +80,10 @@ export class Link {
     return call.on("error", () => undefined).on("status", () => this.#calls.delete(call));
   }
 
-  /** Hands out replies until the stream ends. A node that doesn't greet within `timeoutMs` is given up. */
+  /**
+   * Opens the request stream, and delivers its replies until it ends. Cancels the stream if the node's greeting doesn't
+   * come within `timeoutMs`.
+   */
   serve(cluster: string, timeoutMs: number, onReady: () => void, onVersion: (version: number) => void):
     Promise<Failure> {
     if (this.#isClosed) return Promise.resolve(this.#gone);
@@ -102,14 +105,14 @@ export class Link {
       onVersion(frame.stateVersion);
       for (const reply of frame.replies) this.#waiting.get(reply.id)?.(reply);
     });
-    stream.on("error", () => undefined); // The status tells the same.
+    stream.on("error", () => undefined); // The "status" event below reports the same error.
     return new Promise((resolve) => stream.on("status", (status: StatusObject) => {
       clearTimeout(timer);
       resolve(failureOf(this.address, status));
     }));
   }
 
-  /** Gives the request an id, and queues it. `forget` must follow. */
+  /** Gives the request an id, and queues it. The caller must call `forget` afterwards. */
   send(request: Request, onAnswer: (answer: Reply | Failure) => void): void {
     request.id = ++this.#lastId;
     this.#unsent.set(request.id, request);
@@ -128,14 +131,14 @@ export class Link {
     this.#waiting.delete(id);
   }
 
-  /** Only one frame is with gRPC at a time, so that the requests for a stalled node can still be taken back. */
+  /** Sends the next frame. gRPC gets one frame at a time, so that requests for a stalled node can be withdrawn. */
   readonly #flush = (): void => {
     const requests = [];
     let bytes = 0;
     for (const request of this.#unsent.values()) {
       this.#unsent.delete(request.id);
       bytes += sizeOf(request);
-      // gRPC may encode the frame later, when a retry has changed the request.
+      // Copy the request, because gRPC may encode the frame after a retry has changed the original.
       if (requests.push({ ...request }) >= FRAME_REQUESTS_MAX || bytes >= FRAME_BYTES) break;
     }
     this.#isWriting = requests.length > 0;

@@ -10,12 +10,14 @@ import { now, sleep } from "./time.js";
 import { EMPTY, randomBits } from "./wire.js";
 
 const TTL_MS = 10_000;
-const TRUSTED_SHARE = 0.9; // The rest of the TTL is for clocks that run apart, and for the holder to stop.
-const ANSWER_MS = 1000; // Beyond its wait, the node may need this for an election and a write.
+// The share of the TTL for which the holder trusts the lock. The rest allows for clock drift, and gives the holder time
+// to stop.
+const TRUSTED_SHARE = 0.9;
+const ANSWER_MS = 1000; // The time that a node gets in addition to the wait, for an election and a write.
 const NODE_WAIT_MAX_MS = 5000, GRANT_MS = 200, LEAVE_MS = 1000, PAUSE_MS = 20, PAUSE_MAX_MS = 160;
 const LOCK = { name: "Kv/Lock", request: Request, reply: Reply };
 
-/** A held lock. It is renewed until its release, as long as the event loop turns. */
+/** A held lock. It is renewed until its release, as long as the event loop is not blocked. */
 export class Lock implements AsyncDisposable {
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
@@ -24,29 +26,32 @@ export class Lock implements AsyncDisposable {
   readonly #key: Buffer;
   readonly #ttlMs: number;
   #token = 0n;
-  /** When the last call that succeeded was sent. */
+  /** When the last successful grant or renewal was sent. */
   #confirmedAt = -Infinity;
   #mayBeListed = false;
   #why = "it was not renewed within its TTL";
 
   /** @internal */
   constructor(scope: Scope, key: Buffer, ttlMs = TTL_MS) {
-    // The caller's signal ends only the wait, and a lock stays in one site.
+    // Drop the caller's signal, which aborts only the wait for the lock. Drop `sites`, since a lock stays in one site.
     [this.#scope, this.#key] = [{ ...scope, signal: undefined, sites: 0 }, key];
     this.#ttlMs = checks.milliseconds(ttlMs, "ttlMs");
   }
 
-  /** It is greater than that of each earlier holder. The resource should refuse one below the greatest it has seen. */
+  /**
+   * The fencing token, which is greater than the token of each earlier holder. The protected resource should refuse a
+   * token below the greatest that it has seen.
+   */
   get token(): bigint {
     return this.#token;
   }
 
-  /** It turns false a tenth of the TTL before another client can get the lock. */
+  /** Whether the lock is still held. Turns false a tenth of the TTL before another client can get the lock. */
   get held(): boolean {
     return !this.#released.signal.aborted && this.#timeLeft() > 0;
   }
 
-  /** It is aborted with a LockLostError if the lock ends before its release. */
+  /** A signal that is aborted with a LockLostError if the lock is lost before its release. */
   get signal(): AbortSignal {
     return this.#lost.signal;
   }
@@ -64,7 +69,7 @@ export class Lock implements AsyncDisposable {
   /** @internal */
   async acquire(signal: AbortSignal | undefined, { waitMs = Infinity, value = EMPTY }: LockOptions): Promise<this> {
     const waitUntil = now() + (waitMs === Infinity ? waitMs : checks.milliseconds(waitMs, "waitMs", 0));
-    // A client that doesn't wait for the holder still waits for a node.
+    // Even a client that doesn't wait for the lock's holder waits up to its timeout for a node.
     const attempts = new Attempts({ ...this.#scope, signal }, Math.max(now() + this.#scope.timeoutMs, waitUntil));
     const raw = checks.bytes(value, "value");
     try {
@@ -94,7 +99,7 @@ export class Lock implements AsyncDisposable {
     const link = cluster.choose(cluster.ring.owners(bucket, key), tried), wasListed = this.#mayBeListed;
     if (!link) return cluster.whyNone();
     const wait = Math.max(Math.min(left, ttlMs / 3, NODE_WAIT_MAX_MS), 0);
-    // The node waits for nearly all of the budget, if that ends first.
+    // The node stops waiting just before its budget ends. So the last request gets a budget close to the wait.
     const budget = left > 0 && left <= wait ? Math.floor((wait + GRANT_MS) * 1000) :
       budgetUs(wait + ANSWER_MS, link.health.roundTrip);
     this.#mayBeListed = true;
@@ -113,7 +118,7 @@ export class Lock implements AsyncDisposable {
     return undefined;
   }
 
-  /** It never rejects. */
+  /** Renews the lock until it is released or lost. Never rejects. */
   async #renew(): Promise<void> {
     const ttlMs = this.#ttlMs, scope = { ...this.#scope, signal: this.#released.signal };
     for (let due = this.#confirmedAt + ttlMs / 3; ;) {
@@ -123,7 +128,7 @@ export class Lock implements AsyncDisposable {
       try {
         await new Call(scope, Op.RENEW, this.#key, { version: this.#token, holder: this.#holder, ttlMs },
           asked + this.#timeLeft()).send();
-        // A lock that has once counted as lost stays so.
+        // A lock that has once counted as lost stays lost.
         if (this.#timeLeft() > 0) [this.#confirmedAt, due] = [asked, asked + ttlMs / 3];
       } catch (error) {
         [this.#why, due] = [`it could not be renewed: ${(error as Error).message}`, now() + ttlMs / 10];
@@ -134,7 +139,10 @@ export class Lock implements AsyncDisposable {
     if (!scope.signal.aborted) this.#lose();
   }
 
-  /** Returns the node's reason if this holder doesn't have the lock. After another error the lock ends with its TTL. */
+  /**
+   * Sends an unlock. Returns the node's message if this holder doesn't have the lock. Ignores other errors, after which
+   * the lock expires with its TTL.
+   */
   async #unlock(timeoutMs: number): Promise<string | undefined> {
     const call = new Call(this.#scope, Op.UNLOCK, this.#key, { version: this.#token, holder: this.#holder },
       now() + timeoutMs);
@@ -145,11 +153,11 @@ export class Lock implements AsyncDisposable {
   /** Gives up the place in the queue, or a lock whose grant has not arrived. */
   async #leave(): Promise<void> {
     if (!this.#mayBeListed || await this.#unlock(LEAVE_MS) === undefined) return;
-    await sleep(GRANT_MS, this.#scope.cluster.closing); // It may have overtaken the call that asks for the lock.
+    await sleep(GRANT_MS, this.#scope.cluster.closing); // The unlock may have overtaken the Lock call, so try again.
     await this.#unlock(LEAVE_MS);
   }
 
-  /** Rejects with LockLostError if the lock has ended before. A second release does nothing. */
+  /** Releases the lock. Rejects with LockLostError if the lock was lost before. A second release does nothing. */
   async release(): Promise<void> {
     if (this.#released.signal.aborted) return;
     const wasHeld = this.held;

@@ -1,18 +1,18 @@
 // The options of the client and of its calls.
 import type { Bytes } from "./checks.js";
 
-/** Each call takes these. `connect` and `with` set their defaults. */
+/** The options that every call takes. `connect` and `with` set their defaults. */
 export interface CallOptions {
   bucket?: string;
-  /** It covers all retries. The default is 5,000. */
+  /** The time for the call, including all retries. The default is 5,000. */
   timeoutMs?: number;
-  /** How many replicas must take part. The default is that of the bucket. */
+  /** How many replicas must take part. The default is the bucket's quorum. */
   quorum?: number;
-  /** Only owners of the key count towards the quorum. */
+  /** If true, only owners of the key count towards the quorum. */
   strict?: boolean;
   /** How many other sites a write waits for. `facts.sites` of its receipt tells how many have it. */
   sites?: number;
-  /** It ends the call with the code CANCELLED. A write that was sent already then has an unknown outcome. */
+  /** Aborts the call with the code CANCELLED. The outcome of a write that was already sent is then unknown. */
   signal?: AbortSignal;
 }
 
@@ -21,19 +21,19 @@ export interface ConnectOptions extends CallOptions {
   tls?: { caFile: string; certFile?: string; keyFile?: string };
   token?: string;
   tokenFile?: string;
-  /** The id of the cluster. By default the client stays with the first one that answers. */
+  /** The id of the cluster. By default the client stays with the first cluster that answers. */
   cluster?: string;
-  /** It dials only the endpoints, as it must behind a load balancer or a tunnel. */
+  /** If true, the client dials only the endpoints. Set it behind a load balancer or a tunnel. */
   endpointsOnly?: boolean;
   /** How long `connect` waits for the first node. The default is 3,000. */
   connectTimeoutMs?: number;
   /** How long a call waits for a silent node before it asks another one. The default is 500. */
   failoverTimeoutMs?: number;
-  /** How many calls on keys are sent at once. Further ones wait within their timeout. The default is 1,024. */
+  /** The most calls on keys in flight at once. Further calls wait within their timeout. The default is 1,024. */
   inFlightMax?: number;
 }
 
-/** It merges concurrent values, the newest first, and must keep the changes of all. */
+/** Merges concurrent values, which it gets newest first. The result must keep the changes of all of them. */
 export type Resolver = (values: Buffer[]) => Bytes;
 
 export interface GetOptions extends CallOptions {
@@ -41,21 +41,24 @@ export interface GetOptions extends CallOptions {
 }
 
 export interface TtlOptions extends CallOptions {
-  /** How long the value lasts, or 0 for ever. The default is that of the bucket. */
+  /** How long the value lasts, or 0 for forever. The default is the bucket's TTL. */
   ttlMs?: number;
 }
 
 export interface DeleteOptions extends CallOptions {
-  /** The write replaces only the values that this context of a read or a receipt covers. */
+  /** The context of a read or a receipt. The write replaces only the values that the context covers. */
   context?: Uint8Array;
 }
 
 export interface PutOptions extends TtlOptions, DeleteOptions {
-  /** The put replaces nothing, so its value becomes a sibling. */
+  /** If true, the put replaces nothing, so its value becomes a sibling. */
   blind?: boolean;
 }
 
-/** `context` works in any bucket. The others need a linearizable one, in which an absent key has version 0. */
+/**
+ * The condition of a write. `context` works in any bucket. `version` and `equals` need a linearizable bucket, in which
+ * an absent key has version 0.
+ */
 export type Condition = { context: Uint8Array } | { version: bigint } | { equals: Bytes };
 
 export interface ScanOptions extends CallOptions {
@@ -70,7 +73,7 @@ export interface ScanOptions extends CallOptions {
 export interface RangeOptions extends CallOptions {
   /** The lower bound, which is included. */
   start?: Bytes;
-  /** The upper bound, which is not. */
+  /** The upper bound, which is excluded. */
   end?: Bytes;
   reverse?: boolean;
   limit?: number;
@@ -78,7 +81,7 @@ export interface RangeOptions extends CallOptions {
 }
 
 export interface WatchOptions extends CallOptions {
-  /** It watches all keys that begin with the given one. */
+  /** If true, the watch covers all keys that begin with the given key. */
   prefix?: boolean;
 }
 

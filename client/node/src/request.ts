@@ -10,7 +10,10 @@ import type { Scope } from "./scope.js";
 import { now, onAbort } from "./time.js";
 import { randomBits } from "./wire.js";
 
-/** It stands in where a node returns an empty context, which a put would take for the wish to replace all values. */
+/**
+ * A receipt carries this context where the node has returned an empty one, which covers no version. A put with an empty
+ * context would replace all values instead.
+ */
 export const COVERS_NOTHING = Buffer.from([0]);
 
 export const factsOf = (reply: { facts: Facts | undefined }): Facts => reply.facts ?? Facts.empty();
@@ -25,7 +28,7 @@ function verdict(reply: Reply): HengeError {
 export class Call {
   readonly message: Request;
   readonly attempts: Attempts;
-  /** The read ends at once if no owner is in reach. */
+  /** If true, this read fails at once when no owner is reachable. */
   givesWay = false;
   readonly #writes: boolean;
   readonly #begun = now();
@@ -54,7 +57,7 @@ export class Call {
 
   async send(): Promise<Reply> {
     const { attempts, message } = this, { cluster, signal } = this.scope;
-    // A lock must not end behind other calls.
+    // The requests of a lock skip the queue, so that the lock can't expire behind other calls.
     const inFlight = message.holder ? undefined : cluster.inFlight, bytes = sizeOf(message);
     attempts.throwIfEnded();
     if (inFlight && !inFlight.enter(bytes) && !await inFlight.awaitTurn(bytes, attempts.deadline, signal)) {
@@ -88,7 +91,7 @@ export class Call {
     const roundTrip = attempts.roundTrip = health.roundTrip;
     const patience =
       attempts.stretched(Math.min(cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity));
-    // A node that waits for other sites is not slow, and another one would have to wait for them, too.
+    // A write that waits for other sites does not fail over, because another node would have to wait just as long.
     const until = message.sites ? deadline : Math.min(sent + patience, deadline);
     let due = until;
     if (message.replace) {
@@ -116,7 +119,7 @@ export class Call {
     return answer;
   }
 
-  /** Sends the request, and returns nothing if the node stays silent. */
+  /** Sends the request, and waits for its answer. Resolves to undefined if the node stays silent. */
   #await(link: Link, sent: number, until: number, patience: number): Promise<Reply | Failure | undefined> {
     const { cluster, signal } = this.scope;
     return new Promise((resolve) => {
@@ -130,13 +133,13 @@ export class Call {
       };
       const look = (): void => {
         if (!timer) return;
-        // While other calls succeed there, this one is slow, not the node.
+        // Keep waiting while the node serves other calls: then this call is slow, not the node.
         const next = Math.max(until, cluster.hasOther(link) ? link.health.servedAt + patience : now() + patience);
         const left = Math.min(next, this.attempts.deadline) - now();
         if (left > 0) timer = setTimeout(afterInput, Math.ceil(left));
         else finish();
       };
-      // After a busy turn of the event loop, timers fire before the replies that have come meanwhile are read.
+      // After a busy turn of the event loop, timers fire before waiting replies are read. So check after the I/O phase.
       const afterInput = (): void => { setImmediate(look); };
       timer = setTimeout(afterInput, Math.round(until - sent));
       link.send(this.message, finish);
@@ -167,17 +170,18 @@ export class Call {
     const { attempts, message } = this, { cluster } = this.scope, facts = factsOf(reply);
     const isNotApplied = reply.outcome === Outcome.NOT_APPLIED;
     let code = codeOf(reply.code);
-    // A sequencer speaks for all attempts, and so does a node that finds the key changed.
+    // A sequencer's answer gives the outcome of all attempts. So does the answer that the key has changed.
     if ((this.#writes && facts.needed && (facts.linearizable || facts.typed)) || (code === "ABORTED" && isNotApplied)) {
       health.noteServed();
       throw verdict(reply);
     }
     if (this.givesWay && facts.withoutOwner) throw new NotAppliedError(code, reply.message);
-    // A node that has sought no quorum calls a retry unknown only because of the earlier attempt.
+    // A retry for which the node sought no quorum counts as refused. Its outcome is unknown only because of the earlier
+    // attempt.
     const isRefused = this.#writes ? isNotApplied || (message.retry && !facts.needed) : !facts.needed;
     if (isRefused) code = cluster.codeOfRefusal(code, facts.stateVersion);
     if (isRefused && reply.busyKey) {
-      attempts.tried = []; // Another node would wait for the same lease.
+      attempts.tried = []; // Retry the same node, since another would wait for the same lease.
     } else if (isRefused && isTransient(code)) {
       // The first attempt of a replacing write has so little time that a healthy node may miss it.
       if (!(message.replace && attempts.count === 1 && code === "DEADLINE_EXCEEDED")) health.noteRefusal();

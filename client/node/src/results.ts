@@ -6,13 +6,13 @@ import type { Facts, ScanEntry } from "./messages.js";
 export class Entry {
   constructor(
     readonly key: Buffer,
-    /** There are none for an absent key, and several after concurrent writes, the newest first. */
+    /** The values, newest first. An absent key has none, and concurrent writes leave several. */
     readonly values: Buffer[],
-    /** In a linearizable bucket, each write to the key makes a greater one. */
+    /** In a linearizable bucket, each write to the key raises the version. */
     readonly version: bigint,
   ) {}
 
-  /** The only value, if there is one. It throws ConflictError rather than drop one of several. */
+  /** The key's only value, or undefined if it has none. Throws ConflictError if the key has several values. */
   get value(): Buffer | undefined {
     if (this.values.length <= 1) return this.values[0];
     throw new ConflictError("FAILED_PRECONDITION", `the key "${this.key.toString()}" has ${this.values.length} ` +
@@ -27,12 +27,12 @@ export class Entry {
 
 type Stored = Pick<ScanEntry, "values" | "version" | "context" | "expiresAtMs">;
 
-/** When the last value expires, or 0 for never. */
+/** Returns the time at which the last value expires, or 0 for never. */
 export const lastExpiry = ({ expiresAtMs }: Stored): number =>
   expiresAtMs.length === 0 || expiresAtMs.includes(0) ? 0 : Math.max(...expiresAtMs);
 
 class StoredEntry extends Entry {
-  /** It is for the write that replaces these values. */
+  /** The context to pass to the write that replaces these values. */
   readonly context: Buffer;
   /** The time that the key had left when it was read, if it expires. */
   readonly ttlMs: number | undefined;
@@ -58,7 +58,7 @@ export class Item extends StoredEntry {
   readonly type: string;
   /** The fields of a hash, unless `membersOmitted`. */
   readonly fields: { name: Buffer; value: Buffer }[];
-  /** Read the members of this collection with Redis commands. */
+  /** True if the collection's members are left out. Read them with Redis commands. */
   readonly membersOmitted: boolean;
 
   /** A scan or a range from `cursor` repeats the page of this item. */
@@ -70,12 +70,12 @@ export class Item extends StoredEntry {
 
 /** The result of a write that the quorum has on disk. */
 export interface Receipt {
-  /** It is for the next write: it covers this one, and no value that was not read. */
+  /** The context for the next write. It covers this write, and no value that the caller has not read. */
   context: Buffer;
-  /** How many values the key has now. */
+  /** How many values the key has after the write. */
   siblings: number;
   version: bigint;
   facts: Facts;
-  /** It is false if the function of an update has returned KEEP. */
+  /** False if the function of an update has returned KEEP. */
   written: boolean;
 }

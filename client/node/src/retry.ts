@@ -8,12 +8,15 @@ const RETURN_MAX_MS = 50, BUSY_PAUSE_MS = 20, QUOTA_PAUSE_MS = 50;
 const REFUSALS_BEFORE_PAUSE = 3, FULL_DISKS_MAX = 3, DOUBLINGS_MAX = 10;
 const TOKENS_MAX = 500, RETRY_TOKENS = 14, TOKENS_PER_MS = 0.25;
 
-/** No node got the request; it did nothing; it tried; the connection broke; or no answer came in time. */
+/**
+ * How an attempt ended. "unsent": no node got the request. "refused": the node did nothing. "failed": the node tried
+ * and failed. "lost": the connection broke. "silent": no answer came in time.
+ */
 type Cause = "unsent" | "refused" | "failed" | "lost" | "silent";
 
-/** The end of one attempt. */
+/** Why one attempt has failed. */
 export class Failure {
-  /** `validForMs` is how long the node may still begin the write, and undo later ones. */
+  /** `validForMs` is how long the node may still begin the write, which could undo later writes. */
   constructor(readonly cause: Cause, readonly code: Code, readonly message: string, readonly retryAfterMs = 0,
     readonly validForMs = 0) {}
 
@@ -22,17 +25,20 @@ export class Failure {
   }
 }
 
-/** It stands for a reply that can't say how long to wait. */
+/** Returns the failure for a refusal whose reply has no field retry_after_ms. */
 export const refused = (code: Code, message: string): Failure =>
   new Failure("refused", code, message, code === "RESOURCE_EXHAUSTED" ? BUSY_PAUSE_MS : 0);
 
-/** The node's part of the time. The rest is for the ways there and back. */
+/** Returns the node's share of the time left, in microseconds. The rest is for the network round trip. */
 export function budgetUs(leftMs: number, roundTripMs: number): number {
   const left = leftMs - Math.min(roundTripMs, leftMs / 2);
   return Math.max(Math.floor((left - Math.min(left / 10, RETURN_MAX_MS)) * 1000), 1);
 }
 
-/** When most calls fail, the tokens run out. Retries then wait for new ones, and don't feed an overload. */
+/**
+ * A token bucket that keeps retries from adding to an overload. When most calls fail, the tokens run out, and retries
+ * wait for new ones.
+ */
 export class RetryQuota {
   #tokens = TOKENS_MAX;
   #countedAt = now();
@@ -55,14 +61,14 @@ interface Caller {
   signal: AbortSignal | undefined;
 }
 
-/** The history of one call. */
+/** The attempts of one call so far. Decides whether and when the call tries again. */
 export class Attempts {
   count = 1;
-  /** The addresses that it has asked, in order. */
+  /** The addresses that the call has tried, in order. */
   tried: string[] = [];
   /** Why a write may have been applied. */
   doubt: string | undefined;
-  /** To the node of the last attempt. */
+  /** The round trip to the node of the last attempt, in milliseconds. */
   roundTrip = 0;
   #slow = 0;
   #cost = 0;
@@ -70,7 +76,7 @@ export class Attempts {
 
   constructor(private readonly caller: Caller, readonly deadline: number) {}
 
-  /** Each attempt that took too long doubles the patience. */
+  /** Returns the timeout `ms`, doubled for each attempt that has timed out. */
   stretched(ms: number): number {
     return ms * (1 << Math.min(this.#slow, DOUBLINGS_MAX));
   }
@@ -96,13 +102,14 @@ export class Attempts {
     this.throwIfEnded();
     let deadline = this.deadline;
     if (failure.cause === "refused" || failure.cause === "failed") {
-      deadline -= 2 * this.roundTrip; // An attempt whose answer comes too late would only hide this one.
+      // Leave time for the next attempt's answer. Its timeout would only hide this error.
+      deadline -= 2 * this.roundTrip;
       this.#lastAnswer = failure.message;
     }
     const pause = this.#pauseAfter(failure, deadline - now());
     if (pause === undefined) throw this.error(failure);
     await this.pause(pause);
-    // Only an attempt that made the cluster work costs tokens. The first move to another node is free.
+    // A retry costs tokens only if the failed attempt made the cluster work. The first failover is free.
     const isFree = !failure.mayHaveRun || failure.code === "RESOURCE_EXHAUSTED" ||
       (this.count === 1 && failure.cause !== "failed");
     while (!isFree && !this.caller.cluster.quota.take()) {

@@ -1,4 +1,4 @@
-// One version of the ring, made for look-ups.
+// One version of the ring, indexed for looking up the owners of a key.
 import type { RingBucket, RingReply } from "./messages.js";
 
 const PARTITIONS = 16_384;
@@ -10,7 +10,7 @@ const CRC_TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
-/** The CRC16 of the key's hash tag, as docs/internals/FORMAT.md defines it. */
+/** Returns the key's hash slot, from the CRC16 of its hash tag, as docs/internals/FORMAT.md defines it. */
 export function slotOf(key: Buffer): number {
   const open = key.indexOf(OPEN), close = open < 0 ? -1 : key.indexOf(CLOSE, open);
   let crc = 0;
@@ -36,7 +36,7 @@ export class Ring {
     return this.#buckets.get(name || "default");
   }
 
-  /** Their addresses, the best to ask first. */
+  /** Returns the addresses of the key's owners, in the order in which to ask them. */
   owners(name: string, key: Buffer): readonly string[] {
     const bucket = this.bucket(name), tablets = bucket?.tablets ?? [], slot = slotOf(key);
     let low = 0;

@@ -20,7 +20,7 @@ export interface Scope {
 export const scopeOf = (cluster: Cluster): Scope =>
   ({ cluster, bucket: "", timeoutMs: TIMEOUT_MS, quorum: undefined, strict: false, sites: 0, signal: undefined });
 
-/** `more` names the options that the call takes besides the common ones. */
+/** Returns the scope with the options applied. `more` names the options that the call takes besides CALL_OPTIONS. */
 export function narrowed(scope: Scope, options: CallOptions | undefined, more?: readonly string[]): Scope {
   if (options === undefined) return scope;
   checks.names(options, CALL_OPTIONS, more);
@@ -42,12 +42,15 @@ export function narrowed(scope: Scope, options: CallOptions | undefined, more?: 
 export const isStrict = (scope: Scope): boolean =>
   scope.strict || scope.cluster.ring.bucket(scope.bucket)?.mode === "strict";
 
-/** Without a receipt, the caller could not tell that too few sites have the write. */
+/** Rejects `sites` for a call without a receipt, whose caller could not see that too few sites have the write. */
 export function refuseSites(scope: Scope, call: string): void {
   if (scope.sites) throw invalid(`${call} can't wait for other sites: give sites: 0, or use WAITSITES on a Redis port`);
 }
 
-/** As Cluster.codeOfRefusal, for replies that don't tell whether their node is behind. */
+/**
+ * Turns NOT_FOUND for a bucket that the client knows into UNAVAILABLE, during the first attempts. This replaces
+ * Cluster.codeOfRefusal for replies that don't tell whether their node's state is older.
+ */
 export const codeWithoutVersion = (scope: Scope, code: Code, attempts: number): Code =>
   code === "NOT_FOUND" && scope.cluster.ring.bucket(scope.bucket) && attempts < NEW_BUCKET_ATTEMPTS ?
     "UNAVAILABLE" : code;

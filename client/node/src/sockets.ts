@@ -1,5 +1,6 @@
-// Lets the client end its sockets. When a channel closes, grpc-js leaves a TCP or TLS handshake open, and a mute host
-// then keeps the process alive. It hands each address of a resolver to net.connect, which also takes a signal.
+// A resolver that lets the client destroy its sockets. When a channel closes, grpc-js leaves a TCP or TLS handshake
+// open, and a silent host then keeps the process alive. grpc-js passes each resolved address to net.connect, so this
+// resolver adds an AbortSignal to each address.
 import { lookup } from "node:dns";
 import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-js";
 
@@ -17,7 +18,10 @@ class Resolver implements experimental.Resolver {
   constructor(private readonly target: experimental.GrpcUri, private readonly listener: experimental.ResolverListener,
     private readonly options: ChannelOptions) {}
 
-  /** After a failure grpc-js asks again without a pause. One answer is enough: each connection has a new channel. */
+  /**
+   * Looks the host up only once, because after a failure grpc-js would ask again without a pause. One answer is enough,
+   * since each connection has a new channel.
+   */
   updateResolution(): void {
     if (this.#hasLooked) return;
     this.#hasLooked = true;

@@ -6,7 +6,10 @@ const listeners = new WeakMap<AbortSignal, Set<() => void>>();
 
 export const now = (): number => performance.now();
 
-/** Returns a function that removes the listener. Calls share a real one, since Node.js warns of more than ten. */
+/**
+ * Calls the listener when the signal is aborted, and returns a function that removes the listener. All listeners of a
+ * signal share one event listener, since Node.js warns of more than ten.
+ */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): (() => void) | undefined {
   if (!signal) return undefined;
   const all = listeners.get(signal) ?? new Set();
@@ -18,7 +21,7 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
   return () => all.delete(listener);
 }
 
-/** It ends early, and without an error, once one of the signals is aborted. */
+/** Waits for `ms` milliseconds. Resolves early, without an error, once one of the signals is aborted. */
 export function sleep(ms: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
   if (ms <= 0 || signals.some((signal) => signal?.aborted)) return Promise.resolve();
   return new Promise((resolve) => {

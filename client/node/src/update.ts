@@ -1,5 +1,5 @@
-// Read, change and write. client/src/calls/update_plan.h explains the rules, which all SDKs share: the writers of one
-// key settle their concurrent versions by them.
+// Reads, changes and writes a key. All SDKs follow the same rules, because the writers of a key settle their concurrent
+// versions by them. client/src/calls/update_plan.h explains the rules.
 import * as checks from "./checks.js";
 import { HengeError, NotAppliedError, OutcomeUnknownError } from "./errors.js";
 import { Op, type Reply, type Request } from "./messages.js";
@@ -11,8 +11,8 @@ import { isStrict, type Scope } from "./scope.js";
 import { now, sleep } from "./time.js";
 import { EMPTY } from "./wire.js";
 
-const RIVAL_WAIT_MS = 250; // The writer of the newer version waits for that of the older one.
-const BYSTANDER_WAIT_MS = 1000; // A third one waits for both.
+const RIVAL_WAIT_MS = 250; // How long the writer of the newer of two concurrent versions waits for the other writer.
+const BYSTANDER_WAIT_MS = 1000; // How long a third writer waits for those two writers to settle their versions.
 const ROUND_PAUSE_MAX_MS = 20;
 
 /** The function of an update returns this to delete the key. */
@@ -25,7 +25,7 @@ export type Updater = (current: Read) => Decision | Promise<Decision>;
 type Write = Partial<Request> & Pick<Request, "op" | "context">;
 type OpId = Pick<Request, "opIdHigh" | "opIdLow">;
 
-/** The reply as if it had one value. Its context still covers all. */
+/** Returns the reply with its values merged into one by the resolver. The context still covers all of them. */
 export const resolved = (read: Reply, resolver: Resolver): Reply =>
   ({ ...read, values: [checks.bytes(resolver([...read.values]), "resolver's result")],
     expiresAtMs: [lastExpiry(read)] });
@@ -37,14 +37,17 @@ const unwritten = (read: Reply): Receipt =>
   ({ context: read.context, siblings: read.values.length, version: read.version, facts: factsOf(read),
     written: false });
 
-/** The decisions, without I/O. Each step returns the receipt if the update is over, and nothing to read again. */
+/**
+ * The decisions of an update, without I/O. A step returns a write to send, the receipt if the update is over, or
+ * undefined if the key must be read again.
+ */
 export class UpdatePlan {
-  /** The write of `#written`, or a refused one that may still come to light. */
+  /** The op id that reads look for: that of `#written`, or of a refused write whose version may still appear. */
   sought: OpId | undefined;
-  /** A write that stood beside other versions. */
+  /** The last applied write that had concurrent versions. */
   #written: Receipt | undefined;
   #lastContext = EMPTY;
-  /** The context of versions that their writers may resolve. */
+  /** The context of concurrent versions that their writers may still resolve. */
   #awaited: Buffer | undefined;
   #settledBy = 0;
   #leftOutAfter = 0;
@@ -73,7 +76,7 @@ export class UpdatePlan {
         "others have replaced the concurrent versions of the key, maybe without the change: read the key");
     }
     if (written && (isReplaced || !isConflict || (!resolver && own === 1 && this.#isSloppyLease))) {
-      // The read's context must not cover a value that the function has never seen.
+      // Return the read's context only if it covers no value that the function has never seen.
       return { ...written, context: own === 1 && !isConflict ? read.context : written.context,
         siblings: values.length };
     }
@@ -127,7 +130,7 @@ export class UpdatePlan {
   }
 
   onError(error: unknown): Receipt {
-    // With a resolver, the next reader merges the versions.
+    // The change is stored, and with a resolver the next reader merges the versions.
     if (this.#written && this.resolver && error instanceof HengeError) return this.#written;
     if (!this.sought || error instanceof OutcomeUnknownError) throw error;
     throw new OutcomeUnknownError(error instanceof HengeError ? error.code : "UNKNOWN",

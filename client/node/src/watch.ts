@@ -10,13 +10,13 @@ import { codeWithoutVersion, type Scope } from "./scope.js";
 import { now, onAbort, sleep } from "./time.js";
 
 const SILENCE_MAX_MS = 6000, PAUSE_MS = 50, PAUSE_MAX_MS = 1000;
-const WATCHES_MAX = 512; // Each is one of the 1,024 calls that a node takes on a connection.
+const WATCHES_MAX = 512; // Each watch uses one of the 1,024 calls that a node takes on a connection.
 
 const isSame = (a: WatchChange | undefined, b: WatchChange): boolean => a === undefined ? b.values.length === 0 :
   a.version === b.version && a.values.length === b.values.length &&
     a.values.every((value, i) => b.values[i]?.equals(value));
 
-/** A copy of the watched keys, by which the snapshot after a reconnection yields only what has changed. */
+/** A copy of the watched keys. After a reconnection it filters the new snapshot, so that only changes are yielded. */
 class Mirror {
   hasSnapshot = false;
   readonly #present = new Map<string, WatchChange>();
@@ -41,7 +41,10 @@ class Mirror {
   }
 }
 
-/** The replies of one node, and at last why they have ended. The time that the reader takes is no silence. */
+/**
+ * Yields the replies of one node, and finally the failure that has ended them. The time that the reader spends on a
+ * reply does not count as the node's silence.
+ */
 async function* repliesOf(link: Link, request: WatchRequest, patience: () => number,
   signal?: AbortSignal): AsyncGenerator<WatchReply | Failure> {
   const call = link.watch(request), cancel = (): void => { call.cancel(); }, unlisten = onAbort(signal, cancel);
@@ -71,8 +74,8 @@ export async function* watch(scope: Scope, request: WatchRequest): AsyncGenerato
   const { cluster, signal, timeoutMs } = scope, mirror = new Mirror();
   const attempts = new Attempts({ cluster, signal: undefined }, Infinity);
   const isOver = (): boolean => cluster.closing.aborted || signal?.aborted === true;
-  // Until the first snapshot is whole, the timeout is for each of its parts. One node gets half of it, so that another
-  // one can stand in for a frozen one.
+  // Until the first snapshot is complete, the timeout applies to each of its parts. One node gets half of the timeout,
+  // so that another node can still take over from a frozen one.
   let deadline = now() + timeoutMs, failures = 0;
   const patience = (): number => mirror.hasSnapshot ? SILENCE_MAX_MS :
     Math.max(Math.min(Math.max((deadline - now()) / 2, cluster.failoverMs), deadline - now(), SILENCE_MAX_MS), 1);

@@ -1,4 +1,4 @@
-// What the generated messages need: 64-bit numbers, and the way to and from bytes.
+// Helpers for the generated messages: 64-bit numbers, and encoding and decoding.
 import { randomFillSync } from "node:crypto";
 import protobuf, { type Long, type Reader, type Writer } from "protobufjs/minimal.js";
 
@@ -11,7 +11,7 @@ export interface Codec<T> {
 }
 
 export const EMPTY: Buffer = Buffer.alloc(0);
-const RANDOM_WORDS = 1024; // A call into OpenSSL for each write would be slow.
+const RANDOM_WORDS = 1024; // Random words are drawn in bulk, because a call into OpenSSL for each write is slow.
 const randomWords = new Int32Array(RANDOM_WORDS);
 let wordsUsed = RANDOM_WORDS;
 
@@ -22,7 +22,7 @@ export const toBigInt = (of: Long): bigint =>
 export const fromBigInt = (of: bigint): Long =>
   long({ low: Number(BigInt.asIntN(32, of)), high: Number(BigInt.asIntN(32, of >> 32n)) });
 
-/** It is never 0, which would mean "not given". */
+/** Returns 64 random bits. The result is never 0, which would mean "not given". */
 export function randomBits(): Bits {
   if (wordsUsed === RANDOM_WORDS) {
     randomFillSync(randomWords);

@@ -27,7 +27,10 @@ def _awaited(
 
 
 class AsyncClient(Handle):
-    """As Client, in any event loop. The outcome of a write whose task is cancelled is unknown."""
+    """A client for asyncio, with the same calls as Client. It works in any event loop.
+
+    If the task of a write is cancelled, the outcome of the write is unknown.
+    """
 
     _waker: Waker | None = None
 
@@ -59,13 +62,13 @@ class AsyncClient(Handle):
     connect = _awaited(_buckets.connect)
 
     lock = factory(_locks.AsyncLock)
-    campaign = lock  # an election is a lock whose value names the candidate
+    campaign = lock  # An election is a lock whose value names the candidate.
     watch = factory(_watches.AsyncWatch)
     get_or_compute = factory(_cache.AsyncCached)
 
     async def scan(self, prefix: Key = "", *, cursor: Bytes = b"", part: int = 0, parts: int = 1,
                    **options: Unpack[Options]) -> AsyncIterator[Item]:
-        """As Client.scan(), for `async for`."""
+        """Yields the keys of a bucket to `async for`. See Client.scan()."""
         scan = Scan(self._scope.using(options), prefix, cursor, part, parts)
         while not scan.done:
             for item in await Waker().run(scan.next_page()):
@@ -73,14 +76,14 @@ class AsyncClient(Handle):
 
     async def range(self, prefix: Key, *, start: Key | None = None, end: Key | None = None, reverse: bool = False,
                     limit: int | None = None, cursor: Bytes = b"", **options: Unpack[Options]) -> AsyncIterator[Item]:
-        """As Client.range(), for `async for`."""
+        """Yields the sorted keys with a prefix to `async for`. See Client.range()."""
         keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor)
         while not keys.done:
             for item in await Waker().run(keys.next_page()):
                 yield item
 
     async def close(self) -> None:
-        """As Client.close()."""
+        """Ends all calls and watches, and stops renewing locks."""
         await asyncio.to_thread(self._scope.cluster.close)
 
     async def __aenter__(self) -> Self:

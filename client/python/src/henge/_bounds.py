@@ -1,4 +1,4 @@
-"""The bounds that all calls of a client share. Thread-safe."""
+"""The limits on retries and on calls in flight, which all calls of a client share. Thread-safe."""
 
 import threading
 from time import monotonic
@@ -8,11 +8,14 @@ from ._steps import Slot, Steps
 
 RETRY_TOKENS = 500
 RETRY_COST = 14
-TOKENS_PER_S = 250  # so that retries never stop for good
+TOKENS_PER_S = 250  # Tokens also refill with time, so that retries never stop for good.
 
 
 class RetryQuota:
-    """When most calls fail, the tokens run out. Retries then wait for new ones, and don't feed an overload."""
+    """A token bucket that keeps retries from adding to an overload.
+
+    When most calls fail, the tokens run out, and retries wait for new ones.
+    """
 
     def __init__(self) -> None:
         self._lock = threading.RLock()
@@ -34,14 +37,17 @@ class RetryQuota:
 
 
 class InFlight:
-    """Calls beyond the bounds wait for their turn. One call may always go, however large it is."""
+    """Limits the number and the bytes of the calls in flight. Calls beyond the limits wait for their turn.
+
+    A call of any size is admitted if no other call is in flight.
+    """
 
     def __init__(self, calls_max: int, bytes_max: int) -> None:
         self._calls_max, self._bytes_max = calls_max, bytes_max
         self._lock = threading.RLock()
-        self._sizes: dict[object, int] = {}  # of the calls in flight
+        self._sizes: dict[object, int] = {}  # The size of each call in flight, in bytes.
         self._bytes = 0
-        self._waiting: dict[object, tuple[int, Slot[bool]]] = {}  # the oldest first
+        self._waiting: dict[object, tuple[int, Slot[bool]]] = {}  # The waiting calls, oldest first.
 
     def _admit(self, call: object, size: int) -> bool:
         if self._sizes and (len(self._sizes) >= self._calls_max or self._bytes + size > self._bytes_max):
@@ -51,7 +57,7 @@ class InFlight:
         return True
 
     def enter(self, call: object, size: int, deadline: float) -> Steps[None]:
-        """leave() must follow, however this ends."""
+        """Waits until the call is admitted. The caller must call leave() afterwards, even if this method raises."""
         with self._lock:
             if not self._waiting and self._admit(call, size):
                 return

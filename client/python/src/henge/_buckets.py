@@ -13,18 +13,18 @@ from ._scope import Options, Scope
 from ._steps import Steps
 from .v1 import admin_pb2 as pb
 
-CHANGE_S = 15.0  # at least: a change needs the votes of the members
+CHANGE_S = 15.0  # The minimum timeout of a bucket change, which has to wait for the votes of the members.
 
 
 class BucketSettings(TypedDict, total=False):
-    """As the options of `henge bucket set`."""
+    """The settings of a bucket. They match the options of `henge bucket set`."""
 
     mode: Literal["sloppy", "strict"]
     read_quorum: int
     write_quorum: int
     ttl: _checks.Seconds
     redis_db: int
-    max_memory: int  # bytes
+    max_memory: int  # In bytes.
     eviction: str
 
 
@@ -45,19 +45,19 @@ def connect(scope: Scope) -> Steps[str]:
 
 
 def members(scope: Scope) -> Steps[list[Member]]:
-    """The nodes of the cluster."""
+    """Returns the nodes of the cluster."""
     return list((yield from _fresh_ring(scope)).members.values())
 
 
 def owners(scope: Scope, key: _checks.Key, **options: Unpack[Options]) -> Steps[list[Member]]:
-    """The nodes that this client asks for the key, in that order."""
+    """Returns the owners of the key, in the order in which this client asks them."""
     scope = scope.using(options)
     yield from scope.begin()
     return list(scope.cluster.ring.owners(scope.bucket, _checks.key(key)))
 
 
 def buckets(scope: Scope) -> Steps[dict[str, Bucket]]:
-    """All buckets, by name."""
+    """Returns all buckets, by name."""
     return dict((yield from _fresh_ring(scope)).buckets)
 
 
@@ -72,7 +72,7 @@ def _request(action: pb.BucketAction, name: str, given: BucketSettings) -> pb.Ch
 
 
 def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = False) -> Steps[None]:
-    """Only with `exist_ok` is it harmless to repeat a change that may have been made."""
+    """Sends a bucket change. Repeats an attempt that may have been applied only with `exist_ok`, where that is safe."""
     cluster = scope.cluster
     attempts = Attempts(max((yield from scope.begin()), monotonic() + CHANGE_S), cluster.quota)
     while True:
@@ -82,7 +82,7 @@ def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = Fals
         node, link = choice
         end = yield from link.ask("Admin/ChangeBucket", request, pb.ChangeBucketReply, attempts.deadline - monotonic())
         if not end.code or (exist_ok and end.code == Code.ALREADY_EXISTS):
-            yield from node.fetch_ring(link, FETCH_S)  # if this fails, the next reply asks again
+            yield from node.fetch_ring(link, FETCH_S)  # If this fetch fails, the next reply triggers another.
             is_ignored = not isinstance(end, Failure) and not end.code and not end.knows_tablets
             if is_ignored and request.tablets not in ("", "per-slot"):
                 raise attempts.error(Failure(Cause.FAILED, Code.UNIMPLEMENTED,
@@ -103,7 +103,10 @@ def create_bucket(scope: Scope, name: str, *,
                   placement: Literal["together", "spread"] | None = None, exist_ok: bool = False,
                   tablets: int | Literal["auto", "per-slot"] | None = None,
                   **settings: Unpack[BucketSettings]) -> Steps[None]:
-    """Creates a bucket. With `exist_ok`, one of that name, kind and conflict policy stays as it is."""
+    """Creates a bucket.
+
+    With `exist_ok`, an existing bucket with the same name, kind and conflict policy is left unchanged.
+    """
     request = _request(pb.BUCKET_ACTION_CREATE, name, settings)
     request.kind, request.placement = kind, placement or ("" if tablets is None else "spread")
     request.tablets = "" if tablets is None else str(tablets)
@@ -118,7 +121,7 @@ def create_bucket(scope: Scope, name: str, *,
 
 
 def set_bucket(scope: Scope, name: str, **settings: Unpack[BucketSettings]) -> Steps[None]:
-    """Changes the settings that are given."""
+    """Changes the given settings of a bucket, and keeps the others."""
     return _change(scope, _request(pb.BUCKET_ACTION_SET, name, settings))
 
 

@@ -1,4 +1,4 @@
-"""Values in a cache bucket that only one caller computes at a time (docs/guide/caches.md)."""
+"""Caches the results of functions in a cache bucket. One caller at a time computes a value (docs/guide/caches.md)."""
 
 import asyncio
 import contextlib
@@ -22,13 +22,13 @@ from ._steps import Slot, Steps, Waker, run, sleep
 P = ParamSpec("P")
 T = TypeVar("T")
 
-TIME_MAX_S = 30 * 86_400  # the meta commands take a greater number for a Unix time
+TIME_MAX_S = 30 * 86_400  # The longest lifetime. The meta commands read a greater number as a Unix time.
 PAUSE_FIRST_S, PAUSE_MAX_S = 0.005, 0.2
 RENEWALS_PER_CLAIM = 3
 
 
 class Codec(Protocol):
-    """Such as the module json."""
+    """Converts results to bytes and back. The module json is a Codec."""
 
     def dumps(self, value: Any, /) -> str | bytes: ...
     def loads(self, data: bytes, /) -> Any: ...
@@ -42,7 +42,7 @@ def _whole_seconds(given: Seconds, name: str, least: int = 0) -> int:
 class _Found:
     key: bytes
     value: bytes | None = None
-    claim: bytes | None = None  # this caller computes the value, and stores it with this flag
+    claim: bytes | None = None  # Set if this caller must compute the value: the CAS flag for storing it.
 
 
 class _Cached:
@@ -91,13 +91,17 @@ class _Cached:
             pause = min(2 * pause, PAUSE_MAX_S)
 
     def _renew(self, found: _Found, computed: Slot[bool]) -> Steps[None]:
-        """Shortly before the others would give up, it lets one take over, and keeps the key for whoever is first."""
+        """Renews the claim until the value is computed.
+
+        Shortly before the waiting callers would time out, it extends only the key's lifetime (flag p). One of them may
+        then take the claim over, and the first value to arrive is stored.
+        """
         yields_at = monotonic() + self._wait - 2 * self._claim_s
         while found.claim:
             yield computed, monotonic() + self._claim_s / RENEWALS_PER_CLAIM
             if computed.value:
                 return
-            with contextlib.suppress(Error):  # the next one may still be in time
+            with contextlib.suppress(Error):  # The next renewal may still be in time.
                 yield from execute(self._scope, "META.GET", found.key, found.claim, f"N{self._claim_s}",
                                    "p" if monotonic() >= yields_at else "u")
 
@@ -112,7 +116,10 @@ class _Cached:
         return value if self._codec is None else self._codec.loads(value)
 
     def _settle(self, found: _Found, result: bytes | BaseException) -> Steps[Any]:
-        """Stores the result, or lets the next caller compute it. An earlier value stands in for an exception."""
+        """Stores and returns the result, or releases the claim so that the next caller can compute the value.
+
+        If `result` is an exception, returns the earlier value, or raises the exception if there is no such value.
+        """
         if found.claim and isinstance(result, bytes):
             try:
                 reply = yield from execute(self._scope, "META.SET", found.key, result, found.claim, f"T{self._ttl}")
@@ -122,7 +129,7 @@ class _Cached:
             except Error as error:
                 logging.getLogger("henge").warning("%r is not cached: %s", found.key, error)
         if found.claim and found.value is None:
-            with contextlib.suppress(Error):  # the claim ends by its timeout
+            with contextlib.suppress(Error):  # If the delete fails, the claim expires by itself.
                 yield from execute(self._scope, "META.DELETE", found.key, found.claim)
         if isinstance(result, bytes):
             return self._decode(result)
@@ -133,12 +140,14 @@ class _Cached:
 
 
 class Cached(_Cached):
-    """A decorator that keeps a function's results in a cache bucket. One caller computes each, and the others wait.
+    """A decorator that keeps a function's results in a cache bucket. One caller computes a result while others wait.
 
-    `key`: a format string over the arguments, or a function of them. `ttl`: 0 for that of the bucket. In the last
-    `refresh_before` seconds, one caller computes the next value. Another caller takes over `compute_timeout` after
-    its death, or shortly before the end of `wait`. `codec` is for results that are not bytes. Without the cache in
-    reach, each caller computes its own.
+    `key` is a format string over the function's arguments, or a function of them. A `ttl` of 0 selects the bucket's
+    TTL. In the last `refresh_before` seconds of a value's life, one caller computes the next value. `codec` converts
+    results that are not bytes.
+
+    Another caller takes over `compute_timeout` after the computing caller has died, or shortly before its own `wait`
+    ends. If the cache is unreachable, each caller computes the result for itself.
     """
 
     def __call__(self, function: Callable[P, T]) -> Callable[P, T]:
@@ -165,7 +174,7 @@ class Cached(_Cached):
 
 
 class AsyncCached(_Cached):
-    """As Client.get_or_compute(), for an async function."""
+    """A decorator that caches the results of an async function. See Client.get_or_compute()."""
 
     def __call__(self, function: Callable[P, Awaitable[T]]) -> Callable[P, Coroutine[Any, Any, T]]:
         key = self._key_maker(function)
@@ -187,6 +196,6 @@ class AsyncCached(_Cached):
 
 
 def invalidate(scope: Scope, key: Key, stale_for: Seconds = 0, **options: Unpack[Options]) -> Steps[None]:
-    """Has the next caller compute a cached value again. The others get the old one for at most `stale_for`."""
+    """Makes the next caller compute a cached value again. Other callers get the old value for at most `stale_for`."""
     seconds = _whole_seconds(stale_for, "stale_for")
     yield from execute(scope, "META.DELETE", _checks.key(key), *(("I", f"T{seconds}") if seconds else ()), **options)

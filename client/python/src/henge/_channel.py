@@ -15,7 +15,7 @@ from ._retry import Cause, Failure
 File = str | os.PathLike[str]
 
 MESSAGE_BYTES_MAX = 64 << 20
-PING_MS = 20_000  # a blocking command may have no deadline, so that only a ping finds its node gone
+PING_MS = 20_000  # A blocking command may have no deadline. Only a ping then detects that its node is gone.
 _MEANINGS = (
     ("Connection refused", "connection refused: is henged running there?"),
     ("Deadline Exceeded", "no answer in time"),
@@ -29,7 +29,7 @@ _MEANINGS = (
 
 @dataclass(frozen=True)
 class Tls:
-    """PEM files, as `henge pki` makes them. A client with a token needs only `ca`."""
+    """The paths of the PEM files for TLS, as `henge pki` makes them. A client with a token needs only `ca`."""
 
     ca: File
     certificate: File | None = None
@@ -57,7 +57,7 @@ def _token(text: str, where: object) -> str:
 
 
 class Dialer:
-    """Reads its files again for each connection. While one can't be used, its last contents count."""
+    """Opens gRPC channels. Reads the TLS and token files for each one, and keeps their last contents if that fails."""
 
     def __init__(self, tls: Tls | None, token: str | None, token_file: File | None, use_proxy: bool) -> None:
         if tls is not None and not isinstance(tls, Tls):
@@ -97,6 +97,6 @@ def failure_of(address: str, end: grpc.RpcError) -> Failure:
         words = "it doesn't know this call: is this the client port of a current henged?"
     if code in (Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED):
         words = next((meaning for part, meaning in _MEANINGS if re.search(part, words, re.IGNORECASE)), words)
-    if code in (Code.CANCELLED, Code.UNKNOWN, Code.INTERNAL):  # gRPC's other words for a broken connection
+    if code in (Code.CANCELLED, Code.UNKNOWN, Code.INTERNAL):  # gRPC also reports a broken connection with these codes.
         code = Code.UNAVAILABLE
     return Failure(Cause.SILENT if code == Code.DEADLINE_EXCEEDED else Cause.LOST, code, f"{address}: {words}")

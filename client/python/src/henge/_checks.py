@@ -67,12 +67,12 @@ def seconds(given: Seconds, name: str, may_be_zero: bool = True) -> float:
 
 
 def ttl_ms(given: Seconds | None) -> int | None:
-    """Rounded up, because 0 means forever."""
+    """Converts a TTL to milliseconds. Rounds up, because 0 means forever."""
     return None if given is None else math.ceil(seconds(given, "ttl") * 1000)
 
 
 def several(given: object, name: str) -> None:
-    """A string would pass as a list of its characters."""
+    """Rejects a single key where a list is expected, because a string would pass as a list of its characters."""
     if isinstance(given, Key):
         raise TypeError(f"{name} must be a list, not {type(given).__name__}")
 

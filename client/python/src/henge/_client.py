@@ -54,15 +54,16 @@ class Client(Handle):
     connect = _blocking(_buckets.connect)
 
     lock = factory(_locks.Lock)
-    campaign = lock  # an election is a lock whose value names the candidate
+    campaign = lock  # An election is a lock whose value names the candidate.
     watch = factory(_watches.Watch)
     get_or_compute = factory(_cache.Cached)
 
     def scan(self, prefix: Key = "", *, cursor: Bytes = b"", part: int = 0, parts: int = 1,
              **options: Unpack[Options]) -> Iterator[Item]:
-        """The keys of a bucket, in ring order. The timeout is for each page.
+        """Yields the keys of a bucket, in ring order. The timeout applies to each page.
 
-        A parallel scan reads only `part`, counted from 0, of so many `parts`. Each key is in exactly one of them.
+        A parallel scan divides the bucket into `parts`, and this call reads number `part`, counted from 0. Each key is
+        in exactly one part.
         """
         scan = Scan(self._scope.using(options), prefix, cursor, part, parts)
         while not scan.done:
@@ -70,16 +71,17 @@ class Client(Handle):
 
     def range(self, prefix: Key, *, start: Key | None = None, end: Key | None = None, reverse: bool = False,
               limit: int | None = None, cursor: Bytes = b"", **options: Unpack[Options]) -> Iterator[Item]:
-        """The keys that begin with `prefix`, sorted by their bytes. It needs a whole hash tag, as "{user7}:" has.
+        """Yields the keys that begin with `prefix`, sorted by their bytes. The timeout applies to each page.
 
-        The bounds are whole keys: from `start` to before `end`, also in reverse. The timeout is for each page.
+        The prefix must contain a whole hash tag, as "{user7}:" does. The bounds are whole keys. `start` is the lower
+        bound and is included, and `end` is the upper bound and is excluded, also with `reverse`.
         """
         keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor)
         while not keys.done:
             yield from run(keys.next_page())
 
     def close(self) -> None:
-        """Ends all calls and watches. Locks are no longer renewed."""
+        """Ends all calls and watches, and stops renewing locks."""
         self._scope.cluster.close()
 
     def __enter__(self) -> Self:

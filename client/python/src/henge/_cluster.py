@@ -1,4 +1,4 @@
-"""The connections of one client and its views, and the choice among them. Thread-safe."""
+"""The connections that a client and its views share, and the choice of a node for each call. Thread-safe."""
 
 import atexit
 import os
@@ -24,7 +24,7 @@ from ._steps import Steps, run, sleep
 from .v1 import admin_pb2
 from .v1 import client_pb2 as pb
 
-SETTLE_S = 0.25  # for the other nodes, once the first is connected
+SETTLE_S = 0.25  # How long connect() waits for the other nodes once the first is connected.
 CONNECT_POLL_S = 0.005
 FETCH_S = 2.0
 CLOSED = "the client is closed: make a new one"
@@ -45,21 +45,22 @@ class Cluster:
     def __init__(self, settings: Settings, dialer: Dialer) -> None:
         self.settings = settings
         self.ring = Ring(admin_pb2.RingReply(cluster=settings.cluster))
-        self.newest_version = 0  # that any node has named
+        self.newest_version = 0  # The highest cluster state version that any node has reported.
         self.closed = False
-        self.random = random.Random()  # os.urandom() would release the GIL, so that frames leave half full
+        self.random = random.Random()  # os.urandom() would release the GIL, and frames would then leave half full.
         self.quota = RetryQuota()
         self.in_flight = InFlight(settings.in_flight_max, settings.in_flight_bytes_max)
         self._dialer = dialer
-        self._pid = 0  # of the process that has connected
+        self._pid = 0  # The id of the process that has connected, or 0 before the first call.
         self._settled = False
         self._lock = threading.Lock()
-        self._nodes: dict[str, Node] = {}  # replaced as a whole, under the lock
-        self._to_ask: queue.SimpleQueue[Node | None] = queue.SimpleQueue()  # for the ring; None closes the client
+        self._nodes: dict[str, Node] = {}  # The nodes by address. The dict is replaced as a whole, under the lock.
+        # The nodes to ask for a newer ring. A None in this queue closes the client.
+        self._to_ask: queue.SimpleQueue[Node | None] = queue.SimpleQueue()
         self._asking: set[Node] = set()
 
     def connect(self, deadline: float) -> Steps[None]:
-        """The first call connects, so that a server can fork its workers before."""
+        """Connects on the first call and not in the constructor, so that a server can fork its workers in between."""
         if self.closed or self._pid != os.getpid():
             self._start()
         if self._settled:
@@ -102,7 +103,7 @@ class Cluster:
             if self.closed:
                 raise Closed(CLOSED)
             if self._pid == 0:
-                self.random.seed()  # or all workers of a server would draw the same op ids
+                self.random.seed()  # Without a new seed, all forked workers of a server would draw the same op ids.
                 forks.note_connected(self)
                 self._keep(self.settings.endpoints)
                 self._pid = os.getpid()
@@ -111,20 +112,20 @@ class Cluster:
 
     def close(self) -> None:
         if self._pid not in (0, os.getpid()):
-            return  # the connections are the parent's
+            return  # The connections belong to the parent process.
         with self._lock:
             self.closed = True
         self.abandon()
         for node in self._nodes.values():
             node.close()
         for node in self._nodes.values():
-            if node.thread.is_alive():  # an interrupt may have kept it from starting
+            if node.thread.is_alive():  # An interrupt may have kept the thread from starting.
                 node.thread.join()
         atexit.unregister(self.close)
         forks.note_closed(self)
 
     def abandon(self) -> None:
-        """Closes it soon. It takes no lock, so the garbage collector may call it."""
+        """Asks the ring thread to close the client. Takes no lock, so the garbage collector may call it."""
         self._to_ask.put(None)
 
     def note_version(self, node: Node, version: int) -> None:
@@ -136,7 +137,7 @@ class Cluster:
     def _follow_ring(self) -> None:
         while node := self._to_ask.get():
             if self.newest_version > self.ring.version and (link := node.link):
-                run(node.fetch_ring(link, FETCH_S))  # if this fails, the next reply asks again
+                run(node.fetch_ring(link, FETCH_S))  # If this fetch fails, the next reply triggers another.
             self._asking.discard(node)
         if not self.closed:
             self.close()
@@ -162,9 +163,10 @@ class Cluster:
 
     def choose(self, owners: Sequence[Member], tried: list[str],
                request: pb.Request | None = None) -> tuple[Node, Link] | None:
-        """The first healthy owner that the call has not tried, or else the next best node. It is added to `tried`.
+        """Returns the first healthy owner that the call has not tried, or else the next best node.
 
-        For a `request`, a node that has lately been much quicker goes before it (P61).
+        If `request` is given, a node that has lately been much quicker is preferred (P61). The chosen node is added to
+        `tried`.
         """
         nodes, now = self._nodes, monotonic()
         best = nodes.get(owners[0].address) if owners and not tried else None
@@ -188,7 +190,8 @@ class Cluster:
         nodes = self._nodes
         places = {owner.address: place for place, owner in enumerate(owners)}
         turns = {address: turn for turn, address in enumerate(tried)}
-        # An endpoint may be an owner under another name, so the conditional writes of a key keep to one here, too.
+        # An endpoint may be an owner under another address. So the conditional writes of a key always try the endpoints
+        # in the same order.
         first = zlib.crc32(request.key) if request and request.if_unchanged else self.random.getrandbits(32)
         for place, address in enumerate(sorted(nodes)):
             places.setdefault(address, len(owners) + (first + place) % len(nodes))
@@ -218,7 +221,7 @@ class Cluster:
         return any(node.link and node is not than for node in self._nodes.values())
 
     def not_connected(self, members: Sequence[Member]) -> list[str]:
-        """The names of those whose connection is down."""
+        """Returns the names of the members whose connection is down."""
         nodes = self._nodes
         return [member.name for member in members if (node := nodes.get(member.address)) and not node.link]
 
@@ -230,6 +233,9 @@ class Cluster:
         return Failure(Cause.UNSENT, Code.UNAVAILABLE, f"no node is connected: {'; '.join(reasons)}")
 
     def code_of_refusal(self, code: int, version: int) -> int:
-        """A node with an older cluster state may refuse what another one serves, such as a call to a new bucket."""
+        """Turns a refusal by a node with an older cluster state into UNAVAILABLE, so that the call is retried.
+
+        Such a node may refuse what other nodes serve, such as a call to a new bucket.
+        """
         by_state = code in (Code.NOT_FOUND, Code.INVALID_ARGUMENT, Code.FAILED_PRECONDITION)
         return Code.UNAVAILABLE if by_state and 0 < version < self.newest_version else code

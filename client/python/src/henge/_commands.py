@@ -1,7 +1,7 @@
 """Redis commands, through Kv.Execute.
 
-The client can't tell reads from writes. So while an attempt is unanswered it marks the next one as a retry, which a
-node runs only if it reads.
+The client can't tell reads from writes. So after an unanswered attempt it marks the next attempt as a retry. A node
+runs a retry only if the command is a read.
 """
 
 import contextlib
@@ -26,7 +26,7 @@ K = TypeVar("K", bound=_checks.Key)
 REQUEST_BYTES_MAX = (8 << 20) - 1024
 ENDLESS_S = 365 * 86_400.0
 PROBE_S = 0.1
-LEAVE_S = 1.0  # so long an interrupted call waits for the end of its blocking command
+LEAVE_S = 1.0  # How long an interrupted call waits for its blocking command to end.
 LEAVE_PAUSE_S = 0.005
 _TIMEOUT_PLACES = {b"blpop": -1, b"brpop": -1, b"blmove": -1, b"brpoplpush": -1, b"bzpopmin": -1, b"bzpopmax": -1,
                    b"blmpop": 1, b"bzmpop": 1}
@@ -62,7 +62,7 @@ def _value(of: pb.CommandValue) -> Any:
 
 
 def wait_of(words: Sequence[bytes]) -> float:
-    """The seconds for which a command may block."""
+    """Returns for how many seconds the command may block, or 0 if it doesn't block."""
     name = words[0].lower()
     place, unit, at = _TIMEOUT_PLACES.get(name), 1.0, 1
     while name in (b"xread", b"xreadgroup") and at < len(words) and (option := words[at].lower()) != b"streams":
@@ -72,12 +72,15 @@ def wait_of(words: Sequence[bytes]) -> float:
     try:
         seconds = 0 if place is None else float(words[place]) * unit or ENDLESS_S
     except (IndexError, ValueError):
-        return 0  # the node says what is wrong
+        return 0  # The node will report the malformed timeout.
     return min(seconds, ENDLESS_S) if seconds > 0 else 0
 
 
 def _undoing(words: Sequence[bytes], result: Any) -> list[Word]:
-    """The command that puts back what a blocking one has popped. Moves and stream entries stay in the cluster."""
+    """Returns the command that puts back what a blocking command has popped.
+
+    Returns an empty list for moves and stream reads, whose items stay in the cluster.
+    """
     name = words[0].lower()
     if not isinstance(result, list) or not name.startswith(b"b"):
         return []
@@ -91,7 +94,7 @@ def _undoing(words: Sequence[bytes], result: Any) -> list[Word]:
 
 
 class _Round:
-    """The attempts for the commands that have no result yet. Only the first of them can block."""
+    """The attempts to run the commands that have no result yet. Only the first of these commands can block."""
 
     def __init__(self, scope: Scope, request: pb.ExecuteRequest, calls: contextlib.ExitStack) -> None:
         self._scope, self._cluster, self._request, self._calls = scope, scope.cluster, request, calls
@@ -107,7 +110,8 @@ class _Round:
 
     def run(self) -> Steps[pb.ExecuteReply]:
         try:
-            if not self._wait:  # the push that it waits for must get through
+            # A blocking command takes no place in flight, because the push that it waits for must get through.
+            if not self._wait:
                 yield from self._cluster.in_flight.enter(self, self._request.ByteSize(), self._attempts.deadline)
             return (yield from self._attempt())
         except Interrupted:
@@ -118,12 +122,15 @@ class _Round:
             self._cluster.in_flight.leave(self)
 
     def _leave(self) -> Steps[None]:
-        """Ends the blocking command, so that it takes no later push. gRPC's cancellation would tell no result."""
+        """Ends the blocking command at the node, so that it pops nothing that is pushed later.
+
+        Cancelling the gRPC call would not tell whether the command has already popped an item.
+        """
         until, end = monotonic() + LEAVE_S, pb.ExecuteRequest(wait_id=self._request.wait_id, ends_wait=True)
         for slot, node in self._open.items():
             while slot.value is None and (left := until - monotonic()) > 0 and (link := node.link):
                 answer = yield from link.ask("Kv/Execute", end, pb.ExecuteReply, left)
-                # NOT_FOUND: this call has overtaken the command. Nodes before release 0.4 refuse it.
+                # NOT_FOUND means that this call has overtaken the command. Nodes before release 0.4 refuse the call.
                 if isinstance(answer, Failure) or answer.code not in (Code.OK, Code.NOT_FOUND):
                     break
                 yield any_of([slot]), monotonic() + LEAVE_PAUSE_S if answer.code else until
@@ -152,7 +159,7 @@ class _Round:
                 yield from self._attempts.retry(answer)
 
     def _choose(self) -> Steps[tuple[Node, Link] | None]:
-        """Each suspect node gets a probe first, because a write would be left in doubt."""
+        """Chooses a node. Probes a suspect node first, because a write that it doesn't answer stays in doubt."""
         probed: list[Node] = []
         while True:
             choice = self._cluster.choose(self._owners, self._attempts.tried)
@@ -172,7 +179,10 @@ class _Round:
         self._open[self._calls.enter_context(link.begin("Kv/Execute", self._request, pb.ExecuteReply, time))] = node
 
     def _collect(self) -> Steps[pb.ExecuteReply | Failure | None]:
-        """A reply, or the last failure once no attempt is open. None: ask another node meanwhile."""
+        """Waits for a reply, and returns it. Returns the last failure once no attempt is in flight.
+
+        Returns None if the node is silent and the caller should ask another node meanwhile.
+        """
         timeout = self._attempts.stretched(self._cluster.settings.failover_timeout)
         while True:
             begun = monotonic()
@@ -236,7 +246,7 @@ def _run(scope: Scope, commands: Iterable[Sequence[Word]], request: pb.ExecuteRe
 
 
 def execute(scope: Scope, *words: Word, **options: Unpack[Options]) -> Steps[Any]:
-    """Runs one Redis command, and returns its RESP3 result. The wait of a blocking one is added to the timeout."""
+    """Runs one Redis command, and returns its RESP3 result. The time that it blocks is added to the timeout."""
     result = (yield from _run(scope.using(options), [words], pb.ExecuteRequest()))[0]
     if isinstance(result, CommandError):
         raise result
@@ -252,14 +262,17 @@ def _checked(replies: Replies, check: bool) -> Replies:
 
 def pipeline(scope: Scope, commands: Iterable[Sequence[Word]], *, check: bool = True,
              **options: Unpack[Options]) -> Steps[Replies]:
-    """Runs Redis commands in one round trip. Without `check`, a command's error is its result."""
+    """Runs Redis commands in one round trip. With check=False, a command's error is returned as its result."""
     return _checked((yield from _run(scope.using(options), commands, pb.ExecuteRequest())), check)
 
 
 def transaction(scope: Scope, commands: Iterable[Sequence[Word]], *, watched: Mapping[K, int] | None = None,
                 check: bool = True, **options: Unpack[Options]) -> Steps[Replies]:
-    """As pipeline(), between MULTI and EXEC. `watched` has the result of execute("WATCH", key) for some keys: if one
-    has changed since, it raises ConditionFailed."""
+    """Runs Redis commands between MULTI and EXEC, and returns their results as pipeline() does.
+
+    `watched` maps keys to the results of execute("WATCH", key). Raises ConditionFailed if one of these keys has changed
+    since.
+    """
     request = pb.ExecuteRequest(transaction=True)
     for key, version in (watched or {}).items():
         request.watched.add(key=_checks.key(key, may_be_empty=True), version=version)

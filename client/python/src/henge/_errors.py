@@ -5,7 +5,7 @@ from typing import Any
 
 
 class Code(enum.IntEnum):
-    """google.rpc.Code, as docs/reference/errors.md explains it."""
+    """The status codes of google.rpc.Code. docs/reference/errors.md explains each."""
 
     OK = 0
     CANCELLED = 1
@@ -30,7 +30,7 @@ class Code(enum.IntEnum):
         return cls.UNKNOWN
 
 
-# The same call may succeed a moment later.
+# After an error with one of these codes, the same call may succeed a moment later.
 TRANSIENT = frozenset({Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.RESOURCE_EXHAUSTED})
 
 
@@ -54,7 +54,7 @@ class NotApplied(Error):
 
 
 class Unavailable(NotApplied):
-    """The cluster could not serve the call within its timeout, or has no room."""
+    """The cluster could not serve the call within its timeout, or is out of capacity."""
 
     code = Code.UNAVAILABLE
 
@@ -66,19 +66,19 @@ class InvalidArgument(NotApplied, ValueError):
 
 
 class NotFound(NotApplied):
-    """There is no such bucket, or no value to touch."""
+    """The bucket doesn't exist, or the key to touch has no value."""
 
 
 class AlreadyExists(NotApplied):
-    """There is a bucket of that name."""
+    """A bucket with this name already exists."""
 
 
 class AccessDenied(NotApplied):
-    """The nodes don't know this client, or it lacks the role."""
+    """The nodes don't know this client, or the client lacks the role for the call."""
 
 
 class ConditionFailed(NotApplied):
-    """The key has changed. In a linearizable bucket, `value` and `version` show it."""
+    """The key has changed. In a linearizable bucket, `value` and `version` hold the key's current state."""
 
     code = Code.ABORTED
     value: bytes | None = None

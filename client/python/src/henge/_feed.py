@@ -18,12 +18,12 @@ PAUSE_S, PAUSE_MAX_S = 0.05, 1.0
 
 
 class _Stream:
-    """The watch at one node, which ends with this object."""
+    """A watch at one node. The watch is closed when this object is garbage collected."""
 
     def __init__(self, link: Link, request: pb.WatchRequest) -> None:
         self._address = link.address
         self._watch = link.watch(request)
-        self._next: Answer | None = None  # it outlasts a reader that is cancelled
+        self._next: Answer | None = None  # The read in flight. It is kept if the reader is cancelled.
         self._silent_at = 0.0
         self.cancel = weakref.finalize(self, self._watch.close)
 
@@ -45,9 +45,9 @@ class Feed:
         self.scope = scope
         self.present: dict[bytes, Change] = {}
         self.changes: collections.deque[Change] = collections.deque()
-        self.error: Error | None = None  # why it is not current
+        self.error: Error | None = None  # Why the feed is out of date, or None if it is current.
         self._request = pb.WatchRequest(bucket=scope.bucket, key=_checks.key(watched, key is None), prefix=key is None)
-        self._unnamed: set[bytes] = set()  # by the snapshot so far
+        self._unnamed: set[bytes] = set()  # The known keys that the incoming snapshot has not listed yet.
         self._has_snapshot = False
         self._stream: _Stream | None = None
         self._tried: list[str] = []
@@ -64,7 +64,7 @@ class Feed:
             stream.cancel()
 
     def open(self) -> Steps[None]:
-        """Waits for the first snapshot. The timeout is for each of its parts."""
+        """Waits for the first snapshot. The timeout applies to each part of the snapshot."""
         deadline = yield from self.scope.begin()
         while not self._has_snapshot and not self._closed.value:
             known = len(self.present)
@@ -75,7 +75,7 @@ class Feed:
                 raise self.error
 
     def next_change(self) -> Steps[Change | None]:
-        """None after close()."""
+        """Waits for the next change and returns it. Returns None after close()."""
         if not self._closed.value:
             yield from self.open()
         while not self.changes and not self._closed.value:

@@ -28,12 +28,15 @@ class Handle:
                  failover_timeout: Seconds = 0.5, cluster: str | None = None, endpoints_only: bool = False,
                  use_proxy: bool = False, in_flight_max: int = 65_536, in_flight_bytes_max: int = 256 << 20,
                  **options: Unpack[Options]) -> None:
-        """`endpoints`: host:port of any nodes, separated by commas. The first call connects.
+        """Makes a client. The first call connects.
 
-        `failover_timeout`: calls go to another node if theirs has served none for so long. `cluster`: its id; by
-        default the client stays with the first that answers. `endpoints_only`: dial no other node. `use_proxy`: heed
-        http_proxy and its kin. `in_flight_max` and `in_flight_bytes_max`: further calls wait for their turn. `options`
-        are the defaults of all calls.
+        `endpoints`: host:port of any nodes, separated by commas.
+        `failover_timeout`: a call goes to another node once its node has served no call for this long.
+        `cluster`: the id of the cluster. By default the client stays with the first cluster that answers.
+        `endpoints_only`: dial no node other than the endpoints.
+        `use_proxy`: obey http_proxy and the related environment variables.
+        `in_flight_max` and `in_flight_bytes_max`: calls beyond these limits wait for their turn.
+        `options`: the defaults of all calls.
         """
         settings = Settings(_checks.endpoints(endpoints), endpoints_only,
                             None if cluster is None else _checks.text(cluster, "cluster"),
@@ -45,13 +48,13 @@ class Handle:
         weakref.finalize(self._scope.keepalive, self._scope.cluster.abandon).atexit = False
 
     def with_options(self, **options: Unpack[Options]) -> Self:
-        """A view with other defaults. It shares the connections, so closing one closes all."""
+        """Returns a view with other default options. Views share the connections, so closing one closes all."""
         view = copy.copy(self)
         view._scope = self._scope.using(options)
         return view
 
     def bucket(self, name: str) -> Self:
-        """A view whose calls go to this bucket."""
+        """Returns a view whose calls go to the bucket `name`."""
         return self.with_options(bucket=name)
 
     def __repr__(self) -> str:
@@ -60,7 +63,7 @@ class Handle:
 
 
 def describe(method: Callable[..., object], like: Callable[..., object]) -> None:
-    """Lets help() show the method's real parameters and result."""
+    """Copies the name, docstring and signature of `like` to `method`, so that help() shows them."""
     functools.update_wrapper(method, like, assigned=("__name__", "__doc__"), updated=())
     signature = inspect.signature(like)
     first, *rest = signature.parameters.values()
@@ -70,7 +73,7 @@ def describe(method: Callable[..., object], like: Callable[..., object]) -> None
 
 
 def factory(kind: Callable[Concatenate[Scope, P], T]) -> Callable[Concatenate[Handle, P], T]:
-    """A method that makes an object for the client's scope."""
+    """Returns a method that constructs a `kind` with the client's scope."""
 
     def method(self: Handle, /, *arguments: P.args, **keywords: P.kwargs) -> T:
         return kind(self._scope, *arguments, **keywords)

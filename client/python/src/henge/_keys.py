@@ -21,7 +21,7 @@ COVERS_NO_VALUE = "this context covers no value: read the key, and pass that con
 
 
 def get(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Read]:
-    """Reads a key. An absent one has no values, but a context."""
+    """Reads a key. The result for an absent key has no values, but it has a context."""
     scope, raw = scope.using(options), _checks.key(key)
     deadline = yield from scope.begin()
     return read_of(raw, (yield from Request(scope, deadline, pb.OP_GET, raw).send()))
@@ -29,16 +29,17 @@ def get(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Read]:
 
 def put(scope: Scope, key: Key, value: Bytes, *, context: Bytes | None = None, ttl: Seconds | None = None,
         blind: bool = False, **options: Unpack[Options]) -> Steps[Receipt]:
-    """Replaces the values that `context` covers, or without one those that the key has now.
+    """Replaces the values that `context` covers. Without a context, replaces all current values of the key.
 
-    `ttl`: None for that of the bucket, 0 for never. `blind` replaces nothing: the value becomes a sibling.
+    A `ttl` of None selects the bucket's TTL, and 0 means that the value never expires. A `blind` put replaces nothing:
+    the value becomes a sibling.
     """
     return _mutate(scope.using(options), pb.OP_PUT, _checks.key(key), context, blind, value=_checks.data(value),
                    ttl_ms=_checks.ttl_ms(ttl))
 
 
 def delete(scope: Scope, key: Key, *, context: Bytes | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
-    """Deletes the values that `context` covers, or without one those that the key has now."""
+    """Deletes the values that `context` covers. Without a context, deletes all current values of the key."""
     return _mutate(scope.using(options), pb.OP_DELETE, _checks.key(key), context, blind=False)
 
 
@@ -55,7 +56,7 @@ def _mutate(scope: Scope, op: pb.Op, key: bytes, context: Bytes | None, blind: b
     may_be_versioned = bucket is None or bucket.kind == "versioned"
     if may_be_versioned and scope.cluster.ring.replacing_writes:
         return (yield from Request(scope, deadline, op, key, replace=True, **fields).write())
-    # Before cluster version 0.6 the client reads what it replaces.
+    # Before cluster version 0.6, the client must read the key to get the context of the values that it replaces.
     rounds = Attempts(deadline, scope.cluster.quota)
     while may_be_versioned:
         seen = yield from _read_before(scope, deadline, key, may_be_blind=op == pb.OP_PUT)
@@ -73,12 +74,15 @@ def _mutate(scope: Scope, op: pb.Op, key: bytes, context: Bytes | None, blind: b
         else:
             receipt.blind = seen is None
             return receipt
-    # With a context, it would be a compare-and-set.
+    # Linearizable and typed buckets get no context, because it would turn the write into a compare-and-set.
     return (yield from Request(scope, deadline, pb.OP_SET if op == pb.OP_PUT else op, key, **fields).write())
 
 
 def _read_before(scope: Scope, deadline: float, key: bytes, may_be_blind: bool) -> Steps[pb.Reply | None]:
-    """None if a put should go on without it: a sloppy one is always taken (P14)."""
+    """Reads the key before a put or delete that has no context.
+
+    Returns None if the read fails and the put should go on blind, because a sloppy put is always accepted (P14).
+    """
     sloppy = not scope.is_strict()
     may_be_blind &= sloppy
     quorums = [None, 1] if sloppy and scope.quorum == 1 else [None]
@@ -103,12 +107,12 @@ def _write(scope: Scope, op: pb.Op, key: Key, **fields: Any) -> Steps[Receipt]:
 
 
 def touch(scope: Scope, key: Key, ttl: Seconds | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
-    """Lets the values last for `ttl` from now, or for the bucket's TTL. Raises NotFound if there is none."""
+    """Makes the key's values expire `ttl` from now, by default the bucket's TTL. Raises NotFound if it has no value."""
     return _write(scope.using(options), pb.OP_TOUCH, key, ttl_ms=_checks.ttl_ms(ttl))
 
 
 def persist(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Receipt]:
-    """Lets the values last forever. Raises NotFound if there is none."""
+    """Removes the expiry of the key's values. Raises NotFound if the key has no value."""
     return _write(scope.using(options), pb.OP_PERSIST, key)
 
 
@@ -130,10 +134,10 @@ def _write_if(scope: Scope, key: Key, deletes: bool, version: int | None, equals
 
 def put_if(scope: Scope, key: Key, value: Bytes, *, version: int | None = None, equals: Bytes | None = None,
            ttl: Seconds | None = None, context: Bytes | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
-    """Writes the value only if a condition holds. Otherwise it raises ConditionFailed.
+    """Writes the value only if a condition holds. Otherwise raises ConditionFailed.
 
-    `context`, in any bucket: nobody has written the key since the read that returned it. `version` and `equals` are for
-    linearizable buckets, in which an absent key has version 0.
+    `context` works in any bucket. It requires that nobody has written the key since the read that returned the context.
+    `version` and `equals` need a linearizable bucket, in which an absent key has version 0.
     """
     return _write_if(scope.using(options), key, False, version, equals, context, value=_checks.data(value),
                      ttl_ms=_checks.ttl_ms(ttl))
@@ -141,7 +145,7 @@ def put_if(scope: Scope, key: Key, value: Bytes, *, version: int | None = None, 
 
 def delete_if(scope: Scope, key: Key, *, version: int | None = None, equals: Bytes | None = None,
               context: Bytes | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
-    """As put_if(), for a delete."""
+    """Deletes the key only if a condition holds. Otherwise raises ConditionFailed. See put_if()."""
     return _write_if(scope.using(options), key, True, version, equals, context)
 
 
@@ -159,7 +163,7 @@ def _batch(scope: Scope, calls: dict[K, Steps[T]]) -> Steps[dict[K, T]]:
     failures: list[Error] = []
 
     def unless_failed(call: Steps[T]) -> Steps[T]:
-        if failures:  # or each window would wait for a whole timeout
+        if failures:  # Stop after a failure, or each window of the batch would wait for a whole timeout.
             raise Unavailable(f"not sent, because an earlier key of the batch has failed: {failures[0]}")
         try:
             return (yield from call)
@@ -176,7 +180,7 @@ def _batch(scope: Scope, calls: dict[K, Steps[T]]) -> Steps[dict[K, T]]:
 
 
 def get_many(scope: Scope, keys: Iterable[K], **options: Unpack[Options]) -> Steps[dict[K, Read]]:
-    """Reads many keys at once. The timeout is for each. Raises BatchError."""
+    """Reads many keys at once. The timeout applies to each key. Raises BatchError if any key fails."""
     _checks.several(keys, "keys")
     scope = scope.using(options)
     return _batch(scope, {key: get(scope, _checks.key(key)) for key in keys})
@@ -184,13 +188,13 @@ def get_many(scope: Scope, keys: Iterable[K], **options: Unpack[Options]) -> Ste
 
 def put_many(scope: Scope, items: Mapping[K, Bytes], *, ttl: Seconds | None = None, blind: bool = False,
              **options: Unpack[Options]) -> Steps[dict[K, Receipt]]:
-    """Writes many keys at once, each by itself. The timeout is for each. Raises BatchError."""
+    """Writes many keys at once, not atomically. The timeout applies to each key. Raises BatchError if any fails."""
     scope = scope.using(options)
     return _batch(scope, {key: put(scope, key, value, ttl=ttl, blind=blind) for key, value in dict(items).items()})
 
 
 def delete_many(scope: Scope, keys: Iterable[K], **options: Unpack[Options]) -> Steps[dict[K, Receipt]]:
-    """As put_many(), for deletes."""
+    """Deletes many keys at once, not atomically. The timeout applies to each key. Raises BatchError if any fails."""
     _checks.several(keys, "keys")
     scope = scope.using(options)
     return _batch(scope, {key: delete(scope, key) for key in keys})

@@ -1,28 +1,30 @@
-"""The recent latency of one kind of call at one node, and whether calls should prefer another node for it (P61).
+"""The recent latency of one kind of call at one node, and whether such calls should prefer another node (P61).
 
-The rules are those of the C++ SDK's RecentLatency. Pure.
+The rules are those of RecentLatency in the C++ SDK. This module does no I/O and reads no clock.
 """
 
-WINDOW_S, WINDOW_ANSWERS_MIN = 0.4, 2  # a window ends once it has both
+WINDOW_S, WINDOW_ANSWERS_MIN = 0.4, 2  # A window ends once it has lasted this long and has this many answers.
 MARGIN_S = 0.005
-USUAL_PARTS, OUTLIER_FACTOR = 8, 4  # an answer is one part of the usual time, and at most so many times that time
-MEMORY_S = 60.0  # a node that has not answered for so long may have become quick
+# An answer has a weight of 1/USUAL_PARTS in the moving average, and is capped at OUTLIER_FACTOR times that average.
+USUAL_PARTS, OUTLIER_FACTOR = 8, 4
+MEMORY_S = 60.0  # Measurements expire after this time, because the node may have become quick.
 CALLS_PER_TRIAL, LATENCIES_PER_TRIAL, TRIAL_PAUSE_MAX_S = 32, 10, 2.0
 
 
 class RecentLatency:
-    """The shortest of the last one or two windows, so a slow key doesn't count, and one quick answer clears a node.
+    """Tracks the shortest answer time of the last one or two windows.
 
-    Threads share it without a lock: a lost update only sends a call to another node.
+    So a slow key doesn't count against a node, and one quick answer makes the node count as quick again. Threads share
+    this object without a lock: a lost update only sends a call to another node.
     """
 
     def __init__(self) -> None:
-        self.latency = 0.0  # until the first window has ended
-        self._usual = 0.0  # a moving average
+        self.latency = 0.0  # In seconds. It is 0 until the first window has ended.
+        self._usual = 0.0  # The moving average of the answer times.
         self._previous_min = self._window_min = self._window_began = 0.0
         self._window_answers = 0
         self._answered_at = self._tried_at = float("-inf")
-        self._avoided = 0  # calls since the last trial
+        self._avoided = 0  # The number of calls that have avoided this node since its last trial call.
 
     def note_answer(self, took: float, now: float) -> None:
         usual = self._usual
@@ -36,19 +38,20 @@ class RecentLatency:
         self.latency, self._answered_at = min(self._previous_min, self._window_min), now
 
     def is_quick(self) -> bool:
-        """Whether no node can be much quicker."""
+        """Returns whether the latency is so low that no other node can be much quicker."""
         return self.latency <= MARGIN_S
 
     def is_much_slower_than(self, other: "RecentLatency", now: float) -> bool:
-        """The other's usual time counts, as the few trials of an avoided node seldom match its shortest.
+        """Returns whether this node's shortest time is more than twice the usual time of `other`, plus a margin.
 
-        A node of which nothing recent is known counts as quick, so that calls find out.
+        The usual time counts for `other`, because the few trial calls to an avoided node seldom match the shortest time
+        of `other`. A node without recent answers counts as quick, so that calls go there and measure it.
         """
-        usual = max(other._usual, other.latency)  # the average lags behind when all nodes become slow
+        usual = max(other._usual, other.latency)  # The average lags behind when all nodes become slow.
         return self.latency > 2 * (usual if now - other._answered_at < MEMORY_S else 0) + MARGIN_S
 
     def take_trial(self, now: float) -> bool:
-        """Counts a call that would avoid this node. True: it goes here, to find out whether the node is quick again."""
+        """Counts a call that would avoid this node. Returns True if it should go here anyway, to measure the node."""
         self._avoided += 1
         pause = min(LATENCIES_PER_TRIAL * self.latency, TRIAL_PAUSE_MAX_S)
         if self._avoided < CALLS_PER_TRIAL or now - self._tried_at < pause:

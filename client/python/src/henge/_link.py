@@ -26,8 +26,9 @@ from .v1 import client_pb2 as pb
 M = TypeVar("M", bound=Message)
 
 FRAME_REQUESTS_MAX = 1024
-FRAME_BYTES = 1 << 20  # a frame ends with the request that passes this
-CALLS_PER_CHANNEL = 1000  # a node takes 1,024 on one connection, and further ones would wait for blocked commands
+FRAME_BYTES = 1 << 20  # A frame ends with the request that takes it past this size.
+# A node takes 1,024 calls on one connection. Further calls would wait for blocked commands to end.
+CALLS_PER_CHANNEL = 1000
 CLOCK_DRIFT_MAX = 1 / 2000
 
 
@@ -36,20 +37,22 @@ class Link:
         self.address = address
         self._channel = dialer.dial(address)
         self._dialer = dialer
-        self._calls: dict[grpc.Channel, set[Any]] = {self._channel: set()}  # the worker adds channels
+        # The calls in flight on each channel. The worker thread adds channels.
+        self._calls: dict[grpc.Channel, set[Any]] = {self._channel: set()}
         self._watches: WatchStream | None = None
         self._watching = threading.Lock()
         self.replace_validity = ReplaceValidity()
         self._metadata = dialer.metadata()
         self._gone = Failure(Cause.UNSENT, Code.UNAVAILABLE, f"{address}: the connection has ended")
         self._ids = itertools.count(1)
-        self._outbox: queue.SimpleQueue[int] = queue.SimpleQueue()  # ids; 0 ends the stream
+        # The ids of the requests to send. A 0 ends the stream.
+        self._outbox: queue.SimpleQueue[int] = queue.SimpleQueue()
         self._unsent: dict[int, bytes] = {}
         self._waiting: dict[int, Slot[pb.Reply | Failure]] = {}
         self._ended = False
-        self._clock = (float("-inf"), 0.0)  # the lead of the node's clock, and when that was heard
+        self._clock = (float("-inf"), 0.0)  # How far the node's clock is ahead of ours, and when that was measured.
         self.greeting_took = 0.0
-        self._starting = threading.Lock()  # gRPC can't start a call while its channel closes
+        self._starting = threading.Lock()  # gRPC can't start a call while its channel closes.
         self._closed = False
         self._tasks: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
         self.worker = threading.Thread(target=self._work, name=f"henge calls {address}", daemon=True)
@@ -63,7 +66,7 @@ class Link:
                 channel.close()
         if self._watches:
             self._watches.end(self._gone)
-        # gRPC ends its threads only once no channel is left, and a fork before that is of no use.
+        # gRPC ends its threads only once no channel is left. A process that is forked before then can't use gRPC.
         self._calls.clear()
         del self._channel
 
@@ -72,7 +75,7 @@ class Link:
         self._tasks.put(None)
 
     def _call(self, kind: str, method: str, reply: type[Message], start: Callable[[Any], Any]) -> Any:
-        """On the worker. `start` gets the stub of a channel that has room."""
+        """Starts a call by passing `start` the stub of a channel with spare capacity. Runs on the worker thread."""
         free = (channel for channel, calls in self._calls.items() if len(calls) < CALLS_PER_CHANNEL)
         channel = next(free, None) or self._dialer.dial(self.address)
         calls = self._calls.setdefault(channel, set())
@@ -82,14 +85,14 @@ class Link:
         return call
 
     def _open(self, start: Callable[[], Any]) -> Callable[[], None]:
-        """Has the worker start a call, unless the link closes first. Returns a function that cancels it."""
+        """Queues `start` for the worker thread, which skips it if the link closes first. Returns a cancel function."""
         calls = []
         self._tasks.put(lambda: calls.append(start()))
         return lambda: self._tasks.put(lambda: calls and calls.pop().cancel())
 
     @contextlib.contextmanager
     def begin(self, method: str, request: Message, reply: type[M], timeout: float) -> Iterator[Slot[M | Failure]]:
-        """A single call, which is cancelled at the end of the block."""
+        """Starts a unary call, and yields the slot for its result. Cancels the call at the end of the with block."""
         slot: Slot[M | Failure] = Slot()
         data, was_closed = request.SerializeToString(), self._closed
 
@@ -157,7 +160,7 @@ class Link:
         self._waiting.pop(number, None)
 
     def node_time(self, ours: float) -> float:
-        """The node's clock shows at least this when monotonic() shows `ours`."""
+        """Returns a lower bound for the node's clock at the moment when monotonic() shows `ours`."""
         lead, heard = self._clock
         return ours + lead - (ours - heard) * CLOCK_DRIFT_MAX
 
@@ -166,7 +169,7 @@ class Link:
         self._clock = (max(time_us / 1e6, self.node_time(now)) - now, now)
 
     def _frames(self) -> Iterator[bytes]:
-        """Protobuf reads frames that follow each other as one."""
+        """Yields the queued one-request frames, concatenated. Protobuf parses a concatenation as one frame."""
         parts, size = [], 0
         while number := self._outbox.get():
             parts.append(self._unsent.pop(number, b""))
@@ -176,7 +179,7 @@ class Link:
                 parts, size = [], 0
 
     def serve(self, cluster: str, on_ready: Callable[[], None], on_version: Callable[[int], None]) -> Failure:
-        """Hands out replies until the stream ends."""
+        """Opens the request stream, and delivers its replies until it ends. Returns why it has ended."""
         self._metadata += (("henge-cluster", cluster),)
         message = self._gone.message
         try:
@@ -202,7 +205,7 @@ class Link:
         return Failure(Cause.LOST, Code.UNAVAILABLE, message)
 
     def end(self, failure: Failure) -> None:
-        """Fails the requests of the stream, which has ended."""
+        """Fails the requests in flight after the stream has ended."""
         self._ended = True
         self._outbox.put(0)
         for number, slot in self._waiting.copy().items():

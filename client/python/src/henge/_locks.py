@@ -25,12 +25,15 @@ class _Lock:
 
     @property
     def token(self) -> int:
-        """Greater than that of each earlier holder. The resource should refuse one below the greatest it has seen."""
+        """The fencing token, which is greater than the token of each earlier holder.
+
+        The protected resource should refuse a token below the greatest that it has seen.
+        """
         return self._tenure.token
 
     @property
     def held(self) -> bool:
-        """It turns false a tenth of the TTL before another client can get the lock."""
+        """Whether the lock is still held. Turns false a tenth of the TTL before another client can get the lock."""
         return self._tenure.held()
 
     def _begin(self) -> Tenure:
@@ -40,7 +43,7 @@ class _Lock:
         return self._tenure
 
     def _end(self, failed: bool) -> Steps[None]:
-        """After a failure it raises nothing, so that the first exception stays."""
+        """Releases the lock. If `failed`, raises nothing, so that the caller's exception is not replaced."""
         if self._in_use.locked():
             tenure = self._tenure
             self._in_use.release()
@@ -50,12 +53,14 @@ class _Lock:
 class Lock(_Lock):
     """A lock that `with` acquires, renews and releases.
 
-    `ttl`: how long it outlives a holder that has died. `wait`: None for as long as it takes, 0 to take only a free
-    lock. `value`: what reads and watches of the key show. `on_lost` runs in another thread.
+    `ttl`: how long the lock outlives a holder that has died.
+    `wait`: how long to wait for another holder. None waits without limit, and 0 takes only a free lock.
+    `value`: what reads and watches of the lock's key show.
+    `on_lost`: called in another thread if the lock is lost.
     """
 
     def acquire(self) -> Self:
-        """Raises LockHeld once the wait is over."""
+        """Waits for the lock and takes it. Raises LockHeld if another client still holds it when the wait is over."""
         tenure = self._begin()
         try:
             run(tenure.acquire())
@@ -65,7 +70,7 @@ class Lock(_Lock):
         return self
 
     def release(self) -> None:
-        """Raises LockLost if it has ended before."""
+        """Releases the lock. Raises LockLost if the lock was lost before."""
         run(self._end(failed=False))
 
     def __enter__(self) -> Self:
@@ -76,7 +81,7 @@ class Lock(_Lock):
 
 
 class AsyncLock(_Lock):
-    """As Lock, for `async with`."""
+    """A lock that `async with` acquires, renews and releases. It takes the same arguments as Lock."""
 
     async def acquire(self) -> Self:
         tenure = self._begin()
@@ -98,7 +103,7 @@ class AsyncLock(_Lock):
 
 
 def leader(scope: Scope, name: Key, **options: Unpack[Options]) -> Steps[Leader | None]:
-    """The winner of an election, or the holder of a lock. watch(name) shows each change."""
+    """Returns the winner of an election or the holder of a lock, or None. watch(name) shows each change."""
     read = yield from _keys.get(scope, name, **options)
     if not read.facts.linearizable:
         raise InvalidArgument("an election needs a linearizable bucket: name one with bucket=")

@@ -18,30 +18,34 @@ RECONNECT_FIRST_S, RECONNECT_MAX_S = 0.05, 1.0
 AVOID_S = 0.1
 TRIAL_INTERVAL_S = 1.0
 FAILURES_TO_SUSPECT = 3
-ROUND_TRIP_MAX_S = 0.5  # answers that take longer are late because of the node's work, not its distance
+ROUND_TRIP_MAX_S = 0.5  # The cap on round trip estimates. Slower answers are due to the node's work, not its distance.
 
 
 class Health:
-    """Threads share it without a lock: a lost update only sends a call to another node."""
+    """The recent latency and failures of one node.
+
+    Threads share it without a lock: a lost update only sends a call to another node.
+    """
 
     def __init__(self, greeting_took: float = 0) -> None:
         self.served_at = float("-inf")
         self.avoid_until = 0.0
-        self.suspect = False  # it gets one trial call in each interval
+        self.suspect = False  # A suspect node gets only one trial call every TRIAL_INTERVAL_S.
         self.reads, self.writes = RecentLatency(), RecentLatency()
         self._greeting_took = greeting_took
         self._failures = 0
 
     def latency_of(self, request: pb.Request) -> RecentLatency | None:
-        """None if the request keeps to its first owner, however slow that is (P61)."""
+        """Returns the latency that routes the request, or None if it stays with its first owner however slow (P61)."""
         if request.op == pb.OP_GET:
             return self.reads
-        # Conditional writes at two owners would compete for the key's lease. Locks and other sites make a node wait.
+        # Conditional writes at two owners would compete for the key's lease. Lock requests and writes that wait for
+        # other sites take long at any node.
         keeps = request.if_unchanged or request.sites or request.op in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK)
         return None if keeps else self.writes
 
     def round_trip(self) -> float:
-        """The time that the node's quickest answers have lately taken, or else its greeting."""
+        """Estimates the round trip from the node's quickest recent answers, or else from the time of its greeting."""
         reads, writes = self.reads.latency, self.writes.latency
         return min(min(reads, writes) or reads or writes or self._greeting_took, ROUND_TRIP_MAX_S)
 
@@ -54,7 +58,7 @@ class Health:
         self.avoid_until = max(self.avoid_until, monotonic() + AVOID_S)
 
     def note_failure(self, timeout: float) -> None:
-        """One call may fail because of its own key."""
+        """Counts a failed call. Only several make the node suspect, because one call may fail due to its own key."""
         self._failures += 1
         if self._failures >= FAILURES_TO_SUSPECT:
             self.note_silence(timeout)
@@ -67,11 +71,11 @@ class Health:
 class Node:
     def __init__(self, address: str, dialer: Dialer, connect_timeout: float,
                  on_ring: Callable[[admin_pb2.RingReply], str], on_version: Callable[["Node", int], None]) -> None:
-        """`on_ring` returns the id of the client's cluster."""
+        """`on_ring` receives each fetched ring, and returns the id of the client's cluster."""
         self.address = address
         self.health = Health()
-        self.link: Link | None = None  # while it takes requests
-        self.failure: Failure | None = None  # why it doesn't
+        self.link: Link | None = None  # Set while the node takes requests.
+        self.failure: Failure | None = None  # Why the node takes no requests.
         self.foreign = False
         self._dialer, self._connect_timeout = dialer, connect_timeout
         self._on_ring, self._on_version = on_ring, on_version
@@ -87,7 +91,7 @@ class Node:
             self._dialed.close()
 
     def fetch_ring(self, link: Link, timeout: float) -> Steps[str | Failure]:
-        """Returns the cluster's id."""
+        """Fetches the ring from this node and passes it to `on_ring`. Returns the cluster's id."""
         reply = yield from link.ask("Admin/GetRing", admin_pb2.RingRequest(), admin_pb2.RingReply, timeout)
         if isinstance(reply, Failure):
             return reply
@@ -99,7 +103,8 @@ class Node:
         return ours
 
     def _stay_connected(self) -> None:
-        # A new channel looks the name up again, has the present certificates, and none of gRPC's backoff.
+        # Each connection gets a new channel. A new channel resolves the host name again, uses the current certificates,
+        # and starts without gRPC's backoff.
         while not self._closed.is_set():
             self._dialed = link = Link(self.address, self._dialer)
             if not self._closed.is_set():

@@ -1,4 +1,4 @@
-"""Fits gRPC, whose state belongs to the whole process, to forks and green threads."""
+"""Makes gRPC, whose state belongs to the whole process, work with forks and green threads."""
 
 import functools
 import gc
@@ -12,7 +12,7 @@ import grpc
 
 from ._errors import NotApplied
 
-GEVENT_THREADS = 256  # each channel waits in one of gevent's pool, which starts them on demand
+GEVENT_THREADS = 256  # Each channel blocks one thread of gevent's pool. The pool starts threads on demand.
 END_S = 1.0
 END_POLL_S = 0.005
 CLOSES_EPOLL_SINCE = (1, 56)
@@ -24,7 +24,7 @@ if tuple(map(int, grpc.__version__.split(".")[:2])) < CLOSES_EPOLL_SINCE:
 
 
 def _native_threads() -> set[int]:
-    """Those that Python has not started, as far as the system tells."""
+    """Returns the ids of the threads that Python has not started, or an empty set if the system doesn't tell."""
     try:
         return set(map(int, os.listdir("/proc/self/task"))) - {thread.native_id for thread in threading.enumerate()}
     except OSError:
@@ -32,12 +32,16 @@ def _native_threads() -> set[int]:
 
 
 class Forks:
-    """gRPC doesn't survive a fork. It ends its threads a moment after its last channel, and can then begin anew."""
+    """Tracks forks, which a running gRPC doesn't survive.
+
+    gRPC ends its threads a moment after its last channel has closed. It can then start again, also in a forked child.
+    """
 
     def __init__(self) -> None:
-        self.is_doubtful = False  # this process was forked while gRPC may have run
-        self._connected: dict[object, int] = {}  # the process of each client
-        self._threads_before: set[int] | None = None  # None: gRPC has ended
+        self.is_doubtful = False  # True if this process was forked while gRPC may have been running.
+        self._connected: dict[object, int] = {}  # The id of the process in which each client has connected.
+        # The native threads from before gRPC started, or None while gRPC is not running.
+        self._threads_before: set[int] | None = None
         self._lingers = False
         if hasattr(os, "register_at_fork"):
             os.register_at_fork(before=self._await_end, after_in_child=self._begin_child)
@@ -51,7 +55,7 @@ class Forks:
         self._connected.pop(client, None)
 
     def is_spoiled(self) -> bool:
-        """One client that was connected at the fork spoils it for all."""
+        """Returns whether a client was connected when this process was forked. No client can work here then."""
         return any(pid != os.getpid() for pid in self._connected.copy().values())
 
     def _await_end(self) -> None:
@@ -59,7 +63,7 @@ class Forks:
         if before is None or self._connected:
             return
         if _native_threads() - before:
-            gc.collect()  # an exception's frames may keep a channel
+            gc.collect()  # The frames of an exception may keep a channel alive.
         while _native_threads() - before and monotonic() < until:
             sleep(END_POLL_S)
         self._lingers, self._threads_before = monotonic() >= until, None
@@ -79,7 +83,7 @@ def _use_gevent() -> None:
 
 
 def fit_to_green_threads() -> None:
-    """Before a connection. Otherwise gRPC's first wait would stop all greenlets."""
+    """Adapts gRPC to gevent, and rejects eventlet. Must run before connecting, or gRPC would block all greenlets."""
     eventlet, gevent = sys.modules.get("eventlet.patcher"), sys.modules.get("gevent.monkey")
     if eventlet and eventlet.is_monkey_patched("thread"):
         raise NotApplied("gRPC would hang in eventlet's threads: use gevent, real threads, or the Redis port")

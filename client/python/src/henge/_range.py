@@ -11,14 +11,17 @@ from ._steps import Steps
 from .v1 import client_pb2 as pb
 
 LIMIT_MAX = (1 << 63) - 1
-PAGE_KEYS_MAX = 10_000  # a node sends no more
-PAGE_KEYS = 1000  # of a loop, whatever its limit is
+PAGE_KEYS_MAX = 10_000  # A node sends at most this many keys in a page.
+PAGE_KEYS = 1000  # The most keys that range() asks for at once, whatever its limit is.
 
 
 def range_page(scope: Scope, prefix: _checks.Key, *, start: _checks.Key | None = None, end: _checks.Key | None = None,
                reverse: bool = False, limit: int = PAGE_KEYS, cursor: _checks.Bytes = b"",
                **options: Unpack[Options]) -> Steps[Page]:
-    """One page of range(). With large values or many deleted keys it is short or empty: only .done tells the end."""
+    """Returns one page of range().
+
+    Large values or many deleted keys make a page short or even empty. Only the page's `done` marks the end.
+    """
     keys = Range(scope.using(options), prefix, start, end, reverse, limit, cursor)
     return keys.next_page(PAGE_KEYS_MAX)
 

@@ -15,9 +15,9 @@ from ._steps import Steps
 from ._validity import LONGEST_S
 from .v1 import client_pb2 as pb
 
-TRIAL_S = 0.1  # for the answer of a suspect node, besides the round trip
-# It stands in for a context that covers no version, where a node returns an empty one. A put would take that
-# for the wish to replace all values (P52).
+TRIAL_S = 0.1  # How long a suspect node may take to answer, in addition to the round trip.
+# A receipt carries this context where the node has returned an empty one, which covers no version. A put with an empty
+# context would replace all values instead (P52).
 COVERS_NOTHING = b"\0"
 
 
@@ -35,7 +35,7 @@ def _verdict(reply: pb.Reply) -> Error:
 
 
 class Request:
-    gives_way = False  # a read that ends at once if no owner is in reach
+    gives_way = False  # If true, this read fails at once when no owner is reachable.
 
     def __init__(self, scope: Scope, deadline: float, op: pb.Op, key: bytes, **fields: Any) -> None:
         self._scope, self._key, self._writes = scope, key, op != pb.OP_GET
@@ -47,7 +47,7 @@ class Request:
                                                 mode=int(scope.strict), **fields)
         if self._writes:
             self.message.op_id_high, self.message.op_id_low = divmod(scope.cluster.random.getrandbits(128), 1 << 64)
-            if scope.sites and op not in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK):  # a lock stays in one site
+            if scope.sites and op not in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK):  # A lock stays in one site.
                 self.message.sites = scope.sites
 
     def write(self) -> Steps[Receipt]:
@@ -61,7 +61,8 @@ class Request:
     def send(self) -> Steps[pb.Reply]:
         in_flight = self._scope.cluster.in_flight
         try:
-            if self.message.op not in (pb.OP_RENEW, pb.OP_UNLOCK):  # a lock must not end behind other calls
+            # These skip the queue, so that a lock can't expire behind other calls.
+            if self.message.op not in (pb.OP_RENEW, pb.OP_UNLOCK):
                 yield from in_flight.enter(self, self._size, self.attempts.deadline)
             return (yield from self._attempt())
         finally:
@@ -86,7 +87,7 @@ class Request:
         timeout = cluster.settings.failover_timeout
         self.attempts.round_trip = round_trip = node.health.round_trip()
         timeout = self.attempts.stretched(min(timeout, TRIAL_S + round_trip) if node.health.suspect else timeout)
-        # A node that waits for other sites is not slow, and another one would have to wait for them, too.
+        # A write that waits for other sites does not fail over, because another node would have to wait just as long.
         due = until = deadline if message.sites else min(now + timeout, deadline)
         message.budget_us, message.asks_others = budget_us(deadline - now, round_trip), cluster.has_other(node)
         if message.replace:
@@ -100,7 +101,7 @@ class Request:
             while slot.value is None and now < until:
                 yield slot, until
                 if slot.value is None and (now := monotonic()) >= until:
-                    # While other calls succeed there, this one is slow, not the node.
+                    # Keep waiting while the node serves other calls: then this call is slow, not the node.
                     until = min((node.health.served_at if cluster.has_other(node) else now) + timeout, deadline)
         finally:
             link.forget(message.id)
@@ -119,7 +120,7 @@ class Request:
         return answer
 
     def _judge_silence(self, node: Node, timeout: float, time: float) -> Failure:
-        """`time` was left when the request was sent."""
+        """Returns the failure of an unanswered attempt. `time` is the seconds that were left when it was sent."""
         if time < 2 * (round_trip := self.attempts.round_trip):
             return Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, f"too little time was left for {node.address}, whose "
                            f"answers take {math.ceil(round_trip * 1000)} ms: give the call a longer timeout")
@@ -150,17 +151,18 @@ class Request:
         cluster, facts = self._scope.cluster, reply.facts
         if self._writes and facts.needed and (facts.linearizable or facts.typed):
             node.health.note_served()
-            raise _verdict(reply)  # a sequencer speaks for all attempts
+            raise _verdict(reply)  # A sequencer's answer gives the outcome of all attempts.
         if code == Code.ABORTED and not_applied:
-            raise _verdict(reply)  # so does a node that finds the key changed
+            raise _verdict(reply)  # The key has changed, and this answer also gives the outcome of all attempts.
         if self.gives_way and facts.without_owner:
             raise refusal(code, reply.message)
-        # A node that has sought no quorum calls a retry unknown only because of the earlier attempt.
+        # A retry for which the node sought no quorum counts as refused. Its outcome is unknown only because of the
+        # earlier attempt.
         refused = (not_applied or (self.message.retry and not facts.needed)) if self._writes else not facts.needed
         if refused:
             code = cluster.code_of_refusal(code, facts.state_version)
         if refused and reply.busy_key:
-            self.attempts.tried.clear()  # another node would wait for the same lease (P43)
+            self.attempts.tried.clear()  # Retry the same node, since another would wait for the same lease (P43).
         elif refused and code in TRANSIENT:
             # The first attempt of a replacing write has so little time that a healthy node may miss it.
             if not (self.message.replace and self.attempts.count == 1 and code == Code.DEADLINE_EXCEEDED):
@@ -168,5 +170,5 @@ class Request:
         elif code in TRANSIENT:
             node.health.note_failure(cluster.settings.failover_timeout)
         if refused and code == Code.DATA_LOSS:
-            code = Code.UNAVAILABLE  # only this node's copy is damaged
+            code = Code.UNAVAILABLE  # Only this node's copy is damaged, so another node may succeed.
         return Failure(Cause.REFUSED if refused else Cause.FAILED, code, reply.message, reply.retry_after_ms / 1000)

@@ -9,15 +9,15 @@ from .v1 import client_pb2 as pb
 
 @dataclass(slots=True)
 class Change:
-    """The state of a key. It is false if the key has no value."""
+    """The state of a key. A Change is false in a condition if the key has no value."""
 
     key: bytes
-    values: list[bytes]  # several after concurrent writes, the newest first
-    version: int  # in a linearizable bucket, each write to the key makes a greater one
+    values: list[bytes]  # Concurrent writes leave several values, the newest first.
+    version: int  # In a linearizable bucket, each write to the key raises the version.
 
     @property
     def value(self) -> bytes | None:
-        """The only value, or None. Raises Conflict rather than drop one of several."""
+        """The key's only value, or None if it has none. Raises Conflict if the key has several values."""
         if len(self.values) > 1:
             raise Conflict(f"the key {self.key!r} has {len(self.values)} concurrent values: merge .values, give "
                            "update() a resolver, or use a bucket with conflict='lww'")
@@ -29,13 +29,14 @@ class Change:
 
 @dataclass(slots=True)
 class Record(Change):
-    context: bytes = field(repr=False)  # for the write that replaces these values
-    expires_at_ms: list[int] = field(repr=False)  # of each value, 0 for never; empty if none expires
-    read_at_ms: int = field(repr=False)  # by the cluster's clock, if a value expires
+    context: bytes = field(repr=False)  # Pass it to the write that replaces these values.
+    # When each value expires, or 0 for never. The list is empty if no value expires.
+    expires_at_ms: list[int] = field(repr=False)
+    read_at_ms: int = field(repr=False)  # The time of the read by the cluster's clock. Set if a value expires.
 
     @property
     def last_expiry_ms(self) -> int:
-        """When the last value expires; 0 for never."""
+        """The time at which the last value expires, or 0 for never."""
         return 0 if 0 in self.expires_at_ms else max(self.expires_at_ms, default=0)
 
     @property
@@ -55,10 +56,10 @@ class Read(Record):
 class Item(Record):
     """A key of a scan or a range."""
 
-    type: str  # in a typed bucket; only a string has a value
-    fields: dict[bytes, bytes]  # of a hash
-    members_omitted: bool  # read them with execute()
-    cursor: bytes = field(repr=False)  # a scan or range from here repeats the page of this item
+    type: str  # The Redis type, in a typed bucket. There only a string has a value.
+    fields: dict[bytes, bytes]  # The fields, if the key is a hash.
+    members_omitted: bool  # True if the collection's members are left out. Read them with execute().
+    cursor: bytes = field(repr=False)  # A scan or range from this cursor repeats the page of this item.
 
     def __bool__(self) -> bool:
         return True
@@ -69,8 +70,8 @@ class Page(list[Item]):
 
     def __init__(self, items: list[Item], cursor: bytes, done: bool, facts: pb.Facts) -> None:
         super().__init__(items)
-        self.cursor = cursor  # a range from here goes on behind the last item
-        self.done = done  # no key follows
+        self.cursor = cursor  # A range from this cursor continues after the last item.
+        self.done = done  # True on the last page.
         self.facts = facts
 
 
@@ -78,24 +79,25 @@ class Page(list[Item]):
 class Receipt:
     """The result of a write that the quorum has on disk."""
 
-    context: bytes = field(repr=False)  # for the next write: it covers this one, and no value that was not read
-    siblings: int  # the values that the key has now
+    # The context for the next write. It covers this write, and no value that the caller has not read.
+    context: bytes = field(repr=False)
+    siblings: int  # The number of values that the key has after the write.
     version: int
     facts: pb.Facts = field(repr=False, compare=False)
     attempts: int = 1
-    blind: bool = False  # no owner was in reach, so that the value replaced only what fallbacks hold
-    written: bool = True  # false if the function of an update has returned KEEP
+    blind: bool = False  # True if no owner was reachable, so that the write replaced only what fallbacks hold.
+    written: bool = True  # False if the function of an update has returned KEEP.
 
     @property
     def sites(self) -> int:
-        """The other sites that have the write, if the call has named `sites`. They may be fewer than it asked for."""
+        """The number of other sites that have the write, if the call gave `sites`. It may be less than requested."""
         return self.facts.sites
 
 
 class Replies(list[Any]):
-    """The results of Redis commands. That of a command which has failed is a CommandError."""
+    """The results of Redis commands. The result of a failed command is a CommandError."""
 
-    exclusive = True  # false if a node without a majority has answered
+    exclusive = True  # False if a node has answered without a majority of the owners.
 
 
 @dataclass(frozen=True)
@@ -118,11 +120,12 @@ class Bucket:
     kind: str
     conflict: str
     mode: str
-    read_quorum: int  # 0 for a majority
+    read_quorum: int  # 0 means a majority.
     write_quorum: int
     ttl: float | None
     placement: str
     redis_db: int | None
     max_memory: int | None
     eviction: str | None
-    tablets: int | None = None  # of a spread bucket; None if it has a partition for each slot
+    # The number of tablets of a spread bucket. None if the bucket has a partition for each slot.
+    tablets: int | None = None

@@ -10,7 +10,7 @@ from ._errors import TRANSIENT, Code, Error, OutcomeUnknown, refusal
 from ._steps import Steps, sleep
 
 BACKOFF_FIRST_S = 0.025
-ATTEMPT_MIN_S = 0.02  # with less time, an attempt would only leave a write in doubt
+ATTEMPT_MIN_S = 0.02  # No attempt starts with less time than this, because it would only leave a write in doubt.
 RETURN_MAX_S = 0.05
 BUSY_PAUSE_S = 0.02
 QUOTA_PAUSE_S = 0.05
@@ -20,22 +20,23 @@ DOUBLINGS_MAX = 10
 
 
 class Cause(enum.Enum):
-    UNSENT = enum.auto()  # no node is connected
-    REFUSED = enum.auto()  # the node did nothing
-    FAILED = enum.auto()  # the node tried
-    LOST = enum.auto()  # the connection broke
-    SILENT = enum.auto()  # no answer came in time
+    UNSENT = enum.auto()  # No node is connected.
+    REFUSED = enum.auto()  # The node did nothing.
+    FAILED = enum.auto()  # The node tried and failed.
+    LOST = enum.auto()  # The connection broke.
+    SILENT = enum.auto()  # No answer came in time.
 
 
 @dataclass(frozen=True)
 class Failure:
-    """The end of one attempt."""
+    """Why one attempt has failed."""
 
     cause: Cause
     code: int
     message: str
     retry_after: float = 0
-    valid_for: float = 0  # so long the node may still begin the write, and undo later ones (P8)
+    # For this many seconds the node may still begin the write, which could undo later writes (P8).
+    valid_for: float = 0
 
     @property
     def may_have_run(self) -> bool:
@@ -43,18 +44,18 @@ class Failure:
 
 
 def refused(code: int, message: str) -> Failure:
-    """Of a reply that has no retry_after_ms."""
+    """Returns the failure for a refusal whose reply has no field retry_after_ms."""
     return Failure(Cause.REFUSED, code, message, BUSY_PAUSE_S if code == Code.RESOURCE_EXHAUSTED else 0)
 
 
 def budget_us(left: float, round_trip: float = 0) -> int:
-    """The node's part of the time. The rest is for the ways there and back."""
+    """Returns the node's share of `left` seconds, in microseconds. The rest is for the network round trip."""
     left -= min(round_trip, left / 2)
     return max(int((left - min(left / 10, RETURN_MAX_S)) * 1e6), 1)
 
 
 def pause_after(failure: Failure, attempts: int, left: float, jitter: float) -> float | None:
-    """None ends the call. `jitter` is uniform from 0 to 1."""
+    """Returns the pause before the next attempt, or None if the call must end. `jitter` is uniform from 0 to 1."""
     disk_full = failure.code == Code.RESOURCE_EXHAUSTED and not failure.retry_after
     if failure.code not in TRANSIENT or (disk_full and attempts >= FULL_DISKS_MAX):
         return None
@@ -68,18 +69,18 @@ def pause_after(failure: Failure, attempts: int, left: float, jitter: float) -> 
 
 
 class Attempts:
-    """The history of one call."""
+    """The attempts of one call so far. Decides whether and when the call tries again."""
 
     count = 1
-    tokens = 0  # that the last attempt has cost
-    slow = 0  # attempts that took too long
-    doubt: str | None = None  # why a write may have been applied
-    round_trip = 0.0  # to the node of the last attempt
-    _answer = ""  # of the last node that gave one
+    tokens = 0  # The quota tokens that the last attempt has cost.
+    slow = 0  # The number of attempts that have timed out.
+    doubt: str | None = None  # Why a write may have been applied, or None.
+    round_trip = 0.0  # The round trip to the node of the last attempt, in seconds.
+    _answer = ""  # The message of the last node that has answered.
 
     def __init__(self, deadline: float, quota: RetryQuota) -> None:
         self.deadline, self._quota = deadline, quota
-        self.tried: list[str] = []  # addresses, in order
+        self.tried: list[str] = []  # The addresses that the call has tried, in order.
 
     def stretched(self, timeout: float) -> float:
         return timeout * (1 << min(self.slow, DOUBLINGS_MAX))
@@ -88,16 +89,16 @@ class Attempts:
         """Pauses before the next attempt, or raises the error of the call."""
         deadline = self.deadline
         if failure.cause in (Cause.REFUSED, Cause.FAILED):
-            # An attempt whose answer may come too late (see budget_us) would only hide this one.
+            # Leave time for the next attempt's answer (see budget_us). Its timeout would only hide this error.
             deadline -= 2 * self.round_trip
             self._answer = failure.message
-        # The application may have seeded the common generator, in all its processes alike.
+        # The application may have seeded the global generator, with the same seed in all its processes.
         pause = pause_after(failure, self.count, deadline - monotonic(), random.SystemRandom().random())
         if pause is None:
             raise self.error(failure)
         if pause > 0:
             yield sleep(pause)
-        # Only an attempt that made the cluster work costs tokens. The first move to another node is free.
+        # A retry costs tokens only if the failed attempt made the cluster work. The first failover is free.
         is_failover = self.count == 1 and failure.cause in (Cause.LOST, Cause.SILENT)
         is_free = is_failover or not failure.may_have_run or failure.code == Code.RESOURCE_EXHAUSTED
         while not is_free and not self._quota.take(monotonic()):

@@ -1,4 +1,4 @@
-"""One version of the ring, made for look-ups. Immutable, so threads share it."""
+"""One version of the ring, indexed for looking up the owners of a key. Immutable, so threads share it."""
 
 import binascii
 import bisect

@@ -43,7 +43,7 @@ def items_of(page: pb.ScanPageReply | pb.RangeReply, cursor: bytes) -> list[Item
 
 def fetch_page(scope: Scope, method: str, request: pb.ScanPageRequest | pb.RangeRequest, reply: type[R],
                key: bytes | None = None) -> Steps[R]:
-    """Asks one node after another. With a `key`, it chooses them as a get of that key would."""
+    """Asks one node after another until one returns the page. With a `key`, chooses nodes as a get of it would."""
     attempts = Attempts((yield from scope.begin()), scope.cluster.quota)
     while isinstance(page := (yield from _ask(scope, attempts, method, request, reply, key)), Failure):
         yield from attempts.retry(page)
@@ -61,9 +61,9 @@ def _ask(scope: Scope, attempts: Attempts, method: str, request: pb.ScanPageRequ
     time = attempts.deadline - (sent := monotonic())
     attempts.round_trip = node.health.round_trip()
     request.asks_others = cluster.has_other(node)
-    if request.asks_others:  # the node returns what it has by then, so this loses no work
+    if request.asks_others:  # A shorter timeout loses no work, because the node returns what it has by then.
         patience = 2 * cluster.settings.failover_timeout
-        if node.health.suspect:  # the page finds out whether the node is back
+        if node.health.suspect:  # This request is a trial call, which finds out whether the node is back.
             patience = min(patience, TRIAL_S + attempts.round_trip)
         time = min(time, attempts.stretched(patience))
     request.budget_us = budget_us(time, attempts.round_trip)

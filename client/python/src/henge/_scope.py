@@ -17,20 +17,20 @@ NEW_BUCKET_ATTEMPTS = 6
 
 
 class Options(TypedDict, total=False):
-    """The keywords that each call takes."""
+    """The keyword arguments that every call takes."""
 
     bucket: str
-    timeout: _checks.Seconds  # with all retries
-    quorum: int | None  # replicas that must take part; None: as the bucket sets
-    strict: bool  # only owners of the key count
-    redis_db: int  # for Redis commands without a bucket
-    sites: int  # other sites that a write waits for; Receipt.sites tells how many have it
+    timeout: _checks.Seconds  # The time for the call, including all retries.
+    quorum: int | None  # The number of replicas that must take part. None selects the bucket's quorum.
+    strict: bool  # If true, only owners of the key count towards the quorum.
+    redis_db: int  # The database for Redis commands that name no bucket.
+    sites: int  # The number of other sites that a write waits for. Receipt.sites tells how many have it.
 
 
 @dataclasses.dataclass(frozen=True)
 class Scope:
     cluster: Cluster
-    keepalive: object  # the connections close once no scope refers to it
+    keepalive: object  # The connections close once no scope refers to this object.
     timeout: float = 5
     bucket: str = ""
     quorum: int | None = None
@@ -53,13 +53,13 @@ class Scope:
                      _checks.integer(options.get("sites", self.sites), "sites", 0, OTHER_SITES_MAX))
 
     def begin(self) -> Steps[float]:
-        """Returns the deadline."""
+        """Connects if necessary, and returns the deadline of a call that begins now."""
         deadline = monotonic() + self.timeout
         yield from self.cluster.connect(deadline)
         return deadline
 
     def refuse_sites(self, what: str) -> None:
-        """For calls without a Receipt, whose caller could not tell that too few sites have the write."""
+        """Rejects `sites` for a call without a Receipt, whose caller could not see that too few sites have it."""
         if self.sites:
             raise InvalidArgument(f"{what} can't wait for other sites: give sites=0, or use WAITSITES on a Redis port")
 
@@ -71,6 +71,9 @@ class Scope:
         return self.strict or (bucket is not None and bucket.mode == "strict")
 
     def code_without_version(self, code: int, attempts: int) -> int:
-        """As Cluster.code_of_refusal(), for replies that don't tell whether their node is behind."""
+        """Turns NOT_FOUND for a bucket that the client knows into UNAVAILABLE, during the first attempts.
+
+        This replaces Cluster.code_of_refusal() for replies that don't tell whether their node's state is older.
+        """
         may_be_new = code == Code.NOT_FOUND and self.known_bucket() is not None
         return Code.UNAVAILABLE if may_be_new and attempts < NEW_BUCKET_ATTEMPTS else code

@@ -1,6 +1,6 @@
-"""The seam between the two clients and their common core.
+"""Runs the calls that Client and AsyncClient share, in a thread or in an event loop.
 
-Each call is a generator that never blocks. It yields a slot and a time, and is resumed once the slot is filled or the
+Each call is a generator that never blocks. It yields a Slot and a time, and is resumed once the slot is filled or the
 time has come. run() waits in the calling thread, and Waker.run() in an event loop. If the caller is interrupted, both
 raise Interrupted in the generator, which may wait a moment more to clean up.
 """
@@ -19,8 +19,8 @@ from ._errors import Error
 
 T = TypeVar("T")
 BATCH_WINDOW = 256
-LOOK_S = 3600.0  # a wait without an end is made of waits this long
-TICK_S = 0.004  # waits that end within one tick share a timer of the event loop
+LOOK_S = 3600.0  # The longest single wait. A wait without a deadline repeats waits of this length.
+TICK_S = 0.004  # Waits that end within the same tick share one timer of the event loop.
 
 
 class Interrupted(BaseException):
@@ -28,7 +28,7 @@ class Interrupted(BaseException):
 
 
 class Slot(Generic[T]):
-    """A value that any thread hands to one waiter. The waiter sets `wake`, and only then looks at `value`."""
+    """A value that any thread hands to one waiter. The waiter must set `wake` before it checks `value`."""
 
     __slots__ = ("value", "wake")
 
@@ -51,7 +51,7 @@ def sleep(seconds: float) -> Wait:
 
 
 def filled(slot: Slot[T]) -> Steps[T]:
-    """For a slot whose filler has a deadline of its own."""
+    """Waits until the slot is filled, and returns its value. Whoever fills the slot must have a deadline."""
     while slot.value is None:
         yield slot, monotonic() + LOOK_S
     return slot.value
@@ -67,7 +67,7 @@ def any_of(slots: Iterable[Slot[Any]]) -> Slot[bool]:
 
 
 def gather(calls: Sequence[Steps[T]]) -> Steps[list[T | Error]]:
-    """Runs BATCH_WINDOW of the calls at a time."""
+    """Runs the calls, BATCH_WINDOW at a time, and returns the result or the error of each."""
     results: dict[int, T | Error] = {}
     waits: dict[int, Wait] = {}
     try:
@@ -96,7 +96,7 @@ def _interrupt(steps: Steps[Any]) -> Steps[None]:
 
 
 def _begun(steps: Steps[None]) -> Steps[None] | None:
-    """Runs them up to their first wait. None if they end without one."""
+    """Runs `steps` up to the first wait, and returns the remaining steps. Returns None if they end without a wait."""
 
     def rest(first: Wait) -> Steps[None]:
         yield first
@@ -137,13 +137,13 @@ def _resume(waiter: asyncio.Future[None]) -> None:
 
 
 class Waker:
-    """Runs calls in the present event loop. All replies of one frame wake the loop once."""
+    """Runs calls in the current event loop. All replies of one frame wake the loop only once."""
 
     def __init__(self) -> None:
         self.loop = asyncio.get_running_loop()
         self._due: collections.deque[asyncio.Future[None]] = collections.deque()
         self._posted = False
-        self._clean_ups: set[asyncio.Task[None]] = set()  # the loop keeps only weak references
+        self._clean_ups: set[asyncio.Task[None]] = set()  # Keeps the tasks alive. The loop has only weak references.
         self._timers: dict[int, tuple[asyncio.TimerHandle, set[asyncio.Future[None]]]] = {}
 
     async def run(self, steps: Steps[T]) -> T:
@@ -151,7 +151,8 @@ class Waker:
         try:
             return await self._drive(steps)
         except asyncio.CancelledError:
-            # A second cancellation, as anyio sends one at each await, must not end the clean-up.
+            # The clean-up runs in a task of its own, so that a second cancellation can't end it. anyio cancels again at
+            # each await.
             if (clean_up := _begun(_interrupt(steps))) is not None:
                 task = self.loop.create_task(self.run(clean_up))
                 self._clean_ups.add(task)
@@ -195,7 +196,7 @@ class Waker:
         self._due.append(waiter)
         if not self._posted:
             self._posted = True
-            with contextlib.suppress(RuntimeError):  # the loop is closed, so nobody waits
+            with contextlib.suppress(RuntimeError):  # The loop is closed, so nobody waits.
                 self.loop.call_soon_threadsafe(self._resume_due)
 
     def _resume_due(self) -> None:

@@ -14,9 +14,11 @@ from ._scope import Scope
 from ._steps import Steps, run, sleep
 from .v1 import client_pb2 as pb
 
-TRUSTED_SHARE = 0.9  # of the TTL; the rest is for clocks that run apart, and for the holder to stop
+# The share of the TTL for which the holder trusts the lock. The rest allows for clock drift, and gives the holder time
+# to stop.
+TRUSTED_SHARE = 0.9
 NODE_WAIT_MAX_S = 5.0
-ANSWER_S = 1.0  # beyond the wait: for an election and a write
+ANSWER_S = 1.0  # The time that a node gets in addition to the wait, for an election and a write.
 GRANT_S = 0.2
 LEAVE_S = 1.0
 PAUSE_S, PAUSE_MAX_S = 0.02, 0.16
@@ -38,7 +40,7 @@ class Tenure:
         self._fields = {"holder": secrets.randbits(64) | 1, "ttl_ms": round(settings.ttl * 1000)}
         self._tried: list[str] = []
         self._may_be_listed = False
-        self._confirmed = float("-inf")  # when the last call that succeeded was sent
+        self._confirmed = float("-inf")  # When the last successful grant or renewal was sent.
         self._why = "it was not renewed within its TTL"
         self._released = threading.Event()
         self.token = 0
@@ -53,9 +55,9 @@ class Tenure:
         return LockLost(f"the lock {self._of.key!r} is lost: {self._why}")
 
     def acquire(self) -> Steps[None]:
-        """If it doesn't return, leave() must follow."""
+        """Waits for the lock and starts its renewals. If this method raises, the caller must call leave()."""
         wait_until = monotonic() + self._of.wait
-        # A client that doesn't wait for the holder still waits for a node.
+        # Even a client that doesn't wait for the lock's holder waits up to its timeout for a node.
         deadline, pause = max((yield from self._of.scope.begin()), wait_until), 0.0
         while failure := (yield from self._ask(wait_until)):
             if failure.code == Code.ABORTED:
@@ -75,7 +77,7 @@ class Tenure:
             return cluster.why_none()
         node, link = choice
         wait = max(min(wait_until - asked, of.ttl / 3, NODE_WAIT_MAX_S), 0)
-        # The node waits for nearly all of the budget, if that ends first.
+        # The node stops waiting just before its budget ends. So the last request gets a budget close to the wait.
         budget = (int((wait + GRANT_S) * 1e6) if 0 < wait_until - asked <= wait
                   else budget_us(wait + ANSWER_S, node.health.round_trip()))
         request = pb.Request(bucket=of.scope.bucket, key=of.key, value=of.value, wait=wait > 0, budget_us=budget,
@@ -108,7 +110,7 @@ class Tenure:
             try:
                 run(Request(self._of.scope, asked + left, pb.OP_RENEW, self._of.key, version=self.token,
                             **self._fields).send())
-                if self._time_left() > 0:  # a lock that has once counted as lost stays so
+                if self._time_left() > 0:  # A lock that has once counted as lost stays lost.
                     self._confirmed, due = asked, asked + self._of.ttl / 3
             except Error as error:
                 self._why, due = f"it could not be renewed: {error}", monotonic() + self._of.ttl / 10
@@ -121,15 +123,16 @@ class Tenure:
                        holder=self._fields["holder"]).send()
 
     def leave(self) -> Steps[None]:
-        """Gives up the lock or the place in its queue, in haste."""
+        """Gives up the lock or the place in its queue, with a short timeout. Ignores errors."""
         self._released.set()
         if not self._may_be_listed:
             return
-        with contextlib.suppress(Error):  # both end with the TTL
+        with contextlib.suppress(Error):  # The lock and the place in the queue both expire with the TTL anyway.
             try:
                 yield from self._unlock(LEAVE_S)
             except Error as error:
-                if error.code == Code.FAILED_PRECONDITION and not self.token:  # it may have overtaken the call of Lock
+                # The unlock may have overtaken the Lock call, so try once more.
+                if error.code == Code.FAILED_PRECONDITION and not self.token:
                     yield sleep(GRANT_S)
                     yield from self._unlock(LEAVE_S)
 
@@ -141,7 +144,7 @@ class Tenure:
         try:
             yield from self._unlock(min(self._of.scope.timeout, self._of.ttl))
         except Error as error:
-            # After another error the work was protected all the same, and the lock ends with its TTL.
+            # Other errors are ignored: the lock has protected the work, and expires with its TTL.
             if error.code == Code.FAILED_PRECONDITION:
                 self._why = str(error)
                 raise self.loss() from None

@@ -20,8 +20,9 @@ def update(scope: Scope, key: _checks.Key, function: Function, resolver: Resolve
            ttl: _checks.Seconds | None = None, **options: Unpack[Options]) -> Steps[Receipt]:
     """Reads the key, and writes what `function` returns for it: bytes, henge.DELETE or henge.KEEP.
 
-    If somebody writes in between, it starts again. `resolver` first merges concurrent values, and must keep the changes
-    of all. The value keeps its expiry, unless `ttl` is given. docs/guide/python.md says how often a change counts.
+    If somebody else writes in between, the update starts again. `resolver` first merges concurrent values, and must
+    keep the changes of all of them. The value keeps its expiry, unless `ttl` is given. docs/guide/python.md says how
+    often a change can take effect.
     """
     scope, raw, ttl_ms = scope.using(options), _checks.key(key), _checks.ttl_ms(ttl)
     deadline = yield from scope.begin()

@@ -1,5 +1,8 @@
-"""The decisions of update(), without I/O. client/src/calls/update_plan.h explains the rules, which all SDKs share:
-writers of one key settle their concurrent versions by them."""
+"""The decisions of update(), without I/O.
+
+All SDKs follow the same rules, because the writers of a key settle their concurrent versions by them.
+client/src/calls/update_plan.h explains the rules.
+"""
 
 import dataclasses
 import enum
@@ -10,12 +13,12 @@ from . import _checks
 from ._errors import Code, Error, NotApplied, OutcomeUnknown
 from ._results import Read, Receipt
 
-RIVAL_WAIT_S = 0.25  # the writer of the newer version waits for that of the older one
-BYSTANDER_WAIT_S = 1.0  # a third one waits for both
+RIVAL_WAIT_S = 0.25  # How long the writer of the newer of two concurrent versions waits for the other writer.
+BYSTANDER_WAIT_S = 1.0  # How long a third writer waits for those two writers to settle their versions.
 
 
 class Action(enum.Enum):
-    """The results of an update's function, besides a new value."""
+    """What the function of an update may return instead of a new value."""
 
     DELETE = enum.auto()
     KEEP = enum.auto()
@@ -31,7 +34,7 @@ NO_OP = (0, 0)
 
 @dataclasses.dataclass(frozen=True)
 class Write:
-    value: bytes | None  # None deletes
+    value: bytes | None  # None deletes the key.
     context: bytes
     ttl_ms: int | None = None
     expires_at_ms: int = 0
@@ -42,20 +45,24 @@ def _only(read: Read, index: int) -> Read:
 
 
 class UpdatePlan:
-    """Each step returns the receipt if the update is over, and None if the key must be read again."""
+    """Decides the next step of an update after each read and write.
+
+    A step returns a Write to send, the Receipt if the update is over, or None if the key must be read again.
+    """
 
     def __init__(self, function: Function, resolver: Resolver | None, ttl_ms: int | None, strict: bool,
                  leased: bool) -> None:
         self._function, self._resolver, self._ttl_ms = function, resolver, ttl_ms
         self._strict, self._leased = strict, leased
-        self.sought = NO_OP  # the write of `_written`, or a refused one that may still come to light
-        self._written: Receipt | None = None  # a write that stood beside other versions
-        self._context = b""  # of the last write
-        self._awaited: bytes | None = None  # the context of versions that their writers may resolve
+        # The op id that reads look for: that of `_written`, or of a refused write whose version may still appear.
+        self.sought = NO_OP
+        self._written: Receipt | None = None  # The last applied write that had concurrent versions.
+        self._context = b""  # The context that the last write was sent with.
+        self._awaited: bytes | None = None  # The context of concurrent versions that their writers may still resolve.
         self._settled_by = self._left_out_after = self._unseen_at = self._last_step_at = 0.0
 
     def on_read(self, read: Read, own: int, now: float) -> Write | Receipt | None:
-        """`own` is the place of the sought write's value, from 1."""
+        """Decides what follows a read. `own` is the position of the sought write's value, from 1, or 0 if absent."""
         if not own:
             self._unseen_at = self._last_step_at
         elif not self._written:
@@ -68,7 +75,7 @@ class UpdatePlan:
                                  "read the key", Code.ABORTED)
         is_newest = not self._resolver and own == 1 and self._is_sloppy_lease()
         if self._written and (replaced or is_newest or not conflict):
-            # The read's context must not cover a value that the function has never seen.
+            # Return the read's context only if it covers no value that the function has never seen.
             context = read.context if own == 1 and not conflict else self._written.context
             return dataclasses.replace(self._written, context=context, siblings=len(read.values))
         if conflict and self._resolver:
@@ -87,7 +94,7 @@ class UpdatePlan:
         return self._decide(_only(read, 2 - own), has_change=False)
 
     def _is_sloppy_lease(self) -> bool:
-        """Whether the last write had a lease, although others may write the key without one."""
+        """Returns whether the last write had a lease, although others may write the key without one."""
         return self._leased and not self._strict
 
     def _awaits(self, read: Read, own: int, now: float) -> bool:
@@ -131,7 +138,7 @@ class UpdatePlan:
 
     def on_error(self, error: Error) -> Receipt:
         if self._written and self._resolver:
-            return self._written  # the next reader merges the versions
+            return self._written  # The change is stored, and the next reader merges the versions.
         if self.sought != NO_OP and isinstance(error, NotApplied):
             raise OutcomeUnknown(f"the change may have been made: {error}", error.code)
         raise error

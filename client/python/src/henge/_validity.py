@@ -1,11 +1,11 @@
-"""For how long a node may begin the first attempt of a replacing write (P51).
+"""The time within which a node must begin the first attempt of a replacing write (P51).
 
-After a lost connection the retry has to wait that long, so the time should be short. A node that begins later refuses
-the write, which costs a retry. The figures are those of client/src/calls/replace_validity.h, but this SDK itself needs
-longer to send a call.
+After a lost connection the retry has to wait that long, so the time should be short. A node that would begin later
+refuses the write, which costs a retry. The figures follow client/src/calls/replace_validity.h, except that they allow
+for this SDK's longer time to send a call.
 """
 
-SMOOTHING = 8  # a new answer counts for one part in so many
+SMOOTHING = 8  # A new answer has a weight of 1/SMOOTHING in the moving average.
 USUAL_ANSWERS = 4
 SHORTEST_S = 0.02
 PER_CALL_AHEAD_S = 0.001
@@ -14,7 +14,7 @@ LONGEST_S = 0.5
 
 
 class ReplaceValidity:
-    """One for each connection. Threads share it without a lock, since any estimate is safe."""
+    """Estimates the validity of replacing writes on one connection. It needs no lock, since any estimate is safe."""
 
     def __init__(self) -> None:
         self._usual = 0.0

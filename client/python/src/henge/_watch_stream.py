@@ -17,24 +17,24 @@ from .v1 import client_pb2 as pb
 
 SILENCE_MAX_S = 6.0
 LOOK_S = 1.0
-ORDERS_MAX = 512  # in one message, each with a key of up to 4 KiB
+ORDERS_MAX = 512  # The most orders in one message. Each order has a key of up to 4 KiB.
 
 Answer = Slot[pb.WatchReply | Failure]
 
 
 class NodeWatch(Protocol):
-    """One watch at a node. It sends one reply for each read, so that the node sees a slow reader."""
+    """One watch at a node. The node sends one reply for each read(), so it notices a slow reader."""
 
-    patience: float  # without an answer for so long, the node is gone
+    patience: float  # The node counts as gone after this many seconds without an answer.
 
     def read(self) -> Answer: ...
 
     def close(self) -> None:
-        """It takes no lock, so the garbage collector may call it."""
+        """Ends the watch. Takes no lock, so the garbage collector may call it."""
 
 
 class _Shared:
-    patience = float("inf")  # the stream watches over the node
+    patience = float("inf")  # A single watch needs no timeout, because the WatchStream detects a silent node.
 
     def __init__(self, orders: "queue.SimpleQueue[tuple[str, _Shared] | None]", number: int,
                  request: pb.WatchRequest) -> None:
@@ -60,10 +60,10 @@ class _Shared:
 
 
 class WatchStream:
-    """Kv.WatchMany. gRPC's thread runs orders(), and another one receive(). It ends with its last watch."""
+    """A Kv.WatchMany stream, which ends with its last watch. gRPC's thread runs orders(), and another receive()."""
 
     def __init__(self, address: str) -> None:
-        self.is_unknown = False  # to the node, which is of a release before 0.4
+        self.is_unknown = False  # True if the node doesn't know WatchMany, because its release is before 0.4.
         self._address = address
         self._lock = threading.Lock()
         self._orders: queue.SimpleQueue[tuple[str, _Shared] | None] = queue.SimpleQueue()
@@ -73,7 +73,7 @@ class WatchStream:
         self._ended = False
 
     def open(self, request: pb.WatchRequest) -> NodeWatch | None:
-        """None if the stream has ended."""
+        """Opens a watch on this stream. Returns None if the stream has ended."""
         watch = _Shared(self._orders, next(self._numbers), request)
         with self._lock:
             if self._ended:
@@ -135,7 +135,7 @@ class WatchStream:
 
 
 class SingleWatch:
-    """Kv.Watch, with a thread that runs receive()."""
+    """A watch with its own Kv.Watch stream, for nodes without WatchMany. A thread of its own runs receive()."""
 
     patience = SILENCE_MAX_S
 

@@ -19,14 +19,14 @@ class _Watch:
         self._feed = Feed(scope.using(options), key, prefix)
 
     def close(self) -> None:
-        """Ends the iteration, also from another thread."""
+        """Ends the iteration. Any thread may call it."""
         self._feed.close()
 
 
 class Watch(_Watch):
-    """Yields the present keys, and then each change. A slow reader misses states in between, but never the last.
+    """Yields the present keys, and then each change. A slow reader misses intermediate states, but never the last.
 
-    It outlasts the loss of nodes, and keeps a copy of the watched keys for that.
+    The watch survives the loss of nodes. It keeps a copy of the watched keys to find out what changed meanwhile.
     """
 
     def __iter__(self) -> Self:
@@ -47,7 +47,7 @@ class Watch(_Watch):
 
 
 class AsyncWatch(_Watch):
-    """As Watch, for `async for`."""
+    """Yields the present keys, and then each change, to `async for`. See Watch."""
 
     def __aiter__(self) -> Self:
         return self
@@ -67,7 +67,7 @@ class AsyncWatch(_Watch):
 
 
 class LiveMap(Mapping[Key, bytes]):
-    """The newest value of each watched key. A thread keeps it current until close(), so no look-up waits."""
+    """Maps each watched key to its newest value. A thread keeps the map current until close(), so no look-up waits."""
 
     def __init__(self, feed: Feed) -> None:
         self._feed = feed
@@ -82,14 +82,15 @@ class LiveMap(Mapping[Key, bytes]):
 
     @property
     def error(self) -> Error | None:
-        """Why it is not current. It keeps the last values meanwhile."""
+        """Why the map is out of date, or None if it is current. An outdated map keeps its last values."""
         return self._feed.error
 
     def close(self) -> None:
         self._feed.close()
 
     def _present(self) -> dict[bytes, Change]:
-        self._feed.scope.cluster.check_process()  # a fork has no thread, and would show old values forever
+        # A forked child lacks the thread that updates the map, and would show old values forever.
+        self._feed.scope.cluster.check_process()
         return self._feed.present
 
     def copy(self) -> dict[Key, bytes]:
@@ -118,7 +119,7 @@ class LiveMap(Mapping[Key, bytes]):
 
 
 def live_map(scope: Scope, prefix: Key = "", **options: Unpack[Options]) -> Steps[LiveMap]:
-    """The keys with a prefix, as a mapping that keeps itself current."""
+    """Returns the keys with a prefix, as a mapping that keeps itself current."""
     feed = Feed(scope.using(options), None, prefix)
     yield from feed.open()
     return LiveMap(feed)

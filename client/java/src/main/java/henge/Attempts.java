@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** One request through all its attempts, on the I/O thread. The rules are those of docs/reference/other-languages.md. */
+/** One request through all its attempts, on the I/O thread. docs/reference/other-languages.md has the rules. */
 abstract class Attempts<T> {
   static final double ATTEMPT_MIN_S = 0.02;
   private static final double BACKOFF_FIRST_S = 0.025;
@@ -37,7 +37,7 @@ abstract class Attempts<T> {
   private boolean paid;
   private String lastAnswer;
 
-  /** Without a key, any node will do. */
+  /** Prepares a request for the owners of the key. If the key is null, any node will do. */
   Attempts(Call call, ByteString key, Pace pace) {
     this.call = call;
     this.cluster = call.cluster();
@@ -70,13 +70,13 @@ abstract class Attempts<T> {
     }
   }
 
-  /** The node's part of the time. The rest is for the ways there and back. */
+  /** Returns the node's share of {@code time} seconds, in microseconds. The rest is for the network round trip. */
   final long budgetUs(double time) {
     double left = time - Math.min(roundTrip, time / 2);
     return Math.max((long) ((left - Math.min(left / 10, RETURN_MAX_S)) * 1e6), 1);
   }
 
-  /** Each attempt that took too long doubles the time of the next. */
+  /** Returns the timeout, doubled for each attempt that has timed out. */
   final double stretched(double timeout) {
     return timeout * (1 << Math.min(slow, DOUBLINGS_MAX));
   }
@@ -89,7 +89,7 @@ abstract class Attempts<T> {
   final void retry(Failure failure) {
     boolean answered = failure.cause() == Cause.REFUSED || failure.cause() == Cause.FAILED;
     lastAnswer = answered ? failure.message() : lastAnswer;
-    // An attempt whose answer may come too late would only hide this one.
+    // Leave time for the next attempt's answer. Its timeout would only hide this error.
     double left = call.left() - (answered ? 2 * roundTrip : 0);
     double longest = switch (failure.cause()) {
       case UNSENT -> BACKOFF_UNSENT_MAX_S;
@@ -109,7 +109,10 @@ abstract class Attempts<T> {
     }
   }
 
-  /** Only an attempt that made the cluster work costs tokens. The first move to another node is free. */
+  /**
+   * Takes tokens from the retry quota, and starts the next attempt. A retry costs tokens only if the failed attempt
+   * made the cluster work. The first failover is free.
+   */
   private void pay(Failure failure) {
     paid = failure.mayHaveRun() && failure.code() != Code.RESOURCE_EXHAUSTED
         && (count > 1 || failure.cause() == Cause.FAILED);

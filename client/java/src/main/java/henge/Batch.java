@@ -11,10 +11,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** The same call for many keys, a window of them at a time. */
+/** Makes the same call for many keys, with a bounded number of calls in flight. */
 final class Batch<K, T> {
   private static final int WINDOW_MAX = 256;
-  /** More bytes in flight would only delay the other calls of the client, such as the renewals of its locks. */
+  /** Bounds the bytes in flight. More would only delay the client's other calls, such as the renewals of its locks. */
   private static final int BYTES_MAX = 32 << 20;
 
   private final CompletableFuture<Map<K, T>> future = new CompletableFuture<>();
@@ -32,7 +32,7 @@ final class Batch<K, T> {
     Set<K> distinct = new LinkedHashSet<>(keys);
     this.unsent = distinct.iterator();
     this.call = call;
-    // This fixes the order of the results, which come in any.
+    // The calls end in any order. These placeholders keep the results in the order of the keys.
     distinct.forEach(key -> results.put(key, null));
   }
 

@@ -20,9 +20,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The calls on the keys of one bucket. It is immutable and cheap, so a setting for one call is made on the way:
- * {@code bucket.withQuorum(3).get("k")}. Strings stand for their UTF-8. A future fails with a {@link HengeException}.
- * Its cancellation ends the retries, and leaves the outcome of a write unknown.
+ * The calls on the keys of one bucket. A Bucket is immutable and cheap to copy, so a setting for one call can be
+ * chained: {@code bucket.withQuorum(3).get("k")}. Strings are encoded as UTF-8. A future fails with a {@link
+ * HengeException}. Cancelling a future ends the retries, and leaves the outcome of a write unknown.
  */
 public final class Bucket {
   private static final int OTHER_SITES_MAX = 4;
@@ -35,33 +35,36 @@ public final class Bucket {
     this.of = options;
   }
 
-  /** The time of a call with all its retries, or of one page or one key of a batch. */
+  /** Returns a view with this timeout. It bounds a call with all its retries, one page, or one key of a batch. */
   public Bucket withTimeout(Duration timeout) {
     return with(Checks.seconds(timeout, "the timeout"), of.quorum(), of.strict(), of.ttlMs(), of.sites());
   }
 
-  /** How many replicas must take part. */
+  /** Returns a view whose calls need this many replicas to take part. */
   public Bucket withQuorum(int quorum) {
     return with(of.timeout(), Options.quorum(quorum), of.strict(), of.ttlMs(), of.sites());
   }
 
-  /** Whether only the owners of a key count towards the quorum. */
+  /** Returns a view in which, if {@code strict}, only the owners of a key count towards the quorum. */
   public Bucket withStrict(boolean strict) {
     return with(of.timeout(), of.quorum(), strict, of.ttlMs(), of.sites());
   }
 
-  /** How long written values last, instead of the bucket's TTL. Zero is forever. */
+  /** Returns a view whose written values last this long, instead of the bucket's TTL. Zero means forever. */
   public Bucket withTtl(Duration ttl) {
     return with(of.timeout(), of.quorum(), of.strict(), Checks.millis(ttl, true, "the TTL"), of.sites());
   }
 
-  /** Writes wait for so many other sites, and succeed with fewer at their timeout: see the facts of the receipt. */
+  /**
+   * Returns a view whose writes wait for this many other sites. At its timeout a write succeeds with fewer sites, so
+   * check the facts of its receipt.
+   */
   public Bucket withSites(int sites) {
     Checks.between(sites, 0, OTHER_SITES_MAX, "the number of sites");
     return with(of.timeout(), of.quorum(), of.strict(), of.ttlMs(), sites);
   }
 
-  /** Gets and updates merge concurrent values with it. */
+  /** Returns a view whose gets and updates merge concurrent values with this resolver. */
   public Bucket withResolver(Resolver resolver) {
     return new Bucket(cluster, new Options(of.bucket(), of.timeout(), of.quorum(), of.strict(), of.ttlMs(), of.sites(),
         resolver));
@@ -71,7 +74,7 @@ public final class Bucket {
     return new Bucket(cluster, new Options(of.bucket(), timeout, quorum, strict, ttlMs, sites, of.resolver()));
   }
 
-  /** Reads a key. An absent one has no values, but a context. */
+  /** Reads a key. The result for an absent key has no values, but it has a context. */
   public CompletableFuture<Read> get(ByteString key) {
     return run(call -> {
       var read = call.send(call.request(Op.OP_GET, key)).thenApply(reply -> Read.of(key, reply));
@@ -97,7 +100,7 @@ public final class Bucket {
     return put(utf8(key), utf8(value));
   }
 
-  /** Replaces only the values that the context covers. An empty one covers none, so the value becomes a sibling. */
+  /** Replaces only the values that the context covers. With an empty context, the value becomes a sibling. */
   public CompletableFuture<Receipt> put(ByteString key, ByteString value, ByteString context) {
     return write(call -> Writes.over(call, call.expiring(Op.OP_PUT, key).setValue(value), context));
   }
@@ -134,7 +137,7 @@ public final class Bucket {
     return delete(utf8(key), context);
   }
 
-  /** As {@link #putIf}, for a delete. */
+  /** Deletes only if the condition holds, and otherwise fails with {@link HengeException.ConditionFailed}. */
   public CompletableFuture<Receipt> deleteIf(ByteString key, Condition condition) {
     Op op = condition.fields.getIfUnchanged() ? Op.OP_DELETE : Op.OP_DELETE_IF;
     return write(call -> call.send(conditional(call.request(op, key), condition)));
@@ -145,8 +148,8 @@ public final class Bucket {
   }
 
   /**
-   * Reads the key, and writes what the function returns for it. If somebody writes in between, it starts again, so the
-   * function may run several times. The value keeps its expiry, unless {@link #withTtl} gives another.
+   * Reads the key, and writes what the function returns for it. If somebody else writes in between, the update starts
+   * again, so the function may run several times. The value keeps its expiry, unless {@link #withTtl} gives another.
    */
   public CompletableFuture<Receipt> update(ByteString key, Function<Read, Edit> function) {
     return run(call -> new Update(call, key, function).read());
@@ -156,7 +159,10 @@ public final class Bucket {
     return update(utf8(key), function);
   }
 
-  /** Lets the values last for the TTL from now, and forever if it is zero. It fails with NOT_FOUND if there is none. */
+  /**
+   * Makes the key's values expire {@code ttl} from now, or never if it is zero. Fails with NOT_FOUND if the key has no
+   * value.
+   */
   public CompletableFuture<Receipt> touch(ByteString key, Duration ttl) {
     return write(call -> call.send(ttl.isZero() ? call.request(Op.OP_PERSIST, key)
         : call.request(Op.OP_TOUCH, key).setTtlMs(Checks.millis(ttl, true, "the TTL"))));
@@ -178,7 +184,9 @@ public final class Bucket {
     return increment(utf8(key), delta);
   }
 
-  /** Makes a call for each key, 256 at a time. The first failure ends it with {@link HengeException.BatchFailed}. */
+  /**
+   * Makes a call for each key, 256 at a time. The first failure ends the batch with {@link HengeException.BatchFailed}.
+   */
   public <K, T> CompletableFuture<Map<K, T>> batch(Collection<K> keys, Function<K, CompletableFuture<T>> call) {
     keys.forEach(key -> Objects.requireNonNull(key, "key"));
     return new Batch<>(cluster.loop, keys, 0, call).start();
@@ -206,12 +214,12 @@ public final class Bucket {
     return run(call -> new Pages(call, range).start());
   }
 
-  /** The stream blocks for each page as it needs it, and throws if one fails. */
+  /** Returns the keys of a scan. The stream blocks while it fetches a page, and throws if a page fails. */
   public Stream<Read> scan(Scan scan) {
     return items(scan.request.getCursor(), cursor -> Call.await(page(scan.after(cursor))));
   }
 
-  /** As {@link #scan}, for a range. */
+  /** Returns the keys of a range. The stream blocks while it fetches a page, and throws if a page fails. */
   public Stream<Read> range(Range range) {
     var missing = new AtomicInteger(range.request.getLimit());
     return items(range.request.getCursor(), cursor -> {
@@ -222,7 +230,8 @@ public final class Bucket {
   }
 
   /**
-   * Takes a lock in a linearizable bucket. Once the wait is over, it fails with {@link HengeException.ConditionFailed}.
+   * Takes a lock in a linearizable bucket. Fails with {@link HengeException.ConditionFailed} if another client still
+   * holds the lock when the wait is over.
    *
    * @param value what gets and watches of the key show, such as the winner of an election
    * @param ttl how long the lock outlives a holder that has died
@@ -245,7 +254,7 @@ public final class Bucket {
     return watch(utf8(key), listener);
   }
 
-  /** As {@link #watch}, for all keys that begin with the prefix. */
+  /** Watches all keys that begin with the prefix. See {@link #watch}. */
   public CompletableFuture<Watch> watchPrefix(ByteString prefix, Consumer<Watch.Change> listener) {
     return run(call -> new Watch(call, prefix, true, listener).open());
   }
@@ -254,7 +263,7 @@ public final class Bucket {
     return watchPrefix(utf8(prefix), listener);
   }
 
-  /** Runs one Redis command that doesn't block. For more than that, use a Redis client. */
+  /** Runs one Redis command that doesn't block. Use a Redis client for blocking commands or transactions. */
   public CompletableFuture<CommandValue> execute(String... words) {
     return run(call -> new Command(call, Arrays.stream(words).map(Checks::utf8).toList()).start());
   }
@@ -272,7 +281,7 @@ public final class Bucket {
     return write.getIfUnchanged() ? write.setContext(covering(write.getContext())) : write;
   }
 
-  /** A node would take an empty context for the wish to delete all values. */
+  /** Returns the context, or rejects it if it is empty. With an empty context, a node would delete all values. */
   private static ByteString covering(ByteString context) {
     if (context.isEmpty()) {
       throw Checks.invalid("this context covers no value: read the key, and pass that context");

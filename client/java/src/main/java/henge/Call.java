@@ -13,12 +13,12 @@ import java.util.function.Function;
 /**
  * One call of the application, which may take several requests.
  *
- * @param future the one that the application has; once it is done, as by a cancellation, nothing more is sent
+ * @param future the future that the application holds; once it is done or cancelled, nothing more is sent
  */
 record Call(Cluster cluster, Options options, double deadline, CompletableFuture<?> future) {
   private static final int NEW_BUCKET_ATTEMPTS = 6;
 
-  /** Returns a future that never completes on the I/O thread. */
+  /** Runs the body as a new call. The returned future never completes on the I/O thread. */
   static <T> CompletableFuture<T> run(Cluster cluster, Options options, Function<Call, CompletableFuture<T>> body) {
     var future = new CompletableFuture<T>();
     try {
@@ -38,12 +38,12 @@ record Call(Cluster cluster, Options options, double deadline, CompletableFuture
     return error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
   }
 
-  /** The code of an error that has changed nothing, and otherwise null. */
+  /** Returns the code of a NotApplied error, and null for any other error. */
   static Code refusal(Throwable error) {
     return cause(error) instanceof HengeException.NotApplied refused ? refused.code() : null;
   }
 
-  /** For methods that block: they throw the error itself. */
+  /** Blocks until the future is done. Throws the future's own error instead of a CompletionException. */
   static <T> T await(CompletableFuture<T> future) {
     try {
       return future.join();
@@ -73,7 +73,7 @@ record Call(Cluster cluster, Options options, double deadline, CompletableFuture
     return new KeyRequest(this, request, false).start();
   }
 
-  /** It is null if the client's ring doesn't have the bucket. */
+  /** Returns the call's bucket, or null if the client's ring doesn't have it. */
   RingBucket bucket() {
     return cluster.ring.buckets.get(options.bucket());
   }
@@ -83,12 +83,15 @@ record Call(Cluster cluster, Options options, double deadline, CompletableFuture
     return options.strict() || (bucket != null && bucket.getMode().equals("strict"));
   }
 
-  /** As {@link Cluster#codeOfRefusal}, for replies that don't tell whether their node is behind. */
+  /**
+   * Turns NOT_FOUND for a bucket that the client knows into UNAVAILABLE, during the first attempts. This replaces
+   * {@link Cluster#codeOfRefusal} for replies that don't tell whether their node's state is older.
+   */
   Code codeWithoutVersion(Code code, int attempts) {
     return code == Code.NOT_FOUND && bucket() != null && attempts < NEW_BUCKET_ATTEMPTS ? Code.UNAVAILABLE : code;
   }
 
-  /** For calls without a receipt, whose caller could not tell that too few sites have the write. */
+  /** Rejects withSites() for a call without a receipt, whose caller could not see that too few sites have the write. */
   void refuseSites(String what) {
     if (options.sites() > 0) {
       throw Checks.invalid(what + " can't wait for other sites: use withSites(0), or WAITSITES on a Redis port");

@@ -24,7 +24,7 @@ final class Checks {
     return given;
   }
 
-  /** An oversized frame would end the stream, and with it the requests of other callers. */
+  /** Rejects an oversized key or value, which would end the stream and with it the requests of other callers. */
   static void sizes(ByteString key, ByteString... values) {
     between(key.size(), 1, KEY_BYTES_MAX, "the size of the key");
     for (ByteString value : values) {
@@ -32,7 +32,7 @@ final class Checks {
     }
   }
 
-  /** Rounds up, because 0 often means forever. */
+  /** Converts a duration to milliseconds. Rounds up, because 0 often means forever. */
   static long millis(Duration given, boolean mayBeZero, String name) {
     if (given.isNegative() || given.compareTo(TIME_MAX) > 0 || (given.isZero() && !mayBeZero)) {
       throw invalid(name + " is " + given + ": give a time " + (mayBeZero ? "from" : "above") + " 0, up to 100 years");

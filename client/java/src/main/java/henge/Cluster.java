@@ -21,7 +21,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** The connections of one client, and the choice among them. Other threads than that for I/O only read the ring. */
+/**
+ * The connections of one client, and the choice of a node for each call. The I/O thread owns this state. Other threads
+ * only read the ring.
+ */
 final class Cluster {
   private static final double SETTLE_S = 0.25;
   private static final double RECONNECT_FIRST_S = 0.05;
@@ -72,7 +75,10 @@ final class Cluster {
     }
   }
 
-  /** A new channel looks the name up again, has the present certificates, and none of gRPC's backoff. */
+  /**
+   * Connects to a node over a new channel. A new channel resolves the host name again, uses the current certificates,
+   * and starts without gRPC's backoff.
+   */
   private void dial(String address, Node node) {
     if (loop.closed || nodes.get(address) != node) {
       return;
@@ -115,7 +121,7 @@ final class Cluster {
     if (connected.isDone() || ready.size() + failures.size() < nodes.size()) {
       return;
     }
-    // Without a given cluster, endpoints of two clusters leave it to chance which one the client writes to.
+    // If no cluster id is set, endpoints of two clusters are an error. Chance would decide which one gets the writes.
     Failure foreign = settings.endpoints().stream().map(address -> nodes.get(address).failure)
         .filter(failure -> failure != null && failure.code() == Code.FAILED_PRECONDITION).findAny().orElse(null);
     if (foreign != null && settings.cluster().isEmpty()) {
@@ -129,7 +135,7 @@ final class Cluster {
     }
   }
 
-  /** Takes the ring if it is a newer one of the client's cluster, and returns the id of that cluster. */
+  /** Adopts the ring if it is a newer one of the client's cluster, and returns the id of that cluster. */
   String install(RingReply reply) {
     String ours = ring.reply.getCluster();
     if ((ours.isEmpty() || ours.equals(reply.getCluster())) && reply.getVersion() > ring.reply.getVersion()) {
@@ -145,8 +151,9 @@ final class Cluster {
   }
 
   /**
-   * The first healthy owner that the call has not tried, or else the next best node, or null. It is added to those
-   * tried. Calls with the same spread prefer the same one among the nodes that are no owners.
+   * Returns the first healthy owner that the call has not tried, or else the next best node, or null if no node is
+   * connected. Adds the chosen node to {@code tried}. Calls with the same {@code spread} try the nodes that are not
+   * owners in the same order.
    */
   Link choose(List<String> owners, List<String> tried, Pace pace, int spread) {
     double now = Loop.now();
@@ -203,13 +210,19 @@ final class Cluster {
             : node.getValue().failure.message()).collect(Collectors.joining("; ", "no node is connected: ", "")));
   }
 
-  /** A node with an older cluster state may refuse what another one serves, such as a call to a new bucket. */
+  /**
+   * Turns a refusal by a node with an older cluster state into UNAVAILABLE, so that the call is retried. Such a node
+   * may refuse what other nodes serve, such as a call to a new bucket.
+   */
   Code codeOfRefusal(Code code, long version) {
     boolean byState = code == Code.NOT_FOUND || code == Code.INVALID_ARGUMENT || code == Code.FAILED_PRECONDITION;
     return byState && version > 0 && version < newestVersion ? Code.UNAVAILABLE : code;
   }
 
-  /** When most calls fail, the tokens run out. Retries then wait for new ones, and don't feed an overload. */
+  /**
+   * Takes the tokens for one retry, and returns false if too few are left. When most calls fail, the tokens run out.
+   * Retries then wait for new tokens, and don't add to an overload.
+   */
   boolean takeRetry() {
     double now = Loop.now();
     tokens = Math.min(tokens + (now - tokensCountedAt) * TOKENS_PER_S, RETRY_TOKENS);

@@ -15,7 +15,7 @@ public final class Condition {
     this.fields = fields.build();
   }
 
-  /** Nobody has written the key since the read that returned this context. */
+  /** Returns the condition that nobody has written the key since the read that returned this context. */
   public static Condition unchanged(ByteString context) {
     return new Condition(Request.newBuilder().setContext(context).setIfUnchanged(true));
   }
@@ -24,7 +24,7 @@ public final class Condition {
     return version(0);
   }
 
-  /** The key has this version. That of an absent key is 0. */
+  /** Returns the condition that the key has this version. An absent key has version 0. */
   public static Condition version(long version) {
     return new Condition(Request.newBuilder().setCondition(version == 0 ? CONDITION_ABSENT : CONDITION_VERSION)
         .setVersion(version));

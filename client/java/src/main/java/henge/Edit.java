@@ -3,7 +3,7 @@ package henge;
 import com.google.protobuf.ByteString;
 import java.util.Objects;
 
-/** What the function of an update wants done with the key. */
+/** The result of an update's function: put a new value, delete the key, or keep it unchanged. */
 public final class Edit {
   public static final Edit DELETE = new Edit(null);
   public static final Edit KEEP = new Edit(null);

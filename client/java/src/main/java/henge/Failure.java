@@ -6,13 +6,16 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The end of one attempt.
+ * Why one attempt has failed.
  *
- * @param retryAfter the pause that the node asks for
- * @param validFor so long the node may still begin the write, and undo later ones
+ * @param retryAfter the pause that the node asks for, in seconds
+ * @param validFor for how many seconds the node may still begin the write, which could undo later writes
  */
 record Failure(Cause cause, Code code, String message, double retryAfter, double validFor) {
-  /** No node was asked; it did nothing; it tried; the connection broke; no answer came in time. */
+  /**
+   * How an attempt ended. UNSENT: no node was asked. REFUSED: the node did nothing. FAILED: the node tried and failed.
+   * LOST: the connection broke. SILENT: no answer came in time.
+   */
   enum Cause { UNSENT, REFUSED, FAILED, LOST, SILENT }
 
   static final Failure CLOSED = new Failure(Cause.UNSENT, Code.CANCELLED, "the client is closed: make a new one");
@@ -29,12 +32,12 @@ record Failure(Cause cause, Code code, String message, double retryAfter, double
     this(cause, code, message, 0, 0);
   }
 
-  /** Of a reply that has no retry_after_ms. */
+  /** Returns the failure for a refusal whose reply has no field retry_after_ms. */
   static Failure refused(Code code, String message) {
     return new Failure(Cause.REFUSED, code, message, code == Code.RESOURCE_EXHAUSTED ? BUSY_PAUSE_S : 0, 0);
   }
 
-  /** Of a call that has ended without a reply. */
+  /** Returns the failure for a gRPC call that has ended without a reply. */
   static Failure of(String address, Status status) {
     Code code = status.getCode();
     if (code == Code.DEADLINE_EXCEEDED) {
@@ -44,7 +47,7 @@ record Failure(Cause cause, Code code, String message, double retryAfter, double
     for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
       words.append(": ").append(cause);
     }
-    // These are gRPC's other words for a broken connection.
+    // gRPC also reports a broken connection with these codes.
     if (code == Code.OK || code == Code.CANCELLED || code == Code.UNKNOWN || code == Code.INTERNAL) {
       code = Code.UNAVAILABLE;
     }
@@ -57,7 +60,7 @@ record Failure(Cause cause, Code code, String message, double retryAfter, double
     return Status.fromCodeValue(number).getCode();
   }
 
-  /** Whether the same call may succeed a moment later. */
+  /** Returns whether a call that failed with this code may succeed a moment later. */
   static boolean isTransient(Code code) {
     return code == Code.UNAVAILABLE || code == Code.DEADLINE_EXCEEDED || code == Code.RESOURCE_EXHAUSTED;
   }

@@ -2,7 +2,7 @@ package henge;
 
 /** What the calls on one connection have learned about its node. */
 final class Health {
-  /** The kind of latency by which a call may pass over a slow node. FIXED keeps to the first owner. */
+  /** Selects the latency by which a call may skip a slow node. A FIXED call stays with the first owner. */
   enum Pace { READ, WRITE, FIXED }
 
   static final double TRIAL_INTERVAL_S = 1;
@@ -23,14 +23,17 @@ final class Health {
     return pace == Pace.READ ? reads : writes;
   }
 
-  /** Answers beyond the bound are late because of the node's work, not its distance. */
+  /**
+   * Estimates the round trip in seconds. The estimate is capped, because slower answers are due to the node's work, not
+   * its distance.
+   */
   double roundTrip() {
     double known = Math.min(reads.shortest, writes.shortest);
     known = known > 0 ? known : Math.max(reads.shortest, writes.shortest);
     return Math.min(known > 0 ? known : greetingTook, ROUND_TRIP_MAX_S);
   }
 
-  /** A suspect node gets little time, since the call only finds out whether it is back. */
+  /** Returns the timeout of an attempt. A suspect node gets little time, since the call only tests if it is back. */
   double patience(double usual) {
     return suspect ? Math.min(usual, TRIAL_S + roundTrip()) : usual;
   }
@@ -46,7 +49,7 @@ final class Health {
     avoidUntil = Math.max(avoidUntil, Loop.now() + AVOID_S);
   }
 
-  /** One call may fail because of its own key, so only several count. */
+  /** Counts a failed call. Only several make the node suspect, because one call may fail due to its own key. */
   void noteFailure(double timeout) {
     if (++failures >= FAILURES_TO_SUSPECT) {
       noteSilence(timeout);

@@ -26,7 +26,7 @@ public final class HengeClient implements AutoCloseable {
     strict = builder.strict;
   }
 
-  /** The endpoints are the client ports of any nodes, as host:port and separated by commas. */
+  /** Returns a builder. The endpoints are the client ports of any nodes, as host:port and separated by commas. */
   public static Builder builder(String endpoints) {
     List<String> addresses = Arrays.stream(endpoints.split(",", -1)).map(String::strip).distinct().toList();
     for (String address : addresses) {
@@ -44,7 +44,7 @@ public final class HengeClient implements AutoCloseable {
     return builder(endpoints).connect();
   }
 
-  /** Each cluster has the bucket "default". */
+  /** Returns the calls on the bucket with this name. Each cluster has the bucket "default". */
   public Bucket bucket(String name) {
     if (!BUCKET.matcher(name).matches()) {
       throw Checks.invalid("'" + name + "' can't name a bucket: give 1 to 64 letters, digits, '-', '_' and '.'");
@@ -56,7 +56,7 @@ public final class HengeClient implements AutoCloseable {
     return cluster.ring.reply.getCluster();
   }
 
-  /** Fails the calls in flight, and ends the connections and threads. Locks that are still held end with their TTL. */
+  /** Fails the calls in flight, and ends the connections and threads. Locks that are still held expire by their TTL. */
   @Override
   public void close() {
     cluster.close();
@@ -88,37 +88,37 @@ public final class HengeClient implements AutoCloseable {
       return this;
     }
 
-    /** Works only with the cluster of this id. Otherwise the client stays with the first one that answers. */
+    /** Accepts only the cluster with this id. By default the client stays with the first cluster that answers. */
     public Builder clusterId(String id) {
       clusterId = Objects.requireNonNull(id, "id");
       return this;
     }
 
-    /** How long a node may take to accept a connection. The default is 10 s. */
+    /** Sets how long a node may take to accept a connection. The default is 10 s. */
     public Builder connectTimeout(Duration time) {
       connectTimeout = Checks.seconds(time, "connectTimeout");
       return this;
     }
 
-    /** After how long a call leaves a silent node for another. The default is 0.5 s. */
+    /** Sets how long a call waits for a silent node before it asks another one. The default is 0.5 s. */
     public Builder failoverTimeout(Duration time) {
       failoverTimeout = Checks.seconds(time, "failoverTimeout");
       return this;
     }
 
-    /** The default of {@link Bucket#withTimeout}, which is otherwise 5 s. */
+    /** Sets the timeout of calls that don't use {@link Bucket#withTimeout}. The default is 5 s. */
     public Builder timeout(Duration time) {
       timeout = Checks.seconds(time, "the timeout");
       return this;
     }
 
-    /** The default of {@link Bucket#withQuorum}, which is otherwise that of each bucket. */
+    /** Sets the quorum of calls that don't use {@link Bucket#withQuorum}. By default each bucket's quorum applies. */
     public Builder quorum(int replicas) {
       quorum = Options.quorum(replicas);
       return this;
     }
 
-    /** The default of {@link Bucket#withStrict}. */
+    /** Sets whether calls that don't use {@link Bucket#withStrict} are strict. */
     public Builder strict(boolean ownersOnly) {
       strict = ownersOnly;
       return this;
@@ -130,7 +130,7 @@ public final class HengeClient implements AutoCloseable {
       return this;
     }
 
-    /** Also shows a certificate. All three are PEM files, as {@code henge pki} makes them. */
+    /** Speaks TLS with a client certificate. All three paths name PEM files, as {@code henge pki} makes them. */
     public Builder tls(Path authority, Path ownCertificate, Path ownKey) {
       certificate = Objects.requireNonNull(ownCertificate, "ownCertificate");
       key = Objects.requireNonNull(ownKey, "ownKey");
@@ -142,7 +142,7 @@ public final class HengeClient implements AutoCloseable {
       return this;
     }
 
-    /** Takes the token from this file instead. */
+    /** Reads the access token from this file, in place of {@link #token}. */
     public Builder tokenFile(Path file) {
       tokenFile = Objects.requireNonNull(file, "file");
       return this;

@@ -15,7 +15,7 @@ public abstract sealed class HengeException extends RuntimeException {
     this.code = code;
   }
 
-  /** The code as docs/reference/errors.md explains it. */
+  /** Returns the error's code. docs/reference/errors.md explains each code. */
   public Code code() {
     return code;
   }
@@ -38,7 +38,7 @@ public abstract sealed class HengeException extends RuntimeException {
       this.version = version;
     }
 
-    /** In a linearizable bucket, the value that the key has instead. */
+    /** Returns the key's current value, if the bucket is linearizable. */
     public Optional<ByteString> value() {
       return Optional.ofNullable(value);
     }

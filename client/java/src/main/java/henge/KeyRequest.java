@@ -18,7 +18,10 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** A request for one key on the Session stream. */
 final class KeyRequest extends Attempts<Reply> {
-  /** ThreadLocalRandom is seeded by the clock, so by itself it might repeat the op ids of another process. */
+  /**
+   * A random number that is mixed into each op id. ThreadLocalRandom is seeded by the clock, so by itself it might
+   * repeat the op ids of another process.
+   */
   private static final long PROCESS_ID = new SecureRandom().nextLong();
   private static final int IN_FLIGHT_MAX = 65_536;
   private static final int SMOOTHING = 8;
@@ -39,7 +42,7 @@ final class KeyRequest extends Attempts<Reply> {
   private double due;
   private double patience;
 
-  /** A read that gives way ends at once if no owner is in reach. */
+  /** Prepares a request. A read with {@code givesWay} fails at once if no owner is reachable. */
   KeyRequest(Call call, Request.Builder request, boolean givesWay) {
     super(call, request.getKey(), request.getOp() == Op.OP_GET ? Pace.READ
         : request.getIfUnchanged() || call.options().sites() > 0 || request.getHolder() != 0 ? Pace.FIXED : Pace.WRITE);
@@ -53,7 +56,8 @@ final class KeyRequest extends Attempts<Reply> {
       request.setOpIdHigh(PROCESS_ID ^ random.nextLong()).setOpIdLow(random.nextLong())
           .setSites(ofLock ? 0 : call.options().sites());
     }
-    // An endpoint may be an owner under another name, so the conditional writes of a key keep to one there, too.
+    // An endpoint may be an owner under another address. So the conditional writes of a key always try the endpoints in
+    // the same order.
     spread = request.getIfUnchanged() ? request.getKey().hashCode() : spread;
   }
 
@@ -67,7 +71,7 @@ final class KeyRequest extends Attempts<Reply> {
     }
     sent = Loop.now();
     patience = stretched(link.health.patience(cluster.settings.failoverTimeout()));
-    // A node that waits for other sites is not slow, and another one would have to wait for them, too.
+    // A write that waits for other sites does not fail over, because another node would have to wait just as long.
     double until = request.getSites() > 0 ? call.deadline() : Math.min(sent + patience, call.deadline());
     due = request.getReplace() ? Math.min(until, sent + validity()) : until;
     request.setBudgetUs(budgetUs(call.deadline() - sent)).setAsksOthers(cluster.hasOther(link));
@@ -81,7 +85,10 @@ final class KeyRequest extends Attempts<Reply> {
     link.send(request, this);
   }
 
-  /** For how long the node may begin a replacing write. A retry after a lost connection waits that long. */
+  /**
+   * Returns the seconds within which the node must begin a replacing write. A retry after a lost connection waits that
+   * long.
+   */
   private double validity() {
     if (count > 1 || link.usualReplace == 0) {
       return stretched(VALID_MAX_S);
@@ -92,7 +99,7 @@ final class KeyRequest extends Attempts<Reply> {
 
   private void onTimer() {
     double now = Loop.now();
-    // While other calls succeed there, this one is slow, not the node.
+    // Keep waiting while the node serves other calls: then this call is slow, not the node.
     double until = Math.min((cluster.hasOther(link) ? link.health.servedAt : now) + patience, call.deadline());
     if (until > now) {
       timer = cluster.loop.schedule(until - now, this::onTimer);
@@ -134,13 +141,14 @@ final class KeyRequest extends Attempts<Reply> {
       succeed(reply);
     } else if ((writes && facts.getNeeded() > 0 && (facts.getLinearizable() || facts.getTyped()))
         || (code == Code.ABORTED && notApplied)) {
-      // A sequencer speaks for all attempts, and so does a node that finds the key changed.
+      // A sequencer's answer gives the outcome of all attempts. So does the answer that the key has changed.
       link.health.noteServed();
       result.completeExceptionally(verdict(reply));
     } else if (givesWay && facts.getWithoutOwner()) {
       giveUp(Failure.refused(code, reply.getMessage()));
     } else {
-      // A node that has sought no quorum calls a retry unknown only because of the earlier attempt.
+      // A retry for which the node sought no quorum counts as refused. Its outcome is unknown only because of the
+      // earlier attempt.
       judge(reply, writes ? notApplied || (request.getRetry() && facts.getNeeded() == 0) : facts.getNeeded() == 0);
     }
   }
@@ -160,13 +168,13 @@ final class KeyRequest extends Attempts<Reply> {
     // The first attempt of a replacing write has so little time that a healthy node may miss it.
     boolean hurried = request.getReplace() && count == 1 && code == Code.DEADLINE_EXCEEDED;
     if (refused && reply.getBusyKey()) {
-      tried.clear(); // Another node would wait for the same lease.
+      tried.clear(); // Retry the same node, since another would wait for the same lease.
     } else if (refused && Failure.isTransient(code) && !hurried) {
       link.health.noteRefusal();
     } else if (!refused && Failure.isTransient(code)) {
       link.health.noteFailure(cluster.settings.failoverTimeout());
     }
-    // A refusal for lost data means that only this node's copy is damaged.
+    // A refusal with DATA_LOSS means that only this node's copy is damaged, so another node may succeed.
     fail(new Failure(refused ? Cause.REFUSED : Cause.FAILED, refused && code == Code.DATA_LOSS ? Code.UNAVAILABLE
         : code, reply.getMessage(), reply.getRetryAfterMs() / 1e3, 0));
   }

@@ -1,8 +1,9 @@
 package henge;
 
 /**
- * The recent latency of one kind of call at one node, by the rules of all SDKs. It is the shortest of the last one or
- * two windows, so a slow key doesn't count, and one quick answer clears a node.
+ * The recent latency of one kind of call at one node, by the rules that all SDKs share. The latency is the shortest
+ * answer time of the last one or two windows. So a slow key doesn't count against a node, and one quick answer makes
+ * the node count as quick again.
  */
 final class Latency {
   private static final double WINDOW_S = 0.4;
@@ -40,17 +41,20 @@ final class Latency {
     answeredAt = now;
   }
 
-  /** Whether no node can be much quicker. */
+  /** Returns whether the latency is so low that no other node can be much quicker. */
   boolean isQuick() {
     return shortest <= MARGIN_S;
   }
 
-  /** A node of which nothing recent is known counts as quick, so that calls find out. */
+  /**
+   * Returns whether calls should prefer the other node. A node without recent answers counts as quick, so that calls go
+   * there and measure it.
+   */
   boolean isMuchSlowerThan(Latency other, double now) {
     return shortest > 2 * (now - other.answeredAt < MEMORY_S ? Math.max(other.usual, other.shortest) : 0) + MARGIN_S;
   }
 
-  /** Counts a call that would avoid this node. If true, it goes here to find out whether the node is quick again. */
+  /** Counts a call that would avoid this node. Returns true if it should go here anyway, to measure the node again. */
   boolean takeTrial(double now) {
     if (++avoided < CALLS_PER_TRIAL || now - triedAt < Math.min(LATENCIES_PER_TRIAL * shortest, TRIAL_PAUSE_MAX_S)) {
       return false;

@@ -85,7 +85,7 @@ final class Link extends ClientCall.Listener<ServerFrame> {
     return call;
   }
 
-  /** A single call, beside the stream. */
+  /** Makes a unary call, outside the Session stream. */
   <Q, R> ClientCall<Q, R> ask(MethodDescriptor<Q, R> method, Q request, double timeout, Consumer<R> onReply,
       Consumer<Failure> onFailure) {
     var options = CallOptions.DEFAULT.withDeadlineAfter((long) (timeout * 1e6), TimeUnit.MICROSECONDS);
@@ -112,7 +112,7 @@ final class Link extends ClientCall.Listener<ServerFrame> {
     return call;
   }
 
-  /** Fetches the ring if this node has a newer one. If that fails, its next reply asks again. */
+  /** Fetches the ring if this node has a newer one. If the fetch fails, the node's next reply triggers another. */
   void noteVersion(long version) {
     cluster.newestVersion = Math.max(cluster.newestVersion, version);
     if (version > cluster.ring.reply.getVersion() && !askingForRing) {
@@ -124,7 +124,10 @@ final class Link extends ClientCall.Listener<ServerFrame> {
     }
   }
 
-  /** Gives the request an id. It leaves after the tasks that are already queued, in one frame with theirs. */
+  /**
+   * Gives the request an id, and queues it. The frame leaves after the I/O tasks that are already queued, so that their
+   * requests share it.
+   */
   void send(Request.Builder request, KeyRequest waiter) {
     Long id = ++lastId;
     unsent.put(id, request.setId(id).build());
@@ -140,7 +143,7 @@ final class Link extends ClientCall.Listener<ServerFrame> {
     waiting.remove(id);
   }
 
-  /** The node's clock shows at least this when ours shows the given time. */
+  /** Returns a lower bound for the node's clock at the moment when our clock shows {@code ours}. */
   double nodeTime(double ours) {
     return ours + clockLead - (ours - clockHeard) * CLOCK_DRIFT_MAX;
   }
@@ -151,7 +154,10 @@ final class Link extends ClientCall.Listener<ServerFrame> {
     clockHeard = now;
   }
 
-  /** Requests stay here while the node takes none, where their timeouts can still remove them. */
+  /**
+   * Sends the queued requests while the stream is ready. The others stay queued, where their timeouts can still remove
+   * them.
+   */
   @Override
   public void onReady() {
     flushing = false;

@@ -14,16 +14,22 @@ import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A lock that this client holds, and renews until its release. A loss interrupts no code: check the token. */
+/**
+ * A lock that this client holds, and renews until its release. Losing the lock does not interrupt the holder's code, so
+ * the protected resource should check the {@link #token}.
+ */
 public final class Lock implements AutoCloseable {
-  /** The rest of the TTL is for clocks that run apart, and for the holder to stop. */
+  /**
+   * The share of the TTL for which the holder trusts the lock. The rest allows for clock drift, and gives the holder
+   * time to stop.
+   */
   private static final double TRUSTED_SHARE = 0.9;
   private static final double NODE_WAIT_MAX_S = 5;
   private static final double ANSWER_S = 1;
   private static final double GRANT_S = 0.2;
   private static final SecureRandom HOLDERS = new SecureRandom();
 
-  /** Renewals and the release go on after the application's call has ended. */
+  /** The call for the renewals and the release, which go on after the application's call has ended. */
   private final Call own;
   private final ByteString key;
   private final long holder = HOLDERS.nextLong() | 1;
@@ -31,7 +37,7 @@ public final class Lock implements AutoCloseable {
   private final AtomicBoolean released = new AtomicBoolean();
   private final CompletableFuture<LockLost> lost = new CompletableFuture<>();
   private volatile long token;
-  /** When the last call that succeeded was sent. */
+  /** When the last successful grant or renewal was sent. */
   private volatile double confirmed = Double.NEGATIVE_INFINITY;
   private volatile String why = "it was not renewed within its TTL";
 
@@ -44,7 +50,7 @@ public final class Lock implements AutoCloseable {
   static CompletableFuture<Lock> acquire(Call call, ByteString key, ByteString value, double ttl, double wait) {
     Checks.sizes(key, value);
     var lock = new Lock(call, key, ttl);
-    // A client that doesn't wait for the holder still waits for a node.
+    // Even a client that doesn't wait for the lock's holder waits up to its timeout for a node.
     var queue = lock.new Queue(call.within(wait + call.left()), value, Loop.now() + wait);
     call.future().whenComplete((granted, error) -> {
       if (granted != lock) {
@@ -55,22 +61,28 @@ public final class Lock implements AutoCloseable {
         CompletableFuture.failedFuture(error)));
   }
 
-  /** Greater than that of each earlier holder. The resource should refuse one below the greatest that it has seen. */
+  /**
+   * Returns the fencing token, which is greater than the token of each earlier holder. The protected resource should
+   * refuse a token below the greatest that it has seen.
+   */
   public long token() {
     return token;
   }
 
-  /** It turns false a tenth of the TTL before another client can get the lock. */
+  /** Returns whether the lock is still held. Turns false a tenth of the TTL before another client can get the lock. */
   public boolean isHeld() {
     return !released.get() && timeLeft() > 0;
   }
 
-  /** Completes with the reason if the lock is lost before its release. */
+  /** Returns a future that completes with the reason if the lock is lost before its release. */
   public CompletableFuture<LockLost> whenLost() {
     return lost.copy();
   }
 
-  /** Fails with {@link LockLost} if the lock has ended before. If no node is in reach, it ends with its TTL. */
+  /**
+   * Releases the lock. Fails with {@link LockLost} if the lock was lost before. If no node is reachable, the lock
+   * expires with its TTL.
+   */
   public CompletableFuture<Void> release() {
     boolean wasHeld = timeLeft() > 0;
     if (released.getAndSet(true)) {
@@ -86,7 +98,7 @@ public final class Lock implements AutoCloseable {
         }));
   }
 
-  /** Releases the lock and waits for that. */
+  /** Releases the lock, and blocks until the release has ended. */
   @Override
   public void close() {
     Call.await(release());
@@ -127,13 +139,13 @@ public final class Lock implements AutoCloseable {
       if (code == Code.FAILED_PRECONDITION || code == Code.NOT_FOUND || code == Code.CANCELLED) {
         confirmed = Double.NEGATIVE_INFINITY;
       }
-    } else if (timeLeft() > 0) { // A lock that has once counted as lost stays so.
+    } else if (timeLeft() > 0) { // A lock that has once counted as lost stays lost.
       confirmed = asked;
     }
     renewAt(error == null ? asked + ttl / 3 : Loop.now() + ttl / 10);
   }
 
-  /** The wait for the lock. Each answer that it is held starts the attempts anew. */
+  /** The wait for the lock. Each answer that another client holds the lock resets the count of attempts. */
   private final class Queue extends Attempts<Lock> {
     private final ByteString value;
     private final double waitUntil;
@@ -150,7 +162,7 @@ public final class Lock implements AutoCloseable {
     void ask(Link link) {
       double asked = Loop.now();
       double wait = Math.max(Math.min(waitUntil - asked, Math.min(ttl / 3, NODE_WAIT_MAX_S)), 0);
-      // The node waits for nearly all of the budget, if that ends first.
+      // The node stops waiting just before its budget ends. So the last request gets a budget close to the wait.
       long budget = wait > 0 && waitUntil - asked <= wait ? (long) ((wait + GRANT_S) * 1e6) : budgetUs(wait + ANSWER_S);
       boolean wasListed = mayBeListed;
       mayBeListed = true;
@@ -182,7 +194,7 @@ public final class Lock implements AutoCloseable {
         token = reply.getVersion();
         confirmed = asked;
         renewAt(asked + ttl / 3);
-        // After succeed(), a future that is done would no longer mean that the application has given up.
+        // Check before succeed() completes the future. Until then, a done future means that the application gave up.
         if (call.future().isDone()) {
           leave();
         }
@@ -190,7 +202,7 @@ public final class Lock implements AutoCloseable {
       }
     }
 
-    /** The application no longer wants the lock, which it may just have been granted. */
+    /** Ends the wait because the application has given up. Releases the lock if it has just been granted. */
     void abandon() {
       if (token != 0) {
         leave();
@@ -199,12 +211,12 @@ public final class Lock implements AutoCloseable {
       }
     }
 
-    /** Gives up the lock or the place in its queue, in haste. If that fails, both end with the TTL. */
+    /** Gives up the lock or the place in its queue, with a short timeout. If that fails, both expire with the TTL. */
     CompletableFuture<Reply> leave() {
       if (released.getAndSet(true) || !mayBeListed) {
         return CompletableFuture.completedFuture(null);
       }
-      // The first try may overtake the call of Lock.
+      // The unlock may overtake the Lock call, so a refused unlock is repeated once.
       return unlock(ANSWER_S).exceptionallyCompose(error -> Call.refusal(error) != Code.FAILED_PRECONDITION
           ? CompletableFuture.completedFuture(null)
           : cluster.loop.sleep(GRANT_S).thenCompose(woken -> unlock(ANSWER_S))).exceptionally(error -> null);

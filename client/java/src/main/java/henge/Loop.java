@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The threads of a client. One does all I/O and owns all state of the connections, which therefore needs no locks. The
- * application's code runs only on others, so it may block. Times are seconds of a running clock throughout the SDK.
+ * The threads of a client. One thread does all I/O and owns all state of the connections, which therefore needs no
+ * locks. The application's code runs only on other threads, so it may block. Throughout the SDK, times are seconds of a
+ * monotonic clock.
  */
 final class Loop {
   private static final long ORIGIN = System.nanoTime();
@@ -34,7 +35,10 @@ final class Loop {
     return (System.nanoTime() - ORIGIN) / 1e9;
   }
 
-  /** Runs the task on the I/O thread. After that thread's end it runs here, and must only find the client closed. */
+  /**
+   * Runs the task on the I/O thread. Once that thread has ended, the task runs on the caller's thread, where it must do
+   * no more than notice that the client is closed.
+   */
   void run(Runnable task) {
     try {
       io.execute(task);
@@ -47,7 +51,10 @@ final class Loop {
     return io.schedule(task, (long) (seconds * 1e9), TimeUnit.NANOSECONDS);
   }
 
-  /** Ends early if the client closes, so that no call is left waiting for a thread that is gone. */
+  /**
+   * Returns a future that completes after the given seconds. It completes early if the client closes, so that no call
+   * waits for a thread that is gone.
+   */
   CompletableFuture<Void> sleep(double seconds) {
     var woken = new CompletableFuture<Void>();
     run(() -> {
@@ -68,13 +75,16 @@ final class Loop {
     List.copyOf(sleepers).forEach(sleeper -> sleeper.complete(null));
   }
 
-  /** Runs code of the application. */
+  /** Runs code of the application on a callback thread. */
   void callBack(Runnable task) {
     callbacks.add(task);
     summon();
   }
 
-  /** One thread is always on its way while callbacks wait. So none waits for another, and most need no wake-up. */
+  /**
+   * Starts a callback thread, unless one is already starting. While callbacks are queued, a thread is always starting.
+   * So no callback waits for another to end, and most need no wake-up of their own.
+   */
   private void summon() {
     if (!callbacks.isEmpty() && summoned.compareAndSet(false, true)) {
       try {
@@ -95,7 +105,7 @@ final class Loop {
     }
   }
 
-  /** It doesn't wait for callbacks, since one of them may be the caller. */
+  /** Ends the threads. Doesn't wait for callbacks, since one of them may be the caller. */
   void end() {
     io.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     callBack(pool::shutdown);

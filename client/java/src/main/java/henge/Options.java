@@ -2,7 +2,7 @@ package henge;
 
 import henge.v1.Client.QuorumMode;
 
-/** The settings of the calls of one {@link Bucket}. A quorum of 0 and a TTL of null stand for those of the bucket. */
+/** The settings of the calls of one {@link Bucket}. A quorum of 0 and a TTL of null select the bucket's defaults. */
 record Options(String bucket, double timeout, int quorum, boolean strict, Long ttlMs, int sites, Resolver resolver) {
   private static final int REPLICAS_MAX = 255;
 

@@ -3,5 +3,5 @@ package henge;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/** A page of a scan or a range. It may be short or empty, so go on from its cursor until one is done. */
+/** A page of a scan or a range. It may be short or empty, so continue from its cursor until {@code done} is true. */
 public record Page(List<Read> items, ByteString cursor, boolean done) {}

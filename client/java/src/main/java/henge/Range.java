@@ -3,7 +3,7 @@ package henge;
 import com.google.protobuf.ByteString;
 import henge.v1.Client.RangeRequest;
 
-/** The keys under one hash tag that a range reads, sorted. It is immutable. */
+/** Selects keys under one hash tag, which a range reads in sorted order. A Range is immutable. */
 public final class Range {
   final RangeRequest request;
 
@@ -11,7 +11,7 @@ public final class Range {
     this.request = request.build();
   }
 
-  /** The prefix must contain a whole hash tag, as "{user7}:order:" does. */
+  /** Selects the keys that begin with the prefix. It must contain a whole hash tag, as "{user7}:order:" does. */
   public static Range prefix(ByteString prefix) {
     return new Range(RangeRequest.newBuilder().setPrefix(prefix));
   }
@@ -20,7 +20,7 @@ public final class Range {
     return prefix(Checks.utf8(prefix));
   }
 
-  /** Both bounds are whole keys, or empty for none. The start is included, and the end is not. */
+  /** Bounds the range. Each bound is a whole key, or empty for none. The start is included, and the end is not. */
   public Range between(ByteString start, ByteString end) {
     return new Range(request.toBuilder().setStart(start).setEnd(end));
   }
@@ -33,12 +33,12 @@ public final class Range {
     return new Range(request.toBuilder().setReverse(true));
   }
 
-  /** The most keys of the whole stream, or of the page. */
+  /** Limits the number of keys: in the whole stream for Bucket.range(), or in the one page for Bucket.page(). */
   public Range limit(int limit) {
     return new Range(request.toBuilder().setLimit((int) Checks.between(limit, 1, Integer.MAX_VALUE, "limit")));
   }
 
-  /** Goes on behind the page that had this cursor. */
+  /** Continues after the page that returned this cursor. */
   public Range after(ByteString cursor) {
     return new Range(request.toBuilder().setCursor(cursor));
   }

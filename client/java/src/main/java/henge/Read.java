@@ -11,12 +11,12 @@ import java.util.Optional;
 /**
  * A key as a get, a scan or a range has found it.
  *
- * @param values none if the key is absent; several after concurrent writes, the newest first
- * @param context for the write that replaces these values
- * @param version in a linearizable bucket, each write to the key makes a greater one
- * @param expiresAtMs of each value, 0 for never; empty if none expires
- * @param readAtMs by the cluster's clock, if a value expires
- * @param type in the scan of a typed bucket, the Redis type; only a string has a value
+ * @param values the values, newest first; an absent key has none, and concurrent writes leave several
+ * @param context the context to pass to the write that replaces these values
+ * @param version the key's version in a linearizable bucket, which each write raises
+ * @param expiresAtMs when each value expires, or 0 for never; empty if no value expires
+ * @param readAtMs the time of the read by the cluster's clock; set if a value expires
+ * @param type the Redis type, in the scan of a typed bucket; there only a string has a value
  */
 public record Read(ByteString key, List<ByteString> values, ByteString context, long version, List<Long> expiresAtMs,
     long readAtMs, String type, Facts facts) {
@@ -26,7 +26,7 @@ public record Read(ByteString key, List<ByteString> values, ByteString context, 
         reply.getNowMs(), "", reply.getFacts());
   }
 
-  /** The only value. It throws {@link HengeException.Conflict} rather than drop one of several. */
+  /** Returns the key's only value, if any. Throws {@link HengeException.Conflict} if the key has several. */
   public Optional<ByteString> value() {
     if (values.size() > 1) {
       throw new HengeException.Conflict("the key '" + key.toStringUtf8() + "' has " + values.size()
@@ -35,12 +35,12 @@ public record Read(ByteString key, List<ByteString> values, ByteString context, 
     return values.isEmpty() ? Optional.empty() : Optional.of(values.get(0));
   }
 
-  /** The only value as UTF-8. */
+  /** Returns {@link #value}, decoded as UTF-8. */
   public Optional<String> text() {
     return value().map(ByteString::toStringUtf8);
   }
 
-  /** The time that the key had left when it was read. It is empty if the key doesn't expire. */
+  /** Returns the time that the key had left when it was read, or empty if the key doesn't expire. */
   public Optional<Duration> ttl() {
     return lastExpiryMs() == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(lastExpiryMs() - readAtMs));
   }

@@ -7,8 +7,8 @@ import henge.v1.Client.Reply;
 /**
  * The result of a write that the quorum has on disk.
  *
- * @param context for the next write: it covers this one, and no value that was not read
- * @param siblings how many values the key has now
+ * @param context the context for the next write; it covers this write, and no value that the caller has not read
+ * @param siblings how many values the key has after the write
  * @param facts which nodes and how many other sites have the write
  * @param written false if the function of an update has returned {@link Edit#KEEP}
  */

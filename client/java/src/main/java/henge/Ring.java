@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntUnaryOperator;
 
-/** One version of the ring, made for look-ups. It is immutable, so threads share it. */
+/** One version of the ring, indexed for looking up the owners of a key. It is immutable, so threads share it. */
 final class Ring {
   private static final int SLOTS = 16_384;
   private static final int CRC_POLYNOMIAL = 0x1021;
@@ -26,7 +26,7 @@ final class Ring {
         .toList();
   }
 
-  /** The addresses of the key's owners, the best to ask first. */
+  /** Returns the addresses of the key's owners, in the order in which to ask them. */
   List<String> owners(String name, ByteString key) {
     RingBucket bucket = buckets.getOrDefault(name, RingBucket.getDefaultInstance());
     int partition = bucket.hasHome() ? bucket.getHome() : slot(key);
@@ -51,7 +51,7 @@ final class Ring {
     return low;
   }
 
-  /** CRC16-XMODEM of the hash tag, or else of the whole key. */
+  /** Returns the key's hash slot, from the CRC16-XMODEM of its hash tag, or of the whole key if it has no tag. */
   static int slot(ByteString key) {
     int open = find(key, '{', 0);
     int close = find(key, '}', open);

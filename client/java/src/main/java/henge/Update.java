@@ -28,11 +28,14 @@ final class Update {
   private final Resolver resolver;
   private final boolean strict;
   private boolean leased;
-  /** The write that stood beside other versions, or a refused one that may still come to light. */
+  /**
+   * The write that reads look for: an applied one that had concurrent versions, or a refused one whose version may
+   * still appear.
+   */
   private Request.Builder sought;
   private Receipt written;
   private ByteString lastContext = ByteString.EMPTY;
-  /** The context of versions that their writers may resolve. */
+  /** The context of concurrent versions that their writers may still resolve. */
   private ByteString awaited;
   private double settledBy;
   private double leftOutAfter;
@@ -62,7 +65,10 @@ final class Update {
     return result;
   }
 
-  /** What a step throws, such as the application's function, ends the update. */
+  /**
+   * Runs the step on a callback thread once the future is done. An exception of the step, such as one from the
+   * application's function, ends the update.
+   */
   private <T> void then(CompletableFuture<T> first, BiConsumer<T, Throwable> step) {
     first.handleAsync((value, error) -> {
       step.accept(value, Call.cause(error));
@@ -70,7 +76,10 @@ final class Update {
     }, call.cluster().loop::callBack).exceptionally(thrown -> result.completeExceptionally(outcomeOf(thrown)));
   }
 
-  /** The function may throw in a later round, when an earlier write of the update may stand. */
+  /**
+   * Returns the error to report for an exception. The function may throw in a later round, after an earlier write of
+   * the update may have been applied. The outcome is then unknown.
+   */
   private Throwable outcomeOf(Throwable thrown) {
     Throwable cause = Call.cause(thrown);
     if (sought == null || cause instanceof OutcomeUnknown) {
@@ -89,7 +98,7 @@ final class Update {
     }
   }
 
-  /** The place of the sought write's value is own, from 1. */
+  /** Decides what follows a read. {@code own} is the position of the sought write's value, from 1, or 0 if absent. */
   private void onRead(Read read, int own, double now) {
     if (own == 0) {
       unseenAt = lastStepAt;
@@ -105,7 +114,7 @@ final class Update {
     }
     boolean isNewest = resolver == null && own == 1 && leased && !strict;
     if (written != null && (replaced || isNewest || count < 2)) {
-      // The read's context must not cover a value that the function has never seen.
+      // Return the read's context only if it covers no value that the function has never seen.
       result.complete(new Receipt(own == 1 && count < 2 ? read.context() : written.context(), count, written.version(),
           written.facts(), true));
     } else if (count > 1 && resolver != null) {
@@ -189,7 +198,7 @@ final class Update {
 
   private void onError(Throwable error) {
     if (written != null && resolver != null) {
-      result.complete(written); // The next reader merges the versions.
+      result.complete(written); // The change is stored, and the next reader merges the versions.
     } else if (sought != null && error instanceof NotApplied refused) {
       result.completeExceptionally(new OutcomeUnknown(refused.code(), "the change may have been made: "
           + refused.getMessage()));

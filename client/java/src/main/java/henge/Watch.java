@@ -74,12 +74,15 @@ public final class Watch implements AutoCloseable {
     return opened;
   }
 
-  /** Completes after close(), or fails with what has ended the watch: a lasting error, or one of the listener. */
+  /**
+   * Returns a future that completes after close(). It fails if a permanent error or an exception of the listener has
+   * ended the watch.
+   */
   public CompletableFuture<Void> whenEnded() {
     return Call.run(cluster, call.options(), unused -> ended);
   }
 
-  /** The listener may still be busy with one change when this returns. */
+  /** Ends the watch. The listener may still be busy with one change when this method returns. */
   @Override
   public void close() {
     ended.complete(null);
@@ -113,7 +116,7 @@ public final class Watch implements AutoCloseable {
     }
   }
 
-  /** The snapshot after a reconnection repeats what the listener knows, so only its differences are passed on. */
+  /** Passes on only the changes that the listener doesn't know, because each reconnection repeats a snapshot. */
   private void deliver(WatchReply reply) {
     unnamed = reply.getBeginsSnapshot() ? new HashSet<>(present.keySet()) : unnamed;
     reply.getChangesList().forEach(one -> apply(new Change(one.getKey(), one.getValuesList(), one.getVersion())));
@@ -132,7 +135,7 @@ public final class Watch implements AutoCloseable {
     }
   }
 
-  /** The watch at one node. It takes the next reply only once the listener is through, so that none pile up here. */
+  /** The watch at one node. It requests the next reply only once the listener has finished, so no replies pile up. */
   private final class Stream extends ClientCall.Listener<WatchReply> {
     private final Link link;
     private final ClientCall<WatchRequest, WatchReply> rpc;

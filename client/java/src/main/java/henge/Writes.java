@@ -23,19 +23,22 @@ final class Writes {
     return call.cluster().ring.reply.getReplacingWrites() ? call.send(write.setReplace(true)) : readFirst(call, write);
   }
 
-  /** A typed bucket keeps no siblings, so there only a condition protects a value that the context doesn't cover. */
+  /**
+   * Replaces the values that the context covers. A typed bucket keeps no siblings, so there the write is conditional.
+   * Otherwise it would overwrite a value that the context doesn't cover.
+   */
   static CompletableFuture<Reply> over(Call call, Request.Builder write, ByteString context) {
     RingBucket bucket = call.bucket();
     boolean isTyped = bucket != null && bucket.getKind().equals("typed");
     return call.send(write.setContext(context).setIfUnchanged(isTyped && !context.isEmpty()));
   }
 
-  /** With a context, it would be a compare-and-set in these buckets. */
+  /** Writes to a linearizable or typed bucket. Sends no context, which would turn the write into a compare-and-set. */
   private static CompletableFuture<Reply> set(Call call, Request.Builder write) {
     return call.send(write.getOp() == Op.OP_PUT ? write.setOp(Op.OP_SET) : write);
   }
 
-  /** Before cluster version 0.6 the client reads what it replaces. */
+  /** Reads the key, and replaces the values that the read has found. Clusters before version 0.6 need this. */
   private static CompletableFuture<Reply> readFirst(Call call, Request.Builder write) {
     boolean puts = write.getOp() == Op.OP_PUT;
     return read(call, write, !call.isStrict() && call.options().quorum() == 1).thenCompose(seen -> {
@@ -56,7 +59,10 @@ final class Writes {
     });
   }
 
-  /** Reads with the bucket's quorum, and then with 1 if that may follow. A sloppy put goes on without any reply. */
+  /**
+   * Reads the key before a write: with the bucket's quorum first, and then with a quorum of 1 if {@code oneMayFollow}.
+   * If the key is unreachable, a sloppy put gets an empty reply and goes on blind.
+   */
   private static CompletableFuture<Reply> read(Call call, Request.Builder write, boolean oneMayFollow) {
     boolean mayBeBlind = write.getOp() == Op.OP_PUT && !call.isStrict();
     Request.Builder get = call.request(Op.OP_GET, write.getKey());

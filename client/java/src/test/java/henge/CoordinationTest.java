@@ -151,7 +151,7 @@ class CoordinationTest extends Nodes {
     try (var relay = new Relay(FIRST); var other = new Relay(ENDPOINTS.split(",")[1]);
         var far = through(relay.address() + "," + other.address())) {
       Bucket bucket = far.bucket("default");
-      // The timeout of the test ends each loop that never sees its state.
+      // If the awaited state never comes, the test's timeout ends these loops.
       while (coordinators(bucket).size() < 2) {
         Thread.onSpinWait();
       }
@@ -170,7 +170,7 @@ class CoordinationTest extends Nodes {
     }
   }
 
-  /** Without a preference, one of two nodes serves all these reads once in 2^29 runs. */
+  /** Returns the nodes that serve 30 reads. If neither of two nodes is preferred, one serves all once in 2^29 runs. */
   private Set<Integer> coordinators(Bucket bucket) {
     return new HashSet<>(IntStream.range(0, 30).mapToObj(at -> bucket.get(key).join().facts().getCoordinator())
         .toList());

@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** A way to a node that can be slow or broken. */
+/** A TCP relay to a node, which a test can slow down or break. */
 final class Relay implements AutoCloseable {
   volatile int delayMs;
   private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
