@@ -1,10 +1,10 @@
 # Below the seams: threads, sockets and locks around a node.
 
-# What every front end needs. It links no gRPC but that of henge_tls, which a front end without gRPC never calls.
+# The code that every front end needs. Only henge_tls links gRPC, and a front end without gRPC never calls that part.
 file(GLOB FRONTEND_SOURCES CONFIGURE_DEPENDS listeners/*.cc access/*.cc)
 henge_library(henge_frontend SOURCES ${FRONTEND_SOURCES} DEPS henge_node henge_real henge_tls Threads::Threads)
 
-# Apart, so that the fuzzer needs no gRPC for it.
+# The peer framing is a library of its own, so that the fuzzer can link it without gRPC.
 henge_library(henge_peer_framing SOURCES ../peer/peer_framing.cc DEPS henge_wire)
 
 # The streams of clients and peers: the path of every request.
@@ -20,7 +20,7 @@ file(GLOB LINK_SOURCES CONFIGURE_DEPENDS ../peer/links/*.cc)
 henge_library(henge_node_links PCH henge_grpc_pch SOURCES ${LINK_SOURCES} DEPS henge_node_streams
   PRIVATE_DEPS PkgConfig::ZSTD)
 
-# The calls of operators, and the process that puts all together.
+# The operators' calls, and the code that assembles the process.
 file(GLOB PROCESS_SOURCES CONFIGURE_DEPENDS ../frontend/grpc/*.cc ../frontend/grpc/orders/*.cc startup/*.cc health/*.cc
      process/*.cc)
 list(REMOVE_ITEM PROCESS_SOURCES ${STREAM_SOURCES})

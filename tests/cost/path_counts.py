@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 """Counts the allocations, peer calls, record reads, jobs and entries of requests on three nodes of one shard.
 
-It fails beyond their bounds.
-About 64 clients send values of 256 bytes, those of Redis in pipelines of 16. The counts hardly depend on the machine.
-`scripts/build benchmarks` makes the library that counts the allocations.
+It fails if a count exceeds its bound. About 64 clients send values of 256 bytes, and Redis clients send pipelines of
+16. The counts hardly depend on the machine. `scripts/build benchmarks` makes the library that counts the allocations.
 """
 
 import argparse
@@ -25,18 +24,18 @@ from perf import processes  # noqa: E402
 from perf.redis_clusters import COMMAND_S, HengeRedisCluster  # noqa: E402
 from perf.redis_kinds import CACHE  # noqa: E402
 
-COUNTER = Path("tests/cost/liballocation_counter.so")  # in the build folder
+COUNTER = Path("tests/cost/liballocation_counter.so")  # Relative to the build directory.
 KEYS = 3000
 REQUESTS = 64_000
 SINGLE_PUTS = 2000
 ROUNDS = 3
-TABLETS = 6  # of a new bucket: two for each shard
-JOBS = "henge_requests_total"  # a job that is sent on counts at both nodes
+TABLETS = 6  # A new bucket has two tablets for each shard.
+JOBS = "henge_requests_total"  # A forwarded job counts at both nodes.
 
 
 @dataclasses.dataclass
 class Counts:
-    """Of each node."""
+    """Each list has one count for each node."""
 
     allocations: list[float]
     peer_calls: list[float]
@@ -71,12 +70,12 @@ class CountedNodes(HengeRedisCluster):
         return [struct.unpack("=Q", self._count_file(i).read_bytes())[0] for i in range(self.size)]
 
     def _record_reads(self) -> list[float]:
-        """A merge reads the record, unless it counts as unread."""
+        """Returns each node's record reads. A merge reads the record too, unless it is counted as unread."""
         metrics = (self._metric(f"henge_{name}_total") for name in ("replica_reads", "merges", "merges_unread"))
         return [reads + merges - unread for reads, merges, unread in zip(*metrics, strict=True)]
 
     def _count_once(self, load: Callable[[], int]) -> Counts:
-        # A page of metrics takes allocations, too.
+        # Fetching metrics allocates too, so the allocations are read last before the load and first after it.
         calls, reads, allocations = self._metric("henge_peer_calls_total"), self._record_reads(), self._allocations()
         requests = load()
         pairs = ((allocations, self._allocations()), (calls, self._metric("henge_peer_calls_total")),
@@ -84,14 +83,14 @@ class CountedNodes(HengeRedisCluster):
         return Counts(*([(new - old) / requests for old, new in zip(*pair, strict=True)] for pair in pairs))
 
     def count(self, load: Callable[[], int]) -> Counts:
-        """The medians for one request. `load` returns its number of requests. Its first run loads the keys."""
+        """Returns the median counts per request. `load` returns its number of requests, and first runs to load keys."""
         load()
         rounds = [dataclasses.astuple(self._count_once(load)) for _ in range(ROUNDS)]
         return Counts(*([statistics.median(node) for node in zip(*kind, strict=True)]
                         for kind in zip(*rounds, strict=True)))
 
     def least(self, name: str, load: Callable[[], int], node: int | None = None) -> float:
-        """A counter's growth for one request, at one node or all. A busy machine only adds to it."""
+        """Returns a counter's least growth per request, at one node or at all. A busy machine only adds to it."""
         def read() -> float:
             figures = [self.figure(i, name) for i in range(self.size) if node in (None, i)]
             if None in figures:
@@ -147,7 +146,7 @@ def of_spread_cache(nodes: CountedNodes) -> Iterator[Finding]:
 
 
 def create_tablets(nodes: CountedNodes, kind: list[str]) -> dict[int, list[bytes]]:
-    """Returns the keys of each Redis port, once the first node knows all ports."""
+    """Creates and fills a spread database. Returns the keys of each Redis port, once the first node knows all ports."""
     nodes.run(["bucket", "create", "redis-0", "--redis-db", "0", *kind, "--placement", "spread"], COMMAND_S)
     tablet_loads.fill(nodes.redis_ports[0])
     deadline = time.monotonic() + COMMAND_S
@@ -166,7 +165,7 @@ def of_pipelines_at_one_node(nodes: CountedNodes, kind: str) -> Iterator[Finding
 
 def of_database_with_tablets(nodes: CountedNodes) -> Iterator[Finding]:
     keys = create_tablets(nodes, ["--kind", "typed"])
-    # A scan that asked the partition of each key would need thousands.
+    # A scan that asked the partition of each key would need thousands of calls.
     calls = nodes.least("henge_peer_calls_total", tablet_loads.full_scan(nodes.redis_ports[0]), node=0)
     yield Finding("peer calls of a full SCAN for each tablet", calls / TABLETS, 20)
     entries = nodes.least("henge_typed_batches_total", tablet_loads.pipelines("SET", keys))
@@ -182,7 +181,7 @@ def of_cache_with_tablets(nodes: CountedNodes) -> Iterator[Finding]:
 
 def of_versioned_bucket(nodes: CountedNodes) -> Iterator[Finding]:
     yield Finding("allocations for a versioned put", sum(nodes.count(sdk_calls("put", nodes)).allocations), 70)
-    # One client, so that the replicas are equal at each put. The few other calls are those of gossip and anti-entropy.
+    # A single client keeps the replicas equal at each put. Gossip and anti-entropy make the few other calls.
     puts = sdk_calls("put", nodes, clients=1, calls=SINGLE_PUTS)
     yield Finding("requests of the client for a plain put", nodes.least(JOBS, puts), 1.01)
     yield Finding("peer calls for it, one for each other owner", nodes.least("henge_peer_calls_total", puts), 2.1)

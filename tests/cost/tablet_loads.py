@@ -16,12 +16,12 @@ KEYS = [b"key:%d" % number for number in range(2000)]
 SLOTS = 16384
 TURNS = 20
 VALUE = b"$256\r\n" + b"v" * 256 + b"\r\n"
-# In a reply of CLUSTER SLOTS: the first slot, the last one, and the port of their master.
+# Matches a range in a reply of CLUSTER SLOTS: the first slot, the last slot, and the port of their master.
 SLOT_RANGE = re.compile(rb":(\d+)\r\n:(\d+)\r\n\*\d+\r\n\$\d+\r\n[^\r]*\r\n:(\d+)\r\n")
 
 
 def keys_by_port(port: int) -> dict[int, list[bytes]]:
-    """As a cluster client divides them."""
+    """Divides the keys among the masters' ports, as a cluster client does."""
     with Connection(port) as connection:
         ranges = [map(int, found) for found in SLOT_RANGE.findall(connection.call("CLUSTER", "SLOTS"))]
     keys: dict[int, list[bytes]] = {}
@@ -38,7 +38,7 @@ def fill(port: int) -> None:
 
 
 def pipelines(command: str, keys: dict[int, list[bytes]]) -> Callable[[], int]:
-    """All connections send before any reads, so a busy machine doesn't thin out the batches."""
+    """Returns a pipelined load. All connections send before any reads, so a busy machine doesn't shrink the batches."""
     form = {"SET": b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n" + VALUE, "GET": b"*2\r\n$3\r\nGET\r\n$%d\r\n%s\r\n"}[command]
     expected = (b"+OK\r\n" if command == "SET" else VALUE) * DEPTH
     ports = [port for port in keys for _ in range(CONNECTIONS // len(keys))]

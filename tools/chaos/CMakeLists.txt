@@ -9,7 +9,7 @@ henge_library(henge_clusters COLD SOURCES ${CLUSTER_SOURCES} DEPS henge_resp_cli
 file(GLOB DRILL_SOURCES CONFIGURE_DEPENDS workloads/*.cc drills/*.cc)
 henge_library(henge_drills COLD SOURCES ${DRILL_SOURCES} DEPS henge_clusters henge_histories henge_runtime)
 
-# The programs look for it in ../lib/henge/preload, in the build as in an installation.
+# The programs look for this library in ../lib/henge/preload, both in the build and in an installation.
 add_library(henge-faults MODULE preload/preload.cc)
 target_compile_options(henge-faults PRIVATE -U_FORTIFY_SOURCE -fno-sanitize=all)
 set_target_properties(henge-faults PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/henge/preload)

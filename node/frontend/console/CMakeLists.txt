@@ -1,4 +1,4 @@
-# The console: its page, and who may read what it shows.
+# The web console: its page, and the access rules for the data that it shows.
 file(GLOB CONSOLE_SOURCES CONFIGURE_DEPENDS *.cc)
 file(GLOB PAGE_FILES CONFIGURE_DEPENDS page/*)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)

@@ -1,4 +1,4 @@
-"""Faults by hand on `henge demo`, and drills that are interrupted."""
+"""Faults that a user injects into `henge demo`, and drills that are interrupted."""
 
 import json
 import signal

@@ -1,4 +1,4 @@
-"""Each drill with all workloads, a second opinion on linearizability, and servers that do lose writes."""
+"""Runs each drill with all workloads, cross-checks linearizability, and tests servers that do lose writes."""
 
 import json
 import shutil
@@ -15,7 +15,7 @@ PROMISES = {"no-loss", "no-return", "no-phantom", "siblings", "agreement", "expi
 
 class DrillCase(ChaosCase):
     def drill(self, name, *options, status=0, seconds=10):
-        """The promises. The history alone must give the same verdict."""
+        """Runs a drill, and returns the verdict on each promise. A check of the history alone must agree."""
         verdict = self.document("run", name, "--seconds", str(seconds), "--rate", "300", "--history", "h.jsonl",
                                 "--logs", "logs", *options, status=status)
         self.assertEqual(self.document("check", "h.jsonl", status=status), verdict)
@@ -30,7 +30,7 @@ class DrillCase(ChaosCase):
 
 class DrillTest(DrillCase):
     def holds(self, name, node, event, *options, times=1, without=frozenset()):
-        """The node's own log shows that the fault has struck."""
+        """Asserts that the drill keeps all promises, and that the node's own log shows the fault."""
         self.assertEqual(set(self.drill(name, *options)), PROMISES - without)
         self.assertGreaterEqual(self.events(node, event), times)
 
@@ -185,7 +185,7 @@ class RedisTest(ChaosCase):
 
 class ForgetfulNodesTest(DrillCase):
     def kill_all(self, first_start, second_start):
-        """The shell commands run before each node, whose data directory is $disk."""
+        """Runs the drill kill-all, with shell commands before each start of a node. $disk is its data directory."""
         program = self.folder / "henged"
         program.write_text(f'#!/bin/sh\ndisk=${{2#--data-dir=}}\nif [ -d "$disk" ]; then\n{second_start}\n'
                            f'else\n{first_start}\nfi\nexec {BUILD}/bin/henged "$@"\n')

@@ -29,7 +29,7 @@ def text_of(*lines, **header):
 class ChaosCase(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        # Too long for the address of a socket, and awkward for a shell.
+        # This path is too long for the address of a socket, and needs quoting in a shell.
         self.scratch = self.folder / ("it's a $TMPDIR " + "x" * 100)
         self.scratch.mkdir()
         self.settings = {"cwd": self.folder, "text": True, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE,

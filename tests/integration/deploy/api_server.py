@@ -25,7 +25,7 @@ GROUPS = {
     "cronjobs": "batch",
     "poddisruptionbudgets": "policy",
 }
-# Both lie in ranges for documentation, which no real network uses.
+# Both addresses lie in ranges that are reserved for documentation, so no real network uses them.
 MACHINE = "192.0.2.1"
 SERVICES = "203.0.113.0/24"
 
@@ -40,14 +40,14 @@ def bracketed(address: str) -> str:
 
 class ApiServer:
     def __init__(self, folder, namespace="shop", *, index: int = 0, host: str = "127.0.0.1"):
-        """Clusters that run at the same time differ in their `index`."""
+        """Clusters that run at the same time need different values of `index`."""
         self._index, self._api_host, self._api_port = index, host, 6443 + index
         self._server = f"https://{bracketed(self._api_host)}:{self._api_port}"
         self.folder, self.namespace, self.programs = Path(folder), namespace, find_programs()
         self._servers = processes.Processes()
 
     def start_api(self, *flags):
-        """Returns once the namespace exists, with the pod security level `restricted`."""
+        """Starts the API server. Returns once the namespace exists, with the pod security level `restricted`."""
         folder = self.folder
         (folder / "tokens").write_text("secret,admin,1,system:masters\n")
         subprocess.run(["openssl", "genrsa", "-out", folder / "accounts.key"], check=True, capture_output=True)

@@ -1,4 +1,4 @@
-"""Clients of a release `henge` on machine.py, which know only its Service, its password and its authority."""
+"""Clients of the Helm release `henge` on machine.py. They know only its Service, password and certificate authority."""
 
 import contextlib
 import socket
@@ -14,7 +14,10 @@ REDIS_TIMEOUT_S = 10
 
 
 class ClientPod:
-    """The command `henge`, and so the C++ SDK, in a pod that is no node. It is a project for compose_project.Writer."""
+    """Runs the command `henge`, and so the C++ SDK, in a pod that is not a node.
+
+    compose_project.Writer uses it in place of a Compose project.
+    """
 
     def __init__(self, machine):
         self._machine = machine
@@ -30,7 +33,7 @@ class ClientPod:
             "image": f"{IMAGE}:first",
             "command": ["sleep", "infinity"],
             "env": [{"name": name, "value": value} for name, value in environment.items()],
-            # Without a request it would get almost no CPU while the nodes are busy.
+            # Without a CPU request, this pod would get almost no CPU while the nodes are busy.
             "resources": {"requests": {"cpu": "100m"}},
             "securityContext": node["containers"][0]["securityContext"],
             "volumeMounts": [{"name": name, "mountPath": f"/run/{name}"} for name in secrets],
@@ -53,7 +56,7 @@ class ClientPod:
         )
 
     def run(self, *arguments, text=""):
-        """For the checks, which ask what is there, and not how fast a busy machine says so."""
+        """Runs `henge` in the pod. The timeout is long, because the checks test the data and not the speed."""
         command = "henge", "--timeout", "60s", *arguments
         return self._machine.kubectl("exec", "--stdin", "client", "--", *command, text=text)
 
@@ -65,7 +68,7 @@ class RedisWriter:
     """Sets numbered keys in database 1, and connects again after each failure. It never repeats a write."""
 
     def __init__(self, machine):
-        self.acknowledged = []  # the numbers of the keys
+        self.acknowledged = []  # The numbers of the keys whose writes were acknowledged.
         self._failures, self._longest_gap_s = [], 0.0
         self._address = machine.call(machine.path("services") + "/henge")["spec"]["clusterIP"]
         self._password = machine.secret("henge-auth")["password"].decode()
@@ -79,13 +82,13 @@ class RedisWriter:
         self._thread.join()
 
     def take_troubles(self):
-        """The failures since the last call, and the longest time between two acknowledged writes."""
+        """Returns the failures since the last call, and the longest time between two acknowledged writes."""
         troubles = self._failures, self._longest_gap_s
         self._failures, self._longest_gap_s = [], 0.0
         return troubles
 
     def lost(self):
-        """The numbers of the acknowledged keys that don't have their value."""
+        """Returns the numbers of the acknowledged keys that don't have their value."""
         numbers, lost = list(self.acknowledged), []
         with self._connection() as ask:
             for first in range(0, len(numbers), 100):
@@ -117,11 +120,12 @@ class RedisWriter:
 
     def _write(self):
         number, last = 0, time.monotonic()
-        # The waits only set the rate.
+        # The waits in this loop only limit the rate of writes.
         while not self._stop.wait(0.1):
             try:
                 with self._connection() as ask:
-                    # New connections show where the Service leads now, and old ones what becomes of its clients.
+                    # A new connection tests where the Service leads. Keeping it tests what happens to connected
+                    # clients.
                     for _ in range(20):
                         number += 1
                         ask(f"SET key{number} {number}")

@@ -33,7 +33,7 @@ class ComposeSitesTest(unittest.TestCase):
         free = iter(processes.free_ports(len(NODES) * len(PORTS)))
         self.addresses = {f"{node}:{port}": f"127.0.0.1:{next(free)}" for node in NODES for port in PORTS}
         (self.folder / "bin").mkdir()
-        for program in ("chown", "sync"):  # only root can give files away, and the disk is shared
+        for program in ("chown", "sync"):  # Stubs: chown needs root, and sync would flush a disk that others share.
             (self.folder / "bin" / program).symlink_to("/bin/true")
 
     def command(self, name, *arguments):

@@ -1,4 +1,4 @@
-"""A cluster whose nodes have all series: with each port, a cache and a link to another site."""
+"""A cluster whose nodes export every metric: it has every port, a cache and a link to another site."""
 
 import contextlib
 import os

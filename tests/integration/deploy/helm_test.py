@@ -1,6 +1,6 @@
 """The Helm chart on a real API server, with real nodes: installation, growth, an upgrade, shrinking and a rollback.
 
-Also its autoscaler, two sites, and pods with IPv6.
+It also tests the chart's autoscaler, two sites, and pods with IPv6.
 """
 
 import contextlib
@@ -101,7 +101,7 @@ class ValuesTest(unittest.TestCase):
 
 class ReleaseTest(unittest.TestCase):
     def start_cluster(self, *, index: int = 0, ipv6: bool = False) -> Kubernetes:
-        """The other methods work on `self.cluster`."""
+        """Starts a cluster and stores it in `self.cluster`, which the other methods use."""
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="henge-helm-"))
         self.cluster = self.enterContext(Kubernetes(folder, index=index, ipv6=ipv6))
         return self.cluster
@@ -118,7 +118,7 @@ class ReleaseTest(unittest.TestCase):
         def are_ready():
             self.assertIsNone(self.cluster.failure, self.cluster.logs())
             wanted = self.cluster.call(self.cluster.path("statefulsets"))["items"][0]["spec"]["template"]
-            with contextlib.suppress(KeyError):  # a pod is just being replaced
+            with contextlib.suppress(KeyError):  # A KeyError means that a pod is just being replaced.
                 return [template for _, template in list(self.cluster.pods.values())] == [wanted] * count and all(
                     self.cluster.probe(i, probe) for i in range(count) for probe in ("livenessProbe", "readinessProbe")
                 )
@@ -126,7 +126,7 @@ class ReleaseTest(unittest.TestCase):
         processes.wait_until(are_ready, None, f"{count} pods", WAIT_S, 0.2)
 
     def henge(self, line):
-        """As `kubectl exec` in a node."""
+        """Runs `henge` with a node's settings, as `kubectl exec` would, and returns its output."""
         spec = self.cluster.pods[0][1]["spec"]
         spec = {**spec, "containers": [{**spec["containers"][0], "command": ["sh", "-c", f"henge {line}"], "args": []}]}
         log = self.cluster.folder / "pod-exec.log"
@@ -162,7 +162,7 @@ class ReleaseTest(unittest.TestCase):
         return self.cluster.call(self.cluster.path("statefulsets") + "/henge")["spec"]["replicas"]
 
     def await_autoscaler(self, text: str, *, under_load: bool = False) -> None:
-        """Waits for `text` in its log, and empties that."""
+        """Waits for `text` in the autoscaler's log, and then empties the log."""
         log = self.cluster.folder / "pod-henge-autoscaler.log"
 
         def has_said_it() -> bool:
@@ -195,7 +195,7 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual(self.size(), 4)
         self.assert_whole(self.login())
 
-        self.upgrade("autoscaling.minNodes=5")  # on the disk of the former member
+        self.upgrade("autoscaling.minNodes=5")  # The new node starts on the disk of the former member.
         self.await_autoscaler("henge-4 has its data")
         self.upgrade("autoscaling.enabled=false")
         self.await_pods(4)
@@ -290,7 +290,7 @@ class ReleaseTest(unittest.TestCase):
 
         self.upgrade(r"settings.store\.free_for_writes=1000000GiB")
         self.await_pods(3)
-        self.upgrade()  # Its hook ends although no disk has room.
+        self.upgrade()  # The upgrade's hook must end although all disks count as full.
         self.assertEqual(self.redis(0, self.login(), "SELECT 1", "DEL key0")[-1], ":1")
 
     def test_the_life_of_a_release(self):
@@ -340,7 +340,7 @@ class ReleaseTest(unittest.TestCase):
         self.await_pods(3)
         self.assertTrue(self.has_equal_shares(3))
         self.assert_whole(login)
-        self.helm("rollback", "henge")  # to five nodes, two of them on the disks of former members
+        self.helm("rollback", "henge")  # Back to five nodes, two of them on the disks of former members.
         processes.wait_until(lambda: self.has_equal_shares(5), None, "equal shares", WAIT_S, 1)
         self.assert_whole(login)
         self.helm("test", "henge")
@@ -373,7 +373,7 @@ class ReleaseTest(unittest.TestCase):
 
 if __name__ == "__main__":
     if "IN_NAMESPACES" not in os.environ:
-        find_programs()  # while there is a network
+        find_programs()  # Fetch the programs before unshare takes the network away.
         os.execvpe(
             "unshare",
             [

@@ -34,7 +34,7 @@ def restarts(pod):
 
 
 def identity(pod):
-    """It changes with each start of the node."""
+    """Returns a value that changes with each start of the pod's node."""
     return pod["metadata"]["uid"], restarts(pod)
 
 
@@ -62,7 +62,7 @@ class KubeletTest(unittest.TestCase):
         return {name: identity(pod) for name, pod in self.nodes().items()}
 
     def await_nodes(self, count, *, without=()):
-        """Waits until so many pods are ready and own equal shares. Those in `without` must have started again."""
+        """Waits until `count` pods are ready and own equal shares. The pods in `without` must have restarted."""
         gone = [identity(pod) for pod in without]
 
         def are_ready():
@@ -78,9 +78,10 @@ class KubeletTest(unittest.TestCase):
 
     @contextlib.contextmanager
     def step(self, text, *, unnoticed=False):
-        """Afterwards both clients must get on, and each key that they have written must be there.
+        """Wraps one step. Afterwards both clients must make progress, and each key that they wrote must exist.
 
-        No write of the SDK may fail in any step. If the step must go `unnoticed`, none of the Redis client may either.
+        No write of the SDK may fail in any step. If the step must go `unnoticed`, no write of the Redis client may fail
+        either.
         """
         engine.say(f"== {text}")
         begun = time.monotonic()
@@ -187,7 +188,8 @@ class KubeletTest(unittest.TestCase):
         self.install()
         with self.step("Growing to five nodes", unnoticed=True):
             self.resize(5)
-        # A member that has left closes its connections, and the Service leads to it until its probe has failed.
+        # The Redis client may notice this step. A member that has left closes its connections, but the Service still
+        # leads to it until its probe fails.
         with self.step("Shrinking to three"):
             self.resize(3)
         with self.step("Upgrading to another tag of the image, with a volume for backups", unnoticed=True):
@@ -202,7 +204,8 @@ class KubeletTest(unittest.TestCase):
             self.signal("henge-0", "SIGKILL")
         with self.step("Freezing a node, until its liveness probe restarts it"):
             self.signal("henge-1", "SIGSTOP")
-        # The SDK's client ends at its first failed write. The Redis client writes on.
+        # The SDK's client rests in this step, because it exits at its first failed write. The Redis client keeps
+        # writing.
         with self.step("Killing all pods, which return with other addresses"), self.sdk.resting():
             self.kill_all()
         with self.step("Replacing a disk by an empty one"):
@@ -222,7 +225,7 @@ def main():
     sandbox.check_machine()
     if not Path(TOP, "build/image/henged").exists():
         raise processes.Failure("build/image/henged is missing: run scripts/deployment/image-programs first")
-    find_machine_programs()  # while there is a network
+    find_machine_programs()  # Fetch the programs before the sandbox takes the network away.
     base = debian_base.tar_path()
     with processes.scratch_folder("henge-kubelet") as name:
         folder = Path(name)

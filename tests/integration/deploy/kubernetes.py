@@ -1,6 +1,6 @@
-"""A real API server, and in place of its controllers and kubelets a thread that runs the pods as processes.
+"""A real API server, with a thread that replaces its controllers and kubelets and runs the pods as processes.
 
-It needs namespaces of its own for mounts and the network. A pod has an address on loopback, and its own mounts.
+It needs mount and network namespaces of its own. Each pod has a loopback address and its own mounts.
 """
 
 import contextlib
@@ -23,7 +23,7 @@ from typing import Any
 
 from api_server import BUILD, TOP, WAIT_S, ApiServer, bracketed
 
-ASSIGNED_USER = 1000680000  # of a pod that names none
+ASSIGNED_USER = 1000680000  # The user id of a pod that names no user.
 PODS_MAX = 8
 NOW = "2026-01-01T00:00:00Z"
 
@@ -38,11 +38,11 @@ class Kubernetes(ApiServer):
     def __init__(self, folder, namespace="shop", *, index: int = 0, ipv6: bool = False):
         super().__init__(folder, namespace, index=index, host="::1" if ipv6 else "127.0.0.1")
         self._ipv6 = ipv6
-        self.pods = {}  # of the StatefulSet, by number: the process and its template
+        self.pods = {}  # The process and template of each pod of the StatefulSet, by its number.
         self.starts = 0
         self.failure = None
-        self.deployed = {}  # the process of each Deployment, by uid and generation
-        self._running = {}  # jobs and test pods, by uid
+        self.deployed = {}  # The process of each Deployment, by uid and generation.
+        self._running = {}  # The running jobs and test pods, by uid.
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._reconcile)
 
@@ -71,7 +71,7 @@ class Kubernetes(ApiServer):
 
     @contextlib.contextmanager
     def load_balancer(self, service: str) -> Iterator[str]:
-        """Yields an address that leads to the Service's first port, at another pod for each connection."""
+        """Yields an address that leads to the Service's first port. Each connection goes to the next pod."""
         port = self.call(f"{self.path('services')}/{service}")["spec"]["ports"][0]["targetPort"]
         addresses = itertools.cycle([self.address_of(number) for number in self.pods])
 
@@ -130,7 +130,7 @@ class Kubernetes(ApiServer):
         return folder
 
     def run_pod(self, name, spec, number=200):
-        # The pods share one network, so all addresses of its family mean a pod's own.
+        # The pods share one network, so a pod's wildcard address is replaced by its own address.
         narrowed = "[::]" if self._ipv6 else "0.0.0.0", bracketed(self.address_of(number))
         (container,) = spec["containers"]
         image = dict(
@@ -185,7 +185,7 @@ class Kubernetes(ApiServer):
         hosts = "127.0.0.1 localhost kubernetes.default.svc\n" + "".join(
             f"{self.address_of(i)} {name}-{i}.{domain}\n" for i in range(spec["replicas"])
         )
-        with open(self.folder / "hosts", "r+") as file:  # no pod must find it empty
+        with open(self.folder / "hosts", "r+") as file:  # Overwrite in place, so that no pod finds the file empty.
             file.write(hosts.ljust(4096))
         for number in [number for number in self.pods if number >= spec["replicas"]]:
             self._end_pod(number)

@@ -1,6 +1,6 @@
 """A whole Kubernetes on one machine: the controllers, the scheduler, a kubelet with containerd, kube-proxy and CoreDNS.
 
-It runs only within sandbox.py, whose network has no link to any other. Its end is left to the sandbox, too.
+It runs only within sandbox.py, whose network has no link to any other. The sandbox also ends its processes.
 """
 
 import json
@@ -45,7 +45,7 @@ COREFILE = """cluster.local:53 {{
 
 
 def find_machine_programs():
-    """The package of the API server has the kubelet and the others too, in the same version."""
+    """Returns the paths of the programs. The API server's package also has the kubelet and the other components."""
     programs = find_programs()
     for name in "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy":
         programs[name] = str(Path(programs["kube-apiserver"]).with_name(name))
@@ -106,7 +106,7 @@ class Machine(ApiServer):
         self.containerd("tasks", "kill", "--signal", name, container["containerID"].removeprefix("containerd://"))
 
     def logs(self):
-        """What a person would look at after a failure."""
+        """Returns the pods, warnings and logs that help to explain a failure."""
         parts = [self.kubectl("get", "pods", "-o", "wide"), self.kubectl("events", "--types=Warning")[-4000:]]
         logs = [self.folder / "kubelet.log", *sorted(Path("/var/log/pods").glob("*/*/*.log"))]
         return "\n".join([*parts, *(f"{log}:\n{processes.tail(log)}" for log in logs)])
@@ -123,7 +123,7 @@ class Machine(ApiServer):
             f"route add {SERVICES} dev pods",
         ):
             run("ip", *line.split())
-        # Each new pod gets the next address, so one that replaces another never has the same.
+        # Each new pod gets the next address, so a replacement never has the address of the pod that it replaces.
         addresses = {"type": "host-local", "subnet": PODS}
         bridge = {"type": "bridge", "bridge": "pods", "isDefaultGateway": True, "hairpinMode": True, "ipam": addresses}
         (self.folder / "cni").mkdir()
@@ -153,19 +153,19 @@ class Machine(ApiServer):
             "oomScoreAdj": 0,
             "failSwapOn": False,
             "failCgroupV1": False,
-            # Others fill this disk too, and no registry could bring an image back.
+            # Never collect images: other programs fill this disk too, and no registry could bring an image back.
             "imageGCHighThresholdPercent": 100,
             "evictionHard": {"nodefs.available": "100Mi"},
         }
         (self.folder / "kubelet.json").write_text(json.dumps(settings))
-        # The paths of its sockets would be too long within the folder.
+        # The paths of the kubelet's sockets would be too long within the test's directory.
         run("mkdir", self.folder / "kubelet", "/var/lib/kubelet")
         run("mount", "--bind", self.folder / "kubelet", "/var/lib/kubelet")
         names = [f"--hostname-override={NAME}", f"--node-ip={MACHINE}"]
         self._start("kubelet", self._config, "--config=kubelet.json", *names)
 
     def _make_disks(self):
-        """Each is a folder that belongs to root, as a new file system does."""
+        """Creates the persistent volumes. Each is a directory that belongs to root, as a new file system does."""
         default = {"storageclass.kubernetes.io/is-default-class": "true"}
         kind = {"metadata": {"name": "local", "annotations": default}, "provisioner": "kubernetes.io/no-provisioner"}
         kind["volumeBindingMode"] = "WaitForFirstConsumer"

@@ -16,7 +16,7 @@ ENTER = Path(__file__).with_name("enter-sandbox")
 
 
 def _present_groups():
-    """The folder of this process's control group in each hierarchy of version 1, by the hierarchy's controllers."""
+    """Returns the directory of this process's control group in each version 1 hierarchy, by its controllers."""
     groups = {}
     for line in Path("/proc/self/cgroup").read_text().splitlines():
         _, controllers, path = line.split(":", 2)
@@ -26,7 +26,7 @@ def _present_groups():
 
 
 def own_folder():
-    """The folder of the sandbox whose command this process is, or None."""
+    """Returns the sandbox's directory if this process is the command of a sandbox, and None otherwise."""
     return os.environ.get("KUBELET_SANDBOX") if os.getppid() == 1 else None
 
 
@@ -52,7 +52,10 @@ def _remove_group(group):
 
 
 def run(folder, command, *, own_network):
-    """Returns the exit status. The groups lie below the present ones, whose limits therefore still hold."""
+    """Runs the command in a new sandbox, and returns its exit status.
+
+    The sandbox's control groups lie below those of this process, whose limits therefore still hold.
+    """
     groups = {controllers: parent / folder.name for controllers, parent in _present_groups().items()}
     with contextlib.ExitStack() as stack:
         for controllers, group in groups.items():

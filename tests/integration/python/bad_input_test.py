@@ -146,4 +146,4 @@ class BadInputTest(SdkTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)  # names each skipped test and its reason
+    unittest.main(verbosity=2)  # This verbosity names each skipped test and its reason.

@@ -1,4 +1,4 @@
-"""Holds the C++ client and both Python clients to behaviours.toml."""
+"""Checks the C++ client and both Python clients against behaviours.toml."""
 
 import contextlib
 import fnmatch

@@ -12,7 +12,7 @@ DISTANCE_S = 0.1
 
 
 class FarNodes(RedisNodes):
-    """The clients of the first node reach it through a port that holds their bytes back for `delay_s`."""
+    """Clients reach the first node through a port that delays their bytes by `delay_s`."""
 
     delay_s = 0
 

@@ -66,7 +66,8 @@ class FaultTest(SdkTest):
         other = self.enterContext(RedisNodes(self.folder / "other", size=1))
         client = self.new_client(endpoints=other.endpoints)
         client.connect()
-        other.peer_ports, other.admin_ports = other.admin_ports, other.peer_ports  # they make the cluster's id
+        # The ports determine the cluster's id, so swapping them makes another cluster.
+        other.peer_ports, other.admin_ports = other.admin_ports, other.peer_ports
         other.replace_disk(0)
         other.await_serving(0, TIMEOUT_S)
 

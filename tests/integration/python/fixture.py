@@ -13,16 +13,17 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[3]
 SOURCES = str(TOP / "client/python/src")
 sys.path[1:1] = [SOURCES, str(TOP / "tests/integration/redis")]
-os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # for the programs that fork, as docs/reference/sdks/python.md advises
+# For the test programs that fork, as docs/reference/sdks/python.md advises.
+os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
 import henge  # noqa: E402
 from redis_nodes import BUILD, TIMEOUT_S, RedisNodes, processes, run  # noqa: E402, F401
 
 
 def spawn(command, yields=False, **settings):
-    """Without a preexec_fn, whose fork may hang beside gRPC's threads."""
+    """Starts a process without a preexec_fn, which needs a fork that may hang while gRPC's threads run."""
     assert not yields
     environment = processes.environment()
-    environment.pop("GRPC_POLL_STRATEGY", None)  # the SDK may have set it, and nodes should run as usual
+    environment.pop("GRPC_POLL_STRATEGY", None)  # The SDK may have set this variable, and nodes should run as usual.
     return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL,
                             start_new_session=True, env=environment, **settings)
 
@@ -31,7 +32,7 @@ processes._spawn = spawn
 
 
 class Awaited:
-    """An AsyncClient behind the calls of a Client. Each call has an event loop of its own."""
+    """Wraps an AsyncClient in the blocking calls of a Client. Each call runs in an event loop of its own."""
 
     def __init__(self, client):
         self._client = client

@@ -1,4 +1,4 @@
-"""Nodes whose clients reach them through relays, which record the requests for one key and let them fail."""
+"""Nodes whose clients reach them through relays, which record the requests for one key and inject faults into them."""
 
 import contextlib
 import queue
@@ -13,10 +13,10 @@ from henge.v1 import client_pb2 as pb
 class Script:
     def __init__(self, key=None, faults=(), rival=None):
         self.key, self._faults, self._rival = key, iter(faults), rival
-        self.requests = []  # with the number of their node
+        self.requests = []  # Pairs of a node's number and a request.
 
     def take(self, node, request):
-        """A reply in the place of the node's, or the name of a fault."""
+        """Records a request. Returns the name of its fault, or a reply to send in place of the node's."""
         keys = [one.words[1] for one in request.commands] if isinstance(request, pb.ExecuteRequest) else [request.key]
         if self.key not in keys:
             return ""
@@ -40,7 +40,7 @@ class Relay(grpc.GenericRpcHandler):
             return grpc.stream_stream_rpc_method_handler(self._session, pb.ClientFrame.FromString,
                                                          pb.ServerFrame.SerializeToString)
         if details.method.endswith("/WatchMany"):
-            return None  # as a node of release 0.3
+            return None  # Like a node of release 0.3, the relay lacks this call.
         if details.method.endswith("/Watch"):
             return grpc.unary_stream_rpc_method_handler(self._watch)
         return grpc.unary_unary_rpc_method_handler(lambda data, context: self._single(details.method, data, context))
@@ -60,7 +60,7 @@ class Relay(grpc.GenericRpcHandler):
         except grpc.RpcError as error:
             context.abort(error.code(), error.details())
         if self._nodes.former and method.endswith("/GetRing"):
-            reply += b"\x38\x00"  # replacing_writes = false: the last value of a field counts
+            reply += b"\x38\x00"  # Sets replacing_writes = false, since the last value of a field wins.
         if self._nodes.former and method.endswith("/GetClusterState"):
             reply += b"\x20\x00"  # level = 0
         return context.abort(grpc.StatusCode.UNAVAILABLE, "by the relay") if fault == "lose" else reply
@@ -104,7 +104,7 @@ class Relay(grpc.GenericRpcHandler):
 
 
 class RelayedNodes(RedisNodes):
-    former = False  # clients that connect now take the nodes for ones of cluster version 0.5
+    former = False  # If true, new clients see the nodes as being of cluster version 0.5.
 
     def __enter__(self):
         self.script = Script()

@@ -9,7 +9,7 @@ from fixture import TIMEOUT_S, SdkTest, henge
 from henge._bounds import RetryQuota
 from relay import RelayedNodes
 
-MANY = 3000  # more than one connection takes
+MANY = 3000  # More calls than one connection takes.
 
 
 class ServersTest(SdkTest):
@@ -50,7 +50,7 @@ class ServersTest(SdkTest):
         )
 
     def test_a_child_shares_no_epoll_set_with_its_siblings(self) -> None:
-        """They would take each other's events, but only now and then, so this looks at the cause."""
+        """Siblings that share a set take each other's events only now and then, so the test checks the cause."""
         self.assertEqual(
             self.printed("""
             with client:
@@ -116,9 +116,9 @@ class ServersTest(SdkTest):
                 before = await client.execute(*read.split())
                 task = asyncio.ensure_future(client.execute(*pop))
                 await asyncio.sleep(0)
-                # The loop stands still, so the task is cancelled before it sees its result.
+                # This call blocks the event loop, so the task is cancelled before it sees its result.
                 self.until("the pop", lambda: self.client.execute(*read.split()) != before)  # noqa: B023
-                while not task.done():  # as anyio does
+                while not task.done():  # Cancel at each await, as anyio does.
                     task.cancel()
                     await asyncio.sleep(0)
                 await asyncio.wait_for(until_back(read, before), TIMEOUT_S)

@@ -65,7 +65,7 @@ class ShopTest(unittest.TestCase):
         return done.stdout.splitlines()
 
     def under_load(self, step, customers):
-        """Neighbouring requests add to the same cart."""
+        """Runs a step of the tutorial while customers add items. Consecutive requests add to the same cart."""
         with ThreadPoolExecutor(6) as pool:
             adds = [pool.submit(one.add, f"{step.line}-{i}") for one in customers for i in range(ITEMS_OF_A_FAULT)]
             adds[0].result()

@@ -1,4 +1,4 @@
-"""Keys that a client keeps changing, with a rule that holds at each instant."""
+"""Keys that a client keeps changing, with an invariant that holds at each instant."""
 
 import contextlib
 import threading
@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from redis_nodes import Connection
 
 TYPES = ("list", "hash", "set", "zset", "stream")
-# Each key is named after its type, and holds a row of numbers without a gap. A step adds one, and may drop the oldest.
+# Each key is named after its type, and holds consecutive numbers. A step adds the next number, and may drop the oldest.
 STEP = """
 local size, pad = tonumber(ARGV[1]), string.rep(' ', ARGV[2])
 for _, key in ipairs(KEYS) do
@@ -29,7 +29,7 @@ end
 
 @contextlib.contextmanager
 def repeated(port, *command):
-    """A client sends the command again and again."""
+    """Sends the command again and again from another thread, until the with block ends."""
     ended = threading.Event()
     with Connection(port) as client, ThreadPoolExecutor(1) as pool:
         def repeat():
@@ -45,7 +45,7 @@ def repeated(port, *command):
 
 
 def sliding(port, keys, size, pad_bytes):
-    """Fills the keys. They slide on within the context."""
+    """Fills the keys, and returns a context manager that keeps running STEP on them."""
     step = ("EVAL", STEP, len(keys), *keys, size, pad_bytes)
     with Connection(port) as client:
         for _ in range(size // 10):
@@ -54,7 +54,7 @@ def sliding(port, keys, size, pad_bytes):
 
 
 def torn(records, size):
-    """The sections of an export of all TYPES that are of no instant."""
+    """Returns the sections of an export of all TYPES that break the invariant, so are not from a single instant."""
     def numbers(section, column):
         rows = [row for record in records for row in record.get(section, [])]
         return sorted(int((row if isinstance(row, str) else row[column]).removesuffix("-0")) for row in rows)

@@ -1,8 +1,8 @@
-"""Other people's clients and libraries, unchanged, against three nodes.
+"""Third-party clients and libraries, unchanged, against three nodes.
 
-Each program in clients/ gets the ports of the nodes, and fails by its exit status. With `plain` it has a database that
-nobody configured, and with `cluster` a spread bucket. Their packages are kept in the folder of the build.
-They need Node.js 20, Go 1.24, Java 17 and Maven.
+Each program in clients/ gets the ports of the nodes, and reports a failure by its exit status. With `plain` it uses an
+unconfigured database, and with `cluster` a spread bucket. The programs' packages are kept in the build directory. They
+need Node.js 20, Go 1.24, Java 17 and Maven.
 """
 
 import itertools
@@ -19,12 +19,12 @@ from redis_nodes import BUILD, INSTALL_S, TIMEOUT_S, Connection, processes, run,
 
 FOLDER = Path(BUILD, "redis-clients")
 PYTHON = str(FOLDER / "python/venv/bin/python")
-# For each folder, the commands that install, and then the one that runs.
+# For each program, the commands that install it, followed by the command that runs it.
 STEPS = {
     "python": [[sys.executable, "-m", "venv", "venv"],
                [PYTHON, "-m", "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt"],
                [PYTHON, "check.py"]],
-    # Unpacked, because installing it would start a service.
+    # The package is only unpacked, because installing it would start a service.
     "exporter": [["sh", "-c", "rm -f *.deb && apt-get download prometheus-redis-exporter && dpkg -x *.deb ."],
                  ["usr/bin/prometheus-redis-exporter"]],
     "node": [["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts"], ["node", "check.mjs"]],

@@ -8,7 +8,7 @@ STEP = 2000
 
 
 def fill(connection, key, count):
-    """Returns the first error, if there is one."""
+    """Adds `count` members to a set. Returns the first error, or None."""
     for first in range(0, count, STEP):
         reply = connection.call("SADD", key, *range(first, first + STEP))
         if reply != b":%d\r\n" % STEP:

@@ -20,7 +20,8 @@ from perf.redis_clusters import conda_program  # isort: skip
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1 2 3").split()]
 ROUNDS = 50
 ROUNDS_OF_A_SPILL = 5
-# No command goes to a second sequencer sooner. From then on its events are not promised (docs/reference/redis-differences.md).
+# After a stall of this length, a command may go to a second sequencer. Its key events are then not promised
+# (docs/reference/redis-differences.md).
 FAILOVER_S = 0.3
 ATTEMPTS = 3
 
@@ -30,7 +31,10 @@ def oracle():
 
 
 def with_digits_of(got, wanted):
-    """Redis shows about one double in a thousand with more digits than it needs. Those become as in `got`."""
+    """Returns `wanted` with its overlong doubles written as in `got`.
+
+    Redis shows about one double in a thousand with more digits than it needs.
+    """
     number = rb"(?:\$\d+\r\n|,)(-?\d+(?:\.\d+)?(?:e[-+]\d+)?)\r\n"
     shown = {float(one[1]): one[0] for one in re.finditer(number, got)}
 
@@ -55,8 +59,8 @@ class Comparing(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.nodes = cls.enterClassContext(three_nodes(*cls.settings))
-        os.environ["LC_ALL"] = "C"  # for SORT ALPHA in Redis
-        # In this encoding Redis keeps the order of members, as Henge always does.
+        os.environ["LC_ALL"] = "C"  # SORT ALPHA in Redis depends on the locale.
+        # These settings keep Redis in the listpack encoding, where it keeps the order of members as Henge always does.
         cls.redis_port = cls.enterClassContext(redis_server("--hash-max-listpack-value", "10000",
                                                             "--zset-max-listpack-entries", "10000",
                                                             program=cls.program or oracle()))
@@ -74,7 +78,7 @@ class Comparing(unittest.TestCase):
                 self.fail(f"{commands[i]}\n  Redis: {wanted}\n  Henge: {got}\n  after: {commands[max(0, i - 8):i]}")
 
     def compare_commands(self, family, seed, protocol, spilled, attempts=ATTEMPTS):
-        """Replies must always be the same. Events that differ after a stall must be the same in another attempt."""
+        """Compares replies and key events. If the events differ after a stall, it tries again."""
         chance = RandomCommands(f"{seed} {protocol} {spilled}", family)
         pair, subscribers = self.connect(seed, protocol), self.connect(seed + 1, protocol)
         self.compare(pair, [["FLUSHALL"], ["CONFIG", "SET", "notify-keyspace-events", "KAnm"]])
@@ -85,7 +89,7 @@ class Comparing(unittest.TestCase):
             commands = [command for _ in range(15) for command in chance.commands()]
             began = time.monotonic()
             self.compare(pair, [*spill, *commands], family)
-            self.compare(pair, [["GET", "mark"]])  # alone, so that it can't be lost with the events of a write
+            self.compare(pair, [["GET", "mark"]])  # Sent alone, so that its event can't be lost with those of a write.
             slowest_s = max(slowest_s, time.monotonic() - began)
             wanted, got = map(events_until_the_mark, subscribers)
             if got != wanted and slowest_s >= FAILOVER_S and attempts > 1:
@@ -98,7 +102,7 @@ class Comparing(unittest.TestCase):
 
 class DifferentialTest(Comparing):
     def compare_family(self, family, *categories):
-        """Each command that Redis has in these categories must succeed at least once, at both sizes."""
+        """Compares a family. Each Redis command in `categories` must succeed once, on small and on spilled keys."""
         redis = self.enterContext(Connection(self.redis_port))
         listed = b"".join(redis.call("ACL", "CAT", category) for category in categories).decode()
         wanted = {name for name in listed.split() if not re.search(r"^[*$]|\|help$|^pf(debug|selftest)$", name)}

@@ -1,4 +1,4 @@
-"""All that a real server writes or sends imports: Debian's Redis, and Redis 8.8 and Valkey from conda-forge."""
+"""Imports every form that a real server writes or sends: Debian's Redis, and Redis 8.8 and Valkey from conda-forge."""
 
 import json
 import shutil
@@ -22,7 +22,7 @@ from redis_nodes import BUILD, TIMEOUT_S, Connection, processes, redis_server, r
 from perf.redis_clusters import conda_program, peer_program  # isort: skip
 
 KEEP_COPIES = "for _, key in ipairs(redis.call('keys', '*')) do redis.call('copy', key, ARGV[1] .. key, 'db', 9) end"
-# Each server runs those that it knows.
+# Newer commands. Each server runs the ones that it knows.
 NEWER = """
 XADD s 1-1 a 1; XADD s 2-1 a 1; XADD s 3-1 a 1; XADD s 4-1 a 1; XGROUP CREATE s g 0; XREADGROUP GROUP g c STREAMS s >;
 XCFGSET s IDMP-MAXSIZE 50; XADD s IDMP p i * a 1; XADD s IDMPAUTO p * a 1; XACKDEL s g IDS 1 1-1;
@@ -78,7 +78,7 @@ class DebianTest(unittest.TestCase):
         self.nodes.await_that("the rewrite", lambda: b"aof_rewrite_in_progress:0" in self.redis.call("INFO"), TIMEOUT_S)
 
     def reload(self) -> None:
-        """A log doesn't keep all counters of a stream. So the judge is the server once it has replayed its own."""
+        """Makes the server replay its own log. A log loses some stream counters, so this state is the reference."""
         self.assertEqual(self.redis.call("DEBUG", "LOADAOF"), b"+OK\r\n")
 
     def test_a_snapshot_from_a_file_or_a_pipe(self) -> None:
@@ -213,7 +213,7 @@ class LoadTest(unittest.TestCase):
         self.assertTrue(has_read_all())
 
     def test_skip_counts_the_parts_of_a_key_and_leaves_out_only_whole_keys(self) -> None:
-        items = 2500  # These are three parts, after the entry of the database.
+        items = 2500  # The list takes three parts, which follow the entry of the database.
         dump = b"REDIS0011\xfe\0\1\1l\x80" + items.to_bytes(4) + b"\1i" * items + b"\0\1k\1v\xff" + bytes(8)
         for skip, written in ((2, 2), (4, 1)):
             done = subprocess.run(self.nodes.henge_command("-o", "json", "import", "--skip", str(skip)), input=dump,

@@ -1,5 +1,7 @@
-"""The commands of docs/reference/redis-howto.md print what the page shows. They go to the nodes in turn, and the sequencer's node
-dies where the page says so."""
+"""The commands of docs/reference/redis-howto.md print what the page shows.
+
+The commands go to the nodes in turn, and the sequencer's node is killed where the page says so.
+"""
 
 import re
 import shlex

@@ -16,8 +16,8 @@ from perf import redis_clusters
 from releases.nodes import Nodes
 
 PASSWORD = "s3cr@t/:%41"
-KEYS = 2500  # more than a page of the scan
-PATIENCE = ("-t", "30s")  # in an unoptimised build, strings wait long behind the parts of collections
+KEYS = 2500  # More keys than one page of the scan holds.
+PATIENCE = ("-t", "30s")  # In an unoptimised build, strings wait long behind the parts of collections.
 FILL = f"""
 for i = 1, {KEYS} do redis.call('set', 'k' .. i, i) end
 for i = 1, 2100 do
@@ -96,7 +96,7 @@ class ImportTest(unittest.TestCase):
         self.assertEqual(len(self.nodes.henge(*PATIENCE, "-b", "spread", "scan").splitlines()), KEYS + 8)
 
     def test_keys_that_change_are_copied_at_one_instant(self):
-        # Small keys take one command. The large ones are first tried in pages, if the user may watch them.
+        # A small key is read with one command. A large key is first tried in pages, if the user may run WATCH.
         for user, pad_bytes in (("default", 0), ("default", 4000), ("reader", 0)):
             bucket = f"{user}-{pad_bytes}"
             with self.subTest(bucket), redis_server("--user", "reader", "on", "nopass", "~*", "+@read") as port:

@@ -15,7 +15,7 @@ from redis_nodes import Connection, FixedPortNodes, processes
 
 PROGRAMS = {**job_queues_test.PROGRAMS, "sidekiq": ["ruby", str(job_queues_test.FOLDER / "with_sidekiq.rb")]}
 OUTAGE_S = 30
-RETURN_S = 150  # RQ pauses for up to a minute between two attempts
+RETURN_S = 150  # The time for a worker to come back. RQ pauses for up to a minute between two attempts.
 JOBS_BETWEEN = 20
 
 

@@ -1,6 +1,7 @@
-"""BullMQ at the home of two sites. That site is killed, the home is forced, and the other site does the rest.
+"""BullMQ runs at the home site. That site is killed, the other is forced to be the home, and it runs the remaining
+jobs.
 
-The workers and producers of each site have a folder of their own, so their files tell where each job has run.
+The workers and producers of each site have a directory of their own, so their files tell where each job has run.
 """
 
 import json

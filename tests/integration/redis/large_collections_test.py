@@ -1,6 +1,6 @@
-"""Large collections on real nodes, through a lost disk, a move, a backup, an export, and their end.
+"""Large collections on real nodes, through a lost disk, a move, a backup, an export, and their deletion.
 
-MEMBERS is the size of each collection, and TYPES a part of "hash,set,zset,list,stream". Another key of the same
+MEMBERS is the size of each collection, and TYPES a subset of "hash,set,zset,list,stream". Another key of the same
 partition is served all the time. Each step prints its duration, and that key's worst latency.
 """
 
@@ -22,7 +22,7 @@ TYPES = os.environ.get("TYPES", "hash,set,zset,list,stream").split(",")
 STEP_S = 3 * TIMEOUT_S + MEMBERS * len(TYPES) // 2000
 CHUNK = 500
 ORIGINAL, RESTORED, IMPORTED = 0, 1, 2
-# A store frees no less than 1 MiB at once, and has notes of its own.
+# The bytes that may remain after the deletion. A store frees no less than 1 MiB at once, and has metadata of its own.
 REST_BYTES = 4 << 20
 LENGTHS = {"hash": "HLEN", "set": "SCARD", "zset": "ZCARD", "list": "LLEN", "stream": "XLEN"}
 
@@ -36,7 +36,7 @@ def chunks():
 
 
 def writes(kind, chunk):
-    """Each collection is named after its type."""
+    """Returns the commands that add the members of `chunk`. Each collection is named after its type."""
     if kind == "stream":
         return [("XADD", kind, f"{i}-1", "name", name(i)) for i in chunk]
     command, words = {"hash": ("HSET", lambda i: (name(i), i)), "set": ("SADD", lambda i: (name(i),)),
@@ -51,7 +51,7 @@ def reply(value):
 
 
 def read(kind, chunk):
-    """A command, and what it must answer."""
+    """Returns a command that reads the members of `chunk`, and its expected reply."""
     names = [name(i) for i in chunk]
     if kind == "list":
         return ("LRANGE", kind, chunk[0], chunk[-1]), names
@@ -67,7 +67,7 @@ class LargeCollectionsTest(unittest.TestCase):
         self.files = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.files / "backups").mkdir()
         self.nodes = self.enterContext(three_nodes("--backup-dir", str(self.files / "backups")))
-        self.owners = [0, 1, 2]  # the first one stays, and has the clients
+        self.owners = [0, 1, 2]  # The first owner never changes, and serves the clients.
 
     def henge(self, line):
         return self.nodes.run(line.split(), STEP_S)
@@ -96,9 +96,10 @@ class LargeCollectionsTest(unittest.TestCase):
         self.nodes.await_that(f"{figure} to be {value}", lambda: set(self.figures(figure)) == {value}, STEP_S, 0.5)
 
     def stored_bytes(self):
-        """Of the tables on the fullest node. Logs are used again, and keep their size."""
+        """Returns the size of the tables on the fullest node. Logs are left out: they are reused and keep their size.
+        """
         def size(path):
-            with contextlib.suppress(FileNotFoundError):  # a compaction has just replaced it
+            with contextlib.suppress(FileNotFoundError):  # A compaction may just have replaced the file.
                 return path.stat().st_size if {".sst", ".blob"} & set(path.suffixes) else 0
             return 0
         return max(sum(map(size, Path(self.nodes.folder, f"n{node + 1}").rglob("*"))) for node in self.owners)
@@ -160,7 +161,7 @@ class LargeCollectionsTest(unittest.TestCase):
         with self.connect(IMPORTED) as connection:
             self.assertEqual(connection.call("FLUSHDB"), b"+OK\r\n")
         self.await_figure("henge_collection_pages", 0)
-        self.await_figure("henge_records", 2)  # the other key, and its restored copy
+        self.await_figure("henge_records", 2)  # Only the other key and its restored copy remain.
         self.nodes.await_that("free space", lambda: self.stored_bytes() <= max(REST_BYTES, before // 10), STEP_S, 1)
         print(f"tables of a node: {before >> 10} KiB before, {self.stored_bytes() >> 10} KiB after")
 

@@ -1,4 +1,4 @@
-"""Other people's clients on a cache, and the same commands sent to Debian's memcached and to Henge."""
+"""Third-party clients on a cache, and the same commands sent to Debian's memcached and to Henge."""
 
 import os
 import random
@@ -17,7 +17,7 @@ PACKAGES = ("pymemcache==4.0.*", "Django==5.2.*", "redis==6.*")
 
 
 def random_command(draw):
-    """Memcached pads a number that becomes shorter, so none does."""
+    """Returns a random text command. No command shortens a number, because Memcached would pad it."""
     key, value = draw.choice("abc"), draw.choice(["7", "41", "text", "a\r\nb"])
     life, flags, quiet = draw.choice([0, 0, 1000, -1]), draw.choice([0, 2**32 - 1]), draw.choice(["", " noreply"])
 
@@ -33,7 +33,7 @@ def random_command(draw):
         f"ma {key} J5 {some('v', 'N0', 'D2')}", "ms YQ== 1 b k\r\n1"])
 
 
-# Each is sent after the key k was set to 1.
+# Each of these commands is sent after the key k was set to 1.
 ODD_COMMANDS = [
     "delete k 5", "delete", "touch k x", "touch k", "gat x k", "gat 5", "set k 0 0 -1", "set k +1 +0 +1\r\nx\r\nget k",
     "set k 0 0 1 other\r\nx", "incr k +1", "incr k -1", "incr k", "stats sizes", "stats reset", "stats extstore",
@@ -45,7 +45,7 @@ ODD_COMMANDS = [
 
 
 def random_packet(draw):
-    """Again no number becomes shorter. A cas is absent or wrong."""
+    """Returns a random binary request. No request shortens a number, and a cas is either absent or wrong."""
     key, value = draw.choice([b"a", b"b", b"c \r\n"]), draw.choice([b"7", b"41", b"text", b""])
     life, cas = struct.pack(">I", draw.choice([0, 1000])), draw.choice([0, 0, 2**63])
     counter = struct.pack(">Q", 5) + draw.choice([life, b"\xff" * 4])
@@ -62,7 +62,7 @@ def random_packet(draw):
 
 
 def binary_dialogue(port, packets):
-    """The replies after a flush. Of each cas only its presence counts."""
+    """Flushes the cache, sends the packets, and returns the replies. Each cas is reduced to whether it is present."""
     flush, end = (struct.pack(">BB22x", 0x80, opcode) for opcode in (0x18, 0x17))
     with socket.create_connection(("127.0.0.1", port), TIMEOUT_S) as link, link.makefile("rb") as stream:
         link.sendall(flush + b"".join(packets) + end)
@@ -79,7 +79,7 @@ def dialogue(port, commands):
 
 
 class SteadyMemcached(MemcachedServer):
-    """A counter would lose its marks whenever a background thread holds it during an increment."""
+    """Memcached without its LRU threads. A counter loses its marks if one of them holds it during an increment."""
 
     def _command(self, node: int) -> list[str]:
         return [*super()._command(node), "-o", "no_lru_maintainer,no_lru_crawler"]

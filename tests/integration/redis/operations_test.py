@@ -31,7 +31,7 @@ def contents(nodes, database, node=0):
 
 class OperationsTest(unittest.TestCase):
     def fill(self, nodes):
-        """Returns the contents, which are the same in all three databases."""
+        """Fills three databases alike, and returns the contents that each has."""
         henge(nodes, f"bucket create wide --kind typed --placement spread --redis-db {SPREAD}")
         henge(nodes, f"bucket create carts --kind typed --mode strict --redis-db {STRICT}")
         writes = [("SET", "live", 0)]
@@ -68,7 +68,7 @@ class OperationsTest(unittest.TestCase):
                                          capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
                 self.assertRegex(refused.stderr, "FAILED_PRECONDITION.*not typed.*is typed")
             with three_nodes("--backup-dir", backups) as nodes:
-                # A client has come early: the database exists, and its sequencer knows the keys as absent.
+                # A client reads before the restore. So the database exists, and its sequencer knows the keys as absent.
                 self.assertEqual(contents(nodes, TOGETHER)[0], b":0\r\n")
                 henge(nodes, "backup restore monday")
                 for database in (TOGETHER, SPREAD, STRICT):

@@ -1,10 +1,11 @@
-"""Seeded commands and scripts whose replies depend on no clock, no chance and no order of keys."""
+"""Seeded commands and scripts whose replies don't depend on a clock, on randomness or on the order of keys."""
 
 import random
 import re
 
 GREATEST = 2**63 - 1
-# A word in lower case stands for one of these. With "?" it may be missing, with "*" it comes up to three times.
+# In a form, a lower-case word stands for one of its values in this table. A word that ends in "?" may be missing, and a
+# word that ends in "*" comes up to three times.
 WORDS = {
     "key": ["s", "n", "b", "h", "g", b"odd \r\n\0\xff{x}", b""],
     "str": ["s", "s", "b", "n", "key"],
@@ -40,10 +41,10 @@ WORDS = {
     "glob": [b"*", b"f?", b"*[1-3]", b"f[^2]*", b"\\f1", b"f[1"],
     "scan": ["MATCH glob", "COUNT index"],
 }
-# A form with "!" comes only within a transaction, where it can't block. One with "~" comes only on its own, so that
-# the family's comparable() sees its reply. Neither gets a wrong word.
-# Only the key "t" gets relative expiries, which the two servers turn into different times.
-# Only the hash "e" gets fields that expire, since Redis moves those to the front.
+# A form with "!" comes only within a transaction, where it can't block. A form with "~" comes only outside transactions
+# and scripts, so that the family's comparable() sees its reply. Neither kind gets a junk word. Only the key "t" gets
+# relative expiries, which the two servers turn into different times. Only the hash "e" gets fields that expire, since
+# Redis moves such fields to the front.
 FORMS = """
     GET key; SET str value; SET num int; SET key value option*; SETNX key value; GETSET key value; GETDEL key;
     GETEX key option?; MGET key key*; MSET pair*; MSETNX pair*; APPEND str value; STRLEN key; SETRANGE str index value;
@@ -61,7 +62,7 @@ FORMS = """
     HEXPIRETIME e fields; HPEXPIRETIME e fields; HMSET hash entry; HEXPIRE none bit fields; HPEXPIRE none bit fields;
     HTTL none fields; HPTTL none fields; DBSIZE; KEYS [s]; NOSUCH value*
 """
-# These make collections too large for one record.
+# These commands make collections too large for one record.
 SPILL = [["DEL", "h"], ["HSET", "h", *(word for i in range(120, 0, -1) for word in (f"f{i}", i))]]
 ROUNDED_TTL = "local t = redis.call('pttl', 't') return t < 0 and t or math.floor(t / 1e6 + 0.5)"
 CALLS = ["return redis.call(unpack(ARGV))", "return {redis.pcall(unpack(ARGV))}",
@@ -102,7 +103,7 @@ STRUCT_PARTS = [*"<>!bBhHlLiIfdxs ", "!2", "I2", "i8", "c2", "Bc0", "q"]
 
 class RandomCommands(random.Random):
     def __init__(self, seed, family):
-        """`family` is a module with WORDS, FORMS and SPILL, as this one."""
+        """`family` is a module that defines WORDS, FORMS and SPILL, as this module does."""
         super().__init__(seed)
         self._words = WORDS | family.WORDS
         forms = [form.strip() for form in family.FORMS.split(";")]
@@ -135,7 +136,7 @@ class RandomCommands(random.Random):
         return words
 
     def commands(self):
-        """A few, perhaps as a transaction."""
+        """Returns a few commands, sometimes as a transaction."""
         in_transaction = self.random() < 0.2
         some = [self.command(in_transaction) for _ in range(self.randint(0, 5))]
         if not in_transaction:
@@ -144,14 +145,14 @@ class RandomCommands(random.Random):
         return [*watch, ["MULTI"], *some, ["EXEC" if self.random() < 0.9 else "DISCARD"]]
 
     def lua(self, form):
-        """With a value for each @."""
+        """Returns the Lua code `form` with a random value in place of each @."""
         return re.sub("@", lambda _: f"({self.lua(self.choice(self.choice([LUA_SCALARS, LUA_TABLES])))})", form)
 
     def text(self, parts, most):
         return "".join(self.choices(parts, k=self.randint(0, most)))
 
     def scripts(self):
-        """They use Lua's libraries."""
+        """Returns random scripts that use Lua's libraries."""
         return [["EVAL", f"{PATTERN_START} return {{{self.choice(PATTERN_USES)}}}", 0, self.text("aabc1 ()-\0", 12),
                  self.text(PATTERN_PARTS, 4), self.randint(-3, 4)],
                 ["EVAL", self.lua(self.choice(LUA_USES)), 0],

@@ -1,6 +1,7 @@
 """Memcached's meta commands with random flags in a random order, and a client that makes their replies comparable.
 
-It leaves out what docs/reference/cache-protocols.md lists as different, and what came after Debian's 1.6.18: E, x, and N and s of ms.
+It leaves out what docs/reference/cache-protocols.md lists as different. It also leaves out the flags that are newer
+than Debian's 1.6.18: E, x, and the flags N and s of ms.
 """
 
 import random
@@ -8,7 +9,7 @@ import re
 from typing import BinaryIO
 
 LIVES = ["0", "1000", "+3000", "-1"]
-# "@" stands for the item's cas, and "<" for the one below it.
+# "@" stands for the item's cas, and "<" for that cas minus 1.
 TOKENS = {"C": ["@", "@", "<", "0", str(2**64 - 1)], "D": ["0", "2", "900"], "F": ["0", "7", str(2**32 - 1)],
           "J": ["0", "98"], "M": list("SERAP"), "N": LIVES, "O": ["", "x"], "P": ["proxy"],
           "R": ["0", "500", "2000", "9000"], "T": LIVES}
@@ -26,7 +27,7 @@ def random_flags(draw: random.Random, name: str) -> list[str]:
         if flags["M"] in "D-":
             flags["D"] = "0"  # Memcached pads a number that becomes shorter.
     if name == "ma" and "T" in flags:
-        flags["D"] = "0"  # It loses the lifetime of one that becomes longer.
+        flags["D"] = "0"  # Memcached loses the lifetime of a number that becomes longer.
     if name == "ms":
         left_out += "Ns"
     if name == "mg" and "N" in flags:
@@ -61,7 +62,7 @@ def ask(server: BinaryIO, command: str) -> str:
 
 
 def comparable_reply(server: BinaryIO, command: str) -> str:
-    """Times are rounded, and of a cas it only counts whether it is 0, the item's former one, or a new one."""
+    """Returns the reply with its times rounded, and each cas reduced to: 0, the item's former cas, or a new one."""
     known = re.search(r"cas=(\d+)", ask(server, f"me {command.split()[1]}"))
     cas = int(known[1]) if known else 2**63
     reply = ask(server, command.replace("@", str(cas)).replace("<", str(cas - 1)))

@@ -40,5 +40,5 @@ SPILL = [["DEL", "h"], ["HSET", "h", *(word for i in range(120, 0, -1) for word 
 
 
 def comparable(_, reply):
-    """Redis and Henge name the function in its error, and Valkey doesn't."""
+    """Removes the function's name from an error, because Redis and Henge give it and Valkey doesn't."""
     return re.sub(rb"script: \w+, on", b"script: on", reply)

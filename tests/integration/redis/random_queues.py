@@ -4,7 +4,7 @@ import re
 
 TOP = 2**64 - 1
 WORDS = {
-    # For WATCH. Redis counts an LTRIM without effect as a change, and the changes of a group as none.
+    # WATCH uses only this key. Redis counts an LTRIM without effect as a change, but not the changes of a group.
     "key": ["w"],
     "any": ["l", "m", "x", "y", "s"],
     "list": ["l", "l", "l", "m", "m", "any"],
@@ -25,10 +25,10 @@ WORDS = {
     "first": ["-", "-", 0, "(2", "(3-1", f"({TOP}-{TOP}", "id"],
     "last": ["+", "+", "+", "(3", "(0-0", "id"],
     "cursor": [0, 0, "$", "id"],
-    # What "~" removes depends on the blocks of Redis, unless that is nothing.
+    # An approximate trim ("~") removes nothing here, because what it removes depends on Redis's internal blocks.
     "trim": ["MAXLEN index", "MAXLEN = 90", "MINID id", b"NOMKSTREAM", "MAXLEN ~ 999 LIMIT few", "LIMIT bit"],
     "block": ["BLOCK wait"],
-    # Not the greatest id, which Redis takes for ">".
+    # The greatest id is left out, because Redis takes it for ">".
     "from": [">", ">", ">", ">", 0, 0, "2-1", "3-2", "$", "1-"],
     "read": ["ENTRIESREAD 0", "ENTRIESREAD -1", "ENTRIESREAD -2"],
     "fact": ["ENTRIESADDED -1", "MAXDELETEDID id"],
@@ -63,7 +63,7 @@ SPILL = [["DEL", "l", "x"], ["RPUSH", "l", *(item for i in range(80) for item in
 
 
 def comparable(words, reply):
-    """Without the times, and the figures of Redis's radix tree."""
+    """Returns the reply without its times and the figures of Redis's radix tree."""
     # After XSETID, more entries may count as read than as added. Henge's lag stops at 0.
     reply = re.sub(rb"(lag\r\n):-\d+", rb"\1:0", reply)
     if words[0] == "XPENDING":

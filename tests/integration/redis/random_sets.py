@@ -2,8 +2,9 @@
 
 import random
 
-# Some keys keep to one use, where Redis would else leave the result open: "lex" has one score, "one" one member, and
-# the places in "geo" have different distances. PFCOUNT stays out of scripts: only Henge lets EVAL_RO call it.
+# Some keys have only one use, because Redis would otherwise leave the result open: "lex" has one score, "one" has one
+# member, and the places in "geo" have different distances. PFCOUNT stays out of scripts, because only Henge lets
+# EVAL_RO call it.
 WORDS = {
     "key": ["set", "zset", "s", "h"],
     "set": ["s1", "s1", "s2", "s2", "s3", "s3", "key"],
@@ -84,7 +85,7 @@ SPILL = [
     ["GEOADD", "geo", *(word for i in range(200)
                         for word in (_chance.uniform(8, 16), _chance.uniform(48, 55), f"f{i}"))],
     ["SADD", "ints", *range(100)],
-    ["PFADD", "p2", *range(1600)],  # nearly dense
+    ["PFADD", "p2", *range(1600)],  # Nearly enough for the dense encoding.
 ]
 UNORDERED = {"SMEMBERS", "SUNION", "SINTER", "SDIFF", "SSCAN", "SRANDMEMBER", "SPOP", "ZRANDMEMBER"}
 

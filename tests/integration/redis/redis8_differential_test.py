@@ -1,4 +1,4 @@
-"""As differential_test.py, with what only Redis 8 has. It comes from conda-forge."""
+"""Compares the commands that only Redis 8 has, as differential_test.py does. Redis 8 comes from conda-forge."""
 
 import itertools
 import unittest

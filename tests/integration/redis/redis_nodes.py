@@ -18,7 +18,7 @@ from perf.redis_connection import TIMEOUT_S, Connection  # noqa: E402, F401
 
 
 class RedisNodes(clusters.HengeCluster):
-    """A context manager. `settings` are further arguments of each henged."""
+    """A cluster with Redis ports, as a context manager. `settings` are further arguments of each henged."""
 
     def __init__(self, folder, settings=(), token_file=None, **options):
         super().__init__(folder, BUILD, settings=("--resp-listen", "127.0.0.1:0", *settings), **options)
@@ -26,7 +26,7 @@ class RedisNodes(clusters.HengeCluster):
             self._client_flags = [f"--token-file={token_file}"]
 
     def port(self, i, protocol):
-        """It changes when the node starts again."""
+        """Returns the port of node `i` for a protocol. The port changes when the node restarts."""
         lines = Path(self._ready_file(i)).read_text().split()
         return next(int(line.rsplit(":", 1)[1]) for line in lines if line.startswith(f"{protocol}="))
 
@@ -43,7 +43,7 @@ class RedisNodes(clusters.HengeCluster):
             self.kill(i)
 
     def freeze(self, i):
-        """Returns once all its threads stand still. On a busy machine some go on serving after the signal is sent."""
+        """Stops node `i`, and waits until all its threads have stopped. On a busy machine some outlast the signal."""
         self.nodes[i].send_signal(signal.SIGSTOP)
         os.waitid(os.P_PID, self.nodes[i].pid, os.WSTOPPED)
 
@@ -54,11 +54,11 @@ class RedisNodes(clusters.HengeCluster):
             self.await_serving(i, TIMEOUT_S)
 
     def await_state(self):
-        """Until all have the same cluster state, and it is past the first."""
+        """Waits until all nodes have the same cluster state, with a version above 1."""
         def agree():
             try:
                 members = self.run(["status"], TIMEOUT_S)["members"]
-            except processes.Failure:  # a node whose links have just come back can't serve yet
+            except processes.Failure:  # A node whose links have just come back can't serve yet.
                 return False
             versions = {one["status"]["state_version"] for one in members}
             return len(versions) == 1 and versions != {1}
@@ -107,7 +107,7 @@ def three_nodes(*settings, **options):
 
 @contextlib.contextmanager
 def redis_server(*settings, program=None):
-    """The port of a new, empty Redis on loopback."""
+    """Starts a new, empty Redis on loopback, and yields its port."""
     children = processes.Processes()
     with tempfile.TemporaryDirectory(prefix="henge-redis-") as folder:
         port, log = processes.free_ports(1)[0], Path(folder, "log")
@@ -121,7 +121,7 @@ def redis_server(*settings, program=None):
 
 
 def sequencer_of(nodes):
-    """The node that has run the most commands."""
+    """Returns the node that has run the most commands, which is taken for the sequencer."""
     return max(range(nodes.size), key=lambda i: nodes.figure(i, "henge_typed_replies_total"))
 
 

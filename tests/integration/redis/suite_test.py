@@ -16,13 +16,13 @@ from pathlib import Path
 
 from redis_nodes import processes, three_nodes
 
-# Each file empties all databases, so files that run at the same time need clusters of their own.
-# No key has expired before pubsub: the sweep for key events would report it.
+# Each file empties all databases, so each lane of files runs on a cluster of its own. No file before pubsub in its lane
+# may let a key expire, because the sweep for key events would report that key.
 LANES = (("type/string", "type/incr"), ("type/hash", "bitfield"),
          ("bitops", "expire", "keyspace", "scan", "multi", "protocol", "auth"),
          ("type/set", "hyperloglog", "sort"), ("type/zset", "geo", "pubsub"),
          ("type/list", "type/list-2", "type/list-3"), ("type/stream", "type/stream-cgroups"))
-# Some scripts come near the limit of work. Beside the lanes they get too little of a core to end within their timeout.
+# Some scripts come near the work limit. While the lanes run, they would get too little CPU to end in time.
 AFTER_LANES = ("scripting",)
 SLOW_TEST_MS = 5000
 # A stress test waits for many thousand syncs, one after the other.
@@ -35,7 +35,7 @@ SKIPPED_TAGS = [tag for skip in SKIPS for tag in skip.get("tags", ())]
 
 
 def fetch_source(folder):
-    """From the system's mirrors of Debian, with lists of its own: the system may have no deb-src line."""
+    """Fetches Redis's source from the system's Debian mirrors. Uses its own lists, since deb-src may be missing."""
     mirrors = subprocess.check_output(["apt-get", "indextargets", "--no-release-info", "--format",
                                        "$(REPO_URI) $(RELEASE)", "Component: main"], text=True)
     lines = {f"deb-src {line} main\n" for line in mirrors.splitlines() if re.search(r" bookworm(-security)?$", line)}
@@ -62,7 +62,7 @@ def edit(tests, name, old, new):
 
 
 def keep_on_loopback(tests):
-    """The probe for a free port would listen on all interfaces, and on a second port."""
+    """Patches Redis's probe for a free port, which would listen on all interfaces and on a second port."""
     edit(tests, "support/util.tcl", "-server 127.0.0.1", "-server ignored -myaddr 127.0.0.1")
     edit(tests, "support/util.tcl", "[expr $port+10000]", "0")
     for path in (tests / "test_helper.tcl", *tests.glob("support/*.tcl")):
@@ -85,7 +85,7 @@ class SuiteTest(unittest.TestCase):
         return shutil.copytree(self.source, self.folder / name / "tests")
 
     def run_unit(self, tests, unit, port, own_port, *options):
-        """The harness listens on `own_port`, which is 32 below its base port."""
+        """Runs one file of Redis's tests. Their harness listens on `own_port`, which is 32 below its base port."""
         command = [processes.need_program("tclsh", "tcl"), "tests/test_helper.tcl", "--single", f"unit/{unit}",
                    "--host", "127.0.0.1", "--port", str(port), "--baseport", str(own_port + 32), "--clients", "1",
                    "--timeout", str(TEST_S), "--durable", "--ignore-encoding", "--ignore-digest", *options,
@@ -109,7 +109,8 @@ class SuiteTest(unittest.TestCase):
 
     def run_lane(self, units, nodes, own_port):
         tests = self.copy(tempfile.mkdtemp(dir=self.folder))
-        edit(tests, "unit/auth.tcl", '"auth external:skip"}}', "auth}}")  # the block without a password
+        # Enables the block of tests without a password.
+        edit(tests, "unit/auth.tcl", '"auth external:skip"}}', "auth}}")
         return {unit: self.run_unit(tests, unit, nodes.resp_port(i % nodes.size), own_port)
                 for i, unit in enumerate(units) if not ONLY or unit in ONLY}
 
@@ -133,7 +134,7 @@ class SuiteTest(unittest.TestCase):
     def test_auth_with_a_token_for_its_password(self):
         tests = self.copy("password")
         edit(tests, "unit/auth.tcl", '"auth external:skip"} overrides {requirepass foobar}', "auth}")
-        for command in ("r flushall", "r function flush"):  # the harness would send them before AUTH
+        for command in ("r flushall", "r function flush"):  # The harness would send these commands before AUTH.
             edit(tests, "support/server.tcl", command, "")
         access = self.folder / "access.toml"
         digest = hashlib.sha256(b"foobar").hexdigest()

@@ -1,4 +1,7 @@
-"""The sites east and west on real nodes, 40 ms apart. All sites write database 1, and only the home the strict 0."""
+"""The sites east and west on real nodes, 40 ms apart.
+
+Both sites write database 1. Only the home site writes database 0, which is strict.
+"""
 
 import contextlib
 import tempfile
@@ -25,7 +28,7 @@ class SiteNodes(FixedPortNodes):
 
 
 class TwoSites(contextlib.ExitStack):
-    """Unless `direct`, all calls pass a proxy to the last node of the other site."""
+    """Two linked sites. Unless `direct`, all calls between them pass a proxy to the last node of the other site."""
 
     def __init__(self, *settings, sizes=(3, 3), direct=False):
         super().__init__()
@@ -54,7 +57,10 @@ class TwoSites(contextlib.ExitStack):
             site.order("site wait")
 
     def lose_east_after(self, passed_bytes):
-        """Heals the link, kills east once so much has crossed or nothing is left, and forces the home of the jobs."""
+        """Heals the link, and kills east once `passed_bytes` have crossed it or the backlog is empty.
+
+        Then forces west to be the home of the jobs.
+        """
         goal = self.to_west.passed_bytes() + passed_bytes
         self.set_cut(False)
 

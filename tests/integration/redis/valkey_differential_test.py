@@ -1,4 +1,4 @@
-"""As differential_test.py, with what Redis 7.4 lacks: Valkey judges, which comes from conda-forge."""
+"""Compares the commands that Redis 7.4 lacks with Valkey from conda-forge, as differential_test.py does."""
 
 import unittest
 

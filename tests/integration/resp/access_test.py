@@ -86,7 +86,7 @@ class CertificateTest(EncryptedTest):
 
 
 class ClientSettingsTest(EncryptedTest):
-    """The settings that some clients need."""
+    """Tests the port's optional settings, which some clients need."""
 
     @classmethod
     def setUpClass(cls) -> None:

@@ -1,4 +1,4 @@
-"""What a wrong client sends costs bounded memory, and harms no other client."""
+"""Whatever a faulty client sends costs bounded memory, and harms no other client."""
 
 import contextlib
 import itertools

@@ -95,7 +95,7 @@ class BlockingTest(PortTest):
         for protocol, line in itertools.product((2, 3), lines):
             client = self.connect(1)
             number, _ = client.lines("CLIENT ID", f"HELLO {protocol}")
-            # The command leaves together with the end of the connection.
+            # MSG_MORE holds the command back, so that it leaves together with the close of the connection.
             client.send(encode(*line.split()), socket.MSG_MORE)
             client.close()
             self.until("the end", lambda number=number: not observer("CLIENT", "LIST", "ID", number))

@@ -19,7 +19,10 @@ def fill(client):
 
 
 class MissedCopyTest(LinkTest):
-    """T49. Another bucket keeps the terms of the same partitions alive."""
+    """An owner that has missed copied records must not serve without them (T49).
+
+    Another bucket keeps the terms of the same partitions alive.
+    """
 
     @classmethod
     def setUpClass(cls):
@@ -88,7 +91,10 @@ class SplitStreamTest(LinkTest):
 
 
 class CutTest(LinkTest):
-    """T52. The last node has a bad link, and gets the orders late."""
+    """Copies made at different times must form a consistent cut (T52).
+
+    The last node has a bad link, and gets the operator's requests late.
+    """
 
     @classmethod
     def setUpClass(cls):

@@ -20,7 +20,7 @@ def scan_all(client, count=10):
 
 class SlotsTest(PortTest):
     def masters(self, database=0, node=0):
-        """A client of each announced port, with its slots."""
+        """Returns a client of each announced port, together with that port's slots."""
         slots = {}
         for first, last, master in self.connect(node)("CLUSTER", "SLOTS"):
             slots.setdefault(master[1], set()).update(range(first, last + 1))

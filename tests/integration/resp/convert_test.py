@@ -36,7 +36,7 @@ class ConvertTest(PortTest):
                               text=True, check=False)
 
     def count_up(self, number, node, stop):
-        """Returns the acknowledged increments, those in doubt, and the longest wait."""
+        """Increments a counter until `stop`. Returns the counts acknowledged and in doubt, and the longest wait."""
         acknowledged = in_doubt = longest_s = 0
         with contextlib.closing(Client(self.nodes.resp_port(node))) as client:
             client("SELECT", number)

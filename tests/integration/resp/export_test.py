@@ -1,4 +1,4 @@
-"""Collections that no reply holds, or that change, through scans, export and import."""
+"""Scans, exports and imports of collections that are too large for one reply, or that change meanwhile."""
 
 import json
 import subprocess
@@ -9,13 +9,13 @@ from wire import PortTest
 # isort: split
 import busy_keys
 
-LARGE = [f"{i:03}".ljust(200_000, "x") for i in range(180)]  # together more than a reply
+LARGE = [f"{i:03}".ljust(200_000, "x") for i in range(180)]  # Together these exceed the size of a reply.
 
 
 class ExportCase(PortTest):
     @classmethod
     def setUpClass(cls):
-        cls.start("--limits-command-size=16MiB")  # A reply may have twice as much.
+        cls.start("--limits-command-size=16MiB")  # A reply may be twice as large as a command.
         cls.port = cls.nodes.resp_port(0)
 
     def setUp(self):

@@ -30,14 +30,14 @@ class ForcedHomeTest(SitesCase):
     def test_a_group_gets_the_entries_of_both_homes(self):
         self.cut_after("XGROUP CREATE orders g 0 MKSTREAM")
         self.sites.west.order("bucket home jobs west --force")
-        # Both homes have the same millisecond, as busy producers have.
+        # Both homes add entries in the same millisecond, as busy producers would.
         for name, client in ("east", self.east), ("west", self.west):
             client.lines(*[f"XADD orders 5-* {name}{number} 1" for number in range(30)])
         got = delivered(self.west, "g")
         self.sites.settle()
         self.assertEqual(self.west("XLEN", "orders"), 60)
         self.assertEqual(len(set(got + delivered(self.west, "g"))), 60)
-        # Each home can go on in that millisecond, though one of them has the lower ids.
+        # Each home can add further entries in that millisecond, although one of them has the lower ids.
         for name, client in ("west", self.west), ("east", self.east):
             self.sites.west.order(f"bucket home jobs {name}")
             self.sites.settle()

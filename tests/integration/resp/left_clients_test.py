@@ -29,7 +29,10 @@ class LeftClientTest(PortTest):
                 self.nodes.nodes[node].send_signal(signal.SIGCONT)
 
     def time_out(self, *clients):
-        """The node sees each close. The test can still read, and so knows when the node is done with it."""
+        """Lets the clients time out, and closes their sending side, which the node sees as a close.
+
+        The test can still read, and so knows when the node is done with each connection.
+        """
         clients[0].socket.settimeout(CLIENT_TIMEOUT_S)
         self.assertRaises(TimeoutError, clients[0].socket.recv, 1)
         clients[0].socket.settimeout(60)

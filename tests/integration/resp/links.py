@@ -61,7 +61,7 @@ class Link:
 
 
 class LinkedNodes(Nodes):
-    """`orders` leads to the client port of the last node."""
+    """Nodes whose peer connections pass through Links. `orders` is a Link to the client port of the last node."""
 
     def __init__(self, folder, settings, size, bytes_per_second):
         super().__init__(folder, settings, size=size)
@@ -111,7 +111,7 @@ class LinkTest(PortTest):
         cls.nodes.run(["wait-converged", "--timeout=60s"], TIMEOUT_S)
 
     def owners_and_others(self, bucket):
-        """Of a together bucket, which lies in the partition of its name."""
+        """Returns the owners and the other nodes of a together bucket, which lies in the partition of its name."""
         shown = self.nodes.run_at(0, ["ring", bucket, "--output=json"])
         owners = [int(name[1:]) - 1 for name in json.loads(shown)["owners"]]
         return owners, [node for node in range(self.nodes.size) if node not in owners]

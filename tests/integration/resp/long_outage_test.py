@@ -6,7 +6,7 @@ import unittest
 
 from outage_test import OutageCase
 
-OUTAGE_S = 18  # longer than a waiter looks for its sequencer at one go
+OUTAGE_S = 18  # Longer than a blocked command searches for its sequencer in one attempt.
 
 
 class LongOutageTest(OutageCase):

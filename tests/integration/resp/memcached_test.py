@@ -1,4 +1,4 @@
-"""The Memcached port, by plain sockets: one winner for each expiry, bad input, and the gate."""
+"""The Memcached port, by plain sockets: one winner for each expiry, bad input, and the request gate."""
 
 import collections
 import contextlib

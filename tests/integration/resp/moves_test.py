@@ -17,7 +17,7 @@ DATABASES = {0: "together", 1: "spread"}
 
 
 def value(i):
-    """None for a deleted key. Some lie in blob files."""
+    """Returns the value of key number `i`, or None for a deleted key. Some values are large enough for blob files."""
     return None if i % 7 == 0 else f"{i:010}" * (2000 if i % 500 == 1 else 30)
 
 
@@ -173,4 +173,4 @@ class MovesTest(PortTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)  # names each skipped test and its reason
+    unittest.main(verbosity=2)  # This verbosity names each skipped test and its reason.

@@ -7,11 +7,11 @@ from cluster_port_test import scan_all
 from wire import TIMEOUT_S, Client, Nodes, PortTest
 
 KEYS = [f"{{{i}}}" for i in range(90)]
-SlotMap = dict[int, set[int]]  # by the node's number
+SlotMap = dict[int, set[int]]  # The slots of each node, by the node's number.
 
 
 class OldMapsTest(PortTest):
-    library = "test"  # that the connections name
+    library = "test"  # The library name that the connections give in CLIENT SETINFO.
 
     def begin(self, flags: str) -> None:
         settings = ("--shards", "1", "--resp-cluster-listen", "127.0.0.1:0")
@@ -58,7 +58,7 @@ class OldMapsTest(PortTest):
                 client.close()
 
     def restart(self, node: int, library: str | None = None) -> SlotMap:
-        """Returns the map of the time without it."""
+        """Restarts a node, and returns the slot map from the time when it was down."""
         self.nodes.kill(node)
         without = self.fetch((node + 1) % 3, library)
         self.nodes.bring_back(node)

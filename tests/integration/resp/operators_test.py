@@ -89,7 +89,7 @@ class OperatorTest(PortTest):
         return client
 
     def slaves(self, library: str, question: str, *lines: str) -> set[int]:
-        """The ports that call themselves slaves in the reply to the last line, after a question for the replicas."""
+        """Asks a sentinel for the replicas, and sends `lines` to each port. Returns the ports that answer as slaves."""
         def last_reply(node, *sent):
             with contextlib.closing(self.client_of(library, node)) as client:
                 return client.lines(*sent)[-1]

@@ -13,7 +13,10 @@ class OutageCase(PortTest):
         self.port = self.nodes.resp_port(0)
 
     def sending(self, *lines):
-        """A client of the first node, whose ready file goes away with the majority."""
+        """Sends the lines from a new client of the first node, and returns that client.
+
+        It uses the saved port, because the node's ready file goes away with the majority.
+        """
         client = self.enterContext(contextlib.closing(Client(self.port)))
         client.send("".join(f"{line}\r\n" for line in lines).encode())
         return client

@@ -11,7 +11,7 @@ import busy_keys
 
 BUCKETS = ("app --kind typed --mode strict --redis-db 0", "redis-1 --kind typed --placement spread --redis-db 1",
            "locks --kind linearizable --redis-db 2", "pages --kind cache --max-memory 2MiB --redis-db 4")
-STORED = range(4)  # database 3 is made by its first use
+STORED = range(4)  # Database 3 has no line in BUCKETS, because its first use creates it.
 
 
 def henge(nodes, line, text=""):

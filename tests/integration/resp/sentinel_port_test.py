@@ -1,4 +1,4 @@
-"""Each port has one role for a client that chooses its mode by the answers."""
+"""Each port presents one consistent role to a client that chooses its mode from the port's answers."""
 
 import contextlib
 import hashlib

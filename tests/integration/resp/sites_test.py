@@ -1,4 +1,4 @@
-"""What Redis clients see at two sites: through failovers, cuts of the link, and on a narrow one."""
+"""What Redis clients see at two sites: through failovers, and when the link between the sites is broken or slow."""
 
 import concurrent.futures
 import contextlib
@@ -132,7 +132,7 @@ class LinkTest(SitesCase):
     def test_senders_leave_a_node_that_has_left_its_cluster(self):
         sites = self.enterContext(TwoSites(sizes=(1, 4), direct=True))
         east, _ = self.clients(sites, WEB)
-        # Each restart drives the senders to the next node, and so in the end to the first.
+        # Each restart makes the senders fail over to the next node, so that they end up at the first.
         for node in 1, 2, 3:
             sites.west.stop(node)
             self.assertEqual(east.lines("SET key value", "WAITSITES 1 30000"), ["+OK", 1])

@@ -1,4 +1,4 @@
-"""Large work ends, and no term changes hands for it (T50)."""
+"""Large work over slow links completes, and causes no takeover (T50)."""
 
 import concurrent.futures
 import contextlib
@@ -17,7 +17,7 @@ class LargeWorkCase(LinkTest):
 
     @contextlib.contextmanager
     def in_one_term(self, database):
-        """Each node gets ten reads a second meanwhile."""
+        """Sends each node ten reads a second during the with block, which must stay within one term."""
         stop = threading.Event()
 
         def read(client):

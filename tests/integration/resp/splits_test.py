@@ -16,7 +16,7 @@ KEYS = list(VALUES)
 
 
 def write_rounds(client: Client, name: str, stop: threading.Event) -> int:
-    """Each reply shows that all earlier writes have run exactly once."""
+    """Writes until `stop`, and returns the rounds. Each reply shows that all earlier writes have run exactly once."""
     rounds = 0
     while not stop.wait(0.005):
         rounds += 1
@@ -49,7 +49,7 @@ class SplitsTest(PortTest):
         self.assertEqual([key for key, value in zip(keys, values, strict=True) if value != VALUES[key]], [])
 
     def assert_waits_for_a_member(self) -> None:
-        # The first owner is the one that reports.
+        # Stop the last owner, because the first owner must stay up to report the wait.
         name = self.run_henge("-b db0 ring")["tablets"][0]["owners"][-1]
         node = int(name[1:]) - 1
         self.nodes.stop(node)
@@ -67,7 +67,7 @@ class SplitsTest(PortTest):
                 self.until("the writers", lambda: client("EXISTS", "set:0", "set:1", "set:2") == 3)
                 self.run_henge("cluster resume --splits")
                 self.await_tablets("db0", 2)
-                # It also writes the copies into tables, where their size counts.
+                # The backup also flushes the copies into tables, where their size counts.
                 self.run_henge("backup create amid")
                 self.await_tablets("db0", 3)
             finally:

@@ -23,7 +23,7 @@ redis.register_function('fail', function(keys, words) error(words[1], 0) end)"""
 
 
 class GuardedNodes(FixedPortNodes, Nodes):
-    """They keep their ports, and start without a write that the access file would have to allow."""
+    """Nodes that keep their ports through restarts, and start without a write that the access file must allow."""
 
 
 class TrustTest(PortTest):
@@ -71,7 +71,7 @@ class TrustTest(PortTest):
                 replies += [client("MULTI"), client(*words), client("EXEC")][2]
                 for reply in replies:
                     self.assertRegex(str(reply), "^-NOPERM only the nodes publish on the channel", words)
-        # A message that had got through would come before these, which take the same ways.
+        # A refused message that had got through would arrive before these messages, which take the same routes.
         writer = self.login("writer")
         for way in (), ("EVAL", CALL, 0):
             self.assertEqual(writer(*way, "PUBLISH", "__Booksleeve_MasterChanged", "*"), 0)
@@ -133,7 +133,7 @@ class TrustTest(PortTest):
         self.assert_denied("tenant", "bucket set mine --redis-db 5", "redis-5")
         self.assertRegex(self.nodes.log(0), r'"Audit".*database 5 for mine')
 
-        # With a number of its own it can keep that one, and reaches no other.
+        # A tenant whose bucket has a database number can keep that number, but can't reach another database.
         self.assert_allowed("ops", "bucket set mine --redis-db 4")
         self.assert_allowed("tenant", "bucket set mine --redis-db 4 --ttl 1d")
         self.assert_allowed("tenant", "bucket convert mine --placement spread --yes")

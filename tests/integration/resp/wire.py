@@ -20,7 +20,10 @@ def encode(*words):
 
 
 class Client:
-    """Simple strings and errors keep their first character, so "+OK" is no bulk string. A push is a tuple."""
+    """A Redis client that decodes replies.
+
+    Simple strings and errors keep their first character, so "+OK" differs from a bulk string. A push is a tuple.
+    """
 
     def __init__(self, port, tls=None):
         self.socket = socket.create_connection(("127.0.0.1", port), TIMEOUT_S)
@@ -38,7 +41,7 @@ class Client:
         return self.read()
 
     def lines(self, *lines):
-        """The replies to a pipeline of inline commands."""
+        """Sends a pipeline of inline commands, and returns their replies."""
         self.send("".join(f"{line}\r\n" for line in lines).encode())
         return [self.read() for _ in lines]
 
@@ -63,7 +66,7 @@ class Client:
         return (tuple if kind == ">" else list)(self.read() for _ in range(int(text)))
 
     def rest(self):
-        """All that comes until the node closes the connection."""
+        """Returns all bytes that arrive until the node closes the connection."""
         received = bytearray()
         with contextlib.suppress(ConnectionResetError):
             while part := self._input.read1(1 << 20):
@@ -72,13 +75,13 @@ class Client:
 
 
 class Nodes(RedisNodes):
-    """Ready without a write of the SDK, which an access file would refuse."""
+    """Nodes that count as ready without a test write by the SDK, which an access file would refuse."""
 
     def _ready(self):
         return all(Path(self._ready_file(i)).exists() for i in range(self.size))
 
     def await_links(self):
-        """A node is ready with a majority, but some commands ask all members."""
+        """Waits until each node reaches all others. A majority makes a node ready, but some commands ask all."""
         def reaches_all(i):
             with contextlib.closing(Client(self.resp_port(i))) as client:
                 return (f"cluster_known_nodes:{self.size}" in client("CLUSTER", "INFO")
@@ -110,7 +113,7 @@ class PortTest(unittest.TestCase):
         return client
 
     def new_database(self, number, flags=""):
-        """A client of the new bucket dbNUMBER."""
+        """Creates the bucket dbNUMBER, and returns a client that has selected it."""
         self.nodes.change_bucket(f"create db{number} --kind typed --redis-db {number} {flags}")
         return self.select(number)
 

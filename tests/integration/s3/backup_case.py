@@ -21,7 +21,7 @@ def value(key):
 
 
 class KeyedNodes(Nodes):
-    """`variables` are those of the environment of each node."""
+    """Nodes whose environment has the given `variables`, and none of the test's AWS or proxy variables."""
 
     variables = {}
 

@@ -1,4 +1,4 @@
-"""Backups to a store that pages, throttles, fails within a success, loses replies, and lies in another region."""
+"""Backups to a store that pages, throttles, hides errors in 200 replies, loses replies, and lies in another region."""
 
 import itertools
 import ssl
@@ -69,7 +69,8 @@ class BackupsTest(BackupCase):
         self.store.fault = lambda method, key, query: refusal if "delete" in query else None
         self.assertIn("AccessDenied", self.henge(nodes, "backup delete first --yes", fails=True))
         self.store.fault = lambda *_: None
-        self.store.objects[f"{PREFIX}/first/n1/manifest"] = b""  # the delete copies it, which is an empty upload
+        # The delete copies this manifest, which makes an empty upload.
+        self.store.objects[f"{PREFIX}/first/n1/manifest"] = b""
         self.henge(nodes, "backup delete first --yes")
         self.assertEqual(list(self.store.objects.values()), [b"photo"])
 

@@ -1,4 +1,4 @@
-"""A node downloads a backup at most twice, also if that is larger than its cache and has hundreds of blob files."""
+"""A node downloads a backup at most twice, even one that is larger than its cache and has hundreds of blob files."""
 
 import contextlib
 import random
@@ -25,11 +25,11 @@ class DownloadsTest(BackupCase):
         return self.enterContext(contextlib.closing(Client(nodes.resp_port(0))))
 
     def restored(self) -> tuple[Client, int]:
-        """A client of a new node that has verified and restored a backup, and the number of its records."""
+        """Verifies and restores a backup at a new node. Returns a client of it, and the number of records."""
         size = self.henge(self.nodes, "backup create first")["bytes"]
         self.nodes.__exit__()
         self.assertGreater(sum(key.endswith(".blob") for key in self.store.objects), 100)
-        # A reader that exceeds the bound might go on for hours.
+        # Refuse requests beyond the bound, because a reader that exceeds it might go on for hours.
         self.store.fault = lambda *_: (403, "") if self.store.downloaded > 2 * size else None
         other = self.start(self.store.endpoint)
         for command in "verify", "restore":

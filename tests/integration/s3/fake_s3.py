@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from xml.sax.saxutils import escape, unescape
 
 PAGE = 2
-AGENT = "container-agent"  # the key at which it hands out a container's credentials
+AGENT = "container-agent"  # The key at which the server hands out a container's credentials.
 
 
 def xml(top, *parts, **fields):
@@ -23,7 +23,11 @@ def error(status, code, **fields):
 
 
 class FakeS3(ThreadingHTTPServer):
-    """`fault(method, key, query)` returns None, a reply, "drop" to hang up, or "lose" to do so afterwards."""
+    """An S3 server in memory, whose `fault(method, key, query)` decides each request's fate.
+
+    It returns None to serve the request, a reply to send instead, "drop" to hang up before serving, or "lose" to hang
+    up after serving.
+    """
 
     def __init__(self, tls=None):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -41,7 +45,7 @@ class FakeS3(ThreadingHTTPServer):
         self.server_close()
 
     def handle_error(self, *_):
-        """A node that is killed resets its connection."""
+        """Ignores errors, because a node that is killed resets its connection."""
 
     def listing(self, query):
         prefix, entries = query["prefix"], {}
@@ -118,7 +122,7 @@ class FakeS3(ThreadingHTTPServer):
         if headers["x-amz-content-sha256"] != hashlib.sha256(body).hexdigest():
             return error(400, "XAmzContentSHA256Mismatch")
         if method == "PUT" and headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
-            return error(400, "InvalidRequest")  # as with Object Lock
+            return error(400, "InvalidRequest")  # A bucket with Object Lock requires Content-MD5.
         if "uploads" in query or "uploadId" in query:
             return self.serve_upload(method, key, query, body)
         if "delete" in query:

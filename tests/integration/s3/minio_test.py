@@ -1,4 +1,4 @@
-"""Backups to MinIO, which checks the signatures, in a bucket with Object Lock. It comes from conda-forge."""
+"""Backups to MinIO from conda-forge, which checks the signatures, in a bucket with Object Lock."""
 
 import string
 import subprocess

@@ -29,7 +29,7 @@ KINDS: dict[str, Callable[[str, str, Query], bool]] = {
 
 
 class Outage:
-    """A fault of the store, which begins with the first request of a kind."""
+    """A fault that makes the store fail for OUTAGE_S, beginning with the first request of a kind."""
 
     def __init__(self, kind: str) -> None:
         self.kind, self.ends_at, self.failed = kind, 0.0, 0

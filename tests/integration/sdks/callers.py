@@ -1,4 +1,4 @@
-"""Installs an SDK, and drives its caller. README.md has the orders of both."""
+"""Installs an SDK, and drives its caller program. README.md lists the commands of the installer and of the caller."""
 
 import contextlib
 import subprocess
@@ -32,7 +32,7 @@ class Caller:
         return self.process.stdout.readline().strip()
 
     def sockets(self) -> int:
-        """Counts the TCP connections of its process."""
+        """Counts the TCP connections of the caller's process."""
         tables = (Path(f"/proc/net/{name}") for name in ("tcp", "tcp6"))
         inodes = {f"socket:[{line.split()[9]}]"
                   for table in tables if table.exists() for line in table.read_text().splitlines()[1:]}

@@ -1,4 +1,4 @@
-"""Holds the SDK of one language to behaviours.toml, to its page, and to the cluster's promises under faults.
+"""Checks the SDK of one language against behaviours.toml, its page, and the cluster's promises under faults.
 
 Usage: sdk_test.py LANGUAGE [TEST...]     SDK_DIRECTORY=DIRECTORY keeps the installation for further runs.
 """
@@ -115,7 +115,7 @@ class Shoppers:
 
     def __init__(self):
         self.stop = threading.Event()
-        self.items = {}  # how the call for each has ended
+        self.items = {}  # The outcome of the call that added each item.
         self.increments = []
 
     def work(self, name, endpoints):
@@ -133,7 +133,7 @@ class FaultTest(SdkTest):
 
     def disturb(self, shoppers):
         def go_on():
-            """Each fault lasts until the clients have got past it, and until the other nodes have noticed it."""
+            """Waits until the clients have got past the fault, and the other nodes have had time to notice it."""
             wanted, since = shoppers.increments.count("ok") + 20, time.monotonic()
             self.until("progress", lambda: shoppers.increments.count("ok") >= wanted and time.monotonic() > since + 1)
 

@@ -48,7 +48,7 @@ class CollectionsTest(unittest.TestCase):
         return self.nodes.json("-b", self.bucket, "redis", *line.split(), *words)["reply"]
 
     def expect(self, line, records, /, **figures):
-        """Returns the messages of the command."""
+        """Runs a command on the records, checks the figures of its result, and returns its messages."""
         done = self.nodes.attempt("-b", self.bucket, "-o", "json", *line.split(), text=lines_of(records))
         self.assertEqual({name: json.loads(done.stdout)[name] for name in figures}, figures, done.stderr)
         return done.stderr
@@ -133,7 +133,7 @@ class CollectionsTest(unittest.TestCase):
         self.use("resumed")
         line = "import --resume-file " + os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "position")
         records = [SMALL[0], *parts_of_list("a", "b", "c")]
-        records[2]["part"], records[3]["part"] = 2.0, "3"  # as other programs may write them
+        records[2]["part"], records[3]["part"] = 2.0, "3"  # Other programs may write the numbers in these forms.
         self.expect(line, records[:3], written=1, failed=1)
         self.expect(line, records, written=1, failed=0, skipped_lines=1)
         self.assertEqual(self.redis("lrange k 0 -1"), ["a", "b", "c"])

@@ -19,7 +19,7 @@ from perf import processes  # noqa: E402
 from releases.nodes import Nodes  # noqa: E402
 
 NOBODY = 65534
-# The owner of a file is bound by its mode only without these.
+# Root ignores the mode of a file unless it loses these two capabilities.
 WITHOUT_OVERRIDE = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
 
 
@@ -79,7 +79,7 @@ class ClusterTest(unittest.TestCase):
             listed = [backup["name"] for backup in self.nodes.json("backup", "list") if backup["name"] in names]
             self.assertEqual(listed, made)
             self.assertTrue(made, errors)
-            if len(made) == 1:  # else one has ended before the other began
+            if len(made) == 1:  # With two backups, one has ended before the other began.
                 self.assertIn(f"busy with backup {made[0]}", "".join(errors))
 
 
@@ -100,7 +100,7 @@ class PathsTest(unittest.TestCase):
         return done.stderr
 
     def start(self, command):
-        """The address for clients."""
+        """Starts a node, and returns its client address."""
         self.started.start(command, str(self.directory / "log"), cwd=self.directory)
         ready = self.directory / "ready"
         processes.wait_until(ready.exists, self.started, "the node", 60)
@@ -141,7 +141,7 @@ class PathsTest(unittest.TestCase):
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can start a node as two users")
     def test_files_of_a_start_as_root_are_named_with_the_command_that_helps(self):
-        program = shutil.copy(f"{PROGRAMS}/henged", self.directory)  # where nobody can reach it
+        program = shutil.copy(f"{PROGRAMS}/henged", self.directory)  # The user `nobody` can run this copy.
         command = self.command("--data-dir", "my data", program=program)
         as_nobody = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups", *command]
         os.chown(self.directory, NOBODY, NOBODY)
@@ -186,4 +186,4 @@ class CompletionTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)  # names each skipped test and its reason
+    unittest.main(verbosity=2)  # This verbosity names each skipped test and its reason.

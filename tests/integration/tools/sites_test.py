@@ -51,7 +51,7 @@ class Operator:
             bucket["name"] for bucket in self.view()["buckets"] if not bucket["loading"]})
 
     def layout(self):
-        """All that a refused command must leave as it is."""
+        """Returns the sites and buckets, which a refused command must leave unchanged."""
         view = self.view()
         return (view["self"], [(site["name"], site["id"], site["state"]) for site in view["sites"]],
                 [(one["name"], one["id"], "shared" in one) for one in json.loads(self("bucket list -o json"))])
@@ -240,7 +240,7 @@ class OldDisksTest(TwoSitesCase):
 
 
 class ManualTest(unittest.TestCase):
-    """Runs the commands of docs/guide/sites.md as they stand there, but for the addresses."""
+    """Runs the commands of docs/guide/sites.md unchanged, except for the addresses."""
 
     def blocks(self, heading):
         section = (TOP / "docs/guide/sites.md").read_text().split(f"## {heading}\n")[1].split("\n## ")[0]

@@ -22,7 +22,7 @@ RECORDS = [{"key": "text", "value": "v", "expires_at_ms": 0},
 
 
 def records_in(bucket):
-    """A spread bucket has no empty key."""
+    """Returns the records that the bucket can hold. A spread bucket has no empty key."""
     return [record for record in RECORDS if bucket != "spread" or record.get("key") != ""]
 
 

@@ -1,6 +1,6 @@
 // Reads from the node that served this page.
 
-// Has the node's words for people, or says that the node does not answer.
+// A failed read. Its message is the node's explanation, or says that the node does not answer.
 export class Refusal extends Error {}
 
 export async function read(path, { token = '', patience = 4000 } = {}) {

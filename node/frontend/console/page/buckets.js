@@ -21,7 +21,8 @@ function conflictsOf(bucket) {
   return { lww: 'last writer wins', none: 'none: linearizable' }[conflict] ?? conflict;
 }
 
-// Several members hold each key, so their sum is divided by the copies of the ring that they own.
+// Estimates a bucket's keys. Several members hold each key, so the sum of their counts is divided by the number of
+// copies of the ring that they own.
 function keysOf(bucket, reports) {
   const copies = reports.reduce((sum, report) => sum + Number(report.owned_partitions), 0) / partitions;
   const held = reports.flatMap((report) => report.keys).filter((keys) => keys.bucket === bucket.id);

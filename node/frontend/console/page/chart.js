@@ -1,15 +1,15 @@
-// A live chart of the last minutes. The arrow keys, or a pointer, read off an earlier moment.
+// A live chart of the last minutes. The arrow keys or a pointer pick an earlier moment, whose values are then shown.
 
 import { el, show, svg } from './dom.js';
 import { duration, time } from './format.js';
 
 const width = 560;
 const height = 120;
-// The least and the most time that a chart shows.
+// The shortest and the longest time span that a chart shows.
 const spanMinMs = 60_000;
 const spanMaxMs = 5 * 60_000;
 
-// The next round number: 1, 2 or 5 times a power of ten.
+// Rounds up to 1, 2 or 5 times a power of ten.
 export function ceiling(value) {
   if (!(value > 0)) return 1;
   const power = 10 ** Math.floor(Math.log10(value));
@@ -17,10 +17,10 @@ export function ceiling(value) {
 }
 
 export class Chart {
-  #points = []; // {at, values}; a value may be null
-  #picked = null; // the point that is read off; null: the newest
+  #points = []; // Each point is {at, values}. A value may be null.
+  #picked = null; // The point whose values are shown, or null for the newest.
 
-  // `lines`: [{name, class}]. `text` writes a value with its unit.
+  // `lines` is a list of {name, class}. `text` formats a value with its unit.
   constructor(container, { title, text, lines }) {
     this.text = text;
     this.lines = lines;
@@ -115,7 +115,7 @@ export class Chart {
     this.#describe(shown, texts);
   }
 
-  // The line breaks where nothing is known.
+  // Returns the SVG path of line `i`. The path has a gap wherever a value is null.
   #path(i, x, y) {
     let pen = 'M';
     let path = '';

@@ -1,4 +1,4 @@
-// Builds elements. All that comes from the cluster becomes text, never markup.
+// Builds elements. Data from the cluster always becomes text, never markup.
 
 const svgSpace = 'http://www.w3.org/2000/svg';
 
@@ -17,14 +17,14 @@ export const svg = (name, attributes = {}, ...children) =>
   fill(document.createElementNS(svgSpace, name), attributes, children);
 export const byId = (id) => document.getElementById(id);
 
-// Gives `node` these children. What is the same already stays, so that a selection and a reader's place survive.
+// Replaces the children of `node`, unless they are unchanged. So a text selection and a reader's position survive.
 export function show(node, ...children) {
   const next = fill(node.cloneNode(false), {}, children);
   if (!next.isEqualNode(node)) node.replaceChildren(...next.childNodes);
 }
 
-// A table that becomes a list of cards on a phone. `columns`: [title, kind]; kind 'number' aligns to the right. `rows`:
-// lists of texts or elements; the first one heads its row.
+// Builds a table that becomes a list of cards on a phone. Each column is [title, kind], and the kind 'number' aligns to
+// the right. Each row is a list of texts or elements, of which the first is the row's heading.
 export function table(label, columns, rows) {
   const kindOf = (i) => columns[i][1];
   return el(

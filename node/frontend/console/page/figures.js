@@ -1,8 +1,8 @@
-// What the members count, over time: rates and latencies from the differences between two reports.
+// The members' metrics over time. Rates and latencies come from the differences between two reports.
 
 const seconds = (from, to) => (to.ms - from.ms) / 1000;
 
-// The value of a counter or gauge, over all labels or one.
+// Returns the value of a counter or gauge: the sum over all its series, or over those with the given label value.
 export function figure(report, name, label) {
   let sum = 0;
   for (const one of report.figures) {
@@ -11,7 +11,7 @@ export function figure(report, name, label) {
   return sum;
 }
 
-// What a counter counted in the last half minute.
+// Returns how much a counter has grown in the last half minute.
 export const lately = (report, name) =>
   report.figures.filter((one) => one.name === name).reduce((sum, one) => sum + Number(one.lately), 0);
 
@@ -28,7 +28,8 @@ function sampleOf(member) {
   };
 }
 
-// The time that `share` of the requests stay below. As Prometheus does, it spreads them evenly over their bucket.
+// Returns the latency that `share` of the requests stay below. Like Prometheus, it assumes that requests are spread
+// evenly within a histogram bucket.
 export function quantile(buckets, share) {
   const total = buckets.reduce((sum, bucket) => sum + bucket.count, 0);
   if (total === 0) return null;
@@ -42,7 +43,7 @@ export function quantile(buckets, share) {
   return from;
 }
 
-// Members of different releases have different bounds.
+// Adds histograms by the bounds of their buckets, because members of different releases have different bounds.
 function sumBuckets(lists) {
   const counts = new Map();
   for (const { upTo, count } of lists.flat()) counts.set(upTo, (counts.get(upTo) ?? 0) + count);
@@ -52,7 +53,8 @@ function sumBuckets(lists) {
 const grown = (from, to) =>
   to.buckets.map(({ upTo, count }, i) => ({ upTo, count: count - (from.buckets[i]?.count ?? 0) }));
 
-// A short past of each member. Latencies look further back than rates, because 1 % of few requests says little.
+// The recent samples of each member. Latencies cover a longer span than rates, because the 99th percentile of a few
+// requests says little.
 export class Past {
   static spanMs = 10_000;
 
@@ -60,7 +62,7 @@ export class Past {
     this.samples = new Map();
   }
 
-  // Takes in the newest reports. Returns {reads, writes, p99} of the cluster; null where nothing is known.
+  // Adds the newest reports. Returns the cluster's {reads, writes, p99}, each null if it is unknown.
   add(members) {
     const loads = [];
     for (const member of members) {
@@ -77,14 +79,14 @@ export class Past {
     const samples = this.samples.get(id) ?? [];
     const last = samples.at(-1);
     if (last?.ms === sample.ms) return;
-    // Counters that fall mean that the node was started again.
+    // A counter that falls means that the node has restarted, so the older samples are dropped.
     if (last && (last.reads + last.writes > sample.reads + sample.writes || last.cpu > sample.cpu)) samples.length = 0;
     samples.push(sample);
     while (samples.length > 2 && sample.ms - samples[1].ms >= Past.spanMs) samples.shift();
     this.samples.set(id, samples);
   }
 
-  // The load of one member, or null if it has reported only once.
+  // Returns the load of one member, or null if it has not yet reported twice.
   of(id) {
     const samples = this.samples.get(id) ?? [];
     if (samples.length < 2) return null;

@@ -1,12 +1,12 @@
-// What is wrong, the worst first: {level: 'bad' | 'warn' | 'note', title, detail, next}. `next` is a command that tells
-// more, or advice.
+// Lists the cluster's problems, the worst first. A finding is {level: 'bad' | 'warn' | 'note', title, detail, next}.
+// `next` is a command that tells more, or advice.
 
 import { duration } from './format.js';
 import { lately } from './figures.js';
 import { downSince, sightOf } from './members.js';
 import { oldestDifference } from './repair.js';
 
-// As the alerts of deploy/prometheus: what repairs itself sooner needs nobody.
+// These thresholds match the alerts in deploy/prometheus. A problem that repairs itself sooner needs no operator.
 const oldHintsSeconds = 3600;
 const oldDifferenceSeconds = 3600;
 const clockOffMs = 60_000;
@@ -86,7 +86,7 @@ function ofMember({ name, report }) {
   return found;
 }
 
-// Two members that both answer, of which one does not see the other.
+// Returns a finding for each pair of members that both answer, although one does not see the other.
 function brokenSights(members) {
   const speaking = members.filter((member) => member.report && !member.silent);
   return speaking.flatMap((one) =>
@@ -106,7 +106,7 @@ function brokenSights(members) {
   );
 }
 
-// The node has put these into words. Their first clause is short enough for a headline.
+// Turns a problem that the node has reported into a finding. The first clause of its text becomes the title.
 function ofProblem({ member, what, advice, critical }) {
   const [, title, rest] = what.match(/^(.*?)(?:(?::|, and|, so|, which) (.*))?$/);
   return {

@@ -1,11 +1,11 @@
-// Numbers as people read them, each with its unit; and bytes as text.
+// Formats numbers with their units, and bytes as text.
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 
 export const count = (n) => (n < 100_000 ? whole.format(n) : short.format(n));
 
-// "1 record", "1,240 records".
+// Formats a count with its noun: "1 record", "1,240 records".
 export const counted = (n, one, many = `${one}s`) => `${count(n)} ${n === 1 ? one : many}`;
 
 export const percent = (part, all) => (all > 0 ? `${((part * 100) / all).toFixed(1)} %` : '–');
@@ -20,7 +20,7 @@ export function bytes(n) {
   return `${unit === 0 ? whole.format(n) : n.toFixed(1)} ${units[unit]}`;
 }
 
-// 250 ms, 12 s, 5 min 2 s, 3 h, 2 d 5 h.
+// Formats a duration: "250 ms", "12 s", "5 min 2 s", "3 h", "2 d 5 h".
 export function duration(seconds) {
   if (seconds > 0 && seconds < 1) return `${Math.round(seconds * 1000)} ms`;
   const s = Math.floor(seconds);
@@ -40,14 +40,14 @@ export function latency(seconds) {
 
 export const time = (date) => date.toLocaleTimeString('en-GB');
 
-// Control characters, and characters that take no room or turn the text around.
+// Matches control characters, and characters that have no width or change the direction of the text.
 const hidden = /[\u0000-\u001f\u007f-\u009f\u00ad\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]/gu;
 const named = { '\\': '\\\\', '\t': '\\t', '\n': '\\n', '\r': '\\r' };
 const escapeByte = (byte) => `\\x${byte.toString(16).padStart(2, '0')}`;
 const escapeCharacter = (c) => named[c] ?? [...new TextEncoder().encode(c)].map(escapeByte).join('');
 
-// One line that stands for these bytes alone, as `henge scan` prints keys. `cut`: they are the start of a longer text. If
-// they end within a character, that one is left out.
+// Escapes bytes into one unambiguous line, as `henge scan` prints keys. `cut` says that the bytes are only the start of
+// a longer text. An incomplete character at their end is then left out.
 export function escaped(data, cut = false) {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -63,7 +63,7 @@ export function escaped(data, cut = false) {
   }
 }
 
-// The bytes that such a line stands for. An Error says what is wrong with it.
+// Returns the bytes of a line that escaped() has made. Throws an Error that explains a malformed line.
 export function unescaped(line) {
   const plain = { t: 9, n: 10, r: 13, '\\': 92 };
   const data = [];

@@ -4,7 +4,7 @@ import { read } from './api.js';
 import { byId, el, show, table } from './dom.js';
 import { bytes, counted, duration, escaped, fromBase64, toBase64, unescaped } from './format.js';
 
-// From Protobuf's KEYS_* to whether there is a form, and a field for a token.
+// Maps each of Protobuf's KEYS_* values to [the form is shown, the form has a field for a token].
 const access = { KEYS_SHOWN: [true, false], KEYS_WITH_TOKEN: [true, true] };
 
 const ago = (ms, now) => {
@@ -13,10 +13,10 @@ const ago = (ms, now) => {
 };
 
 const dotOf = (v) => [v.dot_store, v.dot_lifetime, v.dot_epoch, v.dot_counter].join('/');
-// The wall time of a stamp: its upper 48 bits.
+// Returns a version's wall-clock time in milliseconds, which is the upper 48 bits of its HLC.
 const writtenAt = (version) => Number(BigInt(version.hlc) >> 16n);
 
-// The distinct versions, the newest first.
+// Returns the distinct versions of all holders, the newest first.
 function versionsOf(holders) {
   const versions = new Map();
   for (const holder of holders) for (const version of holder.siblings) versions.set(dotOf(version), version);
@@ -38,7 +38,8 @@ function valueCell(version, values) {
   return el('span', {}, start, ' ', el('span', { class: 'soft' }, bytes(size)));
 }
 
-// What a collection shows of a member's name and value. A list's names are positions. A stream's members are encoded.
+// How each type of collection shows a member, from its name and value. A list's names are only positions. Streams have
+// no view, because their members are encoded.
 const MEMBER_VIEWS = {
   hash: (name, value) => [name, ' ', value],
   set: (name) => [name],
@@ -65,7 +66,8 @@ function holderCell(holder, has) {
   return has(holder) ? el('span', { class: 'mark good' }, 'has it') : el('span', { class: 'mark warn' }, 'lacks it');
 }
 
-// The versions of a typed key mean nothing one by one. So each row is what some replicas make of all theirs.
+// Builds the table of a typed key. Its single versions mean nothing to a reader, so each row shows the merged value
+// that some replicas hold.
 function typedTable(typed, holders, now) {
   const rows = typed.map((value) => {
     const has = (holder) => holder.found && holder.digest === value.digest;
@@ -129,7 +131,7 @@ function resultView(key, { found, values, typed, cut }, names) {
 
 export class Keys {
   #names = (id) => `member ${id}`;
-  #asked = 0; // questions so far
+  #asked = 0; // The number of queries so far.
 
   constructor() {
     byId('keys-form').addEventListener('submit', (event) => {
@@ -138,7 +140,7 @@ export class Keys {
     });
   }
 
-  // Shows the form to those who may use it.
+  // Shows the form if this user may inspect keys, and otherwise the reason why not.
   update({ members, keys, keys_hidden: why }) {
     this.#names = (id) => members.find((member) => member.member === id)?.name ?? `member ${id}`;
     const [form, token] = access[keys] ?? [false, false];
@@ -151,7 +153,7 @@ export class Keys {
   async #look() {
     this.#asked += 1;
     const number = this.#asked;
-    // An answer that comes after the next question is dropped.
+    // An answer is dropped if a newer query has been sent meanwhile.
     const tell = (...children) => {
       if (number === this.#asked) show(byId('key-result'), ...children);
     };

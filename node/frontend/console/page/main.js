@@ -1,4 +1,4 @@
-// Asks the node every two seconds, and gives each part of the page what it shows.
+// Polls the node every two seconds, and passes each part of the page its data.
 
 import { Refusal, read } from './api.js';
 import { bucketsView } from './buckets.js';
@@ -45,13 +45,13 @@ const slowest = new Chart(byId('latency'), {
 
 let ringVersion = null;
 let paused = false;
-let answered = null; // when this node answered last
+let answered = null; // When the node last answered.
 let timer;
 
-// A removed member is to be stopped. Then it is no part of the cluster.
+// A removed member is meant to be stopped. Once it is silent, it does not count as part of the cluster.
 const isPart = (member) => !(member.status === 'removed' && member.silent);
 
-// Without what the headline has said already.
+// Builds the list item of a finding. Leaves out the title if the headline already shows it.
 function findingItem({ level, title, detail, next }, headline) {
   return el(
     'li',
@@ -68,7 +68,8 @@ function headlineOf(whole, urgent) {
   return urgent.length === 1 ? urgent[0].title : `${urgent[0].title}, and ${urgent.length - 1} more`;
 }
 
-// Red is for keys that can't be served or were lost. Whatever else is wrong, the cluster still does its work.
+// Shows the overall verdict. It is red only if keys can't be served or were lost, because with any other problem the
+// cluster still does its work.
 function showVerdict(cluster) {
   const findings = findingsOf(cluster);
   const urgent = findings.filter((finding) => finding.level !== 'note');
@@ -154,7 +155,7 @@ async function look() {
     showGlance(cluster);
   } catch (error) {
     showSilence(error);
-    if (!(error instanceof Refusal)) throw error; // a mistake of this page, for the browser's log
+    if (!(error instanceof Refusal)) throw error; // Any other error is a bug of this page, so let the browser log it.
   } finally {
     clearTimeout(timer);
     if (!paused && !document.hidden) timer = setTimeout(look, pauseMs);

@@ -1,4 +1,4 @@
-// The members: what each says of itself, and whom it sees.
+// The members: what each reports about itself, and how it sees its peers.
 
 import { el, table } from './dom.js';
 import { bytes, count, duration, latency, percent, time } from './format.js';
@@ -24,7 +24,7 @@ export function stateOf({ report, silent }) {
   return mark(...(states[report.state] ?? ['note', report.state]));
 }
 
-// "down since 14:03:27", by the member that has missed it longest; empty if none misses it.
+// Returns "down since 14:03:27", according to the peer that has missed the member longest. Empty if no peer misses it.
 export function downSince({ member }, members) {
   const times = members
     .filter((one) => one.report && !one.silent)
@@ -35,7 +35,7 @@ export function downSince({ member }, members) {
   return `down since ${ms < 86_400_000 ? time(since) : since.toLocaleString('en-GB')}`;
 }
 
-// Of the cores that the process may use.
+// Formats a member's CPU use as a percentage of the cores that its process may use.
 function cpuOf(report, load) {
   const cores = figure(report, 'henge_cpu_millicores') / 1000;
   return load && cores > 0 ? `${Math.round((load.cores * 100) / cores)} %` : '–';
@@ -99,7 +99,7 @@ export function membersTable(members, past, ring) {
   );
 }
 
-// How one member sees a peer. A report of a large cluster leaves out the peers that are well.
+// Returns [level, text] for how a member sees a peer. In a large cluster, a report leaves out the healthy peers.
 export function sightOf(peer) {
   if (!peer) return ['good', 'up'];
   if (peer.liveness === 'dead') return ['bad', 'dead'];
@@ -111,7 +111,7 @@ export function sightOf(peer) {
 
 const peerOf = (report, id) => report.peers.find((peer) => peer.member === id);
 
-// A matrix for a few members; the exceptions for many.
+// Shows how the members see each other: as a matrix for a few members, and as a list of exceptions for many.
 export function sightTable(members) {
   if (members.length === 1) return [el('p', { class: 'soft' }, 'There is one member.')];
   const speaking = members.filter((member) => member.report && !member.silent);
@@ -156,7 +156,7 @@ export function sightTable(members) {
   ];
 }
 
-// "n3 dead to all others", "n4 suspect to n1, n2".
+// Lists the unhealthy peers in lines such as "n3 dead to all others" or "n4 suspect to n1, n2".
 function sightList(members, speaking) {
   const lines = members.flatMap((seen) => {
     const observers = speaking.filter((one) => one !== seen);

@@ -1,4 +1,4 @@
-// The Redis and Memcached side of each member: its clients, and what its sequencers have lately met.
+// The Redis and Memcached figures of each member: its clients, and the recent events at its sequencers.
 
 import { table } from './dom.js';
 import { figure, lately } from './figures.js';

@@ -1,4 +1,4 @@
-// What the replicas still lack: differences that anti-entropy has found, hints, and moves under way.
+// What the replicas still lack: differences that anti-entropy has found, hints, and moves in progress.
 
 import { el, table } from './dom.js';
 import { bytes, counted, duration } from './format.js';
@@ -8,14 +8,14 @@ const nameOf = (members, id) => members.find((member) => member.member === id)?.
 
 // ---- Anti-entropy
 
-// Between two ages: "12 s to 40 s", "12 s or more".
+// Formats a range of ages: "12 s to 40 s", "12 s or more".
 function ageText(least, most) {
   if (least === null) return '–';
   return most === null ? `${duration(least)} or more` : `${duration(least)} to ${duration(most)}`;
 }
 const secondsOf = (ms) => (ms === undefined ? null : Number(ms) / 1000);
 
-// One entry for each two members that share partitions: what either has found, the worse of the two.
+// Returns one entry for each pair of members that share partitions, with the worse of the two members' findings.
 function pairsOf(members) {
   const speaking = new Set(reports(members).map(({ member }) => member));
   const pairs = new Map();
@@ -50,7 +50,7 @@ function stateOf(sides, worst, bothAnswer) {
   return sides.some((side) => side.finished_ms !== undefined) ? 'being written' : 'never compared';
 }
 
-// The greatest known age of a difference in seconds, or null if there is none.
+// Returns the greatest known age of a difference in seconds, or null if there is none.
 export function oldestDifference(members) {
   const ages = pairsOf(members)
     .filter((pair) => pair.segments > 0 && pair.least !== null)
@@ -58,11 +58,11 @@ export function oldestDifference(members) {
   return ages.length > 0 ? Math.max(...ages) : null;
 }
 
-// Whether all members can compare what they hold.
+// Returns whether all members answer and can reach their peers to compare records.
 export const comparesAll = (members) =>
   members.every((member) => !member.silent) && pairsOf(members).every((pair) => pair.state !== 'not reachable');
 
-// Names the pairs with which something is wrong. Of the others, many are written at any moment.
+// Lists only the pairs of members with a problem. Pairs that are just being written are common, and are left out.
 export function entropyView(members) {
   if (members.length === 1) return [el('p', {}, 'There is no other copy to compare with.')];
   const pairs = pairsOf(members);
@@ -131,7 +131,7 @@ export function hintsView(members) {
 
 const movingOf = (moves) => (moves ? moves.planned + moves.copying + moves.ending : 0);
 
-// The share of the copies that are made, from 0 to 1; null if nothing moves.
+// Returns the share of the copies that are done, from 0 to 1, or null if nothing moves.
 export function movesShare(moves) {
   if (movingOf(moves) === 0) return null;
   return moves.copies_begun > moves.copies_left ? (moves.copies_begun - moves.copies_left) / moves.copies_begun : 0;
@@ -153,7 +153,7 @@ export function movesView(moves) {
   const estimate = seconds > 0 && moves.paused === 0 ? `, ${duration(seconds)} left at this pace` : '';
   const left = moves.copies_left === 0 ? ', finishing' : estimate;
   const done = `${Math.round(share * 100)} % of the copies are made`;
-  // A move at its end doesn't turn back.
+  // A move that has reached its last step can't be turned back.
   const turnsBack = moves.planned + moves.copying > 0;
   const advice = (wait) =>
     wait.reason === 'no-room' && turnsBack ? ', or turn the moves back with henge cluster abort' : '';

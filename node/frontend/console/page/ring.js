@@ -1,4 +1,4 @@
-// The ring: one band for each place in the preference lists, coloured by owner.
+// Draws the ring: one band for each position in the preference lists, coloured by owner.
 
 import { el, show, svg } from './dom.js';
 import { count, counted, percent } from './format.js';
@@ -6,7 +6,7 @@ import { count, counted, percent } from './format.js';
 const outside = 98;
 const inside = 52;
 const hues = 8;
-// Finer arcs than this can't be seen: several of them become one.
+// More arcs than this would be too fine to see, so shorter arcs are merged.
 const arcsMax = 1024;
 
 export const hueOf = (member) => `hue${(member - 1) % hues}`;
@@ -16,7 +16,8 @@ const at = (radius, turn) => {
   return `${(radius * Math.cos(angle)).toFixed(2)} ${(radius * Math.sin(angle)).toFixed(2)}`;
 };
 
-// A piece of a band between two parts of a full turn. A whole turn has no two ends, so it leaves out a hair.
+// Returns the SVG path of a piece of a band. `from` and `to` are fractions of a full turn. An SVG arc needs two
+// distinct ends, so a full turn keeps a tiny gap.
 function piece(inner, outer, from, to) {
   const end = Math.min(to, from + 0.99999);
   const large = end - from > 0.5 ? 1 : 0;
@@ -27,8 +28,8 @@ function piece(inner, outer, from, to) {
 }
 
 export class Ring {
-  #arcs = []; // {partitions, owners, moving}
-  #chosen = null; // the member whose share stands out
+  #arcs = []; // Each arc is {partitions, owners, moving}.
+  #chosen = null; // The member whose share is highlighted, or null.
   #members = [];
 
   constructor(container) {
@@ -41,14 +42,14 @@ export class Ring {
     });
   }
 
-  // The owners change with the cluster state only.
+  // Redraws the ring with new arcs. The arcs change only when the cluster state does.
   setArcs(arcs) {
     this.#arcs = arcs;
     this.total = arcs.reduce((sum, arc) => sum + arc.partitions, 0);
     this.#drawPicture();
   }
 
-  // How many partitions each member owns, and of how many it is the first owner.
+  // Returns for each member how many partitions it owns, and for how many of them it is the first owner.
   shares() {
     const shares = new Map();
     for (const { partitions, owners } of this.#arcs) {
@@ -72,7 +73,7 @@ export class Ring {
     this.#drawLegend();
   }
 
-  // For each band and owner one path: neighbours with the same owner are one piece.
+  // Returns one path for each band and owner. Adjacent arcs with the same owner become one piece.
   #paths() {
     const bands = Math.max(0, ...this.#arcs.map((arc) => arc.owners.length));
     const step = (outside - inside) / bands;
@@ -80,7 +81,7 @@ export class Ring {
     const paths = new Map();
     for (let band = 0; band < bands; band += 1) {
       const add = (owner, from, to) => {
-        // The lists differ in length while the number of copies changes.
+        // An owner may be missing, because the lists differ in length while the number of copies changes.
         if (owner === undefined) return;
         const outer = outside - band * step;
         const name = `${band}/${owner}`;
@@ -155,7 +156,7 @@ export class Ring {
     this.#mark();
   }
 
-  // Members that don't answer are hollow, and those beside the chosen one faint.
+  // Draws silent members hollow. If a member is chosen, draws all others faint.
   #mark() {
     const silent = new Set(this.#members.filter((member) => member.silent).map(({ member }) => member));
     for (const path of this.picture.querySelectorAll('path')) {

@@ -39,7 +39,7 @@ function sitesView({ site: self, sites, buckets }) {
   ];
 }
 
-// A cluster that is no site has no such panel.
+// Shows the panel of the sites, or hides it if this cluster is not a site.
 export async function showSites() {
   try {
     const report = await read('/api/v1/sites');

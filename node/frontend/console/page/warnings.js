@@ -6,7 +6,7 @@ import { count, time } from './format.js';
 const shownMax = 12;
 const recentMs = 3_600_000;
 
-// The meanings are Markdown: what stands between backticks becomes code, and a link keeps its text.
+// Renders the Markdown that explains a warning. Text between backticks becomes code, and a link keeps only its text.
 const meaningOf = (text) =>
   text
     .replace(/\[([^\]]*)\]\([^)]*\)/g, '$1')

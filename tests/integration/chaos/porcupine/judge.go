@@ -38,7 +38,8 @@ func step(state, input, _ any) (bool, any) {
 	return call.Type == "info", state
 }
 
-// A write with an unknown outcome stays open for ever, and doubles the search. One whose value nobody saw is left out.
+// withoutUnseen drops each write with an unknown outcome whose value nobody saw. Such a write stays open forever, and
+// doubles the search.
 func withoutUnseen(operations []porcupine.Operation) (kept []porcupine.Operation) {
 	seen := map[any]bool{}
 	written := make([]any, len(operations))

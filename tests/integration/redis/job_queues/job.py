@@ -12,7 +12,7 @@ def double(number):
 
 
 def feed(add, errors):
-    """Adds jobs until the file `enough` exists, and notes each that is acknowledged."""
+    """Adds jobs until the file `enough` exists, and records each job that is acknowledged."""
     for number in itertools.takewhile(lambda _: not os.path.exists("enough"), itertools.count()):
         time.sleep(0.05)
         try:

@@ -15,7 +15,7 @@ class Note
 end
 
 if role == "work"
-  # Sidekiq wants a file with the jobs, which must not start it again.
+  # Sidekiq requires the file that defines the jobs. Marking this file as loaded keeps it from running again.
   $LOADED_FEATURES << File.expand_path(__FILE__)
   Sidekiq::CLI.instance.parse(["--require", File.expand_path(__FILE__), "--concurrency", "4"])
   Sidekiq::CLI.instance.run

@@ -144,7 +144,7 @@ func union(lists [][]byte) ([]byte, error) {
 	return []byte(strings.Join(slices.Compact(items), ",")), nil
 }
 
-// leftBehind gives the goroutines of gRPC the time to notice their end.
+// leftBehind waits for gRPC's goroutines to end. It returns the stacks of all goroutines if some remain.
 func leftBehind(ctx context.Context, before int) string {
 	for runtime.NumGoroutine() > before {
 		if time.Sleep(closePoll); ctx.Err() != nil {

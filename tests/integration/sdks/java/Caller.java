@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Makes calls for the tests with the Java SDK. ../README.md has its orders. */
+/** Makes calls for the tests with the Java SDK. ../README.md lists its commands. */
 public final class Caller {
   private static final int BENCH_CALLS = 64;
   private static final int BENCH_KEYS = 10_000;
@@ -44,7 +44,7 @@ public final class Caller {
       }
       caller.client.close();
     }
-    // Netty keeps the JVM for one more second, which each row of the table would pay. The examples end without this.
+    // Netty keeps the JVM alive for one more second, which each test case would pay. The examples need no such exit.
     System.exit(0);
   }
 
@@ -110,7 +110,7 @@ public final class Caller {
   private String close(Duration time) throws InterruptedException {
     client.close();
     long deadline = System.nanoTime() + time.toNanos();
-    // Netty starts a last thread as its event loop ends, so one list of them is not enough.
+    // Netty starts one more thread as its event loop ends, so the threads must be listed again.
     for (var left = newThreads(); !left.isEmpty() && deadline - System.nanoTime() > 0; left = newThreads()) {
       left.get(0).join(Math.max(Duration.ofNanos(deadline - System.nanoTime()).toMillis(), 1));
     }

@@ -37,7 +37,7 @@ export async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 export class Proxy {
   address = "";
   delayMs = 0;
-  /** It then swallows what clients send, as a frozen node does. */
+  /** If true, the proxy swallows what clients send, as a frozen node does. */
   isStalled = false;
   bytesFromClients = 0;
   readonly sockets = new Set<Socket>();
@@ -82,7 +82,7 @@ export class Proxy {
   }
 }
 
-/** A client that reaches the first node only through the proxy. */
+/** Returns a client that reaches only the first node, and the proxy between them. */
 export async function proxied(t: TestContext, options: ConnectOptions = {}): Promise<[Client, Proxy]> {
   const proxy = await Proxy.before(t, ENDPOINTS[0]);
   return [await open(t, { endpointsOnly: true, ...options }, [proxy.address]), proxy];

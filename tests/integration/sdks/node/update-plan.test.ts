@@ -1,4 +1,4 @@
-// An update whose write has met a concurrent one, step by step. Real nodes seldom get there.
+// An update whose write has met a concurrent one, step by step. This seldom happens on real nodes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConditionFailedError, type HengeError, NotAppliedError, OutcomeUnknownError, type Receipt,
@@ -18,7 +18,7 @@ const read = (values: string[], own: number): Messages.Reply =>
 const receipt = (leased = false): Receipt =>
   ({ context: Buffer.from("mine"), siblings: 2, version: 0n, facts: { ...Facts.empty(), leased }, written: true });
 
-/** The plan has written "a+" at the time 0. Its step tells what it does after a read. */
+/** Returns a plan that has written "a+" at time 0, and a function `step` that tells what it does after a read. */
 async function afterWrite(result: Receipt | HengeError = receipt(), resolver?: Resolver, strict = false) {
   const plan = new UpdatePlan(({ values }) => `${values[0].toString()}+`, resolver, undefined, strict, strict);
   const write = await plan.onRead(read(["a"], 0), 0);

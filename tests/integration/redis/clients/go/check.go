@@ -1,4 +1,4 @@
-// go-redis. Arguments: plain or cluster, and the ports of three nodes.
+// Checks go-redis. Arguments: plain or cluster, and the ports of three nodes.
 package main
 
 import (

@@ -8,7 +8,7 @@ import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.UnifiedJedis;
 import redis.clients.jedis.params.SetParams;
 
-/** Jedis writes, and Lettuce goes on. Arguments: plain or cluster, and the ports of three nodes. */
+/** Writes with Jedis, and continues with Lettuce. Arguments: plain or cluster, and the ports of three nodes. */
 public class Check {
   public static void main(String[] args) {
     var first = new HostAndPort("127.0.0.1", Integer.parseInt(args[1]));

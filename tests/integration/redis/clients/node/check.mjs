@@ -1,4 +1,4 @@
-// ioredis, node-redis and libraries on them. Arguments: plain or cluster, and the ports of three nodes.
+// Checks ioredis, node-redis and libraries built on them. Arguments: plain or cluster, and the ports of three nodes.
 import { deepStrictEqual as same, rejects } from "node:assert";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -60,7 +60,7 @@ async function checkSessions() {
   same(await one.length(), 0);
 }
 
-// A server on each node. A question to all servers ends once as many have answered as PUBSUB counts.
+// Runs a Socket.IO server on each node. A request to all servers ends once as many have answered as PUBSUB counts.
 async function checkSocketIo(adapter) {
   const servers = [];
   const browsers = [];
