@@ -189,7 +189,10 @@ class Coordinator::Impl {
   }
 
   void Handle(ClientRequest&& request, Via via, ReplyFn reply, Duration waited, ReplyOutlet* outlet) {
-    if (IsJobOp(request.op)) return HandleEncodedJob(std::move(request), via, std::move(reply));
+    if (IsJobOp(request.op)) {
+      return reply(NotBegun(absl::FailedPreconditionError(
+          "a job must come in a list: the node that sent it runs an earlier release, and has an old cluster state")));
+    }
     reply = ForWholeCall(request, via, std::move(reply));
     if (absl::Status begins = CheckBegins(request, via, waited); !begins.ok())
       return reply(NotBegun(std::move(begins)));
@@ -270,18 +273,6 @@ class Coordinator::Impl {
     if (request.budget == Duration{0}) return true;
     request.budget -= waited;
     return request.budget > Duration{0};
-  }
-
-  // A peer sends a job in this form below kLevelOfLists.
-  void HandleEncodedJob(ClientRequest&& request, Via via, ReplyFn reply) {
-    auto call = std::make_shared<SequencedCall>();
-    if (absl::Status read = ReadForwardedJob(std::move(request), call.get()); !read.ok()) {
-      return reply(NotBegun(std::move(read)));
-    }
-    auto done = [reply = std::move(reply)](SequencedCall& ended) mutable {
-      reply(ReplyToForwardedJob(std::move(ended.reply)));
-    };
-    HandleJob(std::move(call), via, std::move(done), core_->env.clock.Now(), Duration{0});
   }
 
   absl::Status CheckBegins(ClientRequest& request, Via via, Duration waited) {

@@ -41,10 +41,7 @@ ForwardTerms TermsOf(const SequencedCall& call, MonotonicTime valid_until, bool 
 
 absl::Status TakeForwardReply(absl::StatusOr<PeerReply> answer, SequencedCall* call) {
   if (!answer.ok()) return std::move(answer).status();
-  absl::StatusOr<SequencedReply> reply =
-      ReadReplyToForward(call->request.op, std::move(std::get<ForwardReply>(*answer).reply));
-  if (!reply.ok()) return reply.status();
-  call->reply = *std::move(reply);
+  call->reply = {std::move(std::get<ForwardReply>(*answer).reply)};
   return absl::OkStatus();
 }
 
@@ -107,7 +104,7 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
 // The callbacks check is_awaited() first, because `call` may be gone once the attempt has stopped waiting.
 void Forwarder::Send(SequencedCall* call, MemberId owner, const ForwardTerms& terms, MonotonicTime deadline,
                      Answered answered) {
-  if (!IsJobOp(call->request.op) || !core_.SendsLists()) {
+  if (!IsJobOp(call->request.op)) {
     return core_.env.transport.Call(owner, ForwardOf(*call, terms), deadline,
                                     [call, answered](absl::StatusOr<PeerReply>&& reply) mutable {
                                       if (answered.is_awaited()) answered.Set(TakeForwardReply(std::move(reply), call));

@@ -5,7 +5,6 @@
 #include <span>
 #include <utility>
 
-#include "core/base/release_level.h"
 #include "core/model/messages/ballots.h"
 
 namespace henge {
@@ -21,7 +20,7 @@ constexpr uint16_t kStopNoticePartitions = 64;
 
 void StoppingPeers::AnnounceOwnStop() {
   const ClusterState& state = core_.ring->state();
-  if (state.level < kLevelOfWholeBatches || std::ranges::none_of(state.buckets, &Bucket::typed)) return;
+  if (std::ranges::none_of(state.buckets, &Bucket::typed)) return;
   const MonotonicTime deadline = core_.env.clock.Now() + kStopNoticeLife;
   for (const Member& member : state.members) {
     if (member.id == core_.self || !core_.env.transport.IsConnected(member.id)) continue;

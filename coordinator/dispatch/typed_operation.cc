@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/dispatch/release_3_jobs.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/key_commands.h"
@@ -150,15 +149,12 @@ void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, s
 }
 
 // Fills in `reply` from the sequencer's reply to a mutation. Returns an error only if nothing was written.
-absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPlace& place, RespValue value,
-                                 ClientReply* reply) {
+absl::Status AnswerTypedMutation(const ClientRequest& request, RespValue value, ClientReply* reply) {
   if (IsWatched(request) && value.kind == RespValue::Kind::kNull) {
     return absl::AbortedError("the key has changed since it was read, so nothing was written: read it again");
   }
   RespValue& first = value.elements.empty() ? value : value.elements.front();
-  if (first.kind == RespValue::Kind::kError) {
-    return StatusOfErrorReply(place.level < kLevelOfWholeBatches ? ErrorOfRelease3(first.text) : first.text);
-  }
+  if (first.kind == RespValue::Kind::kError) return StatusOfErrorReply(first.text);
   const KeyCondition condition = ConditionOfOperation(request);
   if (condition != KeyCondition::kNone && first.kind != RespValue::Kind::kInteger) {
     if (first.kind == RespValue::Kind::kNull) return absl::AbortedError("the key has no value: nothing was changed");
@@ -188,7 +184,6 @@ absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const Op
   const bool mutates = IsMutation(request.op);
   CommandJob job{.databases = {{number, bucket.id, mutates ? Role::kWrite : Role::kRead, bucket.key_events}},
                  .commands = CommandsOfOperation(request, bucket)};
-  if (place.level < kLevelOfWholeBatches) job.commands.front() = CommandOfRelease3(std::move(job.commands.front()));
   if (IsWatched(request)) job.watched.push_back({number, request.key, static_cast<int64_t>(context.hlc_max)});
   job.transaction = IsWatched(request) || (mutates && job.commands.size() > 1);
   return job;
@@ -205,7 +200,7 @@ void AnswerOperation(const ClientRequest& request, const OperationPlace& place, 
     reply->status = absl::DataLossError("the sequencer's replies don't fit the request");
     reply->outcome = MutationOutcome::kUnknown;
   } else if (IsMutation(request.op)) {
-    reply->status = AnswerTypedMutation(request, place, std::move(values.front()), reply);
+    reply->status = AnswerTypedMutation(request, std::move(values.front()), reply);
     if (!reply->status.ok()) reply->outcome = MutationOutcome::kNotApplied;
   } else if (values.back().kind == RespValue::Kind::kError) {
     reply->status = StatusOfErrorReply(values.back().text);

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/base/release_level.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
 #include "core/model/ring/bucket.h"
@@ -24,7 +23,6 @@ struct OperationPlace {
   ClusterId cluster;
   int64_t now_ms = 0;
   uint32_t owners = kReplicasDefault;
-  ReleaseLevel level = kKnownLevels.newest;  // The cluster version.
 };
 
 // Returns the job for `request`. Fails with INVALID_ARGUMENT for an operation that typed buckets don't support, and

@@ -25,7 +25,7 @@ absl::StatusOr<ClientOp> OpFromWire(int op) {
 
 absl::Status CheckRequest(ClientOp op, const v1::Request& in) {
   HENGE_RETURN_IF_ERROR(CheckKey(in.key()));
-  if (!IsJobOp(op)) HENGE_RETURN_IF_ERROR(CheckValue(in.value()));
+  HENGE_RETURN_IF_ERROR(CheckValue(in.value()));
   HENGE_RETURN_IF_ERROR(CheckLength("a bucket name", in.bucket().size(), kBucketNameBytesMax));
   HENGE_RETURN_IF_ERROR(CheckLength("a context", in.context().size(), kContextBytesMax));
   HENGE_RETURN_IF_ERROR(CheckValue(in.expected()));

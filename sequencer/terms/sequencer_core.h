@@ -43,7 +43,6 @@ struct SequencerCore {
     return IsAbandoned(call, env.clock.Now()) || (MayBeginLate(call) && withdrawn.Has(call.write_id));
   }
   static bool MayBeginLate(const SequencedCall& call) { return call.job.is_long || call.bytes >= kBulkItemBytes; }
-  bool SendsLists() const { return ring->state().level >= kLevelOfLists; }
 
   // Runs the closures of `settling` whose rounds have ended.
   void TellSettled() {

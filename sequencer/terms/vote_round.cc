@@ -111,13 +111,6 @@ void VoteRound::Send(size_t index, const VoteRequest& request) {
         member, request, deadline,
         [self = shared_from_this()](absl::StatusOr<VoteReply>&& reply) { self->OnAnswer(0, std::move(reply)); });
   }
-  if (!core_.SendsLists()) {
-    return core_.env.transport.Call(member, request, deadline,
-                                    [self = shared_from_this(), member](absl::StatusOr<PeerReply>&& reply) {
-                                      if (!reply.ok()) return self->OnPeerAnswer(member, std::move(reply).status());
-                                      self->OnPeerAnswer(member, std::get<VoteReply>(*std::move(reply)));
-                                    });
-  }
   core_.lists.Add(
       {member, ListKind::kVotes, request.key.partition, deadline, std::nullopt, request.object.size(), CarriesBatch()},
       [&request](ByteWriter* out) { WriteVoteItem(request, out); },

@@ -211,32 +211,7 @@ ForwardRequest ForwardOf(const SequencedRequest& request, const ForwardTerms& te
   sent.budget = terms.budget;
   sent.retry_age = terms.retry_age;
   sent.valid_until = terms.valid_until;
-  if (IsJobOp(sent.op)) sent.value = request.job.Encode();
-  // Release 0.3 expects the number of additional readers in `delta`.
-  if (sent.op == ClientOp::kQuery) sent.delta = int64_t{request.readers} - 1;
   return forward;
-}
-
-absl::Status ReadForwardedJob(ClientRequest forwarded, SequencedRequest* job) {
-  HENGE_ASSIGN_OR_RETURN(job->job, CommandJob::Decode(std::exchange(forwarded.value, {})));
-  const int64_t further_readers = std::exchange(forwarded.delta, 0);
-  job->readers = 1 + static_cast<uint32_t>(std::clamp<int64_t>(further_readers, 0, INT32_MAX));
-  job->request = std::move(forwarded);
-  return absl::OkStatus();
-}
-
-ClientReply ReplyToForwardedJob(SequencedReply reply) {
-  if (reply.status.ok()) reply.values.assign(1, reply.result.Encode());
-  return std::move(static_cast<ClientReply&>(reply));
-}
-
-absl::StatusOr<SequencedReply> ReadReplyToForward(ClientOp op, ClientReply reply) {
-  SequencedReply read{std::move(reply)};
-  if (!IsJobOp(op) || !read.status.ok()) return read;
-  if (read.values.size() != 1) return absl::DataLossError("the sequencer's answer holds no replies");
-  HENGE_ASSIGN_OR_RETURN(read.result, JobResult::Decode(read.values.front()));
-  read.values.clear();
-  return read;
 }
 
 }  // namespace henge

@@ -1,4 +1,4 @@
-// Encodes votes and jobs for other nodes: as the items of a list, or as separate calls.
+// Encodes votes and jobs for other nodes as the items of a list, and other sequenced requests as separate calls.
 //
 // Pure. What comes from a peer is untrusted. docs/internals/FORMAT.md, "Lists", has the bytes.
 #pragma once
@@ -39,11 +39,7 @@ void WriteJobReply(const SequencedReply& reply, ByteWriter* out);
 // Decodes the reply to a job into `reply`, which must be default-constructed.
 absl::Status ReadJobReply(std::string_view bytes, SequencedReply* reply);
 
-// Wraps `request` as a separate call. Jobs travel this way only below kLevelOfLists, and other requests always do.
+// Wraps `request`, which must not be a job, as a separate call.
 ForwardRequest ForwardOf(const SequencedRequest& request, const ForwardTerms& terms);
-// Decodes a job that ForwardOf() has wrapped.
-absl::Status ReadForwardedJob(ClientRequest forwarded, SequencedRequest* job);
-ClientReply ReplyToForwardedJob(SequencedReply reply);
-absl::StatusOr<SequencedReply> ReadReplyToForward(ClientOp op, ClientReply reply);
 
 }  // namespace henge
