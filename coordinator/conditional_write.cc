@@ -7,10 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/bounded_read.h"
 #include "coordinator/key_lease.h"
 #include "coordinator/mutation_operation.h"
-#include "coordinator/read_round.h"
 #include "coordinator/replies.h"
 #include "core/base/release_level.h"
 #include "core/model/versions/read_edge.h"
@@ -158,52 +156,12 @@ Task<ClientReply> RunLeased(CorePtr core, ClientRequest request, CheckedRequest 
   co_return reply;
 }
 
-// Runs a conditional write in a cluster below release level 2, which has no leases. Two owners that mint at the same
-// instant may both find the key unchanged, so each reads the key again after its write. The later of the two reads
-// shows both versions. At most one writer is therefore told that its version has no sibling.
-//
-// A version that a stalled owner minted long ago, and sends late, doesn't count as a competing write. Its writer is
-// told of the later versions, if it gets a reply at all.
-Task<ClientReply> RunConfirmed(CorePtr core, ClientRequest request, CheckedRequest checked) {
-  const RecordKey key = checked.key;
-  const Context seen = checked.context;
-  const OpId op_id = request.op_id;
-  const ReadPlan plan{.needed = checked.majority, .strict = true, .patient = checked.patient};
-  const MonotonicTime deadline = checked.deadline;
-  ClientReply reply = co_await RunOnce(core, std::move(request), std::move(checked), /*stamp=*/0);
-  if (!reply.status.ok()) co_return reply;
-  absl::Status failed = absl::UnavailableError("this node ceased to own the key");
-  // A former owner must not read: the read would count this node in addition to the owners of the move's next step
-  // (P25).
-  if (core->ring->IsOwner(key.partition, core->options.self)) {
-    BoundedRead read(core);
-    const absl::StatusOr<Verdict> verdict = co_await read.Run(key, plan, deadline);
-    const ReadRound* const round = read.round();
-    if (verdict.ok() && *verdict == Verdict::kMet) {
-      core->writers.Note(round->merged(), /*settled=*/static_cast<int>(round->Holders().size()) >= plan.needed);
-      reply.siblings =
-          SiblingsAfter(round->merged(), core->env.clock.WallNow().time_since_epoch().count(), op_id, seen);
-      co_return reply;
-    }
-    failed = verdict.ok() ? QuorumError(*verdict == Verdict::kPending, /*needed=*/1, round->Describe())
-                          : absl::UnavailableError(verdict.status().message());
-  }
-  reply.status = absl::Status(
-      failed.code(),
-      absl::StrCat("the write is durable, but the read that tells whether another one came between failed: ",
-                   failed.message()));
-  reply.outcome = MutationOutcome::kUnknown;
-  reply.context.clear();
-  co_return reply;
-}
-
 }  // namespace
 
 Task<ClientReply> RunConditional(CorePtr core, ClientRequest request, CheckedRequest checked) {
-  if (core->ring->state().level >= (checked.strict ? kLevelOfLeases : kLevelOfReplacingWrites)) {
+  if (checked.strict || core->ring->state().level >= kLevelOfReplacingWrites) {
     return RunLeased(std::move(core), std::move(request), std::move(checked));
   }
-  if (checked.strict) return RunConfirmed(std::move(core), std::move(request), std::move(checked));
   return RunOnce(std::move(core), std::move(request), std::move(checked), /*stamp=*/0);
 }
 

@@ -73,15 +73,6 @@ bool HasUnseen(const Object& object, const VersionVector& seen) {
                      [&](const Sibling& sibling) { return !seen.Covers(sibling.dot); });
 }
 
-uint32_t SiblingsAfter(const Object& object, int64_t now_ms, const OpId& op_id, const Context& seen) {
-  const VisibleSiblings visible = VisibleAt(object, now_ms);
-  const Sibling* own = object.FindOp(op_id);
-  // If even the own version has an older stamp, a clock is far off, and the stamps tell nothing.
-  if (own == nullptr || own->hlc <= seen.hlc_max) return static_cast<uint32_t>(visible.size());
-  return static_cast<uint32_t>(std::count_if(visible.begin(), visible.end(),
-                                             [&seen](const Sibling* sibling) { return sibling->hlc > seen.hlc_max; }));
-}
-
 absl::Status ChangedError() {
   return absl::AbortedError(
       "the key has a version that the context doesn't cover, and the write was to be made only without one: read the "

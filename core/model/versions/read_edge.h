@@ -43,11 +43,6 @@ std::optional<Context> OtherVersions(const Object& object, const OpId& op_id, Co
 // Whether `object` has a version, deleted or not, that `seen` does not cover.
 bool HasUnseen(const Object& object, const VersionVector& seen);
 
-// How many values a client has to reckon with after its mutation `op_id`, its own one included. `seen` is what it had
-// read before. An uncovered value that is older than `seen` doesn't count: it was held back, and came to light after
-// later ones. Its strict writer was never told that it is alone.
-uint32_t SiblingsAfter(const Object& object, int64_t now_ms, const OpId& op_id, const Context& seen);
-
 // ABORTED: a mutation was to be applied only if the key has no version that its client has not seen.
 absl::Status ChangedError();
 // For a mutation that another node may have made since (P8).

@@ -25,47 +25,24 @@ ClientRequest Conditional(const Rig& rig, const Object& seen, QuorumMode mode = 
   return put;
 }
 
+// Sends a strict write, and lets member 2 give the lease.
+auto SendLeased(Rig& rig, ClientRequest request) {
+  auto reply = rig.Send(std::move(request));
+  for (const auto open : rig.transport.Open<LeaseRequest>(MemberId(2))) {
+    rig.transport.Answer(open, PeerReply(LeaseReply{.granted = true}));
+  }
+  return reply;
+}
+
 TEST(Conditional, AStrictOneIsRefusedForAVersionThatOnlyAnotherOwnerHas) {
   Rig rig;
   rig.local.records["k"] = kFirst;
-  auto reply = rig.Send(Conditional(rig, kFirst));
+  auto reply = SendLeased(rig, Conditional(rig, kFirst));
   rig.AnswerRead(rig.ReadPeer(), Found(kSecond));
   ASSERT_TRUE(reply->has_value());
   EXPECT_TRUE(absl::IsAborted((*reply)->status)) << (*reply)->status;
   EXPECT_EQ((*reply)->outcome, MutationOutcome::kNotApplied);
   EXPECT_EQ(rig.local.mints, 0);
-}
-
-// Two owners may mint at the same instant. The read after the write shows it.
-TEST(Conditional, AStrictOneTellsOfAVersionThatCameBeside) {
-  Rig rig;
-  rig.local.records["k"] = kFirst;
-  auto reply = rig.Send(Conditional(rig, kFirst));
-  rig.AnswerRead(rig.ReadPeer(), Same());
-  ASSERT_EQ(rig.local.mints, 1);
-  EXPECT_TRUE(rig.local.commands[0].if_unchanged);
-  rig.Ack(2);
-  EXPECT_FALSE(reply->has_value());
-  ASSERT_NE(rig.ReadPeer(), 0u);
-  rig.AnswerRead(rig.ReadPeer(), Found(kSecond));
-  ASSERT_TRUE(reply->has_value());
-  EXPECT_TRUE((*reply)->status.ok()) << (*reply)->status;
-  EXPECT_EQ((*reply)->siblings, 2u);
-}
-
-// An owner minted it, stalled, and sends it only now. Its writer had no answer, and others have written since.
-TEST(Conditional, AStrictOneIsAloneBesideAVersionThatWasHeldBack) {
-  const Object seen = MakeObject({{.store = 2, .counter = 5, .value = "seen"}});
-  const Object held_back = MakeObject({{.store = 3, .counter = 1, .value = "held back"}});
-  Rig rig;
-  rig.local.records["k"] = seen;
-  auto reply = rig.Send(Conditional(rig, seen));
-  rig.AnswerRead(rig.ReadPeer(), Same());
-  rig.Ack(2);
-  rig.AnswerRead(rig.ReadPeer(), Found(held_back));
-  ASSERT_TRUE(reply->has_value());
-  EXPECT_TRUE((*reply)->status.ok()) << (*reply)->status;
-  EXPECT_EQ((*reply)->siblings, 1u);
 }
 
 TEST(Conditional, ASloppyOneAsksNobodyBeforeItsMint) {
@@ -83,12 +60,12 @@ TEST(Conditional, ARefusedRetryIsNotAppliedOnlyIfNothingWasReplacedSince) {
   Rig rig;
   ClientRequest retry = Conditional(rig, {});
   retry.retry = true;
-  auto sure = rig.Send(retry);
+  auto sure = SendLeased(rig, retry);
   rig.AnswerRead(rig.ReadPeer(), Found(kBeside));
   ASSERT_TRUE(sure->has_value());
   EXPECT_TRUE(absl::IsAborted((*sure)->status)) << (*sure)->status;
   EXPECT_EQ((*sure)->outcome, MutationOutcome::kNotApplied);
-  auto in_doubt = rig.Send(retry);
+  auto in_doubt = SendLeased(rig, retry);
   rig.AnswerRead(rig.ReadPeer(), Found(kSecond));
   ASSERT_TRUE(in_doubt->has_value());
   EXPECT_TRUE(absl::IsAborted((*in_doubt)->status)) << (*in_doubt)->status;
@@ -107,7 +84,7 @@ TEST(Conditional, P40ARefusedRetryIsInDoubtAfterARoundOfReaping) {
     ClientRequest retry = Conditional(rig, {});
     retry.retry = true;
     retry.context = rig.Seal({.era = read_in});
-    auto reply = rig.Send(retry);
+    auto reply = SendLeased(rig, retry);
     rig.AnswerRead(rig.ReadPeer(), Found(kBeside));
     EXPECT_TRUE(reply->has_value() && absl::IsAborted((*reply)->status));
     return reply->has_value() ? (*reply)->outcome : MutationOutcome::kApplied;
@@ -159,22 +136,22 @@ TEST(Conditional, P8ARetryLearnsWhoseVersionWasReplaced) {
   const Object first =
       MakeObject({{.store = 2, .counter = 1, .value = "first", .op_id = writer, .request_hash = RequestHash(retry)}});
   rig.local.records["k"] = first;
-  rig.Send(retry);
+  SendLeased(rig, retry);
   rig.AnswerRead(rig.ReadPeer(), Same());
-  auto other = rig.Send(retry);
+  auto other = SendLeased(rig, retry);
   rig.AnswerRead(rig.ReadPeer(), Found(kSecond));
   ASSERT_TRUE(other->has_value());
   EXPECT_TRUE(absl::IsAborted((*other)->status)) << (*other)->status;
   EXPECT_EQ((*other)->outcome, MutationOutcome::kNotApplied);
   retry.op_id = writer;
-  auto own = rig.Send(retry);
+  auto own = SendLeased(rig, retry);
   rig.AnswerRead(rig.ReadPeer(), Found(kSecond));
-  ASSERT_NE(rig.ReadPeer(), 0u) << "the read after the write";
-  rig.AnswerRead(rig.ReadPeer(), Same());
+  rig.Ack(2);
   ASSERT_TRUE(own->has_value());
   EXPECT_TRUE((*own)->status.ok()) << (*own)->status;
   EXPECT_EQ((*own)->outcome, MutationOutcome::kApplied);
-  EXPECT_EQ(rig.local.mints, 0);
+  ASSERT_EQ(rig.local.mints, 1);
+  EXPECT_TRUE(rig.local.commands[0].again) << "the present value only gets the newest stamp (P43)";
 }
 
 // The answer gets lost, and a third client goes on with the other version alone.
@@ -182,17 +159,23 @@ TEST(Conditional, P8ARetryIsInDoubtIfItsVersionStoodBesideAnother) {
   Rig rig;
   rig.local.records["k"] = kFirst;
   ClientRequest put = Conditional(rig, kFirst);
-  rig.Send(put);
+  SendLeased(rig, put);
   rig.AnswerRead(rig.ReadPeer(), Same());
   rig.Ack(2);
-  rig.AnswerRead(rig.ReadPeer(), Found(kSecond));
   Object both = rig.local.records["k"];
   both.Merge(kSecond);
+  // The read for another client's retry shows both versions to this node.
+  rig.local.records["k"] = both;
+  ClientRequest other = put;
+  other.op_id = {33, 44};
+  other.retry = true;
+  SendLeased(rig, other);
+  rig.AnswerRead(rig.ReadPeer(), Same());
   Minter third{.store = StoreId(3), .lifetime = Lifetime(300)};
   rig.local.records["k"] =
       MintVersion(both, std::nullopt, both.vv(), {.version = NewValue{"second and third"}}, 9, &third).object;
   put.retry = true;
-  auto retry = rig.Send(put);
+  auto retry = SendLeased(rig, put);
   rig.AnswerRead(rig.ReadPeer(), Same());
   ASSERT_TRUE(retry->has_value());
   EXPECT_TRUE(absl::IsAborted((*retry)->status)) << (*retry)->status;

@@ -19,13 +19,7 @@ const Object kSecond = MakeObject({{.store = 2, .counter = 2, .value = "second"}
 
 class LeaseTest : public ::testing::Test {
  protected:
-  LeaseTest() {
-    ClusterState state = rig.ring->state();
-    state.level = ReleaseLevel(2);
-    rig.ring = std::make_shared<const Ring>(std::move(state));
-    rig.coordinator->UpdateRing(rig.ring);
-    rig.local.records["k"] = kFirst;
-  }
+  LeaseTest() { rig.local.records["k"] = kFirst; }
 
   ClientRequest Conditional(const Object& seen, OpId op = {11, 22}) {
     ClientRequest put = With(Put("new"), 2, QuorumMode::kStrict);

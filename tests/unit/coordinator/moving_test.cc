@@ -77,25 +77,6 @@ TEST_F(MovingTest, P27AStrictReadLeavesWhatItShowsInBothLists) {
   EXPECT_THAT((*reply)->values, ElementsAre("new"));
 }
 
-// A read counts from one list. This node is no longer in it when the write is done.
-TEST_F(MovingTest, P25AConditionalWriteIsNotConfirmedByAFormerOwner) {
-  ClientRequest put = With(Put("v"), 2, QuorumMode::kStrict);
-  put.if_unchanged = true;
-  auto reply = rig_.Send(put);
-  rig_.AnswerRead(rig_.ReadPeer(), Absent());
-  ASSERT_EQ(rig_.local.mints, 1);
-  ClusterState state = rig_.ring->state();
-  const PartitionId partition = PartitionOf("k");
-  state.moves[partition] = {.step = MoveStep::kSwitched, .others = state.owners[partition.value()]};
-  state.owners[partition.value()] = {MemberId(2), MemberId(3), MemberId(4)};
-  rig_.coordinator->UpdateRing(std::make_shared<const Ring>(std::move(state)));
-  rig_.Ack(2);
-  ASSERT_TRUE(reply->has_value());
-  EXPECT_TRUE(absl::IsUnavailable((*reply)->status)) << (*reply)->status;
-  EXPECT_EQ((*reply)->outcome, MutationOutcome::kUnknown);
-  EXPECT_EQ(rig_.ReadPeer(), 0u) << "no read counts this node as an owner";
-}
-
 TEST_F(MovingTest, P25AStepIsSettledOnceTheRequestsBeforeItHaveEnded) {
   std::vector<int> settled;
   auto first = rig_.Send(Put("v"));

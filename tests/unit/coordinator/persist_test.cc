@@ -200,22 +200,6 @@ TEST_F(Persist, WhatNoTimeHelpsIsRefusedAtOnce) {
   EXPECT_TRUE(absl::IsUnavailable((*reply)->status)) << (*reply)->status;
 }
 
-// It is written, but the client doesn't know yet whether its version is alone.
-TEST_F(Persist, APatientConditionalWriteAlsoWaitsForItsLastRead) {
-  ClientRequest put = Patient(With(Put("w"), 2, QuorumMode::kStrict));
-  put.if_unchanged = true;
-  put.context = rig_.Seal({kValue.vv(), kValue.MaxHlc()});
-  auto reply = rig_.Send(put);
-  for (uint32_t peer : {2, 3}) Answer(peer, Same());
-  rig_.Ack(2);
-  for (uint32_t peer : {2, 3, 2}) Refuse(peer);
-  ASSERT_FALSE(reply->has_value()) << (*reply)->status;
-  rig_.loop.Pass(milliseconds(15));
-  Answer(3, Same());
-  ASSERT_TRUE(reply->has_value());
-  EXPECT_TRUE((*reply)->status.ok()) << (*reply)->status;
-}
-
 class PersistWithinBounds : public Persist {
  protected:
   PersistWithinBounds() : Persist({.persisting_max = 2}) {}

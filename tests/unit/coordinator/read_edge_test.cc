@@ -66,18 +66,6 @@ TEST(ReadEdge, KnowsWhetherThereIsAVersionThatAClientHasNotSeen) {
   EXPECT_FALSE(HasUnseen(object, object.vv()));
 }
 
-// In these objects the counter of a version is also its stamp.
-TEST(ReadEdge, AVersionThatWasHeldBackDoesNotCountBesideLaterOnes) {
-  const OpId own{1, 2};
-  const Object object = MakeObject({{.store = 1, .counter = 6, .value = "own", .op_id = own},
-                                    {.store = 2, .counter = 7, .value = "made at the same time"},
-                                    {.store = 3, .counter = 4, .value = "held back"}});
-  EXPECT_EQ(SiblingsAfter(object, 0, own, {.hlc_max = 5}), 2u);
-  EXPECT_EQ(SiblingsAfter(object, 0, own, {.hlc_max = 3}), 3u);
-  EXPECT_EQ(SiblingsAfter(object, 0, own, {.hlc_max = 6}), 3u) << "a clock is wrong: all count";
-  EXPECT_EQ(SiblingsAfter(object, 0, OpId{3, 4}, {.hlc_max = 5}), 3u) << "replaced: all that is there counts";
-}
-
 TEST(ReadEdge, AWriteContextCoversTheNewVersionAndWhatTheClientHadSeen) {
   const Object object = MakeObject({{.store = 1, .counter = 3, .value = "new"}});
   Context client;
