@@ -114,8 +114,7 @@ void ReadRound::ReadLocally() {
 void ReadRound::OnTurnEnd() {
   if (peers_asked_ || core_->stopped()) return;
   // With the leaf of the local record, equal peers read nothing (P47). A slow disk is hedged as any replica is.
-  const bool awaits_leaf = !plan_.as_fallback && core_->ring->state().level >= kLevelOfTables;
-  if (!awaits_leaf && (plan_.bound == nullptr || plan_.bound->MayAskEarly())) return AskPeers();
+  if (plan_.as_fallback && (plan_.bound == nullptr || plan_.bound->MayAskEarly())) return AskPeers();
   if (!timer_.has_value()) SetTimer(shared_from_this(), NextWake());
 }
 

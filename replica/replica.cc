@@ -63,9 +63,8 @@ void Replica::Impl::ReadStored(RecordKey key, ReadFn done) {
   const Era era = EraOf(key.partition);
   const MemberId awaits = AwaitedIn(key.partition);
   // The leaf tells of the record that is read only if it is the same before and after.
-  std::optional<uint64_t> leaf;
+  const std::optional<uint64_t> leaf = store_.DurableLeaf(key);
   const LeafId id{key.partition, SegmentOf(key.bucket, key.key)};
-  if (ring_->state().level >= kLevelOfTables) leaf = store_.DurableLeaf(key);
   store_.Read(std::move(key), [this, era, awaits, id, leaf,
                                done = std::move(done)](absl::StatusOr<std::optional<StoredRecord>> record) mutable {
     if (!record.ok()) {

@@ -209,7 +209,7 @@ void Replica::Impl::MintOn(MintCommand command, BaseRecord base, MintedFn minted
                                                CloseLifetime(lifetime, "a commit failed after its mint");
                                              durable(std::move(status));
                                            });
-  if (root.has_value() && ring_->state().level >= kLevelOfLists) made.result.base = {*root, change.before};
+  if (root.has_value()) made.result.base = {*root, change.before};
   minted(std::move(made.result));
 }
 

@@ -37,11 +37,10 @@ struct SubscriberNews {
 struct ChannelCall {
   enum class Op : uint8_t {
     kPublish = 0,
-    kWake = 1,     // Announces that the sender has a subscriber again.
-    kCount = 2,    // Counts the subscribers of each of `names`.
-    kList = 3,     // Lists the channels that have subscribers and match the pattern `names[0]`.
-    kAddress = 4,  // Asks for the addresses of the Redis ports.
-    // The operations on scripts need release level 4.
+    kWake = 1,         // Announces that the sender has a subscriber again.
+    kCount = 2,        // Counts the subscribers of each of `names`.
+    kList = 3,         // Lists the channels that have subscribers and match the pattern `names[0]`.
+    kAddress = 4,      // Asks for the addresses of the Redis ports.
     kKeepScripts = 5,  // Stores the scripts whose texts are `names`.
     kFindScripts = 6,  // Returns the texts of the known scripts whose SHA-1 digests are `names`.
     kFlushScripts = 7,

@@ -21,7 +21,6 @@ ChannelHub::ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring
 void ChannelHub::UpdateRing(RingPtr ring) {
   const ClusterState& state = ring->state();
   std::erase_if(peers_, [&state](const auto& peer) { return state.FindMember(peer.first) == nullptr; });
-  shares_scripts_ = state.level >= kLevelOfSharedScripts;
   directory_.UpdateMembers(state);
   questions_.UpdateMembers(state);
   if (state.level < kLevelOfTerms) return;
@@ -179,7 +178,7 @@ void ChannelHub::AnswerAboutScripts(const ChannelCall& question, ChannelAnswer* 
 
 void ChannelHub::AskAboutScripts(ChannelCall::Op op, std::vector<std::string> names, Closure done) {
   HENGE_CHECK(scripts_ != nullptr && op >= ChannelCall::Op::kKeepScripts);
-  AskAll({.op = op, .names = std::move(names)}, shares_scripts_ ? ChannelScope::kCluster : ChannelScope::kNode,
+  AskAll({.op = op, .names = std::move(names)}, ChannelScope::kCluster,
          [this, done = std::move(done)](const Answers& answers) mutable {
            for (const auto& [member, answer] : answers) {
              for (const std::string& body : answer.names) scripts_->Keep(body);

@@ -107,8 +107,7 @@ class ChannelHub : public ControlService {
   // Sends `note`, an encoded RosterNote about which node answers KEYS for which slots, to this node and to `members`.
   // Passes their answers to `done`. Needs release level 5.
   void AskRosters(std::string note, const std::set<MemberId>& members, Done<std::map<MemberId, std::string>> done);
-  // Runs the script operation `op` on all members, and stores on this node the scripts that they return. Below release
-  // level 4 it runs only on this node.
+  // Runs the script operation `op` on all members, and stores on this node the scripts that they return.
   void AskAboutScripts(ChannelCall::Op op, std::vector<std::string> names, Closure done);
 
   // Sets the Redis addresses that this node reports. They are empty if it has no Redis port or is shutting down.
@@ -151,8 +150,7 @@ class ChannelHub : public ControlService {
   size_t waking_ = 0;
   std::vector<Closure> confirmations_;  // The callbacks that confirm subscriptions. They run once `waking_` is 0.
   RespEndpoint endpoint_;
-  ScriptStore* scripts_ = nullptr;  // Null without a Redis port.
-  bool shares_scripts_ = false;
+  ScriptStore* scripts_ = nullptr;                           // Null without a Redis port.
   std::function<std::string(const std::string&)> sentinel_;  // Null without a Redis port.
   std::function<std::string(const std::string&)> roster_;    // Null without a Redis port.
   std::vector<Done<RespAddresses>> wanting_addresses_;

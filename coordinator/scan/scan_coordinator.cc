@@ -406,7 +406,7 @@ Task<void> ScanCoordinator::ReadPartition(Scan scan, PartitionId partition, std:
   const size_t needed = NeededOf(*ring_, partition, scan.quorum);
   ScanRequest request{partition, ring_->Epoch(partition), std::move(cursor), scan.bytes_max};
   // Together buckets share a partition, also with the flushed ones whose records wait to be erased.
-  if (!scan.tablets.is_per_slot() && ring_->state().level >= kLevelOfSwaps) request.only = scan.bucket;
+  if (!scan.tablets.is_per_slot()) request.only = scan.bucket;
   absl::StatusOr<Answers> answers = co_await AskQuorum(&scan, partition, std::move(request));
   if (!answers.ok()) {
     result.Set({std::move(room), answers.status()});

@@ -1,4 +1,4 @@
-// The names that release 0.1 gives to figures. Its members report them during an upgrade, and its users' programs and
+// The names that release 0.1 gives to figures. Its nodes report them to newer clients, and its users' programs and
 // alerts still read them.
 #pragma once
 

@@ -130,7 +130,7 @@ uint32_t CountCopiesLeft(const ClusterState& state, const MoveReports& reports) 
     }
   }
   for (const auto& [member, copies] : of_members) {
-    // Release 0.1 doesn't tell how many have been copied. The report may also be older or newer than `state`.
+    // The report may be older or newer than `state`.
     const auto report = reports.find(member);
     const uint32_t copied = report == reports.end() ? 0 : report->second.copied;
     left += copies.begun - std::min(copies.begun, std::max(copies.whole, copied));

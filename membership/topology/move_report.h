@@ -23,10 +23,8 @@
 namespace henge {
 
 inline constexpr uint8_t kMoveMessageVersion = 2;
-// Of a report that has MoveReport::copied or MoveReport::takes_nothing. Members set these from kLevelOfCopyReports on,
-// because release 0.1 can't read them.
+// Of a report that has MoveReport::copied or MoveReport::takes_nothing.
 inline constexpr uint8_t kCopyReportVersion = 3;
-inline constexpr ReleaseLevel kLevelOfCopyReports{2};
 
 using PartitionSet = std::bitset<kPartitionCount>;
 

@@ -169,29 +169,6 @@ uint32_t CountMovesOf(MemberId member, const ClusterState& state, const Topology
   return moves;
 }
 
-// The partition of a together bucket may be far above the average. Before kLevelOfTables only the data of its owners
-// bound its size.
-void WarnOfLargePartitions(const ClusterState& state, const Spaces& spaces, TopologyPlan* plan) {
-  if (state.level >= kLevelOfTables) return;
-  std::set<PartitionId> seen;
-  for (const Bucket& bucket : state.buckets) {
-    const std::optional<PartitionId> home = bucket.tablets.home();
-    if (!home.has_value() || !seen.insert(*home).second) continue;
-    const PreferenceList& before = state.owners[home->value()];
-    uint64_t most = 0;
-    for (const auto& [member, space] : spaces) {
-      if (IsListed(before, member)) most = std::max(most, space.data_bytes);
-    }
-    for (const auto& [member, space] : spaces) {
-      const bool gains = IsListed(plan->owners[home->value()], member) && !IsListed(before, member);
-      if (!gains || most <= space.room_bytes) continue;
-      plan->unkept_rules.push_back(absl::StrCat(state.NameOf(member), " would get all of bucket ", bucket.name,
-                                                ", which may have up to ", most >> 20, " MiB, and has room for ",
-                                                space.room_bytes >> 20, " MiB"));
-    }
-  }
-}
-
 }  // namespace
 
 size_t ZonesOf(const ClusterState& state, std::span<const MemberId> list) {
@@ -298,7 +275,6 @@ void AddSpace(const ClusterState& state, const Spaces& spaces, TopologyPlan* pla
     for (const auto& [partition, bytes] : space.together) together[partition] = std::max(together[partition], bytes);
   }
   uint64_t together_bytes = 0;  // that move
-  WarnOfLargePartitions(state, spaces, plan);
   for (TopologyPlan::OfMember& row : plan->members) {
     const auto space = spaces.find(row.id);
     if (space == spaces.end()) row.holds_up = CountMovesOf(row.id, state, *plan);

@@ -22,8 +22,7 @@ struct MemberSpace {
   uint64_t data_bytes = 0;
   uint64_t room_bytes = 0;  // that copies from other members may still take (P37)
   bool rebuilds = false;    // it has lost data, and still gets partitions that it owns from the other owners (P15)
-  // The sizes of its partitions with together buckets or tablets, which may be far above the average. From
-  // kLevelOfTables on.
+  // The sizes of its partitions with together buckets or tablets, which may be far above the average.
   std::map<PartitionId, uint64_t> together = {};
 
   bool operator==(const MemberSpace&) const = default;

@@ -28,11 +28,8 @@ constexpr Duration kPauseOfSilence = std::chrono::seconds(2);
 // In a large cluster each node asks and answers no more than ten times a second.
 constexpr Duration kPauseOfMember = milliseconds(100);
 
-// The levels that `reply` tells. A member of release 0.1 refuses the question: it knows its own level alone.
-std::optional<MemberLevels> LevelsIn(const absl::StatusOr<PeerReply>& reply, StateVersion version) {
-  if (absl::IsInvalidArgument(reply.status()) || absl::IsUnimplemented(reply.status())) {
-    return MemberLevels{.version = version, .known = {kLevelFirst, kLevelFirst}, .mark = kLevelFirst};
-  }
+// The levels that `reply` tells.
+std::optional<MemberLevels> LevelsIn(const absl::StatusOr<PeerReply>& reply) {
   const auto* control = reply.ok() ? std::get_if<ControlReply>(&*reply) : nullptr;
   if (control == nullptr) return std::nullopt;
   const absl::StatusOr<MemberLevels> levels = MemberLevels::Decode(control->body);
@@ -232,10 +229,9 @@ Task<std::shared_ptr<const LevelReports>> UpgradeDriver::Ask(LevelAsk ask, Relea
       Obey(call, [gathering, member](const MemberLevels& levels) { gathering->Add(member, levels); });
       continue;
     }
-    home_.transport.Call(member, ControlRequest{ControlKind::kLevels, call.Encode()}, deadline,
-                         [gathering, member, version = ring->version()](const absl::StatusOr<PeerReply>& reply) {
-                           gathering->Add(member, LevelsIn(reply, version));
-                         });
+    home_.transport.Call(
+        member, ControlRequest{ControlKind::kLevels, call.Encode()}, deadline,
+        [gathering, member](const absl::StatusOr<PeerReply>& reply) { gathering->Add(member, LevelsIn(reply)); });
   }
   const Completion<bool> over = gathering->over;
   co_await over;

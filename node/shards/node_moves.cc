@@ -26,11 +26,9 @@ MoveReport Node::ReportOnMoves() {
   const StoreFigures store = environment_.engine.figures();
   const uint64_t free_bytes = store.free_bytes;
   report.space = {store.data_bytes, free_bytes - std::min(free_bytes, options_.free_bytes_kept)};
-  if (now->state().level < kLevelOfCopyReports) return report;
   report.copied = CountCopied(*now);
   if (recovery_note_->size() > 0) AskForCopied();
   report.takes_nothing = disk == DiskClass::kFull;
-  if (now->state().level < kLevelOfTables) return report;
   report.space.together = MeasureTablets(environment_.engine, *now, self());
   return report;
 }

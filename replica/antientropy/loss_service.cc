@@ -7,11 +7,6 @@
 namespace henge {
 
 absl::StatusOr<LossReport> LossReportOf(const absl::StatusOr<PeerReply>& reply) {
-  if (absl::IsInvalidArgument(reply.status()) || absl::IsUnimplemented(reply.status())) {
-    LossReport unknown;
-    unknown.whole.set();
-    return unknown;
-  }
   if (!reply.ok()) return reply.status();
   const auto* control = std::get_if<ControlReply>(&*reply);
   if (control == nullptr) return absl::InternalError("the peer answered about its losses with another kind of reply");

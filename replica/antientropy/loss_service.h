@@ -22,7 +22,7 @@
 
 namespace henge {
 
-// A peer's answer to a LossCall. A peer of a release before 0.3 refuses the call: all its copies then count as whole.
+// A peer's answer to a LossCall.
 absl::StatusOr<LossReport> LossReportOf(const absl::StatusOr<PeerReply>& reply);
 
 struct LossAcknowledgement {

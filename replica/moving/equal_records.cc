@@ -36,8 +36,8 @@ struct FormerRecords::EqualPass {
   Segments& segments;
   PartitionTree tree;           // The partition's Merkle tree at the start of the pass.
   uint64_t root = tree.root();  // The expected Merkle root: that of `tree` without the records erased since.
-  bool holders_list = true;  // False once a holder has failed to list its records, as nodes of an earlier release do.
-  uint8_t segment = 0;       // The segment that is being read.
+  bool holders_list = true;     // False once a holder has failed to list its records.
+  uint8_t segment = 0;          // The segment that is being read.
   size_t listed_bytes = 0;
   std::vector<ListedRecord> listed = {};  // The records of `segment` that were read so far.
   std::vector<ListedRecord> proved = {};  // The records that all holders are known to have.

@@ -2,7 +2,7 @@
 // (docs/internals/FORMAT.md, "Release levels").
 //
 // Bodies of ControlKind::kLevels. Nodes of different releases exchange them, so fields are only added: a reader ignores
-// bytes behind those that it knows. A member of release 0.1 doesn't know the question, and refuses it.
+// bytes behind those that it knows.
 #pragma once
 
 #include <cstdint>

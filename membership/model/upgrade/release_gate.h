@@ -17,7 +17,7 @@
 
 namespace henge {
 
-// By member; the silent ones are missing. A member of release 0.1 can't report: it stands here with that level alone.
+// By member; the silent ones are missing.
 using LevelReports = std::map<MemberId, MemberLevels>;
 
 enum class GateHold : uint8_t {

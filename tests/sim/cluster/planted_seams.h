@@ -167,23 +167,6 @@ class HastyReaperTransport final : public Transport {
   const IsOwnerFn is_owner_;
 };
 
-// A member of release 0.1, which doesn't know the questions about releases. This one is no bug.
-class FirstReleaseHandler final : public PeerHandler {
- public:
-  explicit FirstReleaseHandler(PeerHandler& inner) : inner_(inner) {}
-
-  void Handle(MemberId from, PeerRequest request, MonotonicTime deadline, ReplyFn reply) override {
-    const auto* asked = std::get_if<ControlRequest>(&request);
-    if (asked != nullptr && asked->kind == ControlKind::kLevels) {
-      return reply(absl::InvalidArgumentError("a control message of kind 8, which this version doesn't know"));
-    }
-    inner_.Handle(from, std::move(request), deadline, std::move(reply));
-  }
-
- private:
-  PeerHandler& inner_;
-};
-
 // The eras of records are forgotten on their way: each receiver takes them for its own. No node tells its floors
 // either.
 class FloorlessHandler final : public PeerHandler {

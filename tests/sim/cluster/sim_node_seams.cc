@@ -211,9 +211,7 @@ PeerHandler* SimNode::HandlerOf(int number) {
   if (options_.extras != nullptr) {
     return handlers_.emplace_back(std::make_unique<ExtrasHandler>(*handler, *this, *options_.extras)).get();
   }
-  if (levels_ != kFirstRelease) return handler;
-  handlers_.push_back(std::make_unique<FirstReleaseHandler>(*handler));
-  return handlers_.back().get();
+  return handler;
 }
 
 PeerHandler* SimNode::PlantedHandlerOf(int number) {

@@ -129,12 +129,12 @@ TEST_F(BoundedReadTest, SmallRecordsNeverWait) {
   EXPECT_EQ(OpenReads(), 3u + 1);
 }
 
-TEST(BoundedReadOfDiskTest, OnlyAFewRoundsAskPeersForRecordsOfUnknownSize) {
+TEST(BoundedReadOfDiskTest, AnOwnerAsksNoPeerForARecordOfUnknownSize) {
   Rig rig;
   rig.local.on_disk = true;
   std::vector<Reply> replies(100);
   for (Reply& reply : replies) reply = rig.Send(Get());
-  EXPECT_EQ(rig.transport.Count<ReadRequest>(), 64);
+  EXPECT_EQ(rig.transport.Count<ReadRequest>(), 0);
   rig.loop.Pass(std::chrono::seconds(5));
   EXPECT_EQ(replies.back()->value().status.code(), absl::StatusCode::kDeadlineExceeded) << "although the disk hangs";
 }

@@ -159,6 +159,7 @@ void FakeLocalHints::Store(HintRequest request, StoreFn done) {
 }
 
 void FakeLocalHints::Read(RecordKey key, ReadFn done) {
+  if (hangs) return;
   loop_.AtTurnEnd(TurnPhase::kRead, [this, key = std::move(key), done = std::move(done)]() mutable {
     const Object merged = MergeOf(key.key);
     done(merged.empty() ? Absent() : Found(merged));

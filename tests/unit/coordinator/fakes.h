@@ -188,6 +188,7 @@ class FakeLocalHints final : public LocalHints {
   std::vector<MintCommand> commands;                        // in the order of their arrival
   std::vector<MemberId> targets;                            // of the mints
   std::vector<HintRequest> stored;
+  bool hangs = false;  // If true, no read ends.
 
  private:
   Object MergeOf(const std::string& key) const;

@@ -210,6 +210,13 @@ TEST_F(AsFallback, P12AReadMergesTheHintsHereWithAnOwner) {
   EXPECT_EQ(rig_.local.merges, 0);
 }
 
+TEST_F(AsFallback, OnlyAFewRoundsAskPeersForRecordsOfUnknownSize) {
+  rig_.hints.hangs = true;
+  for (int i = 0; i < 100; ++i) rig_.Send(Get(key_), Via::kAsFallback);
+  EXPECT_EQ(rig_.transport.Count<ReadRequest>(), 64);
+  rig_.loop.Pass(std::chrono::seconds(5));
+}
+
 TEST_F(AsFallback, P14AnOwnerIsAskedThoughTheHintHereWouldBeR) {
   rig_.hints.hints[key_][MemberId(owners_[0])] = MakeObject({{.store = 2, .counter = 1, .value = "a"}});
   auto reply = rig_.Send(With(Get(key_), 1), Via::kAsFallback);

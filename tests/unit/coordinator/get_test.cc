@@ -162,16 +162,16 @@ TEST(Get, RepairsTheLocalRecordIfThatWasBehind) {
   EXPECT_EQ(rig.transport.Count<MergeRequest>(), 0);
 }
 
-TEST(Get, ARecordThatIsOnlyOnTheDiskDoesNotHoldUpThePeers) {
+TEST(Get, P47ARecordThatIsOnlyOnTheDiskIsReadBeforeThePeersAreAsked) {
   Rig rig;
   rig.local.records["k"] = kNew;
   rig.local.on_disk = true;
   auto reply = rig.Send(Get());
-  ASSERT_EQ(rig.transport.sent.size(), 1u);
-  EXPECT_FALSE(std::get<ReadRequest>(rig.transport.sent[0].request).known_digest.has_value());
-  rig.AnswerRead(rig.ReadPeer(), Found(kNew));
-  EXPECT_FALSE(reply->has_value());
+  EXPECT_TRUE(rig.transport.sent.empty());
   rig.local.ReleaseReads();
+  ASSERT_EQ(rig.transport.sent.size(), 1u);
+  EXPECT_TRUE(std::get<ReadRequest>(rig.transport.sent[0].request).known_digest.has_value());
+  rig.AnswerRead(rig.ReadPeer(), Same());
   ASSERT_TRUE(reply->has_value());
   EXPECT_THAT((*reply)->values, ElementsAre("new"));
   EXPECT_EQ((*reply)->facts.stale, 0u);
@@ -182,8 +182,8 @@ TEST(Get, HedgesAroundASlowDisk) {
   rig.local.records["k"] = kNew;
   rig.local.on_disk = true;
   auto reply = rig.Send(Get());
-  rig.AnswerRead(rig.ReadPeer(), Found(kNew));
   rig.loop.Pass(milliseconds(20));
+  rig.AnswerRead(rig.ReadPeer(), Found(kNew));
   rig.AnswerRead(rig.ReadPeer(), Found(kNew));
   ASSERT_TRUE(reply->has_value());
   EXPECT_THAT((*reply)->values, ElementsAre("new"));

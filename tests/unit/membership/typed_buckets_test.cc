@@ -98,21 +98,6 @@ TEST_F(TypedBucketsTest, OnlyStatesWithTypesHaveTheNewBytes) {
   EXPECT_FALSE(ClusterState::Decode(state_.Encode()).ok()) << "one number twice";
 }
 
-TEST_F(TypedBucketsTest, APlanNamesATogetherBucketThatMayNotFit) {
-  state_ = *CreateDatabase(state_, 0);
-  state_.level = kLevelOfTerms;
-  const size_t home = HomeOfBucket("redis-0").value();
-  const MemberId from = state_.owners[home][0];
-  const MemberId to(3 - from.value());
-  TopologyPlan plan{.owners = state_.owners};
-  plan.owners[home] = {to};
-  for (const uint64_t room_mib : {10, 9}) {
-    AddSpace(state_, {{from, {.data_bytes = 10 << 20}}, {to, {.room_bytes = room_mib << 20}}}, &plan);
-  }
-  EXPECT_THAT(plan.unkept_rules,
-              ElementsAre(HasSubstr("redis-0, which may have up to 10 MiB, and has room for 9 MiB")));
-}
-
 TEST_F(TypedBucketsTest, APlanCountsATogetherBucketByItsSize) {
   state_ = *CreateDatabase(state_, 0);
   state_.level = kLevelOfTables;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/model/trees/recovery_record.h"
 #include "node/shards/door.h"
 
 namespace henge::node_test {
@@ -28,7 +29,15 @@ class ShardCluster::Link final : public Transport {
         if (*once) std::exchange(*once, nullptr)(absl::UnavailableError("connection refused"));
         return;
       }
-      shard->Handle(from, std::move(request), deadline, [&cluster, link, once](absl::StatusOr<PeerReply> reply) {
+      const auto* control = std::get_if<ControlRequest>(&request);
+      const bool asks_losses = control != nullptr && control->kind == ControlKind::kLosses;
+      shard->Handle(from, std::move(request), deadline, [=, &cluster](absl::StatusOr<PeerReply> reply) {
+        // A shard can't answer this without its node. Unless the test has taken that part, all copies are whole.
+        if (asks_losses && !reply.ok()) {
+          LossReport report;
+          report.whole.set();
+          reply = PeerReply(ControlReply{report.Encode()});
+        }
         if (cluster.cut_replies.contains(link) || !*once) return;
         cluster.loop.Post([once, reply = std::move(reply)]() mutable {
           if (*once) std::exchange(*once, nullptr)(std::move(reply));
