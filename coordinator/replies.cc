@@ -6,12 +6,6 @@
 #include "core/base/release_level.h"
 
 namespace henge {
-namespace {
-
-// Programs of release 0.1 can't read a context with an era.
-constexpr ReleaseLevel kLevelOfEras{2};
-
-}  // namespace
 
 ClientReply MakeReply(const CoordinatorCore& core, absl::Status status, MutationOutcome outcome) {
   ClientReply reply;

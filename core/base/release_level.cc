@@ -13,6 +13,7 @@ constexpr ReleaseLevel kAllLevels[] = {ReleaseLevel(1), ReleaseLevel(2), Release
                                        ReleaseLevel(4), ReleaseLevel(5), ReleaseLevel(6)};
 
 static_assert(kKnownLevels.oldest == kLevelFirst, "a stopped store of any release opens in every later one");
+static_assert(kOldestSpokenLevel < kKnownLevels.newest, "a rolling upgrade needs the messages of the release before");
 
 }  // namespace
 

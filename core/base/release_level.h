@@ -3,6 +3,13 @@
 // A level is the number of the release that brought it, 100 * major + minor. A release without new formats or features
 // for the whole cluster has no level of its own. Each release knows all levels up to its own, so it opens the stores
 // of all earlier ones.
+//
+// A level gates two kinds of things, which live for different times:
+//
+// - What is stored, or kept by clients, and the features that lead to it. Such a gate stays for good: a cluster of any
+//   release may be stopped and started with this program, and can be rolled back until its level rises.
+// - Messages between members. Only adjacent releases run together, so such a gate goes once its level is no higher than
+//   kOldestSpokenLevel.
 #pragma once
 
 #include <cstdint>
@@ -31,27 +38,34 @@ struct LevelRange {
 // Those of this release. docs/guide/upgrade.md says what it brings.
 inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(6)};
 
-// From this level on, nodes take a lease on a key before they make a conditional version in a strict bucket (P43).
+// The oldest level whose messages the members speak. In a cluster at a lower level they use these messages too, and
+// refuse nodes of earlier releases, which would not. It is the lowest level at which the release before this one may
+// take part in a rolling upgrade.
+inline constexpr ReleaseLevel kOldestSpokenLevel{4};
+
+// ---- Gates up to kOldestSpokenLevel. None of them only chooses a message between members.
+
+// From this level on, clients are told that strict conditional writes take leases (P43). Nodes take them at any level,
+// but a client must not rely on that while the cluster can go back to 0.1.
 inline constexpr ReleaseLevel kLevelOfLeases{2};
-// From this level on, there may be linearizable buckets and watches, and stores note where small buckets lie.
+// From this level on, the contexts that clients keep have an era. Programs of release 0.1 can't read such a context.
+inline constexpr ReleaseLevel kLevelOfEras{2};
+// From this level on, there may be linearizable and typed buckets, watches and pub/sub, and stores note where small
+// buckets lie.
 inline constexpr ReleaseLevel kLevelOfTerms{3};
-// From this level on, holders keep a batch as a pending entry until a majority has it (T41). The other formats and
-// messages of typed buckets that 0.3 can't read wait for it, too.
+// From this level on, holders store a batch as a pending entry until a majority has it (T41). The other stored forms of
+// typed buckets that 0.3 can't read wait for it, too.
 inline constexpr ReleaseLevel kLevelOfWholeBatches{4};
-// From this level on, the votes and jobs of a turn travel in lists, and a write names the record that it replaces
-// (P44).
-inline constexpr ReleaseLevel kLevelOfLists{4};
-// From this level on, members tell each other the Lua scripts of their clients.
-inline constexpr ReleaseLevel kLevelOfSharedScripts{4};
 // From this level on, there may be large values, strings in pieces, fields that expire, long jobs and functions.
 inline constexpr ReleaseLevel kLevelOfLargeKeys{4};
-// From this level on, a bucket may give way to a successor with another id.
+// From this level on, a bucket may give way to a successor with another id, and the cursors of scans allow for that.
 inline constexpr ReleaseLevel kLevelOfSwaps{4};
-// From this level on, stores take copies as tables and drop whole partitions, and a Merkle leaf may answer a read.
+// From this level on, stores take copies as tables and drop whole partitions.
 inline constexpr ReleaseLevel kLevelOfTables{4};
-
 // From this level on, the cluster may be a site that shares buckets with others.
 inline constexpr ReleaseLevel kLevelOfSites{4};
+
+// ---- Gates above kOldestSpokenLevel, of both kinds.
 
 // From this level on, large messages travel in pieces, and members announce large work (T50).
 inline constexpr ReleaseLevel kLevelOfLargeWork{5};
