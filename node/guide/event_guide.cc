@@ -203,7 +203,8 @@ constexpr EventRow kEventRows[] = {
     {"ExchangeRefused", Severity::kWarning, "A member refuses anti-entropy with this node.",
      "Read `why`. Both need the same cluster state: `henge status` shows the versions."},
     {"ForeignPeerRefused", Severity::kWarning, "A node of another cluster or release, or no member at all, has called.",
-     kSameCluster},
+     "If `why` names a release, do what it says. Otherwise compare `initial_cluster`, `join` and `peer_dial` of both "
+     "nodes: one of them has an address of another cluster."},
     {"ForeignStateRefused", Severity::kWarning, "A node of another cluster took part in a decision, and was refused.",
      kSameCluster},
     {"ForgedIncarnation", Severity::kWarning,

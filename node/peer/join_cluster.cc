@@ -38,7 +38,8 @@ v1::JoinRequest RequestOf(const JoinOrder& order) {
   request.set_zone(order.member.zone);
   request.set_weight(order.member.weight);
   request.set_store(order.store.value());
-  request.set_oldest_level(order.levels.oldest.value());
+  // A member of an earlier release thus refuses this node if it would send it older messages.
+  request.set_oldest_level(std::max(order.levels.oldest, kOldestSpokenLevel).value());
   request.set_newest_level(order.levels.newest.value());
   return request;
 }

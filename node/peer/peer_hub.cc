@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "node/rpc/channel_settings.h"
 #include "node/rpc/frame_codec.h"
-#include "proto/codec/peer_codec.h"
 
 namespace henge {
 
@@ -64,11 +63,8 @@ void PeerHub::SetPeers(std::vector<PeerAddress> peers) {
 
 void PeerHub::SetLevel(ReleaseLevel level) {
   std::lock_guard lock(mutex_);
-  if (level >= kLevelOfLargeWork && !std::exchange(uses_pieces_, true)) {
-    for (const auto& [number, peer] : peers_) peer.link->UsePieces();
-  }
-  if (level < kLevelOfSockets || std::exchange(uses_sockets_, true)) return;
-  for (const auto& [number, peer] : peers_) peer.link->UseSockets();
+  if (level < kLevelOfLargeWork || std::exchange(uses_pieces_, true)) return;
+  for (const auto& [number, peer] : peers_) peer.link->UsePieces();
 }
 
 void PeerHub::Add(PeerAddress peer, std::vector<std::shared_ptr<ShardTransport::PeerFigures>> figures) {
@@ -94,7 +90,6 @@ void PeerHub::Add(PeerAddress peer, std::vector<std::shared_ptr<ShardTransport::
   added.link = std::make_shared<PeerLink>(number, std::move(link), static_cast<PeerLinkEvents&>(*this),
                                           *threads_.shards[0], clock_, tracer_);
   for (size_t i = 0; i < transports_.size(); ++i) transports_[i]->PostPeer(number, added.link, added.figures[i]);
-  if (uses_sockets_) added.link->UseSockets();
   if (uses_pieces_) added.link->UsePieces();
   if (connecting_) added.link->Connect();
 }
@@ -180,19 +175,6 @@ void PeerHub::AddFigures(FigureList* sum) const {
   std::lock_guard lock(mutex_);
   for (size_t shard = 0; shard < transports_.size(); ++shard) {
     for (const auto& [number, peer] : peers_) sum->Add(*peer.figures[shard]);
-  }
-}
-
-void PeerHub::OnAnswers(int, v1::PeerFrame* frame) {
-  std::vector<std::vector<ShardTransport::Answer>> by_shard(transports_.size());
-  for (v1::PeerAnswer& answer : *frame->mutable_answers()) {
-    const auto shard = static_cast<size_t>(PendingCalls::ShardOfId(answer.id()));
-    if (shard >= by_shard.size()) continue;  // an id that this process never gave
-    if (by_shard[shard].empty()) by_shard[shard].reserve(frame->answers_size());
-    by_shard[shard].push_back({answer.id(), PeerReplyFromProto(&answer)});
-  }
-  for (size_t shard = 0; shard < by_shard.size(); ++shard) {
-    if (!by_shard[shard].empty()) transports_[shard]->PostAnswers(std::move(by_shard[shard]));
   }
 }
 

@@ -27,9 +27,6 @@ namespace henge {
 // to connect.
 inline constexpr Duration kRefusalHolds = std::chrono::seconds(5);
 
-// From this level on, each shard has a socket to each peer. Before it, a member may run 0.3, which knows only gRPC.
-inline constexpr ReleaseLevel kLevelOfSockets{4};
-
 // The identity that this process shows to its peers.
 struct PeerIdentity {
   MemberId self;
@@ -75,7 +72,7 @@ class PeerHub : private PeerLinkEvents {
   // Takes the peers of a new cluster state. Dials new ones, and those that have another address, and ends the
   // connections to all that are gone. Any thread.
   void SetPeers(std::vector<PeerAddress> peers);
-  // Takes the release level of a new cluster state. It tells whether all members know sockets. Any thread.
+  // Takes the release level of a new cluster state. It tells whether large frames travel in pieces. Any thread.
   void SetLevel(ReleaseLevel level);
   // `listener` runs, on any thread, when a peer's cluster shuts this member out (ShutsOut). Set it before Connect().
   void OnShutOut(std::function<void(MemberId by, const absl::Status& refusal)> listener) {
@@ -99,7 +96,7 @@ class PeerHub : private PeerLinkEvents {
   // Whether there is a connection to `member`. Any thread; cheap.
   bool IsConnected(MemberId member) const;
 
-  // For calls beside the stream; null: there is no such peer. Any thread.
+  // For gRPC calls beside the sockets; null: there is no such peer. Any thread.
   std::shared_ptr<grpc::Channel> ChannelTo(MemberId member) const;
 
   // UNAVAILABLE while a peer reports another live process of this member, and for a few seconds after its last report.
@@ -111,7 +108,6 @@ class PeerHub : private PeerLinkEvents {
   void AddFigures(FigureList* sum) const;
 
  private:
-  void OnAnswers(int peer, v1::PeerFrame* frame) override;
   void OnAnswersOfShard(int shard, v1::PeerFrame* frame) override { transports_[shard]->TakeAnswers(frame); }
   void OnBroken(int peer, uint64_t stream, const absl::Status& why) override;
   void OnRefusedAsSecond(const std::string& peer) override;
@@ -141,7 +137,6 @@ class PeerHub : private PeerLinkEvents {
   std::string refused_by_;                           // the peer that reported a second process last
   std::map<int, Peer> peers_;                        // by number
   std::map<int, std::shared_ptr<PeerLink>> ending_;  // links whose last callback may still run; their numbers are taken
-  bool uses_sockets_ = false;
   bool uses_pieces_ = false;
   bool connecting_ = false;
   bool stopped_ = false;

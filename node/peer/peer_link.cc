@@ -8,16 +8,13 @@
 #include "core/base/check.h"
 #include "core/model/ring/fence.h"
 #include "core/runtime/transport.h"
-#include "node/peer/grpc_connection.h"
-#include "node/peer/socket_connection.h"
 #include "node/rpc/channel_settings.h"
 
 namespace henge {
 namespace {
 
-// gRPC asks ever more seldom where a name leads, at last every two minutes. The name of a container or a pod leads
-// nowhere while that is down.
-constexpr Duration kLookUpAgain = std::chrono::seconds(5);
+// An attempt that has got no answer for so long gives way to one at the next address.
+constexpr Duration kAttemptTime = std::chrono::seconds(5);
 // For each address of a peer that may have moved.
 constexpr Duration kTryNext = std::chrono::seconds(1);
 
@@ -41,46 +38,27 @@ PeerLink::~PeerLink() { Stop(); }
 
 void PeerLink::Connect() { Dial(); }
 
-void PeerLink::UseSockets() {
-  std::lock_guard lock(mutex_);
-  if (std::exchange(uses_sockets_, true) || stopping_) return;
-  if (current_ != nullptr) After(Duration::zero(), &PeerLink::Dial);
-}
-
-bool PeerLink::IsOutdated(const std::shared_ptr<PeerConnection>& connection) const {
-  return uses_sockets_ && dynamic_cast<GrpcConnection*>(connection.get()) != nullptr;
-}
-
 void PeerLink::Renew(bool seeks) {
   renews_ = channel_is_stale_ = true;
   place_ = seeks ? (place_ + 1) % (options_.other_addresses.size() + 1) : 0;
 }
 
-const std::shared_ptr<grpc::Channel>& PeerLink::Channel() {
-  if (std::exchange(channel_is_stale_, false)) channel_ = MakePeerChannel(Place(), options_.name, options_.credentials);
-  return channel_;
-}
-
-std::shared_ptr<PeerConnection> PeerLink::NewConnection() {
-  PeerConnection::Options shared{++connections_, options_.hello, options_.check_certificate,
-                                 options_.waiting_bytes_max};
-  PeerConnection::Owner& owner = *this;
-  if (!uses_sockets_) return std::make_shared<GrpcConnection>(std::move(shared), owner, Channel());
-  return std::make_shared<SocketConnection>(std::move(shared), owner,
-                                            SocketConnection::Target{Place(), options_.name, options_.tls},
-                                            options_.threads, clock_);
-}
-
 void PeerLink::Dial() {
-  std::shared_ptr<PeerConnection> connection;
+  std::shared_ptr<SocketConnection> connection;
   {
     std::lock_guard lock(mutex_);
-    if (stopping_ || dialling_ != nullptr || (current_ != nullptr && !IsOutdated(current_))) return;
-    if (place_ == 0 && current_ == nullptr) last_error_ = "dialling";
+    if (stopping_ || dialling_ != nullptr || current_ != nullptr) return;
+    if (place_ == 0) last_error_ = "dialling";
     renews_ = false;
     dialled_ = clock_.Now();
-    connection = dialling_ = open_.emplace_back(NewConnection());
-    const Duration pause = options_.other_addresses.empty() ? kLookUpAgain : kTryNext;
+    SocketConnection::Options shared{++connections_, options_.hello, options_.check_certificate,
+                                     options_.waiting_bytes_max};
+    SocketConnection::Owner& owner = *this;
+    connection = std::make_shared<SocketConnection>(std::move(shared), owner,
+                                                    SocketConnection::Target{Place(), options_.name, options_.tls},
+                                                    options_.threads, clock_);
+    dialling_ = open_.emplace_back(connection);
+    const Duration pause = options_.other_addresses.empty() ? kAttemptTime : kTryNext;
     if (!std::exchange(insisting_, true)) After(pause, &PeerLink::Insist);
   }
   connection->Start();
@@ -88,14 +66,14 @@ void PeerLink::Dial() {
 
 void PeerLink::Insist() {
   const bool seeks = Seeks();
-  std::shared_ptr<PeerConnection> dialling;
+  std::shared_ptr<SocketConnection> dialling;
   {
     std::lock_guard lock(mutex_);
     insisting_ = !stopping_ && !connected();
     if (!insisting_) return;
-    After(seeks ? kTryNext : kLookUpAgain, &PeerLink::Insist);
+    After(seeks ? kTryNext : kAttemptTime, &PeerLink::Insist);
     // Sockets look the name up for each attempt.
-    const bool needs_no_help = uses_sockets_ && !IsOutdated(dialling_) && !seeks && place_ == 0;
+    const bool needs_no_help = !seeks && place_ == 0;
     if (dialling_ == nullptr || needs_no_help) return;
     dialling = dialling_;
   }
@@ -104,7 +82,7 @@ void PeerLink::Insist() {
   if (!failed && !seeks) return;
   std::lock_guard lock(mutex_);
   if (dialling_ != dialling) return;
-  if (!failed && clock_.Now() - dialled_ < kLookUpAgain) return;
+  if (!failed && clock_.Now() - dialled_ < kAttemptTime) return;
   Renew(seeks);
   dialling_->Cancel();
 }
@@ -137,7 +115,8 @@ void PeerLink::Stop() {
 
 std::shared_ptr<grpc::Channel> PeerLink::channel() {
   std::lock_guard lock(mutex_);
-  return Channel();
+  if (std::exchange(channel_is_stale_, false)) channel_ = MakePeerChannel(Place(), options_.name, options_.credentials);
+  return channel_;
 }
 
 std::string PeerLink::last_error() {
@@ -156,7 +135,7 @@ std::optional<MonotonicTime> PeerLink::PeerTimeAt(MonotonicTime ours) {
   return peer_clock_.At(ours);
 }
 
-std::shared_ptr<PeerConnection> PeerLink::Current() {
+std::shared_ptr<SocketConnection> PeerLink::Current() {
   std::lock_guard lock(mutex_);
   return current_;
 }
@@ -167,15 +146,9 @@ void PeerLink::NoteBusy(MonotonicTime until) {
 }
 
 absl::Status PeerLink::Send(int shard, std::string* fragment, bool is_large, uint64_t* stream) {
-  std::shared_ptr<PeerConnection> current;
+  const std::shared_ptr<SocketConnection> current = Current();
   auto result = FrameSender::Result::kClosed;
-  // A stream may retire between the two steps.
-  while (result == FrameSender::Result::kClosed) {
-    std::shared_ptr<PeerConnection> newest = Current();
-    if (newest == nullptr || newest == current) break;
-    current = std::move(newest);
-    result = is_large ? current->AppendLarge(shard, fragment) : current->Append(shard, *fragment);
-  }
+  if (current != nullptr) result = is_large ? current->AppendLarge(shard, fragment) : current->Append(shard, *fragment);
   switch (result) {
     case FrameSender::Result::kOk:
       *stream = current->number();
@@ -204,17 +177,16 @@ absl::Status PeerLink::CheckHello(const v1::PeerHello& hello) const {
   return absl::OkStatus();
 }
 
-void PeerLink::OnUp(PeerConnection& connection, const v1::PeerFrame& frame) {
+void PeerLink::OnUp(SocketConnection& connection, const v1::PeerFrame& frame) {
   std::string address;
-  std::shared_ptr<GrpcConnection> former;
   {
     std::lock_guard lock(mutex_);
     HENGE_CHECK(dialling_.get() == &connection);
-    former = std::dynamic_pointer_cast<GrpcConnection>(std::exchange(current_, std::move(dialling_)));
+    current_ = std::move(dialling_);
     address = Place();
     pause_ = options_.pause_min;
     // A channel that has failed to connect may wait long before it tries again.
-    if (uses_sockets_) channel_is_stale_ = true;
+    channel_is_stale_ = true;
     peer_clock_ = {};  // it may be another process
     if (frame.time_us() != 0) peer_clock_.Hear(TimeFromWire(frame.time_us()), clock_.Now());
     last_error_.clear();
@@ -222,15 +194,8 @@ void PeerLink::OnUp(PeerConnection& connection, const v1::PeerFrame& frame) {
     peer_store_.store(frame.hello().store(), std::memory_order_relaxed);
     waiting_bytes_.store(0, std::memory_order_relaxed);
     current_number_.store(connection.number(), std::memory_order_release);
-    if (IsOutdated(current_) && !stopping_) After(Duration::zero(), &PeerLink::Dial);
   }
-  if (former != nullptr) return former->Retire();
   tracer_.Event(Severity::kInfo, "PeerConnected", {{"peer", options_.name}, {"address", address}});
-}
-
-void PeerLink::OnAnswers(v1::PeerFrame* frame) {
-  HearClock(frame->time_us());
-  if (frame->answers_size() > 0) events_.OnAnswers(index_, frame);
 }
 
 void PeerLink::OnAnswersOfShard(int shard, v1::PeerFrame* frame) {
@@ -238,12 +203,12 @@ void PeerLink::OnAnswersOfShard(int shard, v1::PeerFrame* frame) {
   events_.OnAnswersOfShard(shard, frame);
 }
 
-void PeerLink::OnWaitingBytes(const PeerConnection& connection, size_t bytes) {
+void PeerLink::OnWaitingBytes(const SocketConnection& connection, size_t bytes) {
   if (connection.number() != current_number_.load(std::memory_order_relaxed)) return;
   waiting_bytes_.store(bytes, std::memory_order_relaxed);
 }
 
-void PeerLink::OnEnded(std::shared_ptr<PeerConnection> connection, const absl::Status& why) {
+void PeerLink::OnEnded(std::shared_ptr<SocketConnection> connection, const absl::Status& why) {
   std::unique_lock lock(mutex_);
   const bool was_connected = connection == current_;
   if (was_connected) {
@@ -257,20 +222,17 @@ void PeerLink::OnEnded(std::shared_ptr<PeerConnection> connection, const absl::S
   if (ShutsOut(why)) events_.OnShutOut(options_.member, why);
   const bool seeks = Seeks();
   lock.lock();
-  const bool had_retired = !was_connected && connection != dialling_;
   if (connection == dialling_) dialling_ = nullptr;
   // An attempt that was given up for a new one is no news, and neither is who answers at another address.
-  const bool news = !had_retired && !renews_ && (place_ == 0 || was_connected);
+  const bool news = !renews_ && (place_ == 0 || was_connected);
   if (news && current_ == nullptr) last_error_ = why.ToString();
-  if (!stopping_ && !had_retired) {
+  if (!stopping_) {
     if (news && (was_connected || why.ToString() != reported_error_)) Report(why);
-    // Somebody else answers there. Without a new channel, the link would stay at that address.
+    // Somebody else answers there. Without Renew(), the link would stay at that address.
     const bool elsewhere = place_ != 0 || absl::IsFailedPrecondition(why) || absl::IsUnimplemented(why);
     if (!renews_ && !was_connected && elsewhere) Renew(seeks);
     DialAfterPause();
   }
-  // A stream holds its channel. gRPC crashes if one of its own threads releases the last channel of the process, so the
-  // link's must outlive the stream's.
   std::erase(open_, connection);
   connection.reset();
   idle_.notify_all();

@@ -1,7 +1,6 @@
 // The link to one peer: where it is, and the connection that leads there. A broken one is dialled again, forever.
 //
-// Thread-safe; owned by the hub. A connection is up when the peer has answered our hello with its own. It is a gRPC
-// stream until UseSockets().
+// Thread-safe; owned by the hub. A connection is up when the peer has answered our hello with its own.
 #pragma once
 
 #include <atomic>
@@ -23,7 +22,7 @@
 #include "core/runtime/tracer.h"
 #include "core/runtime/xoshiro.h"
 #include "henge/v1/peer.pb.h"
-#include "node/peer/peer_connection.h"
+#include "node/peer/socket_connection.h"
 #include "node/server/listeners/handshaker.h"
 
 namespace henge {
@@ -33,9 +32,9 @@ struct PeerLinkOptions {
   std::string name;
   std::string address;
   std::vector<std::string> other_addresses;  // tried in turn while this node is lost (PeerLinkEvents)
-  std::shared_ptr<grpc::ChannelCredentials> credentials = grpc::InsecureChannelCredentials();
-  SocketThreads threads;               // for sockets
-  const TlsServer* tls = nullptr;      // likewise; null: no encryption
+  std::shared_ptr<grpc::ChannelCredentials> credentials = grpc::InsecureChannelCredentials();  // for channel()
+  SocketThreads threads;
+  const TlsServer* tls = nullptr;      // for the sockets; null: no encryption
   CertificateCheck check_certificate;  // may be null
   std::string hello;                   // the first fragment of every connection
   ClusterId cluster;
@@ -49,8 +48,7 @@ struct PeerLinkOptions {
 class PeerLinkEvents {
  public:
   virtual ~PeerLinkEvents() = default;
-  virtual void OnAnswers(int peer, v1::PeerFrame* frame) = 0;
-  // The same on the loop of `shard`, whose socket has brought them.
+  // Runs on the loop of `shard`, whose socket has brought the answers.
   virtual void OnAnswersOfShard(int shard, v1::PeerFrame* frame) = 0;
   // Connection `stream` has ended. Its unanswered calls get no answer.
   virtual void OnBroken(int peer, uint64_t stream, const absl::Status& why) = 0;
@@ -62,7 +60,7 @@ class PeerLinkEvents {
   virtual bool IsLost() const = 0;
 };
 
-class PeerLink : private PeerConnection::Owner {
+class PeerLink : private SocketConnection::Owner {
  public:
   // `index` is the hub's number of this peer. `timer_loop` runs the pauses; it outlives the link or has ended.
   PeerLink(int index, PeerLinkOptions options, PeerLinkEvents& events, Executor& timer_loop, const Clock& clock,
@@ -72,9 +70,6 @@ class PeerLink : private PeerConnection::Owner {
   PeerLink& operator=(const PeerLink&) = delete;
 
   void Connect();
-  // From now on it dials sockets. A gRPC stream serves until they are up, and then ends without failing a call. Any
-  // thread.
-  void UseSockets();
   // From now on its sockets carry large frames in pieces. Any thread.
   void UsePieces() { takes_pieces_ = true; }
   // As those of the Transport. Any thread.
@@ -86,11 +81,11 @@ class PeerLink : private PeerConnection::Owner {
   void End();
   // Whether no callback runs any more after End().
   bool ended();
-  // As End(), but blocks until no callback runs and none will follow. With sockets, their loops must run.
+  // As End(), but blocks until no callback runs and none will follow. The loops of the sockets must run.
   void Stop();
 
   const PeerLinkOptions& options() const { return options_; }
-  // For calls beside the stream. Another member may answer there if the peer has moved. Any thread.
+  // For gRPC calls beside the sockets. Another member may answer there if the peer has moved. Any thread.
   std::shared_ptr<grpc::Channel> channel();
   bool connected() const { return current_number_.load(std::memory_order_acquire) != 0; }
   // Bytes that wait behind the write in flight; 0 without a connection.
@@ -113,34 +108,28 @@ class PeerLink : private PeerConnection::Owner {
     PeerLink* link;
   };
 
-  // The address of the next channel. With mutex_ held.
+  // The address of the next connection. With mutex_ held.
   const std::string& Place() const { return place_ == 0 ? options_.address : options_.other_addresses[place_ - 1]; }
   // Whether the peer may be elsewhere, so that its other addresses are to be tried.
   bool Seeks() const { return !options_.other_addresses.empty() && events_.IsLost(); }
   // Makes the next dial begin anew, to the next address if it `seeks`. With mutex_ held.
   void Renew(bool seeks);
-  // With mutex_ held:
-  const std::shared_ptr<grpc::Channel>& Channel();
-  std::shared_ptr<PeerConnection> NewConnection();
-  bool IsOutdated(const std::shared_ptr<PeerConnection>& connection) const;
 
-  std::shared_ptr<PeerConnection> Current();
+  std::shared_ptr<SocketConnection> Current();
   void Dial();
   void DialAfterPause();
-  // Until there is a connection, dials again and again by a new channel, which asks at once where the peer's name
-  // leads.
+  // Until there is a connection, moves on from each address at which nobody answers.
   void Insist();
   void After(Duration pause, void (PeerLink::*then)());
   void HearClock(uint64_t time_us);
   void Report(const absl::Status& why);
 
   absl::Status CheckHello(const v1::PeerHello& hello) const override;
-  void OnUp(PeerConnection& connection, const v1::PeerFrame& frame) override;
+  void OnUp(SocketConnection& connection, const v1::PeerFrame& frame) override;
   bool TakesPieces() const override { return takes_pieces_; }
-  void OnAnswers(v1::PeerFrame* frame) override;
   void OnAnswersOfShard(int shard, v1::PeerFrame* frame) override;
-  void OnWaitingBytes(const PeerConnection& connection, size_t bytes) override;
-  void OnEnded(std::shared_ptr<PeerConnection> connection, const absl::Status& why) override;
+  void OnWaitingBytes(const SocketConnection& connection, size_t bytes) override;
+  void OnEnded(std::shared_ptr<SocketConnection> connection, const absl::Status& why) override;
 
   const int index_;
   const PeerLinkOptions options_;
@@ -163,12 +152,11 @@ class PeerLink : private PeerConnection::Owner {
   RemoteClock peer_clock_;
   bool renews_ = false;  // the attempt under way was given up for a new one
   size_t place_ = 0;     // 0: `address`, else the number of another address
-  bool uses_sockets_ = false;
-  std::shared_ptr<PeerConnection> dialling_;
-  std::shared_ptr<PeerConnection> current_;
-  std::vector<std::shared_ptr<PeerConnection>> open_;  // these two, and streams that have retired
-  MonotonicTime dialled_;                              // when dialling_ began
-  uint64_t connections_ = 0;                           // the number of the newest one
+  std::shared_ptr<SocketConnection> dialling_;
+  std::shared_ptr<SocketConnection> current_;
+  std::vector<std::shared_ptr<SocketConnection>> open_;  // all whose OnEnded() has not returned
+  MonotonicTime dialled_;                                // when dialling_ began
+  uint64_t connections_ = 0;                             // the number of the newest one
   bool stopping_ = false;
   bool insisting_ = false;  // Insist() waits on the timer loop
   Duration pause_;

@@ -37,10 +37,16 @@ std::optional<std::set<std::string>> CertifiedNames(const grpc::CallbackServerCo
   return names;
 }
 
-// Of the newcomer's program.
+// The levels at which the newcomer can work with this node. One that speaks the same messages can at all old levels.
 LevelRange LevelsOf(const v1::JoinRequest& request) {
   if (request.newest_level() == 0) return {kLevelFirst, kLevelFirst};
-  return {ReleaseLevel(request.oldest_level()), ReleaseLevel(request.newest_level())};
+  const ReleaseLevel oldest(request.oldest_level());
+  return {oldest == kOldestSpokenLevel ? kLevelFirst : oldest, ReleaseLevel(request.newest_level())};
+}
+
+// Whether a node of an earlier release sends messages that this one doesn't read. Version 1 has no level yet.
+bool HasUnspokenLevel(const ClusterState& state) {
+  return state.level < kOldestSpokenLevel && state.version > StateVersion(1);
 }
 
 // Answers a member that has left, or that checks its seeds. UNAVAILABLE if this node has yet to learn that it ever
@@ -137,6 +143,14 @@ class PeerServer::Service
       return absl::FailedPreconditionError(absl::StrCat("this member speaks peer protocol ", kPeerProtocol,
                                                         ", the new node ", request.protocol(),
                                                         ": run versions that fit together"));
+    }
+    const RingPtr ring = server_.ring_();
+    const bool is_earlier = ReleaseLevel(request.oldest_level()) < kOldestSpokenLevel;
+    if (!request.has_leaver() && is_earlier && HasUnspokenLevel(ring->state())) {
+      return absl::FailedPreconditionError(absl::StrCat("the new node runs an earlier release, whose messages at ",
+                                                        "cluster version ", ReleaseOf(ring->state().level),
+                                                        " this member doesn't read: install henged ",
+                                                        ReleaseOf(kKnownLevels.newest), " on the new node"));
     }
     const auto certified = CertifiedNames(context);
     if (!certified.has_value() || request.has_leaver() || certified->count(request.name()) > 0) return absl::OkStatus();
@@ -260,6 +274,21 @@ absl::Status PeerServer::CheckCaller(const v1::PeerHello& hello, const std::stri
                      "that of the others"));
   }
   return known;
+}
+
+absl::Status PeerServer::CheckStreamCaller(const v1::PeerHello& hello, const std::string& address) {
+  const RingPtr ring = ring_();
+  if (!HasUnspokenLevel(ring->state())) return absl::OkStatus();
+  const std::string self = NameOf(identity_.self);
+  const std::string release = ReleaseOf(kKnownLevels.newest);
+  return RefuseForeign(
+      hello, address,
+      absl::FailedPreconditionError(
+          absl::StrCat(self, " runs release ", release, ", and ", NameOf(MemberId(hello.member())),
+                       " an earlier one. They can work together only from cluster version ",
+                       ReleaseOf(kOldestSpokenLevel), " on, and this cluster is at ", ReleaseOf(ring->state().level),
+                       ". Stop all nodes, and start them all with ", release, ". Or install the earlier release on ",
+                       self, " again, and upgrade one release at a time, each with 'henge cluster upgrade finish'")));
 }
 
 absl::Status PeerServer::RefuseSecond(const std::string& name, uint64_t process, uint64_t connected,

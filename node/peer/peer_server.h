@@ -7,6 +7,9 @@
 //
 // A caller may have joined in a version that this node has missed. Until this node's state lists it, it may only call
 // the StateKeeper, to bring that version. Then the server checks its certificate and its process, as for any member.
+//
+// This node calls its peers only on sockets. It still serves the gRPC stream, because a node of 0.4 or 0.5 opens that
+// until it has fetched a cluster state of kOldestSpokenLevel: when it founds a cluster, or starts on an empty disk.
 #pragma once
 
 #include <functional>
@@ -105,6 +108,8 @@ class PeerServer {
   // OK if the caller at `address` is a member of this cluster, of a compatible version. Else the errors of
   // CheckPeerCluster, among others.
   absl::Status CheckCaller(const v1::PeerHello& hello, const std::string& address);
+  // Refuses the gRPC stream in a cluster below kOldestSpokenLevel, where the caller would send older messages for good.
+  absl::Status CheckStreamCaller(const v1::PeerHello& hello, const std::string& address);
   absl::Status RefuseForeign(const v1::PeerHello& hello, const std::string& address, absl::Status why);
   absl::Status RefuseSecond(const std::string& name, uint64_t process, uint64_t connected, const std::string& address);
   // `from` is the member's name, or its address if no hello has come yet.

@@ -40,6 +40,9 @@ absl::Status PeerSession::OnFrame(v1::PeerFrame* frame, const std::shared_ptr<Re
     admission_ = server_.Admit(hello_, caller_, stream);
     if (!SaysNotKnownYet(admission_)) HENGE_RETURN_IF_ERROR(admission_);
   }
+  if (caller_.shard == PeerCaller::kAllShards) {
+    HENGE_RETURN_IF_ERROR(server_.CheckStreamCaller(hello_, caller_.address));
+  }
   if (first) {
     member_ = MemberId(hello_.member());
     // The caller may forward a touch at once, and needs this node's clock for it.

@@ -145,13 +145,6 @@ void ShardTransport::SendTo(int peer, bool is_large) {
   if (out.fragment.capacity() > kOutFragmentBytesKept) out.fragment.shrink_to_fit();
 }
 
-void ShardTransport::PostAnswers(std::vector<Answer> answers) {
-  const size_t count = answers.size();
-  loop_.PostAndHelp(count, [this, answers = std::move(answers)]() mutable {
-    for (Answer& answer : answers) Complete(answer.id, std::move(answer.reply));
-  });
-}
-
 void ShardTransport::TakeAnswers(v1::PeerFrame* frame) {
   for (v1::PeerAnswer& answer : *frame->mutable_answers()) {
     if (PendingCalls::ShardOfId(answer.id()) == shard_) Complete(answer.id(), PeerReplyFromProto(&answer));

@@ -19,10 +19,6 @@ namespace henge {
 
 class ShardTransport : public Transport {
  public:
-  struct Answer {
-    uint64_t id;
-    absl::StatusOr<PeerReply> reply;
-  };
   // Of the calls to one peer.
   struct PeerFigures : FigureSet {
     explicit PeerFigures(const std::string& peer)
@@ -46,7 +42,6 @@ class ShardTransport : public Transport {
 
   // Those that this shard's own socket has brought.
   void TakeAnswers(v1::PeerFrame* frame);
-  void PostAnswers(std::vector<Answer> answers);
   void PostBroken(int peer, uint64_t stream, absl::Status why);
 
  private:

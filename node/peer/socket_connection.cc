@@ -84,7 +84,7 @@ class SocketConnection::ShardSocket final : public FrameSocket::User {
 
 SocketConnection::SocketConnection(Options options, Owner& owner, Target target, SocketThreads threads,
                                    const Clock& clock)
-    : PeerConnection(std::move(options)),
+    : options_(std::move(options)),
       owner_(owner),
       target_(std::move(target)),
       threads_(std::move(threads)),
@@ -189,7 +189,8 @@ void SocketConnection::HandOver(int shard, absl::StatusOr<OpenSocket> opened) {
   if (!TakeSocketGreeting(&opened->received).has_value()) {
     return End(absl::UnimplementedError(
         "what answers there is no peer port of this release, or one without room for a connection: check the address, "
-        "and that both nodes encrypt between members or neither does"));
+        "and that both nodes encrypt between members or neither does. A member that runs a release before 0.4 can't "
+        "work with this node: stop all nodes, and start them all with the same release"));
   }
   if (const absl::Status checked = CheckCertificateOf(*opened, options_.check_certificate); !checked.ok()) {
     return End(checked);

@@ -3,27 +3,60 @@
 // Shard 0 connects first. Once the peer has accepted its hello, the other shards dial the same address. The connection
 // is up when all sockets are, and ends when any of them ends. All shards therefore have the same view of the peer.
 //
-// Thread-safe. It dials on the Handshaker's loop. All loops must run until the connection has ended.
+// Thread-safe. It dials on the Handshaker's loop. All loops must run until the connection has ended. It keeps itself
+// alive until it has called Owner::OnEnded().
 #pragma once
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "core/runtime/clock.h"
+#include "henge/v1/peer.pb.h"
 #include "node/peer/frame_socket.h"
-#include "node/peer/peer_connection.h"
+#include "node/rpc/frame_sender.h"
 #include "node/server/listeners/handshaker.h"
 #include "platform/net/outgoing_connection.h"
 
 namespace henge {
 
-class SocketConnection final : public PeerConnection, public std::enable_shared_from_this<SocketConnection> {
+// Checks the certificate that the other end presented, as CertificateWatch::Check() does. Any thread may call it.
+using CertificateCheck = std::function<absl::Status(const std::string& remote, const std::string& chain)>;
+
+class SocketConnection final : public std::enable_shared_from_this<SocketConnection> {
  public:
+  // The PeerLink, as its connection sees it. It must outlive OnEnded(), which is the connection's last call.
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    // Returns OK if the hello comes from the intended peer.
+    virtual absl::Status CheckHello(const v1::PeerHello& hello) const = 0;
+    // Reports that every shard can send. `frame` contains the peer's hello.
+    virtual void OnUp(SocketConnection& connection, const v1::PeerFrame& frame) = 0;
+    // Delivers a frame of a shard's socket, on the loop of that shard.
+    virtual void OnAnswersOfShard(int shard, v1::PeerFrame* frame) = 0;
+    virtual void OnWaitingBytes(const SocketConnection& connection, size_t bytes) = 0;
+    // Reports that large frames are making progress, so the peer counts as busy until `until`.
+    virtual void NoteBusy(MonotonicTime until) = 0;
+    virtual bool TakesPieces() const = 0;
+    virtual void OnEnded(std::shared_ptr<SocketConnection> connection, const absl::Status& why) = 0;
+  };
+
+  struct Options {
+    uint64_t number = 0;                 // Unique among the connections of one link.
+    std::string hello;                   // The first fragment that the connection sends.
+    CertificateCheck check_certificate;  // may be null
+    size_t waiting_bytes_max = 0;
+  };
+
   struct Target {
     std::string address;
     std::string name;                // The name that the peer's certificate must have.
@@ -32,11 +65,18 @@ class SocketConnection final : public PeerConnection, public std::enable_shared_
 
   SocketConnection(Options options, Owner& owner, Target target, SocketThreads threads, const Clock& clock);
 
-  void Start() override;
-  bool FindsNobody() const override { return finds_nobody_; }
-  FrameSender::Result Append(int shard, std::string_view fragment) override;
-  FrameSender::Result AppendLarge(int shard, std::string* fragment) override;
-  void Cancel() override { End(absl::CancelledError("this node has ended the connection")); }
+  uint64_t number() const { return options_.number; }
+
+  // Dials until the peer answers or the connection is cancelled. May be called only once.
+  void Start();
+  // Returns true if the last dial reached nobody.
+  bool FindsNobody() const { return finds_nobody_; }
+  // Queues `fragment` for sending. Must be called after OnUp(), on the loop of `shard`.
+  FrameSender::Result Append(int shard, std::string_view fragment);
+  // Acts as Append(), but later fragments may overtake this one. Consumes `*fragment` only if it returns kOk.
+  FrameSender::Result AppendLarge(int shard, std::string* fragment);
+  // Ends the connection asynchronously. OnEnded() never runs inside this call.
+  void Cancel() { End(absl::CancelledError("this node has ended the connection")); }
 
  private:
   class ShardSocket;
@@ -61,6 +101,7 @@ class SocketConnection final : public PeerConnection, public std::enable_shared_
   // Decrements parts_, and calls Owner::OnEnded() when it reaches 0.
   void ReleasePart();
 
+  const Options options_;
   Owner& owner_;
   const Target target_;
   const SocketThreads threads_;

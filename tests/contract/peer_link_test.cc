@@ -1,7 +1,10 @@
 // The end of a link while its loop lives on.
 #include "node/peer/peer_link.h"
 
+#include <sys/socket.h>
+
 #include <atomic>
+#include <climits>
 #include <condition_variable>
 #include <cstring>
 #include <memory>
@@ -10,12 +13,11 @@
 #include <utility>
 #include <vector>
 
-#include <grpcpp/generic/async_generic_service.h>
-#include <grpcpp/security/server_credentials.h>
-#include <grpcpp/server.h>
-#include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
 
+#include "core/base/check.h"
+#include "node/server/listeners/connection_limits.h"
+#include "node/server/listeners/listener.h"
 #include "platform/runtime/system_clock.h"
 #include "tests/support/free_address.h"
 
@@ -62,7 +64,6 @@ class SilentTracer final : public Tracer {
 
 class NoEvents final : public PeerLinkEvents {
  public:
-  void OnAnswers(int, v1::PeerFrame*) override {}
   void OnAnswersOfShard(int, v1::PeerFrame*) override {}
   void OnBroken(int, uint64_t, const absl::Status&) override {}
   void OnRefusedAsSecond(const std::string&) override {}
@@ -73,67 +74,97 @@ class NoEvents final : public PeerLinkEvents {
   std::atomic<bool> given_up = false;
 };
 
-// A server that is not the peer: it ends each stream with `code` and `text`.
-class WrongServer final : public grpc::CallbackGenericService {
+// A server that is not the peer: it ends each socket with `why`.
+class WrongServer {
  public:
-  explicit WrongServer(grpc::StatusCode code, std::string text = "no peer") : code_(code), text_(std::move(text)) {
-    grpc::ServerBuilder builder;
-    builder.RegisterCallbackGenericService(this);
-    builder.AddListeningPort(address, grpc::InsecureServerCredentials());
-    server_ = builder.BuildAndStart();
+  explicit WrongServer(const absl::Status& why) {
+    absl::StatusOr<BoundAddress> bound = BindAddress(address);
+    HENGE_CHECK(bound.ok());
+    listener_ = std::make_unique<Listener>(*std::move(bound), LimitsForPeers(INT_MAX, false), clock_, tracer_, nullptr);
+    EXPECT_TRUE(listener_->Start(std::make_unique<Refuser>(SocketGreeting(0) + LastFrame(why), calls)).ok());
   }
-  grpc::ServerGenericBidiReactor* CreateReactor(grpc::GenericCallbackServerContext*) override {
-    class Refusal final : public grpc::ServerGenericBidiReactor {
-     public:
-      Refusal(grpc::StatusCode code, const std::string& text) { Finish(grpc::Status(code, text)); }
-      void OnDone() override { delete this; }
-    };
-    ++calls;
-    return new Refusal(code_, text_);
-  }
+  ~WrongServer() { listener_->Stop(); }
 
   const std::string address = FreeAddress();
   std::atomic<int> calls = 0;
 
  private:
-  const grpc::StatusCode code_;
-  const std::string text_;
-  std::unique_ptr<grpc::Server> server_;
+  class Refuser final : public PortProtocol {
+   public:
+    Refuser(std::string bytes, std::atomic<int>& calls) : bytes_(std::move(bytes)), calls_(calls) {}
+    void Take(AcceptedConnection accepted) override {
+      ++calls_;
+      EXPECT_EQ(send(accepted.connection.get(), bytes_.data(), bytes_.size(), MSG_NOSIGNAL), std::ssize(bytes_));
+      open_.push_back(std::move(accepted));
+    }
+    std::optional<std::string> Refusal(std::string_view, std::string_view, bool) const override { return ""; }
+
+   private:
+    const std::string bytes_;
+    std::atomic<int>& calls_;
+    std::vector<AcceptedConnection> open_;  // closing one with unread input would reset it
+  };
+
+  SystemClock clock_;
+  SilentTracer tracer_;
+  std::unique_ptr<Listener> listener_;
 };
 
-TEST(PeerLinkTest, TimersThatAreDueAfterTheLinksEndDoNothing) {
-  // This server implements no method. It ends each stream at once, and the link then waits for its next attempt.
-  grpc::CallbackGenericService no_methods;
-  const std::string address = FreeAddress();
-  grpc::ServerBuilder builder;
-  builder.RegisterCallbackGenericService(&no_methods);
-  builder.AddListeningPort(address, grpc::InsecureServerCredentials());
-  const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
-  ASSERT_NE(server, nullptr);
-  SystemClock clock;
-  SilentTracer tracer;
+// The sockets run on real threads. The link's timers run when the test says so.
+class PeerLinkTest : public ::testing::Test {
+ protected:
+  PeerLinkTest() { shard_.Start(); }
+  ~PeerLinkTest() override {
+    handshaker_.Stop();
+    shard_.Stop();
+    shard_.Join();
+  }
+
+  PeerLinkOptions To(const std::string& address, std::vector<std::string> others = {}) {
+    return {.name = "peer",
+            .address = address,
+            .other_addresses = std::move(others),
+            .threads = {{&shard_}, &handshaker_},
+            .hello = "hello"};
+  }
+
+  // Whether a link reports that its node was given up, once a server has refused it with PERMISSION_DENIED and `text`.
+  bool CountsAsGivenUp(const std::string& text) {
+    WrongServer server(absl::PermissionDeniedError(text));
+    NoEvents events;
+    ManualLoop loop;
+    PeerLink link(0, To(server.address), events, loop, clock_, tracer_);
+    link.Connect();
+    loop.RunPosted(2);  // one looks later whether there is a connection, one dials again
+    return events.given_up;
+  }
+
+  SystemClock clock_;
+  SilentTracer tracer_;
+  Handshaker handshaker_{clock_};
+  LoopExecutor shard_{clock_, LoopOptions()};
+};
+
+TEST_F(PeerLinkTest, TimersThatAreDueAfterTheLinksEndDoNothing) {
+  WrongServer server(absl::UnavailableError("no peer"));
   NoEvents events;
   ManualLoop loop;
   alignas(PeerLink) std::byte memory[sizeof(PeerLink)];
-  auto* link =
-      new (memory) PeerLink(0, {.name = "peer", .address = address, .hello = "hello"}, events, loop, clock, tracer);
+  auto* link = new (memory) PeerLink(0, To(server.address), events, loop, clock_, tracer_);
   link->Connect();
-  loop.RunPosted(2);  // one looks later whether there is a connection, one dials again
+  loop.RunPosted(2);  // as above
   link->~PeerLink();
   std::memset(memory, 0, sizeof(memory));  // a timer that still uses the link crashes
   loop.RunTimers();
 }
 
 // A node that reaches a majority again looks for its peers only where the cluster state says.
-TEST(PeerLinkTest, ALinkComesBackFromAnAddressWhereSomebodyElseAnswers) {
-  WrongServer listed(grpc::StatusCode::FAILED_PRECONDITION);
-  WrongServer other(grpc::StatusCode::UNIMPLEMENTED);
-  SystemClock clock;
-  SilentTracer tracer;
+TEST_F(PeerLinkTest, ALinkComesBackFromAnAddressWhereSomebodyElseAnswers) {
+  WrongServer listed(absl::FailedPreconditionError("no peer"));
+  WrongServer other(absl::UnimplementedError("no peer"));
   NoEvents events;
   ManualLoop loop;
-  PeerLink link(0, {.name = "peer", .address = listed.address, .other_addresses = {other.address}, .hello = "hello"},
-                events, loop, clock, tracer);
+  PeerLink link(0, To(listed.address, {other.address}), events, loop, clock_, tracer_);
   events.lost = true;
   link.Connect();
   loop.RunPosted(2);  // as above
@@ -149,46 +180,10 @@ TEST(PeerLinkTest, ALinkComesBackFromAnAddressWhereSomebodyElseAnswers) {
   EXPECT_GT(listed.calls.load(), 1);
 }
 
-// gRPC crashes if one of its own threads releases the last channel of the process.
-TEST(PeerLinkTest, NoChannelOutlivesItsLink) {
-  WrongServer server(grpc::StatusCode::UNAVAILABLE);
-  SystemClock clock;
-  SilentTracer tracer;
-  NoEvents events;
-  ManualLoop loop;
-  constexpr int kLinks = 300;  // each ends while gRPC still ends its stream
-  int outlived = 0;
-  for (int i = 0; i < kLinks; ++i) {
-    std::weak_ptr<grpc::Channel> channel;
-    {
-      PeerLink link(0, {.name = "peer", .address = server.address, .hello = "hello"}, events, loop, clock, tracer);
-      channel = link.channel();
-      link.Connect();
-      loop.RunPosted(2);  // as above
-    }
-    if (!channel.expired()) ++outlived;
-  }
-  EXPECT_EQ(outlived, 0);
-}
-
-// Whether a link reports that its node was given up, once a server has refused it with PERMISSION_DENIED and `text`.
-bool CountsAsGivenUp(const std::string& text) {
-  WrongServer server(grpc::StatusCode::PERMISSION_DENIED, text);
-  SystemClock clock;
-  SilentTracer tracer;
-  NoEvents events;
-  ManualLoop loop;
-  PeerLink link(0, {.name = "peer", .address = server.address, .hello = "hello"}, events, loop, clock, tracer);
-  link.Connect();
-  loop.RunPosted(2);  // as above
-  return events.given_up;
-}
-
-// A node that was given up serves no clients, so a proxy must not be able to say so.
-TEST(PeerLinkTest, OnlyAPeerSaysThatThisNodeWasGivenUp) {
+// A node that was given up serves no clients, so no other refusal may count as that.
+TEST_F(PeerLinkTest, OnlyAPeerSaysThatThisNodeWasGivenUp) {
   EXPECT_TRUE(CountsAsGivenUp("member 3 was given up: an operator has recovered the cluster without it"));
   EXPECT_FALSE(CountsAsGivenUp("RBAC: access denied"));
-  EXPECT_FALSE(CountsAsGivenUp("Received http2 header with status: 403"));
 }
 
 }  // namespace peer_link_test

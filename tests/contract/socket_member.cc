@@ -66,7 +66,7 @@ int EventNames::Count(std::string_view name) const {
 }
 
 SocketMember::SocketMember(const RingPtr& ring, std::string_view name, Options options)
-    : identity_(IdentityIn(*ring, name, options.process)) {
+    : identity_(IdentityIn(*ring, name, options.process)), handler_(options.handler) {
   SocketThreads threads{.shards = {}, .handshaker = &handshaker_};
   std::vector<PeerPort> ports;
   for (int i = 0; i < options.shards; ++i) {

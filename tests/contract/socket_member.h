@@ -48,13 +48,14 @@ class SocketMember final : private PeerHandler {
     bool serves_grpc = false;
     size_t calls_max = PeerHubOptions().calls_max;
     size_t waiting_bytes_max = kPeerQueueBytesDefault;
+    PeerHandler* handler = nullptr;  // as Serve(), for calls that may come at once
   };
 
   // It listens, but dials only after Connect().
   SocketMember(const RingPtr& ring, std::string_view name, Options options);
   ~SocketMember() override { Stop(); }
 
-  void Connect(ReleaseLevel level = kLevelOfSockets);
+  void Connect(ReleaseLevel level = kOldestSpokenLevel);
   void Stop();
   // `handler` gets the calls of all shards, each on the loop of its shard.
   void Serve(PeerHandler* handler) { handler_ = handler; }

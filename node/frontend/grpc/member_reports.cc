@@ -167,7 +167,8 @@ void MemberReports::Note(MemberId member, const absl::Status& outcome,
   {
     std::unique_lock lock(mutex_);
     if (const auto found = questions_.find(member); found != questions_.end()) {
-      // The question holds a channel, which must be released before the destructor returns: see PeerLink::OnStreamDone.
+      // The question holds a channel, which must be released before the destructor returns. gRPC crashes if one of its
+      // own threads releases the last channel of the process.
       const std::shared_ptr<Question> answered = std::move(found->second);
       lock.unlock();
     }

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "node/peer/peer_connection.h"
+#include "node/peer/socket_connection.h"
 #include "platform/tls/tls_files.h"
 
 namespace henge {

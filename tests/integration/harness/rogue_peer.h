@@ -10,8 +10,6 @@
 #include <vector>
 
 #include <grpcpp/create_channel.h>
-#include <grpcpp/server.h>
-#include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
 
 #include "core/model/messages/messages.h"
@@ -20,6 +18,7 @@
 #include "membership/model/gossip/gossip_envelope.h"
 #include "membership/model/gossip/swim_message.h"
 #include "node/rpc/channel_settings.h"
+#include "tests/contract/socket_member.h"
 #include "tests/integration/harness/henged_cluster.h"
 
 namespace henge::chaos {
@@ -113,56 +112,33 @@ class RogueCaller {
 
 // Answers at a member's address. It says in gossip that it is alive, answers wrongly about its trees, and refuses
 // everything else.
-class RogueListener final : public v1::Peer::Service {
+class RogueListener final : private PeerHandler {
  public:
   enum class Trees : uint8_t { kOthers, kGarbled };
 
-  RogueListener(const std::string& address, RingPtr ring, uint32_t member)
-      : ring_(std::move(ring)), hello_(HelloOf(*ring_, member)) {
-    grpc::ServerBuilder builder;
-    builder.AddListeningPort(address, grpc::InsecureServerCredentials());
-    builder.RegisterService(this);
-    server_ = builder.BuildAndStart();
-    EXPECT_NE(server_, nullptr) << address;
-  }
-  ~RogueListener() override {
-    if (server_ != nullptr) server_->Shutdown(std::chrono::system_clock::now());
-  }
-
-  grpc::Status Stream(grpc::ServerContext*, grpc::ServerReaderWriter<v1::PeerFrame, v1::PeerFrame>* stream) override {
-    v1::PeerFrame greeting;
-    *greeting.mutable_hello() = hello_;
-    if (!stream->Write(greeting)) return grpc::Status::OK;
-    for (v1::PeerFrame in; stream->Read(&in);) {
-      v1::PeerFrame out;
-      for (const v1::PeerCall& call : in.calls()) Answer(call, out.add_answers());
-      if (out.answers_size() > 0 && !stream->Write(out)) break;
-    }
-    return grpc::Status::OK;
-  }
+  RogueListener(RingPtr ring, std::string_view name)
+      : ring_(std::move(ring)),
+        self_(ring_->state().FindMemberByName(name)->id),
+        member_(ring_, name, {.process = 4711, .handler = this}) {}
 
   std::atomic<Trees> trees = Trees::kOthers;
 
  private:
-  void Answer(const v1::PeerCall& call, v1::PeerAnswer* answer) {
-    answer->set_id(call.id());
-    if (call.has_control() && call.control().kind() == static_cast<uint32_t>(ControlKind::kGossip)) {
-      const SwimUpdate alive{.member = MemberId(hello_.member()), .incarnation = 5};
-      answer->mutable_control()->set_body(SealedFor(*ring_, SwimAnswer{.reached = true, .updates = {alive}}.Encode()));
-    } else if (call.has_tree() && trees == Trees::kGarbled) {
-      answer->mutable_tree()->add_hashes(1);
-    } else if (call.has_tree()) {
-      answer->set_code(WireCode(absl::StatusCode::kFailedPrecondition));
-      answer->set_message("the trees of this rogue are of other parameters");
-    } else {
-      answer->set_code(WireCode(absl::StatusCode::kUnavailable));
-      answer->set_message("this rogue serves nothing");
+  void Handle(MemberId /*from*/, PeerRequest request, MonotonicTime /*deadline*/, ReplyFn reply) override {
+    const auto* control = std::get_if<ControlRequest>(&request);
+    if (control != nullptr && control->kind == ControlKind::kGossip) {
+      const SwimUpdate alive{.member = self_, .incarnation = 5};
+      return reply(ControlReply{SealedFor(*ring_, SwimAnswer{.reached = true, .updates = {alive}}.Encode())});
     }
+    if (!std::holds_alternative<TreeRequest>(request))
+      return reply(absl::UnavailableError("this rogue serves nothing"));
+    if (trees == Trees::kGarbled) return reply(TreeReply{.hashes = {1}});
+    reply(absl::FailedPreconditionError("the trees of this rogue are of other parameters"));
   }
 
   const RingPtr ring_;
-  const v1::PeerHello hello_;
-  std::unique_ptr<grpc::Server> server_;
+  const MemberId self_;
+  contract::SocketMember member_;
 };
 
 }  // namespace henge::chaos

@@ -223,7 +223,7 @@ TEST_F(BadPeerTest, H38CallsOfAFutureVersionAreRefusedAndCounted) {
 // comparing with the others. Once the real member runs, it gets all records.
 TEST_F(BadPeerTest, H27APeerWithOtherTreesIsLeftAloneUntilItIsAProperOne) {
   {
-    RogueListener rogue(cluster_.peer_address(2), RingOf(cluster_, 0), 3);
+    RogueListener rogue(RingOf(cluster_, 0), "n3");
     ASSERT_TRUE(HengedCluster::AwaitTrue([&] { return Figure("henge_aae_rounds_refused_total") > 0; }))
         << cluster_.process(0).Stderr();
     ExpectTrace("a peer refuses to compare", {"the trees of this rogue are of other parameters",
