@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/pacing/timeout.h"
+#include "coordinator/pacing/patience.h"
 #include "coordinator/probe.h"
 #include "coordinator/replies.h"
 #include "core/base/check.h"
