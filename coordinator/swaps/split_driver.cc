@@ -196,7 +196,7 @@ Task<absl::Status> SplitDriver::Begin(RingPtr ring, Candidate candidate) {
 // source's bytes.
 Task<absl::Status> SplitDriver::CheckCapacity(RingPtr ring, TabletSplit split, bool needs_disk) const {
   const MonotonicTime deadline = parts_.env.clock.Now() + kCapacityCheckTimeout;
-  SwapCall call{.step = SwapStep::kRoom, .source = BucketId(), .partition = split.source.partition};
+  SwapCall call{.step = SwapStep::kCheckDisk, .source = BucketId(), .partition = split.source.partition};
   Task<absl::Status> asking = parts_.AskAll(call, deadline);
   if (absl::Status ready = co_await asking; !ready.ok() || !needs_disk) co_return ready;
   const auto measuring = parts_.Ask(ring->Owners(split.source.partition).front(), call, deadline);

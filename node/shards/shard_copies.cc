@@ -85,10 +85,10 @@ void Shard::ServeSwap(const SwapCall& call, SwapDone done) {
   // These steps lead to a change of the cluster state, which would restart a running backup. So they are refused during
   // a backup.
   const bool precedes_change =
-      call.step == SwapStep::kRoom || (call.step == SwapStep::kHints && call.split.has_value());
+      call.step == SwapStep::kCheckDisk || (call.step == SwapStep::kHints && call.split.has_value());
   if (precedes_change && now() < reap_member_->held_until())
     return done(absl::UnavailableError("a backup or a restore is under way"));
-  if (call.step == SwapStep::kRoom) return done(SwapAnswer());
+  if (call.step == SwapStep::kCheckDisk) return done(SwapAnswer());
   const Bucket* const source = SourceOfCall(call, ring_->state());
   if (source == nullptr) return done(absl::UnavailableError("it has another cluster state"));
   switch (call.step) {

@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kSwapStatePollInterval = std::chrono::milliseconds(1);
 
 bool KnowsStateOf(const SwapCall& call, const ClusterState& state) {
-  if (call.step == SwapStep::kRoom) return true;
+  if (call.step == SwapStep::kCheckDisk) return true;
   if (call.split.has_value()) {
     const TabletSplit* const split = FindSplit(state, *call.split);
     if (split == nullptr || !call.partition.has_value() || !split->Involves(*call.partition)) return false;
@@ -125,7 +125,7 @@ absl::Status SwapMember::CheckDiskSpace(uint64_t bytes) const {
 Task<SwapMember::Answer> SwapMember::AskPartition(SwapCall call, PartitionId partition, MonotonicTime deadline) {
   const SwapStep step = call.step;
   absl::Status status;
-  if (step == SwapStep::kRoom && call.taken > 0) status = CheckDiskSpace(call.taken);
+  if (step == SwapStep::kCheckDisk && call.taken > 0) status = CheckDiskSpace(call.taken);
   if (step == SwapStep::kLastChanges) {
     const TabletMap only = TabletMap::Together(partition);
     const std::vector<PartitionId> pending = co_await node_.pending_batches().AwaitApplied(&only, deadline);
@@ -139,7 +139,8 @@ Task<SwapMember::Answer> SwapMember::AskPartition(SwapCall call, PartitionId par
                  shard.ServeSwap(call, std::move(done));
                });
   Answer answer = co_await asking;
-  if (answer.ok() && step == SwapStep::kRoom) answer->left = BytesOfTablets(engine_, node_.ring()->state(), partition);
+  if (answer.ok() && step == SwapStep::kCheckDisk)
+    answer->left = BytesOfTablets(engine_, node_.ring()->state(), partition);
   co_return answer;
 }
 

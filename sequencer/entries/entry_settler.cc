@@ -67,7 +67,7 @@ Task<void> EntrySettler::LoadAll() {
 EntrySettler::Unsettled& EntrySettler::Track(PartitionId partition) {
   const auto [place, is_new] = unsettled_.try_emplace(partition);
   Unsettled& unsettled = place->second;
-  const uint64_t ballot = holder().Slots(partition).newest().ballot;
+  const uint64_t ballot = holder().Window(partition).newest().ballot;
   if (is_new || unsettled.ballot != ballot) {
     unsettled.ballot = ballot;
     unsettled.since = core_.env.clock.Now();
@@ -89,7 +89,7 @@ void EntrySettler::OnChange(PartitionId partition) {
 
 bool EntrySettler::IsDone(PartitionId partition, const Unsettled& unsettled) const {
   if (unsettled.in_attempt || !holder().IsLoaded(partition) || holder().OldestPending(partition) != 0) return false;
-  return !unsettled.holds_reaping || holder().Slots(partition).newest().IsAtRest();
+  return !unsettled.holds_reaping || holder().Window(partition).newest().IsAtRest();
 }
 
 // Posts the callbacks of the waiters that are finished. They must not run inline, because the caller may be in a write.
@@ -223,10 +223,10 @@ Task<void> EntrySettler::Attempt(PartitionId partition) {
 }
 
 Task<void> EntrySettler::ApplyPrevious(PartitionId partition) {
-  const EntryWindow window = holder().Slots(partition);
+  const EntryWindow window = holder().Window(partition);
   const EntryHeader* const previous = window.Find(window.newest().previous);
   if (previous == nullptr || holder().OldestPending(partition) != previous->batch.id) co_return;
-  absl::StatusOr<Entry> entry = co_await FetchEntry(&core_, core_.self, partition, previous->slot());
+  absl::StatusOr<Entry> entry = co_await FetchEntry(&core_, core_.self, partition, previous->position());
   if (!entry.ok() || entry->header.batch != previous->batch) co_return;
   StatusCompletion applying;
   holder().Settle({partition, core_.ring->Epoch(partition), core_.reaping.eras.Now(partition)},
@@ -245,7 +245,7 @@ Task<bool> EntrySettler::TakeOver(PartitionId partition) {
     // Neither tenure needs ending: one that serves alone ends once a majority answers, and the entry's own is only
     // slow.
     Tenure& tenure = loader->tenure();
-    if (tenure.alone() || tenure.term() == TermOf(holder().Slots(partition).newest().ballot)) co_return true;
+    if (tenure.alone() || tenure.term() == TermOf(holder().Window(partition).newest().ballot)) co_return true;
     tenure.End();
   }
   const StatusCompletion opening = tenures_.Open(partition);

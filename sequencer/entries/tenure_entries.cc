@@ -25,7 +25,7 @@ Task<absl::Status> TenureEntries::Open(EntryReports reports) {
   SequencerCore& core = tenure_.core;
   const PartitionId partition = tenure_.partition();
   closed_ = reports.closed;
-  const EntryHeader adopted = EntryToAdopt(reports.slots);
+  const EntryHeader adopted = EntryToAdopt(reports.windows);
   // After a forced recovery, a survivor may have taken entries of a term whose promises are lost.
   if (TermOf(adopted.ballot) >= tenure_.term()) {
     tenure_.End(TermOf(adopted.ballot));
@@ -62,15 +62,15 @@ Task<absl::StatusOr<std::shared_ptr<TenureEntries::Sent>>> TenureEntries::Fetch(
                                                                                 BatchName batch) {
   if (batch.empty()) co_return std::shared_ptr<Sent>();
   MemberId source;
-  size_t slot = 0;
+  size_t position = 0;
   for (size_t i = 0; i < reports->members.size() && source != tenure_.core.self; ++i) {
-    const EntryHeader* const header = reports->slots[i].Find(batch);
+    const EntryHeader* const header = reports->windows[i].Find(batch);
     if (header == nullptr) continue;
     source = reports->members[i];
-    slot = header->slot();
+    position = header->position();
   }
   HENGE_CHECK(source != MemberId());
-  absl::StatusOr<Entry> entry = co_await FetchEntry(&tenure_.core, source, tenure_.partition(), slot);
+  absl::StatusOr<Entry> entry = co_await FetchEntry(&tenure_.core, source, tenure_.partition(), position);
   if (!entry.ok()) co_return entry.status();
   if (entry->header.batch != batch) co_return absl::AbortedError("a later entry has turned up");
   co_return std::make_shared<Sent>(Sent{.message = {.entry = *std::move(entry)}});

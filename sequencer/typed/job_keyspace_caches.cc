@@ -66,7 +66,7 @@ void JobKeyspace::NoteRead(std::string_view key, bool hit) {
 
 bool JobKeyspace::CacheHasCapacityFor(int64_t growth) const {
   const CacheTable& table = cache_->table;
-  if (!flushes_) return table.HasRoomFor(static_cast<size_t>(std::max<int64_t>(unevictable_growth_ + growth, 0)));
+  if (!flushes_) return table.HasCapacityFor(static_cast<size_t>(std::max<int64_t>(unevictable_growth_ + growth, 0)));
   size_t bytes = 0;
   for (const Use& use : used_) bytes += use.key->HeldCacheBytes();
   return bytes <= table.settings().bytes_max;

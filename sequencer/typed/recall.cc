@@ -41,7 +41,7 @@ absl::StatusOr<RecallReply> ReadRecallAnswer(const Tenure& tenure, const Votes::
   }
   EntryReports* const entries = &recalled->entries;
   entries->members.push_back(answer.member);
-  entries->slots.push_back(report.slots);
+  entries->windows.push_back(report.window);
   entries->closed = std::max(entries->closed, report.closed);
   return RecallReply::Decode(report.recall, tenure.partition());
 }

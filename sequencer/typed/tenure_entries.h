@@ -21,8 +21,8 @@ class Tenure;
 // The windows of the holders that have promised a new term.
 struct EntryReports {
   std::vector<MemberId> members;
-  std::vector<EntryWindow> slots;  // The window of each of `members`, in the same order.
-  Era closed;                      // The newest closed era that any of the holders has reported.
+  std::vector<EntryWindow> windows;  // The window of each of `members`, in the same order.
+  Era closed;                        // The newest closed era that any of the holders has reported.
 };
 
 // Locates a record of a batch among the loaded keys.

@@ -147,7 +147,7 @@ Task<void> SiteBarriers::Poll(std::shared_ptr<Attempt> attempt, MemberId member)
     const auto is_of_state = [version](const BarrierTicket& ticket) { return ticket.state == version; };
     const bool fits = reply.ok() && std::ranges::all_of(reply->tickets, is_of_state);
     if (fits && reply->done) {
-      tally.NoteFlushed(member);
+      tally.NoteShipped(member);
       break;
     }
     if (reply.ok()) call.tickets = fits ? std::move(reply->tickets) : std::vector<BarrierTicket>();

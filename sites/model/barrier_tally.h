@@ -40,7 +40,7 @@ class BarrierTally {
     open_.erase(member);
     excluded_.insert(member);
   }
-  void NoteFlushed(MemberId member) { open_.erase(member); }
+  void NoteShipped(MemberId member) { open_.erase(member); }
 
   bool IsMet() const { return excluded_.size() + open_.size() <= spare_; }
   bool IsHopeless() const { return excluded_.size() > spare_; }

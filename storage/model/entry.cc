@@ -77,7 +77,7 @@ const EntryHeader* EntryWindow::Find(const BatchName& batch) const {
 }
 
 void EntryWindow::Merge(const EntryHeader& header) {
-  EntryHeader& stored = headers[header.slot()];
+  EntryHeader& stored = headers[header.position()];
   if (header.ballot > stored.ballot) stored = header;
 }
 
@@ -103,9 +103,9 @@ absl::StatusOr<Entry> Entry::FromRecord(std::string_view bytes) {
   return entry;
 }
 
-RecordKey EntryRecordKey(PartitionId partition, size_t slot) {
+RecordKey EntryRecordKey(PartitionId partition, size_t position) {
   RecordKey key{partition, kPromiseBucket, std::string(PartitionTag(partition))};
-  key.key.push_back(static_cast<char>('0' + slot));
+  key.key.push_back(static_cast<char>('0' + position));
   return key;
 }
 

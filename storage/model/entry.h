@@ -43,7 +43,7 @@ struct EntryHeader {
   BatchName previous;
 
   // Returns which of a replica's two entry records, 0 or 1, stores this entry.
-  size_t slot() const { return index % kEntryWindowSize; }
+  size_t position() const { return index % kEntryWindowSize; }
   // Returns whether each batch up to this entry is applied on a majority, or never will be.
   bool IsAtRest() const { return !opens && batch.empty() && previous.empty(); }
   // Like IsAtRest, but considers only the batches that were made before round `era` of tombstone collection.
@@ -65,8 +65,8 @@ struct EntryWindow {
   const EntryHeader& newest() const { return headers[headers[1].ballot > headers[0].ballot ? 1 : 0]; }
   // Returns the header that carries `batch`, or null if neither does.
   const EntryHeader* Find(const BatchName& batch) const;
-  // Stores `header` at header.slot(), unless the header already there has an equal or higher ballot. Merging the two
-  // entry records would give the same result.
+  // Stores `header` at header.position(), unless the header already there has an equal or higher ballot. Merging the
+  // two entry records would give the same result.
   void Merge(const EntryHeader& header);
 };
 
@@ -83,7 +83,7 @@ struct Entry {
 // Returns the key of one of the two records in which a replica stores the partition's last entries. They are ordinary
 // records of the partition. So a repair, a move or the rebuilding of a lost disk also copies each batch that is not yet
 // applied, and copies it whole.
-RecordKey EntryRecordKey(PartitionId partition, size_t slot);
+RecordKey EntryRecordKey(PartitionId partition, size_t position);
 // Returns whether this is the key of an entry record.
 bool IsSlot(BucketId bucket, std::string_view key);
 

@@ -259,7 +259,7 @@ absl::StatusOr<std::string> SlotAgain(const std::string& bytes) {
 
 std::string ReportAnswer() {
   EntryReport report{.closed = Era(4), .recall = RecallAnswer(), .unbroken_until = 6, .unbroken_for = kBudget};
-  report.slots.Merge(kOpening);
+  report.window.Merge(kOpening);
   return report.Encode();
 }
 

@@ -181,8 +181,8 @@ void EntryHolder::DropUnneeded(PartitionId partition) {
 // An entry replaces the stored one only with a greater ballot. Its record never expires.
 std::optional<Overwrite> EntryHolder::OverwriteOfEntryRecord(PartitionId partition, const EntryHeader& header) {
   const Partition& known = partitions_[partition];
-  const std::optional<RecordSummary>& stored = known.stored[header.slot()];
-  if (!stored.has_value() || header.ballot <= known.window.headers[header.slot()].ballot) return std::nullopt;
+  const std::optional<RecordSummary>& stored = known.stored[header.position()];
+  if (!stored.has_value() || header.ballot <= known.window.headers[header.position()].ballot) return std::nullopt;
   return Overwrite{*stored, {.kind = KeyKind::Lasting()}};
 }
 
@@ -201,7 +201,7 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
   const bool complete = !needs_previous || previous != nullptr;
 
   BatchReplica::Merges merges{.stores = offer.message.stores, .own = offer.own};
-  merges.records.push_back({EntryRecordKey(partition, header.slot()), offer.message.entry.ToRecord(partition)});
+  merges.records.push_back({EntryRecordKey(partition, header.position()), offer.message.entry.ToRecord(partition)});
   merges.overwrites.push_back(OverwriteOfEntryRecord(partition, header));
   merges.written = [this, own = offer.own, term = TermOf(header.previous.id)](
                        const RecordKey& key, const std::optional<RecordSummary>& stored) {
@@ -243,7 +243,7 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
 
 void EntryHolder::Settle(const Place& place, EntryMessage message, Done done) {
   // A batch that lies in the window was admitted to the disk before, so a nearly full disk must not refuse it now.
-  const bool stores = message.stores && Slots(place.partition).Find(message.entry.header.batch) == nullptr;
+  const bool stores = message.stores && Window(place.partition).Find(message.entry.header.batch) == nullptr;
   if (absl::Status admitted = place_.local.AdmitWrite(/*tombstone=*/!stores); !admitted.ok()) {
     return done(std::move(admitted));
   }
@@ -311,7 +311,7 @@ absl::Status EntryHolder::CheckInvariants(PartitionId partition) const {
   for (size_t position = 0; position < kEntryWindowSize; ++position) {
     const EntryHeader& header = known->window.headers[position];
     if (header.ballot == 0) continue;
-    HENGE_INVARIANT(header.slot() == position);
+    HENGE_INVARIANT(header.position() == position);
     HENGE_INVARIANT(header.batch.id <= header.ballot && header.previous.id < header.ballot);
     HENGE_INVARIANT(header.batch.empty() || header.previous.id < header.batch.id);
   }

@@ -50,7 +50,7 @@ class EntryHolder {
   // Reads the partition's window from the store, once in each process. The three functions after IsLoaded() need it.
   void Load(PartitionId partition, Done done);
   bool IsLoaded(PartitionId partition) { return partitions_[partition].loaded; }
-  const EntryWindow& Slots(PartitionId partition) { return partitions_[partition].window; }
+  const EntryWindow& Window(PartitionId partition) { return partitions_[partition].window; }
   // Returns the id of the oldest batch that may be acknowledged and that this store holds only as an entry, or 0.
   uint64_t OldestPending(PartitionId partition);
   // Returns what a new sequencer needs to know of this holder. `recall` is passed on as it is.

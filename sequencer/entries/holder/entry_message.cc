@@ -81,7 +81,7 @@ absl::StatusOr<EntryMessage> EntryMessage::Decode(std::string_view bytes) {
 std::string EntryReport::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
-  for (const EntryHeader& header : slots.headers) header.Write(&out);
+  for (const EntryHeader& header : window.headers) header.Write(&out);
   out.Varint(closed.value());
   out.String(recall);
   out.Varint(unbroken_until);
@@ -92,7 +92,7 @@ std::string EntryReport::Encode() const {
 absl::StatusOr<EntryReport> EntryReport::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   EntryReport report;
-  for (EntryHeader& header : report.slots.headers) header = EntryHeader::Read(&in);
+  for (EntryHeader& header : report.window.headers) header = EntryHeader::Read(&in);
   report.closed = Era(static_cast<uint32_t>(in.VarintUpTo(UINT32_MAX)));
   report.recall = in.String();
   report.unbroken_until = in.Varint();

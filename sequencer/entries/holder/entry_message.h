@@ -40,7 +40,7 @@ inline constexpr std::string_view kLacksPrevious = "\x01";
 
 // The answer to a kReport.
 struct EntryReport {
-  EntryWindow slots;
+  EntryWindow window;
   Era closed;          // The holder takes no new batch of an earlier era (T44).
   std::string recall;  // An encoded RecallReply.
   // The holder has applied each batch below this index that was committed within the last `unbroken_for`. So it can

@@ -98,7 +98,7 @@ bool CacheTable::MayEvict(bool expires) const {
          (expires && policy != EvictionPolicy::kNoEviction);
 }
 
-bool CacheTable::HasRoomFor(size_t bytes) const {
+bool CacheTable::HasCapacityFor(size_t bytes) const {
   if (!MayEvict(/*expires=*/false)) bytes += usage_->lasting + usage_->reserved;
   if (!MayEvict(/*expires=*/true)) bytes += usage_->expiring;
   return bytes <= settings_.bytes_max;

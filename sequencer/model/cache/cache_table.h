@@ -70,7 +70,7 @@ class CacheTable {
   // Returns whether the policy may evict a key with, or without, an expiry.
   bool MayEvict(bool expires) const;
   // Returns whether `bytes` more would fit after evicting all that the policy allows.
-  bool HasRoomFor(size_t bytes) const;
+  bool HasCapacityFor(size_t bytes) const;
 
   // Applies a batch, after which the table has no older copy of the batch's keys. Stores the new values only if
   // `may_store` is true, the batch's ballot exceeds all earlier ballots, and the values fit. Otherwise the keys are

@@ -27,10 +27,10 @@ enum class SwapStep : uint8_t {
   kSwapped = 6,      // answer once the source is replaced here or, with a `number`, has had that exchange
   kProgress = 7,     // report the conversion's progress, and the commands that have recently crossed slots here
   // From cluster version 0.5 on:
-  kStore = 8,    // store `copies` in `partition`; `taken` numbers these calls
-  kItems = 9,    // return a cache's items for the first keys of `copies`, at least one
-  kSettle = 10,  // like kQuiet, but first become sequencer, which resolves earlier sequencers' unfinished batches
-  kRoom = 11,    // answer if no backup is beginning here, and the disk has `taken` bytes free
+  kStore = 8,       // store `copies` in `partition`; `taken` numbers these calls
+  kItems = 9,       // return a cache's items for the first keys of `copies`, at least one
+  kSettle = 10,     // like kQuiet, but first become sequencer, which resolves earlier sequencers' unfinished batches
+  kCheckDisk = 11,  // answer if no backup is beginning here, and the disk has `taken` bytes free
   // From cluster version 0.6 on:
   kShards = 12,  // tell the number of this member's shards
 };
@@ -101,8 +101,8 @@ struct ConversionProgress {
 struct SwapAnswer {
   std::vector<RecordKey> changed = {};  // The changed records, oldest first.
   // The number of changed records that didn't fit into `changed`. Three steps reuse the field. For kTrack with a shard,
-  // it counts the member's further shards. For kRoom, it is the size of `partition` in bytes. For kShards, it counts
-  // all of the member's shards.
+  // it counts the member's further shards. For kCheckDisk, it is the size of `partition` in bytes. For kShards, it
+  // counts all of the member's shards.
   uint64_t left = 0;
   ConversionProgress progress = {};
   std::vector<CrossSlotUse> crossed = {};

@@ -166,7 +166,7 @@ void PlantedTermsTransport::Spoil(const VoteRequest& vote, VoteReply* reply) con
   }
   if (bug_ == PlantedBug::kAdoptOwn && kind == VoteKind::kReport && reply->granted) {
     EntryReport report = *EntryReport::Decode(reply->object);
-    report.slots = {};
+    report.window = {};
     reply->object = report.Encode();
   }
   if (bug_ == PlantedBug::kUnappliedBatches && kind == VoteKind::kEntry) reply->object.clear();

@@ -135,8 +135,8 @@ TEST_F(CacheTableTest, VolatilePoliciesSpareKeysWithoutATtl) {
     Configure(policy);
     for (int key = 0; key < 5 * kRoom; ++key) Put(key, key < 100 ? 0 : key < 110 ? 9000 : 5000);
     EXPECT_EQ(Held(110), policy == kVolatileTtl ? 110 : 100);
-    EXPECT_TRUE(table_.HasRoomFor(100 * CacheEntry::MemoryFor(16)));
-    EXPECT_FALSE(table_.HasRoomFor(101 * CacheEntry::MemoryFor(16)));
+    EXPECT_TRUE(table_.HasCapacityFor(100 * CacheEntry::MemoryFor(16)));
+    EXPECT_FALSE(table_.HasCapacityFor(101 * CacheEntry::MemoryFor(16)));
   }
 }
 
@@ -145,7 +145,7 @@ TEST_F(CacheTableTest, NoEvictionFreesOnlyExpiredKeys) {
   for (int key = 0; key < kRoom + 10; ++key) Put(key, key < 10 ? 9000 : 5000);
   Tidy();
   EXPECT_EQ(Held(kRoom + 10), kRoom + 10);
-  EXPECT_FALSE(table_.HasRoomFor(1));
+  EXPECT_FALSE(table_.HasCapacityFor(1));
   now_.wall_ms = 5000;
   Tidy();
   EXPECT_EQ(losses_[CacheTable::Loss::kExpired], kRoom);

@@ -133,10 +133,10 @@ TEST(FlushTallyTest, S14AllMembersButOneLessThanWMustFlush) {
   ClusterState state = *MakeInitialState("token", 3, members);
   BarrierTally tally(state, /*by_all=*/false);
   tally.Exclude(MemberId(1));
-  tally.NoteFlushed(MemberId(2));
-  tally.NoteFlushed(MemberId(3));
+  tally.NoteShipped(MemberId(2));
+  tally.NoteShipped(MemberId(3));
   EXPECT_FALSE(tally.IsMet() || tally.IsHopeless());
-  tally.NoteFlushed(MemberId(4));
+  tally.NoteShipped(MemberId(4));
   EXPECT_TRUE(tally.IsMet());
 
   ClusterState bereft = state;
