@@ -164,7 +164,8 @@ class CoordinationRun {
       }
       HENGE_RETURN_IF_ERROR(arrivals.Await(options_.watchers));
       HENGE_ASSIGN_OR_RETURN(const double kib, ResidentKib());
-      // Only the first bucket is judged: the watchers of the second would reuse the memory that the first has freed.
+      // Checks the memory only for the first bucket. The watchers of the second bucket reuse the memory that the first
+      // bucket's watchers have freed, so their figure would be too low.
       if (bucket == std::string_view(kLinearizable)) {
         Judge("KiB of the nodes for each idle watcher", (kib - kib_before) / options_.watchers, kWatcherKibMax);
       }

@@ -36,8 +36,8 @@ class Resource {
  public:
   void Enter(const std::shared_ptr<Lock>& lock) {
     const std::lock_guard guard(mutex_);
-    // The order of the two checks matters. `lock` was granted before the first. If it is still held at the second, it
-    // was held during the first.
+    // The order of the next two calls of held() matters. `lock` was granted before the first call. If `lock` is still
+    // held at the second call, it was also held during the first, which asks about the previous lock.
     const bool other_holds = last_ != nullptr && last_->held();
     if (!lock->held()) return;
     EXPECT_FALSE(other_holds) << "tokens " << last_->token() << " and " << lock->token() << " are held at once";
@@ -100,7 +100,8 @@ class HengedLockFault : public ::testing::Test {
     AwaitGrantsToAll("while a sequencer is dead");
     ASSERT_TRUE(cluster_.Start(owners[0]) && cluster_.AwaitWhole(owners[0]));
 
-    // First the sequencer is cut off alone, then with a majority of the lock's owners.
+    // The sequencer is cut off from the other nodes twice: first by itself, then together with a second owner, which
+    // gives it a majority of the lock's owners.
     for (const int cut : {1, 2}) {
       const std::vector<int> side(owners.begin(), owners.begin() + cut);
       std::vector<int> other;

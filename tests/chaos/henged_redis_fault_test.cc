@@ -99,7 +99,8 @@ class HengedRedisFault : public ::testing::Test {
     }
   }
 
-  // Splits the network. The smaller side has one owner of the database and one fallback.
+  // Splits the network. The smaller side has two nodes: one owner of the database's partition, and one node that may
+  // stand in for an owner.
   void Split() {
     const auto key = ExplainKey(cluster_.client_address(0), "redis-0", "count", std::chrono::seconds(10));
     ASSERT_TRUE(key.ok()) << key.status();

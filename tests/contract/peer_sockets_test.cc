@@ -105,8 +105,8 @@ class PeerSocketsTest : public ::testing::Test {
     return Eventually([&] { return caller_->hub().Peers()[0].last_error.find(text) != std::string::npos; });
   }
   Reply Call(PeerRequest request, int shard = 0) { return CallFrom(*caller_, shard, callee_id_, std::move(request)); }
-  // Returns the greeting and the hello of an additional socket of the caller's process. That socket replaces no
-  // existing one.
+  // Returns the first bytes that the caller's process sends on a new socket: the greeting and the hello frame. They
+  // name a shard that has no socket yet, so the new socket replaces none.
   std::string Opening() const {
     const std::string hello = HelloFragment(IdentityIn(*ring_, "a", 1), callee_id_);
     return SocketGreeting(7) + std::string(FrameHeader(hello.size()).data(), kFrameHeaderBytes) + hello;

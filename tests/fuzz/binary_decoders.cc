@@ -1,4 +1,5 @@
-// Fuzz targets for the formats on disk and between nodes. A new golden format is fuzzed without a change here.
+// Fuzz targets for the formats on disk and between nodes. A format that is added to tests/golden is fuzzed without a
+// change here.
 #include <utility>
 
 #include "core/base/check.h"
@@ -16,8 +17,8 @@ namespace {
 
 using Again = absl::StatusOr<std::string> (*)(const std::string&);
 
-// Returns a check that a decoder accepts its own result after that is encoded again. Empty input is exempt: it may mean
-// an absent record, which is never written.
+// Returns a check that decodes its input, encodes the result, and expects the decoder to accept those new bytes. Empty
+// input is exempt: it may mean an absent record, which is never written.
 std::function<bool(std::string_view)> RoundTrip(Again again) {
   return [again](std::string_view bytes) {
     const absl::StatusOr<std::string> written = again(std::string(bytes));

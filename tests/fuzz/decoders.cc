@@ -5,8 +5,8 @@
 
 namespace henge::fuzz {
 
-// The linker replaces Hash64 with this function. No mutation would get past a real checksum, but a peer or a client can
-// compute one.
+// The linker replaces Hash64 with this function, so that checksums are constant. The fuzzer's mutations would never
+// pass a real checksum, but a faulty peer or client can send bad data with a correct one.
 uint64_t ConstantHash(std::string_view bytes,
                       uint64_t seed) asm("__wrap__ZN5henge6Hash64ESt17basic_string_viewIcSt11char_traitsIcEEm");
 uint64_t ConstantHash(std::string_view /*bytes*/, uint64_t /*seed*/) { return 1; }

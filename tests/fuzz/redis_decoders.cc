@@ -73,7 +73,8 @@ bool AnswersInAnyPieces(std::string_view bytes) {
   return !replies.empty() && replies.find("ERROR") == std::string::npos;
 }
 
-// Returns `value` as a payload for RESTORE. The checksum is added here, because no mutation would get past it.
+// Returns `value` as a payload for RESTORE. The checksum is computed here, because the fuzzer would never guess a valid
+// one.
 std::string PayloadOfValue(std::string_view value, int version) {
   std::string payload(value);
   AppendLittleEndian(version, 2, &payload);

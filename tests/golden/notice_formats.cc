@@ -1,5 +1,5 @@
-// The messages between members, other than their calls on keys: pieces of large frames, notices of large work, and the
-// questions of their Redis ports.
+// Samples of the messages between members that don't read or write keys: pieces of large frames, notices that a call
+// needs much work, and the queries between the members' Redis ports.
 #include <optional>
 #include <string>
 #include <string_view>

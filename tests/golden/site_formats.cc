@@ -117,7 +117,8 @@ MemberBacklog Backlog() {
 
 CutPart Part() { return {kEast, MemberId(2), 11, 9, 1, true, false, Records(), false, 64, 90, {"a", "z"}}; }
 
-// Returns the outline of a record, and the record's patch for a site that already has the second chunk.
+// Returns two forms of one large record: its outline, which lists the hashes of its chunks, and its patch for a site
+// that already has the second chunk.
 std::vector<SharedRecord> OutlineAndPatch() {
   SharedRecord record = Records().records.front();
   for (int i = 0; i < 100; ++i) record.object += std::to_string(i);

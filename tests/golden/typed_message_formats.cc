@@ -91,8 +91,8 @@ std::string RecallAnswer() {
 
 std::string RecordOf(const KeyState& state) { return state.ToRecord(Key(), kNowMs).Encode(); }
 
-// Returns the record of a linearizable key after a Redis command. The remembered write has 16 in its version field,
-// which means that its number field holds the integer reply.
+// Returns the record of a linearizable key after a Redis command. The record keeps the command's reply for retries. The
+// stored reply has 16 in its version field, which means that its number field holds an integer reply.
 std::string CommandState() {
   constexpr uint64_t kBallot = (uint64_t{3} << 32) + 8;
   return RecordOf({.ballot = kBallot,

@@ -23,8 +23,9 @@ class BackupCommand {
     return answer.value_or(absl::DeadlineExceededError("the order got no answer"));
   }
 
-  // Returns the node's backup work. With a name, the call acts like `henge backup list` or a second `create`. Without a
-  // name, it acts like the command that waits for the work.
+  // Returns the state of the node's last backup or restore. With a name, the call acts like `henge backup list` or a
+  // second `henge backup create`. Without a name, it acts like the command that waits for the result, and only such
+  // polls keep the work going.
   std::optional<BackupWork> Look(const std::optional<std::string>& name) {
     std::optional<BackupWork> work;
     bool done = false;

@@ -1,4 +1,5 @@
-// Moves of partitions with many records in a segment: their rates, and what a former owner sends (P28).
+// Tests moves of partitions that have many records in one segment (one leaf of the Merkle tree): the speed of the move,
+// and which records a former owner sends (P28).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -37,7 +37,7 @@ struct Planted {
   const char* name;
   PlantedBug bug;
   const char* invariant;
-  uint64_t first_seed;  // The search begins at this seed. It is known to show the bug, which saves time.
+  uint64_t first_seed;  // The first seed to try. This seed is known to show the bug, which saves time.
 };
 
 class LinearizablePlantedTest : public ::testing::TestWithParam<Planted> {};

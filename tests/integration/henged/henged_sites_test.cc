@@ -110,7 +110,7 @@ class HengedSites : public ::testing::Test {
     ASSERT_TRUE(site.node->AwaitReady()) << site.node->Stderr();
   }
 
-  // Takes all steps by which west joins east except the last. Returns the ticket for the last step.
+  // Runs all but the last step by which the site west joins the site east. Returns the ticket that the last step needs.
   absl::StatusOr<std::string> Admit(const std::string& address) const {
     HENGE_ASSIGN_OR_RETURN(const SitesView invited, east_.Take({Order::kInvite}));
     HENGE_ASSIGN_OR_RETURN(const SitesView applied, west_.Take({Order::kApply, "west", {}, invited.ticket}));

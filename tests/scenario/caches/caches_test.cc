@@ -179,8 +179,8 @@ TEST_F(CacheScenario, ListsAndFlushesKeysThatItsSequencerLacks) {
   EXPECT_EQ(Hits(other_), 0);
 }
 
-// The restarted sequencer can't tell that the two other owners hold the key "hidden", so no listing of keys includes
-// it.
+// The restarted sequencer doesn't know that the two other owners still hold the key "hidden", so no listing of keys
+// includes that key. A flush must delete it all the same.
 TEST_F(CacheScenario, T27AFlushInATransactionOrScriptReachesKeysThatLookAbsent) {
   Order({.name = "one", .kind = "cache", .placement = "together", .redis_db = 1, .max_memory_bytes = 1 << 20});
   const std::vector<int> owners = scene_.Owners(std::string(PartitionTag(*FindDatabase(State(1), 1)->tablets.home())));
@@ -235,7 +235,8 @@ TEST(CacheSeedsTest, ABugInEachRuleIsFound) {
   for (const PlantedBug bug :
        {kUnconfirmedReads, kMinorityHits, kLateBatches, kLocalDeletes, kLocalFlushes, kBlindPatches}) {
     bool found = false;
-    // Only one seed in several hundred has a read at a deposed sequencer that the checker can detect.
+    // For the bug kUnconfirmedReads, only one seed in several hundred makes a replaced sequencer serve a stale read
+    // that the checker can detect.
     const uint64_t first_seed = bug == kUnconfirmedReads ? 319 : 1;
     for (uint64_t seed = first_seed; seed < first_seed + 300 && !found; ++seed) {
       WorldOptions options = WorldOptions::FromSeed(seed, Profile::kCaches);

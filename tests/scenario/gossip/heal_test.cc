@@ -25,8 +25,8 @@ using std::chrono::seconds;
 
 enum class Fault : uint8_t { kCut, kCutOutbound, kCutInbound, kFreeze, kRestart, kCutAndRestart };
 
-// A cluster whose first `victims` nodes suffer a fault repeatedly. The faults' durations cover each phase of a
-// suspicion.
+// A cluster whose first `victims` nodes suffer a fault repeatedly. The faults vary in length, so that one ends in each
+// phase between a node's first missed ping and its being declared dead.
 class Trial {
  public:
   Trial(GossipOptions options, int victims)
@@ -78,7 +78,8 @@ class Trial {
     for (int node = 0; node < victims_; ++node) {
       if (fault == Fault::kRestart) Restart(node);
     }
-    // The restarted node asks for whole gossip tables just when they hold the most wrong verdicts.
+    // The restarted node fetches its peers' whole membership tables just when those tables list the most healthy nodes
+    // as dead.
     if (fault == Fault::kCutAndRestart) Restart(nodes_ - 1);
   }
 
@@ -133,7 +134,8 @@ TEST(HealOfMixedClusterTest, P60_TheVerdictsOfRelease05AreNotBelieved) {
   }
 }
 
-// A node of release 0.5 doubts a verdict only if it arrives in a push-pull.
+// A node of release 0.5 believes a report that a member is dead, unless the report arrives in a full exchange of tables
+// (a push-pull). So ordinary gossip must not carry such reports.
 TEST(HealOfMixedClusterTest, P60_Release05IsToldNoVerdictOnAThirdMember) {
   Trial trial({.nodes = 5, .seed = 3}, 2);
   int verdicts = 0;
@@ -146,7 +148,8 @@ TEST(HealOfMixedClusterTest, P60_Release05IsToldNoVerdictOnAThirdMember) {
   EXPECT_EQ(verdicts, 0);
 }
 
-// The planted bug turns Lifeguard off. Then no suspect is challenged, and refutations in a large cluster come too late.
+// The planted bug turns off Lifeguard, the extension of SWIM. No node then pings a suspected member to let it refute
+// the suspicion, and in a large cluster refutations by gossip come too late.
 TEST(HealCheckerTest, P60_SuspicionsThatRunOutUnchallengedAreFound) {
   Trial trial({.nodes = 100, .seed = 4, .swim = {.lifeguard = false}}, 40);
   EXPECT_GT(trial.Run(Fault::kCut, 2), 0);

@@ -1,4 +1,4 @@
-// The master that the members name to Sentinel's clients, through restarts and broken links.
+// Tests which node the members report as the master to Redis Sentinel clients, through restarts and broken links.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -27,7 +27,8 @@ class SentinelScenarioTest : public ::testing::Test {
     scene_.Run(kChannelTimeout);
   }
 
-  // Gives a node a SentinelBoard. A member that is cut off still claims to serve, like a real member that serves alone.
+  // Gives a node a SentinelBoard. A node that is cut off still reports that it serves clients, like a real node that
+  // serves without a majority.
   void AddBoard(int number) {
     Node& node = scene_.node(number).node();
     const auto reaches = [this, &node](MemberId member) {
@@ -168,7 +169,7 @@ TEST_F(SentinelScenarioTest, ASlowMasterOutlastsAFalseSuspicion) {
   EXPECT_EQ(NamedBy(other_), first_);
 }
 
-// The network heals while the isolated member is still spreading its verdicts on the others.
+// The network heals while the isolated member is still gossiping that the other members are dead.
 TEST_F(SentinelScenarioTest, P60_TheMasterStaysWhenAnotherMemberReturns) {
   const MemberId master(static_cast<uint32_t>(first_));
   for (int length = 4; length <= 16; ++length) {

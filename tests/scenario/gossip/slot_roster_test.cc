@@ -1,4 +1,5 @@
-// The members' copies of the slot roster, through restarts and broken links.
+// Tests the members' copies of the slot roster (which node answers KEYS and SCAN for which slots), through restarts and
+// broken links.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -1,4 +1,5 @@
-// Puts and deletes that replace a key's values, and the contexts in their receipts, on whole nodes (P50 to P53).
+// Tests puts and deletes that replace all of a key's values, and the contexts in their replies, on whole nodes (P50 to
+// P53).
 #include <gtest/gtest.h>
 
 #include <string>
@@ -80,7 +81,8 @@ TEST(ReplaceTest, P50AStrictWriteReadsFirst) {
   EXPECT_EQ(AllValues(s, "k"), Values{"new"});
 }
 
-// The acks arrive after the attempt's deadline. By then the client may have written again through another node.
+// The replicas' acks arrive after the attempt's deadline. By then the client may have written again through another
+// node, so the coordinator must not go on to replace further values.
 TEST(ReplaceTest, P51NoSecondRoundBeginsLateAndTheRetryMakesUpForIt) {
   Scene s({.nodes = 3});
   Begin(s);
@@ -143,7 +145,7 @@ TEST(ReplaceTest, P53ADeleteThatKnowsNothingOfTheOwnersIsRefused) {
     EXPECT_TRUE(absl::IsUnavailable(deleted.status)) << deleted.status;
     EXPECT_EQ(deleted.outcome, MutationOutcome::kNotApplied);
   }
-  // This context covers what the owners hold, so the delete needs none of them.
+  // This context covers the versions that the owners hold, so the delete succeeds without reaching any owner.
   EXPECT_TRUE(s.Delete(other, "k", {.context = oldest.context}).status.ok());
   s.Heal();
   ASSERT_TRUE(s.Until([&s] { return s.Hints() == 0; }, seconds(120)));

@@ -60,8 +60,8 @@ TEST_F(RangeCallsScenario, APageAsksOnePartitionOnceAndNeedsNoOtherNode) {
 
 class RangeQuorumScenario : public RangeScene {
  protected:
-  // Checks whether a range and a scan are served. A sloppy range needs one owner, and R nodes including the two
-  // fallbacks. A strict range and any scan need R owners.
+  // Checks that a range read and a scan succeed exactly when they have their quorum. A sloppy range read needs R nodes,
+  // of which one must be an owner and two may be fallbacks. A strict range read and any scan need R owners.
   void ExpectServed(const std::string& bucket, int r, bool strict, const Keys& keys, int live_owners) {
     SCOPED_TRACE(absl::StrCat(bucket, " with ", live_owners, " owners"));
     const RangeResult page = Page(others_[0], {.bucket = bucket, .prefix = bucket + "{u1}"});
@@ -121,7 +121,7 @@ TEST_F(RangeQuorumScenario, P57ASloppyRangeSeesWhatFallbacksKeepForTheLastOwner)
   scene_.node(owners_[0]).Kill();
   scene_.node(owners_[1]).Kill();
   scene_.Start(owners_[2]);
-  // Only the fallback without hints can reach the owner, so no hint is delivered.
+  // Cuts the owner off from the fallback node that keeps its hints, so that no hint is delivered.
   const bool first_keeps = scene_.node(others_[0]).hint_figures().hints > 0;
   scene_.CutBoth(owners_[2], others_[first_keeps ? 0 : 1]);
   const int via = others_[first_keeps ? 1 : 0];

@@ -46,9 +46,9 @@ void Change(Scene& scene, uint32_t replicas) {
   ASSERT_FALSE(ChangesReplicas(RingOf(scene)->state()));
 }
 
-// A key's owners are about to fall from five to three. Two owners that stay are cut off from the other three. Those
-// three are a majority before the change, and the two are a majority after it. n1 doesn't own the key, and reaches all
-// nodes.
+// A cluster in which a key's owners are about to be reduced from five to three. Two of the owners that will stay are
+// cut off from the other three owners. The group of three is a majority before the change, and the group of two is a
+// majority after it. Node n1 doesn't own the key, and reaches all nodes.
 class FallingScene {
  public:
   explicit FallingScene(PlantedBug bug = PlantedBug::kNone) : scene_(OptionsOf(bug, &watch_)) {
@@ -85,8 +85,8 @@ class FallingScene {
   }
   ClientReply Call(int node, const ClientRequest& request) { return scene_.Call(node, request, seconds(4)); }
 
-  // Writes while the two owners are cut off. The majority then has the counter at 2 and the versioned key at "new". The
-  // two know only 1 and "old".
+  // Writes while two of the five owners are cut off. The other three then have the counter at 2 and the versioned key
+  // at "new". The two cut-off owners still have 1 and "old".
   void WriteBesideTheTwo() {
     const ClientReply old = scene_.Put(third_, key_, "old", {.quorum = 5, .strict = true});
     ASSERT_EQ(old.status, absl::OkStatus());
@@ -166,7 +166,8 @@ TEST(ReplicaChangeScenario, P58WithoutTheRuleAcknowledgedWritesAreMissed) {
   EXPECT_THAT(falling.violations(), Contains(Field(&Violation::invariant, "I14")));
 }
 
-// The two owners that were cut off have gathered the record, but not the memory of the writes that led to it (T8).
+// The two owners that were cut off have copied the record, but not the other owners' memory of recent writes, by which
+// a retry is recognized (T8).
 TEST(ReplicaChangeScenario, P58ARetryFromBeforeTheFallDoesNotCountTwice) {
   FallingScene falling;
   Scene& scene = falling.scene();
@@ -227,7 +228,8 @@ TEST(ReplicaChangeScenario, P32TheSurvivorsOfAChangeRecoverAndGoOn) {
   for (const std::string& key : keys) EXPECT_THAT(scene.Get(1, key, {.strict = true}).values, ElementsAre(key));
 }
 
-// A member that stops being an owner still has the journal of its unshipped writes (S7, S12).
+// A member that stops being an owner still has its journal of the writes that it has not yet sent to the other site
+// (S7, S12).
 TEST(ReplicaChangeScenario, WritesThatWaitForAnotherSiteCrossAfterEachChange) {
   constexpr int kKeys = 20;
   SiteScenes sites(/*seed=*/1, {});

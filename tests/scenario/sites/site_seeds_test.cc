@@ -26,11 +26,14 @@ TEST_P(SiteSeedsTest, AllSitesKeepTheirPromises) {
 
 INSTANTIATE_TEST_SUITE_P(Few, SiteSeedsTest, ::testing::Range<uint64_t>(1, 5));
 INSTANTIATE_TEST_SUITE_P(Many, SiteSeedsTest, ::testing::Range<uint64_t>(5, 25));
-// A standby compares a partition with a third site while it applies a staged cut (S32).
+// In this seed a standby site compares a partition with a third site, while it applies a snapshot that arrived in
+// several parts (S32).
 INSTANTIATE_TEST_SUITE_P(Relay, SiteSeedsTest, ::testing::Values<uint64_t>(1031));
-// The sites begin to use cuts between an offer and its shipment (S6).
+// In this seed an upgrade switches the sites to sending consistent snapshots, after one site has offered records and
+// before it sends them (S6).
 INSTANTIATE_TEST_SUITE_P(Upgrade, SiteSeedsTest, ::testing::Values<uint64_t>(1727));
-// A move brings a deleted key with siblings to the node that leads its reaping (S26).
+// In this seed a partition moves, and brings a deleted key with concurrent versions to the node that must erase the
+// key's tombstones (S26).
 INSTANTIATE_TEST_SUITE_P(Move, SiteSeedsTest, ::testing::Values<uint64_t>(1134));
 
 class StorySeedsTest : public ::testing::TestWithParam<uint64_t> {

@@ -21,7 +21,8 @@ using Action = SiteOrder::Action;
 constexpr int kEast = 0;
 constexpr int kWest = 1;
 
-// Refuses the last step of each joint round, the erasure, so that it never reaches the other sites.
+// Refuses the last step of each round in which the sites erase tombstones together, so that the other sites never get
+// the order to erase.
 class LostErasures final : public SiteTap {
  public:
   std::optional<std::string> OnSend(LinkTrip* trip) override {
@@ -191,7 +192,7 @@ TEST_F(SitesTest, S25WritesAtBothSitesToALargeSortedSetLoadNoPage) {
   const uint64_t before = loads();
   ASSERT_GT(before, 0U);
   for (int step = 0; step < 200; ++step) {
-    // The deletes make a joint round of reaping run during the increments.
+    // The deletes make the sites run a round of tombstone erasure during the increments.
     if (step % 50 == 0) Web(kWest, {"DEL", absl::StrCat(step)});
     for (const int site : {kEast, kWest}) Web(site, {"ZINCRBY", "board", "1", absl::StrCat(step % 20 * 97)});
     sites_.Run(milliseconds(5));
@@ -448,8 +449,8 @@ void RunWithGarbledLink(uint64_t seed, uint64_t* shipped_records) {
 
 class GarbledLinkTest : public ::testing::TestWithParam<uint64_t> {};
 
-// A garbled floor may leave a site behind for good (S19). The test then repeats with new sites, until enough records
-// have passed the garbler.
+// A garbled round number of tombstone erasure can make a site believe that it runs on old disks, which stops its links
+// for good (S19). The test then repeats with new sites, until enough records have passed the Garbler.
 TEST_P(GarbledLinkTest, NoCallOfAnotherSiteEndsANodeOrReachesItsLocalBuckets) {
   constexpr uint64_t kRecordsMin = 100;
   constexpr uint64_t kRunsMax = 8;

@@ -1,4 +1,4 @@
-// Scripted scenarios with two sites: consistent cuts, merges and narrow links.
+// Scripted scenarios with two sites: the replication of consistent snapshots, merges, and links with little bandwidth.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -60,8 +60,8 @@ class StandbyTest : public ::testing::Test {
     return cuts.empty() ? StagedCut() : cuts.front();
   }
 
-  // Runs `disturb` once half of a catch-up has crossed a narrow link. Returns the ratio of the bytes sent to the bytes
-  // of the values.
+  // Lets a site catch up over a slow link, and runs `disturb` once half of the data has crossed. Returns the ratio of
+  // the bytes sent to the bytes of the values.
   double CrossingsBeside(const std::function<void()>& disturb) {
     Begin();
     sites_.links().Narrow(kMegabit);

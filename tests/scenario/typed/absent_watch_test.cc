@@ -1,4 +1,5 @@
-// WATCH of an absent key notices a write that has left no record, and fails for nothing else.
+// Tests WATCH of an absent key. The transaction must abort after a write to the key, even if no record of that write is
+// left, and must not abort for any other reason.
 #include <chrono>
 #include <string>
 
@@ -23,8 +24,8 @@ class AbsentWatchScenario : public DispatcherScene {
     ASSERT_EQ(Do(other_, {"SET", "k", "v"}), "+OK\r\n");
     ASSERT_EQ(Do(other_, {"DEL", "k"}), ":1\r\n");
   }
-  // Waits until the record of "k" is erased. WatchUse::kVersion then gives version 0, which a WATCH for a transaction
-  // doesn't.
+  // Waits until the record of "k" is erased. It polls with WatchUse::kVersion, which gives version 0 for an erased key.
+  // An ordinary WATCH doesn't reveal the erasure.
   void AwaitErasure() {
     const CommandRequest plain{.commands = {{"WATCH", "k"}}, .watch_use = WatchUse::kVersion};
     for (int i = 0; i < 60 && Call(other_, plain).replies.at(0) != ":0\r\n"; ++i) scene_.Run(std::chrono::seconds(2));

@@ -1,4 +1,5 @@
-// Collections with pages on whole nodes: their merges, and the end of their pages.
+// Tests collections that span several records (pages), on whole nodes: how they merge, and how unused pages are
+// removed.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -131,7 +132,8 @@ TEST_F(CollectionScenario, T15AClearHidesThePagesThatTheOtherSideStillWrites) {
   EXPECT_EQ(Run(first_, "SMEMBERS k"), "new");
 }
 
-// The collection's pages survive only in a hint, which arrives long after the head.
+// The collection's additional records (pages) survive only as hints on another node, and arrive long after its first
+// record (the head).
 TEST_F(CollectionScenario, T15APageThatIsStillOnItsWayIsNotGivenUp) {
   Split();
   ASSERT_EQ(Run(lone_, "SADD k" + Many("m", 200)), "200");

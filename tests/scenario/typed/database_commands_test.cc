@@ -103,7 +103,8 @@ TEST_F(DatabaseScenario, T7OnlyASloppyDatabaseIsListedWithoutAMajority) {
   const CommandReply reply = Call(other_, {.commands = {{"KEYS", "*"}}});
   EXPECT_THAT(reply.replies, ElementsAre("*1\r\n$4\r\nkey0\r\n"));
   EXPECT_FALSE(reply.exclusive);
-  // This read makes the last owner serve alone. A write sent before that would have an unknown outcome.
+  // This read makes the last owner begin to serve without a majority. A write sent before that would have an unknown
+  // outcome.
   ASSERT_EQ(Do(other_, {"GET", "key0"}), "$1\r\nv\r\n");
   EXPECT_THAT(Call(other_, {.commands = {{"FLUSHDB"}, {"DBSIZE"}}}).replies, ElementsAre("+OK\r\n", ":0\r\n"));
   EXPECT_THAT(Do(other_, {"KEYS", "*"}, 1), StartsWith("-ERR"));

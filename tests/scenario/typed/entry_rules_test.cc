@@ -1,5 +1,5 @@
-// The rules of entries that random faults seldom test. Each history runs once with correct code, and once with a
-// planted bug that breaks its rule.
+// Tests rules for replicating a sequencer's batches of writes (entries) that random faults seldom exercise. Each
+// scenario runs once with correct code, and once with a planted bug that breaks its rule.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -14,8 +14,8 @@ namespace entry_rules_test {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// Three owners hold a key with the value "old", and the first owner is the sequencer. Each history returns its last
-// read of the key.
+// Scenarios in which three owners hold a key with the value "old", and the first owner is the sequencer. Each scenario
+// returns the result of its last read of the key.
 class EntryHistory {
  public:
   explicit EntryHistory(PlantedBug planted = PlantedBug::kNone) : scene_({.nodes = 3, .planted = planted}) {

@@ -119,7 +119,8 @@ class ReapedEventsScenario : public DispatcherScene {
   ReapedEventsScenario() : DispatcherScene({.shards = 2, .reaping = {.interval = milliseconds(100)}}) {}
 };
 
-// After the clocks jump, reaping finds the expired keys before any timer or the sweep does.
+// After the clocks jump, the erasure of dead records finds the expired keys first, before their timers or the periodic
+// scan for expired keys do.
 TEST_F(ReapedEventsScenario, NoKeyIsErasedBeforeItsEvent) {
   const auto events = RecordKeyEvents("Ex");
   for (size_t key = 1; key <= 5; ++key) {

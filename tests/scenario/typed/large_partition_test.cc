@@ -1,4 +1,4 @@
-// The owners of a large database become equal without lists of all its keys (T31).
+// Tests that anti-entropy repairs the replicas of a large database without listing all of the database's keys (T31).
 #include "absl/strings/str_cat.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
 

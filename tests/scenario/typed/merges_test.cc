@@ -14,7 +14,8 @@ namespace merges_test {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// The parameters are whether the key ends on the minority's side, and the number of additional members in a collection.
+// The first parameter says whether the key is deleted or expires on the minority's side of the network partition. The
+// second is the number of additional members in a collection.
 class MergeScenario : public DispatcherScene, public ::testing::WithParamInterface<std::tuple<bool, int>> {
  protected:
   MergeScenario() : DispatcherScene({.shards = 2, .reaping = {.interval = milliseconds(500)}}) {}
@@ -91,8 +92,8 @@ TEST_P(MergeScenario, T18AKeyThatNobodyHasRenewedIsErasedAfterTheSplit) {
   }
 }
 
-// Each counter is 5 before the network splits. The side that doesn't reset it adds 20 before the reset, and then 100 or
-// nothing.
+// Each counter is 5 before the network splits. One side adds 20, and then the other side resets the counter. For half
+// of the keys, the first side then adds another 100.
 TEST_P(MergeScenario, T12WhatAResetHasSeenNeverReturns) {
   struct Case {
     char type;

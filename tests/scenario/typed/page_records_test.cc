@@ -1,4 +1,5 @@
-// The pages of collections outside the sequencer: in repairs, scans, reaping and backups.
+// Tests how repairs, scans, the erasure of tombstones and backups treat pages, the additional records of a large
+// collection.
 #include <algorithm>
 #include <map>
 
@@ -47,7 +48,8 @@ class PageRecordsScenario : protected WithBackupFolder, public DispatcherScene {
     return StoredKey(*State(other_).FindBucket(bucket), key);
   }
   bool Has(int node, const RecordKey& key) { return !scene_.node(node).ReadRecord(key).empty(); }
-  // Returns how many records `node` has of `head` and its first kPages pages.
+  // Returns how many of a collection's records `node` has, counting the first record `head` and the next kPages
+  // records.
   uint32_t Records(int node, const RecordKey& head) {
     uint32_t records = 0;
     for (uint32_t page = 0; page <= kPages; ++page) records += Has(node, PageKey(head, page)) ? 1 : 0;
@@ -173,7 +175,8 @@ TEST_F(PageRecordsScenario, AScanOfOneOwnerNeedsNoSequencerAndHidesDeletedFields
   scene_.Run(seconds(1));
   const RecordKey last = PageKey(HeadOf("h"), kPages);
   Send(other_, {.commands = {{"DEL", "h"}, Hset("h", kHeadMembersMax + 1)}, .transaction = true});
-  // The holder's root changes twice: its first write stores the entry, and its second write applies the entry.
+  // Waits for two changes of the owner's Merkle root. The owner first stores the transaction's batch, and then applies
+  // the batch.
   for (int write = 0; write < 2; ++write) {
     const uint64_t root = scene_.node(owners_[1]).ReadRoot(last.partition);
     ASSERT_TRUE(scene_.Until([&] { return scene_.node(owners_[1]).ReadRoot(last.partition) != root; }, kPatience));
@@ -222,7 +225,7 @@ TEST_F(PageRecordsScenario, T15CollectionsThatNobodyUsesAgainGoAfterARestart) {
 }
 
 TEST_F(PageRecordsScenario, ABusyQueueNeitherDelaysNorMultipliesRounds) {
-  constexpr int kTurns = 500;  // The turns last for ten intervals of reaping.
+  constexpr int kTurns = 500;  // The turns take as long as ten intervals between rounds of tombstone erasure.
   constexpr size_t kRoundsOfDeleted = 20;
   CommandRequest deletes;
   for (size_t i = 0; i < kRoundsOfDeleted * kRoundRecords; ++i) {

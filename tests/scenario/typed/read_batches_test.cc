@@ -1,4 +1,4 @@
-// Single reads of several clients that share a job, on whole nodes.
+// Tests that single reads of several clients go to the sequencer as one request (a job), on whole nodes.
 #include "absl/strings/str_cat.h"
 #include "coordinator/dispatch/read_batcher.h"
 #include "tests/scenario/typed/dispatcher_scene.h"
@@ -20,8 +20,8 @@ class ReadBatchScenario : public DispatcherScene {
     for (size_t i = 0; i < keys; ++i)
       ASSERT_EQ(Do(owners_[1], {"SET", absl::StrCat("k", i), absl::StrCat(prefix, i)}), "+OK\r\n");
   }
-  // Reads the keys of Fill in one turn, each from its own client. Returns the number of jobs that `node` began for
-  // them.
+  // Reads the keys that Fill() wrote, each from its own client, and all in one turn of the event loop. Returns the
+  // number of requests to sequencers (jobs) that `node` made for these reads.
   uint64_t ExpectValues(int node, size_t keys, const std::string& prefix) {
     const uint64_t before = Jobs(node);
     std::vector<Pending> reads;

@@ -1,4 +1,5 @@
-// The shortcuts of the request path on whole nodes: lists (T45), and replicas that store without a read (P44).
+// Tests two optimizations on whole nodes: several calls to a peer travel as one list (T45), and replicas store a record
+// without reading the old one (P44).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -55,14 +56,16 @@ class PathScene {
   const int c = scene.Owners("k")[2];
 };
 
-// A sequencer of two partitions loses one of them unawares. It then confirms the terms of both in one list.
+// A node is the sequencer of two partitions, and is replaced in one of them without noticing. It then asks its peers,
+// in one message, to confirm that it still leads both. Returns the node's reply to a read in the lost partition.
 std::string ReadBesideAPartitionThatIsStillHeld(PlantedBug planted) {
   PathScene path(planted);
   std::string other = "x";
   while (path.scene.Owners(other)[0] != path.a) other += "x";
   path.Set(path.a, other, "kept");
   path.Set(path.a, "k", "old");
-  // The wait lets the last entries settle. Otherwise they would tell the sequencer of the new term.
+  // Waits until the last writes are fully replicated. Otherwise the replies to their replication would tell the old
+  // sequencer that it has been replaced.
   path.scene.Run(seconds(11));
   path.scene.CutBoth(path.a, path.b);
   path.scene.CutBoth(path.a, path.c);

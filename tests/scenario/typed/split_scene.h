@@ -65,8 +65,8 @@ class SplitScenario : protected SplitBackups, public DispatcherScene {
     }
     return {map[0], targets[0], targets[1]};
   }
-  // Begins `split`. The buckets forget their former tablets first, so that a test can reuse their partitions against
-  // the rule (T59).
+  // Begins `split`. It first makes the buckets forget which partitions they have used before, so that a test can break
+  // the rule that a bucket never uses a partition twice (T59).
   void Begin(const TabletSplit& split) {
     Change([split](ClusterState state) {
       for (Bucket& bucket : state.buckets) {
@@ -75,7 +75,8 @@ class SplitScenario : protected SplitBackups, public DispatcherScene {
       return state;
     });
   }
-  // Begins a split that stalls before its last step. All keys are copied, but the leader can't reach one member.
+  // Begins a split that stalls before its last step. All keys are copied, but the node that leads the split can't reach
+  // one member.
   TabletSplit BeginAndHold() {
     const PreferenceList same = State(via_).owners[Tablets()[0].partition.value()];
     const TabletSplit split = SplitInto([&same](const PreferenceList& owners) { return owners == same; });
@@ -108,7 +109,7 @@ class SplitScenario : protected SplitBackups, public DispatcherScene {
     return scene_.Until([&] { return std::ranges::none_of(scene_.nodes(), keeps); }, kPatience);
   }
 
-  // The first owner of the tablet that Create made.
+  // The first owner of the tablet that Create() made.
   int leader_ = 1;
   int via_ = 1;       // That tablet's second owner, which gets all commands and orders.
   int outsider_ = 1;  // A node that doesn't own that tablet.

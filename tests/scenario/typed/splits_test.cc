@@ -1,4 +1,4 @@
-// Tests splits from the view of clients and operators (T58 to T62).
+// Tests splits of tablets from the view of clients and operators (T58 to T62).
 #include <chrono>
 
 #include "core/model/ring/bucket_changes.h"
@@ -107,7 +107,8 @@ TEST_F(SplitScenario, T58OnlyListedTabletsCount) {
 TEST_F(SplitScenario, T60ARetryThatRanAtAFormerTabletDoesNotRunAgain) {
   Create();
   ClientRequest add{.op = ClientOp::kIncrement, .bucket = "wide", .key = "n", .op_id = {7, 7}, .delta = 5};
-  scene_.Run(seconds(2));  // Owners know nothing of the time before their start.
+  // Lets the owners run for a while, because they can't rule out that a retried write ran before their start.
+  scene_.Run(seconds(2));
   const SimTime sent = scene_.scheduler().now();
   EXPECT_EQ(scene_.Call(via_, add, kPatience).number, 5);
   SplitAt("n");
@@ -123,7 +124,8 @@ TEST_F(SplitScenario, T60ARetryThatRanAtAFormerTabletDoesNotRunAgain) {
   EXPECT_EQ(Text("GET n"), "10");
 }
 
-// While a member is down the leader asks for no changes, so the test can ask in its place.
+// While a member is down, the node that leads the split doesn't fetch the changed keys. The test can therefore send the
+// leader's requests itself.
 TEST_F(SplitScenario, T61WritesWaitForABacklogButNotForASilentLeader) {
   Create();
   scene_.node(outsider_).Kill();
@@ -272,8 +274,9 @@ class ReapingSplitScenario : public SplitScenario {
  protected:
   ReapingSplitScenario() : SplitScenario({.nodes = 4, .reaping = {.interval = milliseconds(200)}}) {}
 
-  // Deletes a key between a cancelled split and a second split, and returns true if the key comes back after it is
-  // reaped. With `reuses_targets`, the second split uses the first one's targets, which have kept their copies.
+  // Deletes a key between a cancelled split and a second split. Returns true if the key comes back after its tombstone
+  // is erased. With `reuses_targets`, the second split copies into the same partitions as the first, which still hold
+  // the old copy of the key.
   bool DeletedKeyReturns(bool reuses_targets) {
     Create();
     Fill();
@@ -301,8 +304,9 @@ class ReapingSplitScenario : public SplitScenario {
 TEST_F(ReapingSplitScenario, T59FreshTargetsBringNoDeletedKeyBack) { EXPECT_FALSE(DeletedKeyReturns(false)); }
 TEST_F(ReapingSplitScenario, T59ReusedTargetsAreFound) { EXPECT_TRUE(DeletedKeyReturns(true)); }
 
-// Each restart of the sequencer gives the counter another writer. A fold leaves an era in the counter's head that is
-// higher than the eras of the next partition.
+// Each restart of the sequencer adds a subtotal to the counter, and the subtotals are later folded into one. The fold
+// records the partition's number of erasure rounds (its era). After a split the counter lies in a new partition, whose
+// era is lower than the recorded one.
 TEST_F(ReapingSplitScenario, ACounterIsFoldedOnceAcrossTwoSplits) {
   Create();
   int sum = 0;
@@ -323,8 +327,8 @@ TEST_F(ReapingSplitScenario, ACounterIsFoldedOnceAcrossTwoSplits) {
   EXPECT_EQ(Text("GET n"), absl::StrCat(sum));
 }
 
-// Each test of this fixture runs twice: without `kBug` it loses nothing, and with `kBug` it shows the loss. Repairs
-// come too late to hide the loss.
+// Each test of this fixture runs twice: without `kBug` the split must lose no data, and with `kBug` the test must
+// detect a loss. Background repairs come too late to hide that loss.
 template <PlantedBug kBug>
 class PlantedSplit : public SplitScenario, public ::testing::WithParamInterface<bool> {
  protected:

@@ -1,4 +1,5 @@
-// Buckets that are replaced by their successors, in histories that random faults seldom produce (T47, T48).
+// Tests the replacement of a bucket by a new one, as in a flush or a conversion, in situations that random faults
+// seldom produce (T47, T48).
 #include <chrono>
 #include <string>
 

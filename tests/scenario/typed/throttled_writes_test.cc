@@ -1,4 +1,5 @@
-// Tests how clients of Redis and versioned buckets experience the write throttle, which lets reaping catch up.
+// Tests how clients of Redis and versioned buckets experience the write throttle, which slows writers until the erasure
+// of tombstones has caught up.
 #include <string>
 #include <vector>
 

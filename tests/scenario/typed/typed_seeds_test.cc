@@ -17,7 +17,8 @@ TEST(TypedSeedsTest, CorrectClustersAreClean) {
   TypedCounts all;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     WorldOptions options = WorldOptions::FromSeed(seed, seed % 2 == 0 ? Profile::kTyped : Profile::kCollections);
-    // These leave each command under way without an outcome, whatever the nodes do. The sweeps of henge-sim have them.
+    // Turns off blackouts and upgrades, because they leave the outcome of each running command unknown, whatever the
+    // nodes do. The long runs of `henge-sim` still include them.
     options.typed.blackouts = 0;
     options.typed.upgrades = false;
     const RunResult result = RunWorld(options);
@@ -71,8 +72,8 @@ struct Planted {
   const char* name;
   PlantedBug bug;
   const char* invariant;
-  uint64_t first_seed;     // where the search begins: at one that is known to show the bug, to save time
-  const char* about = "";  // a part of the violation's text, with the profile collections
+  uint64_t first_seed;     // The first seed to try. This seed is known to show the bug, which saves time.
+  const char* about = "";  // Text that the violation must contain. Setting it also selects Profile::kCollections.
 };
 
 class TypedPlantedTest : public ::testing::TestWithParam<Planted> {};

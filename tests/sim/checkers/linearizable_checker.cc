@@ -13,7 +13,7 @@ namespace {
 
 using End = KeyOperation::End;
 
-// Bounds the search. A correct history takes about as many steps as it has operations.
+// Limits the search for a valid order of the operations. A correct history takes about one step for each operation.
 constexpr size_t kLinearizationStepsMax = 1'000'000;
 
 struct ModelKey {
@@ -33,7 +33,7 @@ bool MakesVersion(const KeyOperation& operation) {
   return operation.end == End::kDone && operation.op != ClientOp::kGet && operation.op != ClientOp::kTouch;
 }
 
-// Returns whether the key's value may have `version`. If its version was unknown, assigns `version` to it.
+// Returns whether the key can be at `version`. If the key's version was still unknown, sets it to `version`.
 bool HasVersion(uint64_t version, ModelKey* key) {
   if (!key->value.has_value()) return version == 0;
   if (key->version != 0) return key->version == version;
@@ -56,7 +56,7 @@ bool ConditionHolds(const KeyOperation& operation, ModelKey* key) {
   return operation.op != ClientOp::kTouch || key->value.has_value();
 }
 
-// Returns the key's state after `operation`, or nullopt if the reply rules out that the operation ran on `key`.
+// Returns the key's state after `operation`. Returns nullopt if the operation's reply is impossible in the state `key`.
 std::optional<ModelKey> Step(ModelKey key, const KeyOperation& operation) {
   if (operation.op == ClientOp::kGet || operation.end == End::kHindered) {
     const bool shown = HasVersion(operation.version, &key) && key.value.value_or(0) == operation.value;
@@ -91,8 +91,9 @@ class KeyModel {
     std::ranges::sort(made_);
   }
 
-  // Applies a call, and prunes states that skip an acknowledged write. Versions grow, so no order can return to a write
-  // whose version it has passed.
+  // Returns the key's state after operation number `call`, or nullopt if that operation can't come next. It also can't
+  // come next if it would skip the version of an acknowledged write: versions only grow, so that write could never be
+  // placed later.
   std::optional<ModelKey> Apply(const ModelKey& key, size_t call) const {
     const std::optional<ModelKey> next = Step(key, operations_[call]);
     const auto due = std::ranges::upper_bound(made_, key.floor);

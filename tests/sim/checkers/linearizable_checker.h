@@ -36,8 +36,8 @@ struct KeyOperation {
   std::string Describe() const;
 };
 
-// Appends a violation to `out` unless `operations` are linearizable. The caller must leave out operations that surely
-// did nothing and showed nothing.
+// Appends a violation to `out` unless `operations` are linearizable. The caller must leave out each operation that
+// certainly had no effect and whose reply revealed nothing about the key.
 void CheckLinearizable(const std::string& key, const std::vector<KeyOperation>& operations, Violations* out);
 
 }  // namespace henge::sim

@@ -1,4 +1,4 @@
-// Counts which pairs of tasks and faults overlapped in time during a run. A plain value.
+// Counts which pairs of operator tasks and faults overlapped in time during a simulated run.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
-// The parts of MonitoredEngine that report ingested tables and dropped partitions to the monitor, and plant bugs in
-// both.
+// The methods of MonitoredEngine that ingest table files and drop partitions. They report both actions to the
+// simulator's monitor, and can plant bugs in them.
 #include <utility>
 
 #include "core/model/trees/merkle.h"
@@ -31,14 +31,15 @@ void MonitoredEngine::Ingest(std::vector<TableRecord> records, int64_t now_ms, E
 void MonitoredEngine::DropPartition(WholePartition whole, Executor& loop, DropDone done) {
   const PartitionId partition = whole.partition;
   if (bug_ == EngineBug::kLateDrops) late_drops_.insert(partition);
-  // No write to the partition is in flight, so the drop will happen unless the process ends.
+  // No write to the partition is in flight, so only the end of the process can prevent the drop. The monitor can
+  // therefore be told in advance.
   monitor_.OnDrop(node_, monitor_.KeysOf(node_, partition), *ring_());
   for (const RecordKey& key : monitor_.KeysOf(node_, partition)) unread_writes_.Forget(key);
   engine_->DropPartition(std::move(whole), loop, std::move(done));
 }
 
-// Plants a bug that turns `erasure` into a write of the ingested record, as if a copied page had waited through the
-// round of reaping and no check had refused it.
+// Plants a bug that brings a deleted record back: `erasure` becomes a write of the record that was ingested earlier.
+// This imitates an old copy from another node that is wrongly accepted after the key's tombstone was erased.
 void MonitoredEngine::ReviveFromTable(CommitItem* erasure) {
   const RecordKey& key = erasure->key;
   if (!of_tables_.contains(key) || !ring_()->Holds(key.partition, MemberId(static_cast<uint32_t>(node_)))) return;
@@ -47,8 +48,8 @@ void MonitoredEngine::ReviveFromTable(CommitItem* erasure) {
   erasure->leaf_delta ^= RecordHash(engine_->tree_key(), key.bucket, key.key, erasure->record.object);
 }
 
-// Plants a bug that drops a partition again just after its return, as if its key range were removed in the background.
-// The first new batch is lost with it.
+// Plants a bug that drops a partition a second time, just after the partition has moved back to this node. This
+// imitates a slow background removal of the key range, which also destroys the first new writes.
 void MonitoredEngine::DropAgain(const std::vector<CommitItem>& items, Executor& loop) {
   for (const CommitItem& item : items) {
     if (item.erase || late_drops_.erase(item.key.partition) == 0) continue;

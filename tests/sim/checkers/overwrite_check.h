@@ -1,6 +1,5 @@
-// Checks each write that a replica makes without reading first, against the record that a read would have found. The
-// commit item must describe the replaced record correctly, and the new record must be what a merge would have produced
-// (P44).
+// Checks each write that a replica makes without first reading the stored record. The CommitItem must describe the
+// stored record correctly, and the new record must equal the result of a merge with the stored one (P44).
 //
 // The MonitoredEngine of one process owns the check.
 #pragma once
@@ -19,7 +18,8 @@ class OverwriteCheck {
   // Returns what is wrong with `item`, or nullopt. Call it for each item before `engine` gets the item.
   std::optional<std::string> OnCommit(const CommitItem& item, StoreEngine& engine, const Ring& ring);
 
-  // Forgets `key` after it has changed by other means than a commit.
+  // Forgets the last write of `key`. Call it when the key has changed without a commit, for example by an ingested
+  // table.
   void Forget(const RecordKey& key) { written_.erase(key); }
 
  private:

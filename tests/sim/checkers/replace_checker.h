@@ -1,11 +1,12 @@
-// Checks what puts and deletes without a context have left of one key (I53, P50 to P53). Pure. Three rules apply.
+// Checks the final values of a key that clients have put and deleted without a context, that is, without naming the
+// versions to replace (I53, P50 to P53). Three rules apply.
 //
 // First, an acknowledged value stays, unless a write that may have come later has replaced it.
 //
-// Second, a value is gone if a later acknowledged write has read from one of the owners that acknowledged the value. An
-// acknowledged delete has read from at least one owner.
+// Second, a value must be gone if a later acknowledged write has read from one of the owners that acknowledged the
+// value. An acknowledged delete always counts as having read from one owner.
 //
-// Third, a write with the context of a receipt replaces no value of another writer.
+// Third, a write that passes the context from the reply to an earlier write replaces no value of another writer.
 #pragma once
 
 #include <cstdint>
@@ -22,13 +23,15 @@ namespace henge::sim {
 struct JudgedWrite {
   uint64_t id = 0;  // The low half of the operation id. In decimal, it is also the value written.
   bool deletes = false;
-  bool replaces_all = false;  // If false, the write replaces only the write `follows`.
-  uint64_t follows = 0;       // The id of the write whose receipt gave the context, or 0.
+  bool replaces_all = false;  // If false, the write replaces only the write whose id is in `follows`.
+  // The id of the earlier write whose reply supplied this write's context, or 0 if there is none.
+  uint64_t follows = 0;
   SimTime begun{};
   SimTime over{};  // No attempt begins after this time: the time of the ack or, without an ack, the deadline.
   MutationOutcome outcome = MutationOutcome::kUnknown;
   ReplyFacts facts;
-  bool minted_twice = false;  // True if two nodes minted the write, so that one version may surface late (P8).
+  // True if two nodes each made a version for this write, so that the second version may appear late (P8).
+  bool minted_twice = false;
 };
 
 struct JudgedKey {
@@ -37,7 +40,7 @@ struct JudgedKey {
   uint32_t owners = 0;     // The greatest number of owners that the key ever had.
   bool disk_lost = false;  // If true, an owner may lack a write that it acknowledged.
   std::vector<JudgedWrite> writes;
-  std::vector<std::string> values;  // The values read from all owners after the heal.
+  std::vector<std::string> values;  // The values read from all owners after all faults have ended.
 };
 
 void CheckReplacingWrites(const JudgedKey& key, Violations* out);

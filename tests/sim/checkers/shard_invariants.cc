@@ -8,8 +8,8 @@
 namespace henge::sim {
 namespace {
 
-// A longer journal is checked only every few turns, so that an outage doesn't take quadratic time. A wrong counter
-// stays wrong until then.
+// A journal with more entries than this is checked only every few turns of the loop, so that simulating a long outage
+// doesn't take quadratic time. No error is missed, because a wrong counter stays wrong until the next check.
 constexpr uint64_t kJournalEntriesPerTurn = 16;
 
 }  // namespace
@@ -26,7 +26,7 @@ absl::Status ShardInvariants::CheckTurn() {
   changed_->clear();
   const Journal& journal = shard_.sites().journal();
   const uint64_t entries = journal.end() - journal.first();
-  // A shard that has never had an entry belongs to no site.
+  // Skip a journal that has never had an entry, as in a cluster that replicates to no other site.
   if (journal.end() > 1 && ++turns_since_journal_check_ * kJournalEntriesPerTurn >= entries) {
     turns_since_journal_check_ = 0;
     status.Update(journal.CheckInvariants());

@@ -1,7 +1,8 @@
-// I56: after each turn of a shard's loop, its tenures, its holder of entries and its journal keep the invariants that
-// their headers state.
+// Checks the invariants that a shard's classes state in their headers, after each turn of the shard's event loop (I56).
+// It covers the state that replicates typed keys within the cluster, and the journal of changes for other sites.
 //
-// Owned by the shard's simulated loop. It only reads, so a run has the same fingerprint with it as without it.
+// The shard's simulated loop owns the checker. The checker only reads, so enabling it doesn't change the course of a
+// run.
 #pragma once
 
 #include <cstdint>
@@ -18,12 +19,13 @@ class ShardInvariants {
   // `shard` must outlive each call of CheckTurn().
   explicit ShardInvariants(Shard& shard);
 
-  // Checks what the last turn has changed. It returns only the first broken invariant, and OK ever after.
+  // Checks the state that the loop's last turn has changed. Reports only the first broken invariant: all later calls
+  // return OK.
   absl::Status CheckTurn();
 
  private:
   Shard& shard_;
-  // The partitions that the sequencer has reported since the last check, perhaps several times.
+  // The partitions whose state in the sequencer has changed since the last check. A partition may occur several times.
   const std::shared_ptr<std::vector<PartitionId>> changed_ = std::make_shared<std::vector<PartitionId>>();
   uint64_t turns_since_journal_check_ = 0;
   bool has_failed_ = false;

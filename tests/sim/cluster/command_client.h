@@ -1,5 +1,5 @@
-// Sends Redis commands to a simulated node, as the node's own Redis port does. In a network partition the client is
-// therefore always on its node's side.
+// Sends Redis commands to a simulated node by direct calls, as the node's own Redis port does. No network lies in
+// between, so a network partition never separates the client from its node.
 #pragma once
 
 #include <functional>
@@ -17,8 +17,8 @@ struct CommandEnd {
 };
 
 CommandEnd EndOfCommands(const CommandReply& reply);
-// Sends `request`, which must have a budget. `done` runs exactly once, as an event of the scheduler, even if the node's
-// process ends.
+// Sends `request`, whose time limit `budget` must be set. `done` runs exactly once, as an event of the scheduler, even
+// if the node's process ends.
 void SendCommands(SimScheduler& scheduler, SimNode& node, CommandRequest request, std::function<void(CommandEnd)> done);
 // Calls SendCommands, and lets time pass until the commands have ended.
 CommandEnd AwaitCommands(SimScheduler& scheduler, SimNode& node, CommandRequest request);

@@ -1,5 +1,5 @@
-// A run describes the placement of its spread buckets by one number: the count of tablets, or 0 for one partition per
-// slot.
+// Helpers for the placement of buckets whose keys are spread over the cluster. A simulated run describes it by one
+// number: the count of tablets (slot ranges that each lie in one partition), or 0 for one partition per slot.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace henge::sim {
 
-// Returns `count` as the word for the tablets in a BucketOrder.
+// Returns the value of BucketOrder::tablets that asks for `count` tablets. 0 means one partition per slot.
 inline std::string WordForTablets(size_t count) { return count == 0 ? "per-slot" : std::to_string(count); }
 
 inline absl::StatusOr<TabletMap> DrawnTablets(const ClusterState& state, size_t count) {

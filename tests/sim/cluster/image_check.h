@@ -1,5 +1,5 @@
-// Checks an ack against the disks (I12). The write must be in the durable images of as many owners and fallbacks as the
-// ack claims.
+// Checks that an acknowledged write is really on disk (I12). The synced contents of the simulated disks (their durable
+// images) must hold the write on as many owners and fallback nodes as the ack reports.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,8 @@ struct ImagePlace {
   bool moves = false;  // True if partitions may move. Any member may then be an owner or a fallback.
 };
 
-// Adds a violation to `out` if too few durable images hold `mutation`. Call this function at the instant of the ack.
+// Adds a violation to `out` if fewer disks durably hold `mutation` than its ack reports. Call this function at the
+// instant of the ack.
 void CheckImages(const ImagePlace& place, BucketId bucket, const MutationRecord& mutation, Violations* out);
 
 }  // namespace henge::sim

@@ -238,7 +238,8 @@ void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime
       done(std::move(reply));
     };
   }
-  // The feed never learns that its member was away, and so never subscribes again.
+  // This bug swallows failed calls. A node with watchers then never learns that its subscription to a peer's key
+  // changes broke, and never subscribes again.
   if (control != nullptr && control->kind == ControlKind::kSignals && bug_ == PlantedBug::kUnnoticedGaps) {
     done = [done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
       if (reply.ok()) done(std::move(reply));

@@ -1,4 +1,5 @@
-// Planted bugs in the rules of sequenced keys and watches, between a node and its peers or its clients.
+// Deliberate bugs that the checkers must catch, in watches and in keys that a sequencer serves. Each bug alters the
+// messages between a node and its peers or its clients.
 //
 // Owned by the simulated node.
 #pragma once
@@ -26,14 +27,15 @@ class PlantedTermsTransport final : public Transport {
   bool IsConnected(MemberId to) const override { return inner_.IsConnected(to); }
 
  private:
-  // The bugs are planted in single votes, so each vote of a list becomes a call of its own.
+  // Sends each request of `votes` as a separate call, because the bugs can alter only single requests.
   void CallEach(MemberId to, const ItemList& votes, MonotonicTime deadline, Callback done);
-  // Whether the peer's agreement is made up, and the request never sent.
+  // Returns whether the planted bug fakes the agreement of peer `to` instead of sending it `vote`.
   bool Skips(MemberId to, const VoteRequest& vote) const;
   void Spoil(VoteRequest* vote) const;
   void SpoilBatch(PartitionId partition, std::string* bytes) const;
   void RepeatEarlierBatch(MemberId to, const VoteRequest& vote, MonotonicTime deadline);
-  // Gives each patch the base that `to` has acknowledged last.
+  // Alters each patch (a partial update of a cached collection) in `vote` to name, as its base, the last version that
+  // `to` has acknowledged. The peer then applies the patch even if it has missed a change.
   void RebasePatches(MemberId to, VoteRequest* vote, Callback* done);
   void Spoil(const VoteRequest& vote, VoteReply* reply) const;
   bool SkipsCopy(MemberId to, const PeerRequest& request);
@@ -48,7 +50,7 @@ class PlantedTermsTransport final : public Transport {
   std::map<std::pair<MemberId, std::string>, uint64_t> patched_;
 };
 
-// Changes a client's request as `bug` says, if it is one of the client port.
+// Alters a client's request to plant `bug`. Does nothing for a bug that doesn't concern client requests.
 void PlantInRequest(PlantedBug bug, uint64_t random, ClientRequest* request);
 
 }  // namespace henge::sim

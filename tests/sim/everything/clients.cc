@@ -1,4 +1,5 @@
-// The clients of the profile `everything` that don't block: banks, single writers of keys, pipelines, and large values.
+// The non-blocking clients of the simulator's profile `everything`. They transfer money between accounts, write keys of
+// their own, send pipelines and write large values.
 #include "absl/strings/numbers.h"
 #include "tests/sim/everything/actors.h"
 
@@ -7,8 +8,9 @@ namespace {
 
 constexpr int kBankAccounts = 10;
 constexpr int64_t kOpeningBalance = 1000;
-constexpr int kGrowthOfPipeline = 20;  // The items that each pipeline appends, enough that a list soon has pages.
-// An attempt that a node forwarded before its client left may still begin for this long (T8).
+// The number of items that each pipeline appends to a list. It is high enough that the list soon spans several records.
+constexpr int kGrowthOfPipeline = 20;
+// How long after its client has given up a forwarded write may still begin to run (T8).
 constexpr Duration kAttemptLifeMax = std::chrono::seconds(5);
 constexpr Duration kVersionedTimeout = std::chrono::seconds(5);
 
@@ -21,8 +23,8 @@ Task<void> Think(Stage* stage, int mean_ms) {
   return stage->Sleep(stage->random.Exponential(std::chrono::milliseconds(mean_ms)));
 }
 
-// Returns `command` followed by all account keys of `tag`. The last account gets no transfers, so only a copy can bring
-// it to a replica.
+// Returns `command` followed by all account keys with the hash tag `tag`. The last account gets no transfers, so a
+// replica can get it only when existing data is copied. That account thus reveals an incomplete copy.
 std::string OnAllAccounts(const char* command, const std::string& tag, const std::string& suffix = "") {
   std::string words = command;
   for (int account = 0; account <= kBankAccounts; ++account)
@@ -94,7 +96,7 @@ Task<void> UseOwnKey(Stage* stage, std::string bucket, std::string key) {
       writes.acked = writes.sent;
       writes.acked_sent_at = sent_at;
     } else {
-      // A node that was frozen the whole time has forwarded nothing.
+      // A node that was frozen the whole time can't have forwarded the write, so the write can't begin later.
       writes.may_begin_until[writes.sent] = was_frozen && node.paused() ? sent_at : stage->now() + kAttemptLifeMax;
     }
   }
@@ -113,7 +115,8 @@ std::string GrowingPipeline(const std::vector<std::string>& tags) {
   return commands + read;
 }
 
-// Checks that no command of a pipeline is lost or runs twice, even if a conversion splits its job differently (I30).
+// Checks that no command of a pipeline is lost or runs twice (I30). This must hold even if the bucket is converted to
+// another placement meanwhile, so that a retry groups the commands by different partitions.
 Task<void> UsePipelines(Stage* stage) {
   PortClient client{.bucket = kBankBucket, .node = stage->AnyNode(), .pipelines = true};
   const std::string commands = GrowingPipeline(stage->tags);
@@ -151,7 +154,8 @@ Task<std::optional<ClientReply>> AskVersioned(Stage* stage, ClientOp op, const s
       stage, stage->scene.RequestOf(op, key, op == ClientOp::kPut ? key : "", {.patience = kVersionedTimeout}));
 }
 
-// Checks that a strict read shows the last acknowledged strict put, even if N changed between them (I20).
+// Checks that a strict read shows the last acknowledged strict put, even if the replica count N changed between the put
+// and the read (I20).
 Task<void> UseOwnVersionedKey(Stage* stage, std::string key) {
   Ask ask{.strict = true, .patience = kVersionedTimeout};
   int64_t acked = 0;

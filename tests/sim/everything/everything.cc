@@ -45,8 +45,8 @@ Task<void> SetUp(Stage* stage) {
   stage->restored.insert(stage->backups.back());
 }
 
-// Adds changes of N to `plan`. Most runs with five nodes go from three copies to five and back. Other runs use random
-// numbers.
+// Adds changes of the replica count N to `plan`. Most runs with five nodes go from N = 3 to N = 5 and back. Other runs
+// use random values of N.
 void AddReplicaChanges(SimRandom random, EverythingPlan* plan) {
   if (!random.OneIn(3)) plan->nodes = 5;
   if (plan->nodes == 5 && !random.OneIn(3)) {
@@ -61,7 +61,8 @@ void AddReplicaChanges(SimRandom random, EverythingPlan* plan) {
   for (EverythingPlan::ReplicaChange& change : plan->replica_changes) {
     if (random.OneIn(5)) change.aborts_after = random.Between(milliseconds(100), kReplicaChangeTime);
   }
-  // The second change begins after most faults have ended, so each fault is scheduled a second time.
+  // The second change of N begins after most faults have ended. Each fault is therefore repeated later, to hit that
+  // change too.
   for (EverythingPlan::Event event : std::vector(plan->events)) {
     event.at += random.Between(kReplicaChangeTime, 3 * kReplicaChangeTime);
     event.node = static_cast<int>(1 + random.Below(plan->nodes));
@@ -82,7 +83,8 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
   EverythingPlan plan{.seed = seed, .bug = bug};
   plan.nodes = static_cast<int>(3 + random.Below(3));
   plan.shards = static_cast<int>(1 + random.Below(2));
-  // Most seeds scale the largest value and the links down together, which takes the same virtual time.
+  // Most seeds divide the size of the largest value and the links' bandwidth by the same factor. That saves real time,
+  // and a transfer takes the same virtual time.
   const uint64_t scale = random.OneIn(12) ? 1 : 16;
   plan.large_bytes = kTypedValueBytesMax / scale;
   plan.link_bytes_per_second = kHundredMegabits / scale * (random.OneIn(4) ? 10 : 1);
@@ -103,12 +105,12 @@ EverythingPlan EverythingPlan::FromSeed(uint64_t seed, PlantedBug bug) {
                              static_cast<int>(1 + random.Below(plan.nodes))});
     }
   }
-  // A link seldom breaks between the parts of a backup by chance, so some plans arrange it.
+  // Random faults seldom break a link just while the nodes begin their parts of a backup, so some plans arrange that.
   const auto backup = std::ranges::find(plan.events, Happening::kBackup, &Event::what);
   if (!is_calm && backup != plan.events.end() && random.OneIn(2)) {
     plan.events.push_back({Happening::kBadLink, backup->at + milliseconds(30), milliseconds(300), backup->node});
   }
-  // The searches for planted bugs are tuned to runs without tablets.
+  // A run with a planted bug uses no tablets, because the seeds that reveal those bugs were chosen without tablets.
   SimRandom placing = random.Split("tablets");
   if (bug == PlantedBug::kNone && !placing.OneIn(3)) {
     plan.tablets = 1 + placing.Below(kDrawnTabletsMax);

@@ -30,16 +30,17 @@ struct EverythingPlan {
   Duration duration{0};  // All events begin within this time.
   Duration client_timeout{0};
   std::vector<Event> events = {};
-  // The number of tablets of each spread bucket. With 0 they have one partition for each slot, and the bank is
-  // converted only once.
+  // The number of tablets (slot ranges that each lie in one partition) of each spread bucket. With 0, these buckets
+  // have one partition for each slot, and the bucket "bank" is converted only once.
   size_t tablets = 0;
-  // Conversions take the bank from together to `tablets`, then to `other_tablets`, and back to together.
+  // The tablet count for the second conversion of the bucket "bank". The bucket goes from a single partition to
+  // `tablets` tablets, then to this many, and back to a single partition.
   size_t other_tablets = 0;
   uint64_t tablet_splits = 0;  // The most tablet splits that an operator orders.
 
   struct ReplicaChange {
     uint32_t replicas = 0;
-    // The operator aborts the plan after this time and goes on to the next change. 0 means never.
+    // After this time the operator aborts this change of N, and goes on to the next change. 0 means never.
     Duration aborts_after{0};
   };
   uint32_t replicas = kReplicasDefault;             // N at the start of the run.

@@ -4,8 +4,8 @@
 namespace henge::sim {
 namespace {
 
-// Adds `change` to the number of faults that block each link of `node`. A connection that has lost messages can't
-// continue, so the caller `breaks` it when the isolation ends.
+// Adds `change` to the number of faults that block each link of `node`. With `breaks`, also closes the node's
+// connections. Pass true when an isolation ends, because a connection that has lost messages can't continue.
 void ChangeIsolation(Stage* stage, int node, int change, bool breaks) {
   SimNetwork& network = stage->scene.network();
   for (int other = stage->NodeAfter(node); other != node; other = stage->NodeAfter(other)) {
@@ -56,7 +56,7 @@ Task<void> RunFault(Stage* stage, EverythingPlan::Event event) {
   co_await stage->Sleep(event.lasts);
   if (node.paused()) node.Resume();
   node.set_paused(false);
-  // A start on a full disk fails. The node is then started after the faults.
+  // A start fails if the disk is full. The node then stays down until all faults have ended.
   if (!node.running()) stage->Log("Started", node.Start().ToString());
 }
 

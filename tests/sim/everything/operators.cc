@@ -1,4 +1,4 @@
-// The operators of the profile `everything`. They give the orders that the command `henge` gives.
+// The simulated operators of the profile `everything`. They send the same requests as the `henge` command-line tool.
 #include <algorithm>
 #include <numeric>
 
@@ -85,8 +85,8 @@ ConversionOrder NextConversion(const EverythingPlan& plan, const Bucket& bucket)
   return order;
 }
 
-// Converts the bucket `name` to its next layout. Skips a bank with one partition for each slot, since its conversion
-// would read all those partitions.
+// Converts the bucket `name` to its next placement. Skips the bucket "bank" if it has one partition for each slot,
+// since the conversion would have to read all those partitions.
 Task<void> ConvertOnce(Stage* stage, int node, const char* name) {
   const Bucket bucket = *stage->ring()->state().FindBucket(name);
   if (bucket.tablets.is_per_slot() && !bucket.cache.has_value()) co_return;
@@ -132,8 +132,8 @@ Task<void> MovePartitions(Stage* stage, int node) {
   }
 }
 
-// Changes N, and keeps the clients working until the change has ended. An abort leaves the partitions with different
-// numbers of copies.
+// Changes the replica count N, and keeps the clients working until the change has ended. If the change is aborted, some
+// partitions have the old N and some the new.
 Task<void> ChangeReplicas(Stage* stage, EverythingPlan::ReplicaChange change) {
   const StateChange set_replicas = SetReplicas(change.replicas);
   const StateChange abort = TurnMovesBack();
@@ -233,8 +233,8 @@ Task<void> TakeBackup(Stage* stage, int late) {
   }
 }
 
-// Restores both banks into new buckets, and checks that they are whole (I25, I36). In a run with tablets, the new
-// buckets may have any placement.
+// Restores the two buckets with bank accounts into new buckets, and checks that no account is missing and the sums are
+// right (I25, I36). In a run with tablets, the new buckets get a random placement.
 Task<void> RestoreBanks(Stage* stage, std::string backup, int node) {
   stage->restored.insert(backup);
   bool together = stage->folder.Load(backup).front().state.FindBucket(kBankBucket)->tablets.is_together();
@@ -264,8 +264,8 @@ Task<void> RestoreBanks(Stage* stage, std::string backup, int node) {
   co_await AuditBanks(stage, wide);
 }
 
-// Returns a random split of a tablet. It favours the last tag, which has the most transfers, so that those keys go
-// through several splits.
+// Returns a state change that splits a random tablet. It favours the tablet of the last hash tag, whose accounts get
+// the most transfers, so that those keys go through several splits.
 StateChange DrawTabletSplit(Stage* stage) {
   const char* name = stage->random.OneIn(3) ? kPagesBucket : kWideBucket;
   if (stage->ring()->state().FindBucket(kBankBucket)->tablets.is_ranged() && stage->random.OneIn(2)) name = kBankBucket;

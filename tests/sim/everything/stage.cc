@@ -54,8 +54,8 @@ SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show)
   options.reaping.interval = milliseconds(1000);
   options.background_interval = milliseconds(20);
   options.moves.pause = options.moves.gather_time = milliseconds(150);
-  // Moving all partitions at once saves time, because each version of the state costs every node a walk over all
-  // partitions. A plan with an abort keeps the default, so that the abort finds some moves done.
+  // Moving all partitions at once saves time, because every node scans all partitions for each new version of the
+  // cluster state. A plan with an abort keeps the default pace, so that only some moves are done at the abort.
   const auto aborts = [](const EverythingPlan::ReplicaChange& change) { return change.aborts_after > Duration{0}; };
   if (!plan.replica_changes.empty() && std::ranges::none_of(plan.replica_changes, aborts))
     options.moves.under_way_max = options.moves.under_way_small_max = kPartitionCount;
@@ -71,20 +71,21 @@ SceneOptions Stage::OptionsOfScene(std::function<void(const std::string&)> show)
   return options;
 }
 
-// Reports a second term of a partition in a run without faults or moves. `line` looks like "1.5s n2 debug TermBegun
-// partition=7 term=3".
+// Reports a violation if a partition's sequencer begins a second term in a run without faults or moves. `line` is a log
+// line such as "1.5s n2 debug TermBegun partition=7 term=3".
 void Stage::CheckTerm(const std::string& line) {
   if (!absl::StrContains(line, " TermBegun ") || has_moved || plan.has_faults()) return;
   const std::vector<std::string> words = absl::StrSplit(line, ' ');
   const auto [first, is_new] = sequencers.try_emplace(words[4], words[1]);
-  // An owner refuses a copied record before it has heard of the conversion, and a restored record while a backup
-  // begins. The term then ends, but the same sequencer begins the next one (T49). A split fences its targets in the
-  // same way.
+  // A second term is legitimate if an owner has missed records that bypass the sequencer. The sender of the records
+  // then forces a new term (a fence), and the same sequencer continues (T49). An owner may refuse such records before
+  // it has heard of a conversion, or during a restore while a backup begins. A tablet split fences its target
+  // partitions in the same way.
   const bool may_miss = split_targets.contains(words[4]) || plan.Has(Happening::kConversion) ||
                         (plan.Has(Happening::kBackup) && plan.Has(Happening::kRestore));
   uint32_t term = 0;
   HENGE_CHECK(absl::SimpleAtoi(words[5].substr(words[5].find('=') + 1), &term));
-  // Nobody serves in the term of a fence, so the log skips that term's number.
+  // A fence uses up a term number in which nobody serves, so the logged numbers then have a gap.
   const bool skips_term = term > std::exchange(terms[words[4]], term) + 1;
   const bool is_fenced = may_miss && skips_term && first->second == words[1];
   if (!is_new && !is_fenced) Report("I47", "a second term without a fault: " + line);

@@ -19,8 +19,8 @@
 
 namespace henge::sim {
 
-// The buckets of a run. The together buckets share one partition, and every key of the other buckets has one of the
-// stage's tags.
+// The buckets of a run. A "together" bucket keeps all keys in one partition, which is the same for all such buckets
+// here. Every key of the other buckets has one of the hash tags in Stage::tags.
 inline constexpr char kBankBucket[] = "bank";        // strict and together, until it is converted
 inline constexpr char kWideBucket[] = "wide";        // strict and spread
 inline constexpr char kJobsBucket[] = "jobs";        // sloppy and together
@@ -93,7 +93,8 @@ class Stage {
   Scene scene;
   SimTracer tracer;
 
-  std::vector<std::string> tags;  // The hash tags in use. The first maps to the together buckets' partition.
+  // The hash tags in use. The first tag maps to the partition that holds all single-partition buckets.
+  std::vector<std::string> tags;
   SimTime clients_until;
   std::map<std::pair<int, int>, int> cuts;  // The number of active faults that block each direction of a link.
   std::vector<std::string> backups;         // The names of the completed backups.

@@ -6,7 +6,8 @@
 namespace henge::sim {
 namespace {
 
-// Bounds the final wait, in which anti-entropy spreads what an owner wrote alone, and the watcher finds a node.
+// The longest wait at the end of a run. In this time anti-entropy must spread the writes that an owner took without a
+// majority, and the watcher must find a running node.
 constexpr Duration kLastNewsTime = std::chrono::seconds(150);
 
 // Returns the entry ids in a reply to XREAD or XREADGROUP for one stream.
@@ -57,7 +58,7 @@ Task<void> WaitInVain(Stage* stage, std::string bucket) {
   const SimTime begun = stage->now();
   const Stage::Reply reply = co_await stage->Call(&client, "blpop " + stage->AnyTag() + "none 3");
   const Duration late = stage->now() - begun - kWait;
-  // The command's last attempt is a write, which may wait behind a large write.
+  // The command's last attempt counts as a write and may queue behind a large write, so the reply may be late.
   const bool may_be_late = stage->plan.has_faults() || stage->has_moved || stage->plan.Has(Happening::kLargeValue);
   if (reply.has_value() && (late < Duration{0} || (late > kWait / 3 && !may_be_late))) {
     stage->Report("I49", absl::StrCat("a wait in ", client.bucket, " has ended ", late / std::chrono::milliseconds(1),
@@ -65,7 +66,8 @@ Task<void> WaitInVain(Stage* stage, std::string bucket) {
   }
 }
 
-// Adds and takes jobs. The client stays at `node`, so that both sides of a network partition add and take jobs.
+// Adds jobs to a stream and consumes them. The client never leaves `node`, so that both sides of a network partition
+// keep their clients.
 Task<void> UseJobs(Stage* stage, int node) {
   while (stage->clients_work()) {
     co_await stage->Sleep(stage->random.Exponential(std::chrono::milliseconds(200)));
@@ -105,8 +107,8 @@ void StartWaitingClients(Stage* stage) {
   stage->watcher->Start();
 }
 
-// Checks that the group gets every acknowledged job (I50), and that the watcher catches up. A job whose reply was lost
-// is pending, so the consumer also reads its pending jobs.
+// Checks that the consumer group gets every acknowledged job (I50), and that the watcher catches up. A job whose
+// delivery was lost stays in the stream's pending list, so the consumer also reads that list.
 Task<void> JudgeWaitingClients(Stage* stage) {
   PortClient worker{kJobsBucket, stage->AnyNode(), std::chrono::seconds(1)};
   PortClient reader{stage->watcher->query().bucket, stage->AnyNode(), std::chrono::seconds(1)};

@@ -61,7 +61,8 @@ void ReplaceWorkload::Think(RetryingClient& client) {
 }
 
 // Returns the key to write next, or null if none is available. Most writes begin after the previous write of their key
-// has ended, and some overlap it. A few keys are passed over, so that a fault falls between two of their writes.
+// has ended, and some overlap that write. The choice sometimes skips a key, which spreads the key's writes over time so
+// that a fault can fall between them.
 ReplaceWorkload::Key* ReplaceWorkload::DrawKey() {
   Key* last = nullptr;
   for (Key& key : keys_) {

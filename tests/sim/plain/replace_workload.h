@@ -1,10 +1,10 @@
 // Simulates clients that put and delete without a context, as most programs do, in a sloppy, a strict and a
-// last-writer-wins bucket (I53). Some clients instead write beside another value, each time with the context of their
-// last receipt.
+// last-writer-wins bucket (I53). Some clients instead pass the context from the reply to their previous write, and so
+// must leave another writer's value in place.
 //
 // Each key gets only a few writes, so that its final state still shows what each write did. A RetryingClient sends the
-// writes with the SDK's own retry decisions. Don't use the workload on a network that duplicates requests, since a real
-// stream never does.
+// writes with the SDK's own retry decisions. Don't use the workload on a simulated network that duplicates requests: a
+// real client connection never does that.
 //
 // The world owns the workload, which runs in events of the scheduler.
 #pragma once
@@ -40,8 +40,8 @@ class ReplaceWorkload {
   void Start();
   bool finished() const { return running_ == 0; }
   std::vector<RecordKey> Keys() const;
-  // Reads each key from all its owners and checks it, which advances simulated time. Returns the number of acknowledged
-  // writes. Call it after the heal.
+  // Reads each key from all its owners and checks the values, which advances simulated time. Returns the number of
+  // acknowledged writes. Call it after all faults have ended.
   uint64_t Finish(bool disk_lost, Violations* violations);
 
  private:
@@ -49,12 +49,12 @@ class ReplaceWorkload {
     JudgedKey judged;
     std::string bucket;
     int writes_left = 0;
-    // If true, one writer at a time writes with the context of the previous receipt. The key's first value belongs to
-    // another writer.
+    // If true, the writes don't overlap, and each passes the context from the reply to the previous write (its
+    // receipt). They must not replace the key's first value, which belongs to another writer.
     bool by_receipts = false;
     int writers = 0;       // The number of writes in flight.
-    std::string context;   // The context of the last receipt.
-    uint64_t receipt = 0;  // The id of the write that got the last receipt, or 0.
+    std::string context;   // The context in the last reply to a write.
+    uint64_t receipt = 0;  // The id of the write whose reply supplied `context`, or 0.
   };
 
   void Think(RetryingClient& client);

@@ -1,5 +1,5 @@
-// Plants bugs in a replica's range pages: they claim to be complete, or omit tombstones, which breaks P56. The
-// simulated node owns the handler.
+// Plants bugs in a replica's replies to range reads. A reply either says falsely that no more keys follow, or omits
+// tombstones. The client then misses keys or sees deleted ones (P56). The simulated node owns the handler.
 #pragma once
 
 #include <algorithm>

@@ -20,7 +20,8 @@ bool Precedes(const RangeQuery& query, const std::string& a, const std::string& 
 }  // namespace
 
 void RangeLedger::Begin(const std::string& key, std::optional<std::string> value) {
-  // Each chain starts with a change that says that the key had no value.
+  // A key's list of changes starts with a dummy change without a value, which stands for the time before the first
+  // write.
   changes_.try_emplace(key, 1, Change{std::nullopt, SimTime::min()}).first->second.push_back({std::move(value)});
 }
 

@@ -39,10 +39,11 @@ class RangeLedger {
     SimTime acked_at = SimTime::max();
   };
 
-  // Returns whether a strict read that began at `since` may find `key` with `value`. Nullopt means without a value.
+  // Returns whether a strict read that began at `since` may find `key` with `value`. A `value` of nullopt means that
+  // the read finds the key absent.
   bool MayShow(const std::string& key, const std::optional<std::string>& value, SimTime since) const;
-  // Checks that the walk may skip the keys between its last key and `next`. Without `next`, checks up to the end of the
-  // range.
+  // Checks that each key between `walk.last` and `next`, which the range read has skipped, may really be absent.
+  // Without `next`, checks up to the end of the range.
   void CheckPassed(const Walk& walk, const std::optional<std::string>& next, Violations* out) const;
 
   std::map<std::string, std::vector<Change>> changes_;

@@ -24,9 +24,10 @@ class RangeWorkload {
 
   // Starts the clients, which begin operations for as long as the faults last.
   void Start();
-  // Reads all keys of each tag with strict ranges, in both directions. Call it once the cluster is at rest.
+  // Reads all keys of each hash tag with strict range reads, in both directions. Call it once faults, writes and
+  // repairs have ended.
   void Finish();
-  // Returns the partitions of the tags, or none in a run without ranges.
+  // Returns the partitions of the workload's hash tags. The result is empty if the run has no range clients.
   std::vector<PartitionId> Partitions() const;
 
  private:
@@ -46,7 +47,8 @@ class RangeWorkload {
   void WriteLater(User& user);
   void Write(User& user);
   void ReadLater(User& user);
-  // Asks a random node for the next page of `walk`. `then` learns whether a page came, and whether it was the last.
+  // Asks a random node for the next page of the range read `walk`. The callback `then` is told whether a page came, and
+  // whether that page was the last.
   void ReadPage(RangeLedger::Walk* walk, SimRandom& random, std::function<void(bool came, bool done)> then);
 
   const TopologyPlace place_;

@@ -75,16 +75,18 @@ bool CanShow(PlantedBug bug, Profile profile, const WorldOptions& options) {
   if (profile == Profile::kDrawn && options.Moves()) return false;
   switch (bug) {
     case PlantedBug::kSloppyStrictReads:
-    case PlantedBug::kSloppyStrictWrites:  // Only a non-owner can act as a fallback.
+    case PlantedBug::kSloppyStrictWrites:  // Both bugs need a fallback: a node besides the three owners.
       return options.strict.clients > 0 && options.nodes > 3 && options.faults.partitions;
     case PlantedBug::kFreshRestores:
     case PlantedBug::kStaleCopies:
       return options.backups > 0 && options.workload.deletes > 0;
     case PlantedBug::kUnmergedRestores:
       return options.backups > 0 && !options.faults.wipe;
-    case PlantedBug::kThinBackups:  // With five nodes, the remaining parts may all belong to other owners.
+    // With five nodes, a backup may lack all three owners of a partition and still have two nodes' data.
+    case PlantedBug::kThinBackups:
       return options.backups > 0 && !options.faults.wipe && options.nodes == 5;
-    case PlantedBug::kForgetExpiries:  // Caches keep the right expiries until all nodes lose power.
+    // The nodes' memory keeps the right expiries, so the bug shows only after all nodes lose power.
+    case PlantedBug::kForgetExpiries:
       return options.workload.expiring > 0 && options.workload.touches == 0 && options.blackout_at_rest;
     case PlantedBug::kReapUnproved:
       return options.workload.deletes > 0 && options.faults.partitions && options.faults.events > 3;

@@ -1,4 +1,4 @@
-// Selects the runs in which a planted bug can show. Pure.
+// Selects the simulated runs in which a deliberately planted bug can have a visible effect.
 #pragma once
 
 #include "tests/sim/world.h"

@@ -22,7 +22,8 @@ struct Reduction {
   bool (*apply)(WorldOptions& o);
 };
 
-// The reductions, largest first. None removes what a checker relies on, such as the quorums of a run with a lost disk.
+// The ways to simplify a run, most effective first. No reduction removes a setting that a checker relies on, such as
+// the quorum sizes of a run with a lost disk.
 constexpr Reduction kReductions[] = {
     {"no-moves", [](auto& o) { return TurnOff(o.topology.orders, o.topology.joins); }},
     {"no-faults", [](auto& o) { return TurnOff(o.faults.events); }},
@@ -79,8 +80,8 @@ bool Reduce(const std::string& name, WorldOptions* options) {
 
 std::vector<std::string> Shrink(WorldOptions options, const std::function<bool(const WorldOptions&)>& fails) {
   std::vector<std::string> kept;
-  // Any change reorders the events, so a reduction that hid the failure is tried again after each reduction that is
-  // kept.
+  // Any change of the options reorders the run's events. So whenever a reduction is kept, all reductions that had made
+  // the failure disappear are tried again.
   for (size_t next = 0, useless = 0; useless < std::size(kReductions); ++next, ++useless) {
     const Reduction& reduction = kReductions[next % std::size(kReductions)];
     for (WorldOptions smaller = options; reduction.apply(smaller) && fails(smaller); useless = 0) {

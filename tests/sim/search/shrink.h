@@ -1,5 +1,5 @@
-// Makes a failing run smaller: fewer faults, clients, keys and operations. Each reduction has a name, so that a seed
-// and a list of names reproduce the result. Pure.
+// Makes a failing run smaller: fewer faults, clients, keys and operations. Each such reduction has a name, so that a
+// seed and a list of names reproduce the smaller run.
 #pragma once
 
 #include <functional>

@@ -6,7 +6,7 @@ namespace henge::sim {
 namespace {
 
 constexpr uint64_t kForcedAccounts = 12;
-// An entry of this size gets its own page.
+// A stream entry of this size fills a page (one of the stream's records) by itself.
 constexpr size_t kForcedLargeBytes = 4200;
 constexpr char kSubmitScript[] = R"(
   redis.call('DECRBY', 'account' .. ARGV[1], 7)
@@ -40,7 +40,8 @@ void ForcedClients::Send(int site, CommandWords words, std::function<void(const 
   });
 }
 
-// All sites get their commands in the same millisecond, so that two homes could generate equal stream ids.
+// All sites get their commands in the same millisecond, so that two sites that both act as the bucket's home (its
+// writing site) could generate equal stream ids.
 void ForcedClients::Start() {
   if (has_stopped_) return;
   for (int site = 0; site < sites_.size(); ++site) {
@@ -72,7 +73,8 @@ size_t ForcedClients::NoteDelivered(const std::string& group, const RespValue& r
   return entries.size();
 }
 
-// The consumers are slower than the producers, so a cursor often stands among the entries of another home.
+// Reads a few stream entries for each consumer group at `site`. The consumers are slower than the producers, so a
+// group's position often lies among entries that another site wrote.
 void ForcedClients::Consume(int site) {
   for (const std::string& group : groups_of_site_[site]) {
     if (!random_.OneIn(3)) continue;
@@ -82,8 +84,9 @@ void ForcedClients::Consume(int site) {
   }
 }
 
-// A script sees half a transaction only if a cut takes effect between the script's listing and its run, so both must be
-// frequent.
+// Sends many MSETs to `home`, and many key-listing scripts to the other sites. A script can see half an MSET only if
+// replicated writes arrive between the listing of the keys and the script's run, so both the MSETs and the scripts must
+// be frequent.
 void ForcedClients::RaceListings(int home) {
   constexpr int kRaceSteps = 600;
   constexpr int kStepsOfMset = 10;

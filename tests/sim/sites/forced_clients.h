@@ -1,7 +1,8 @@
-// Simulates the clients of a single-writer bucket whose home is moved by force, and records what they were told (I55).
-// The clients write at any site that takes their writes, and check at each site that transactions are whole.
+// Simulates the clients of a bucket that only one site (its home) may write, while an operator forces the home to
+// another site (I55). The clients write at any site that accepts writes, and record the replies. They also check that
+// no site shows half a transaction.
 //
-// The world of the forced home owns the clients, which run in events of the scheduler.
+// ForcedWorld owns the clients, which run in events of the scheduler.
 #pragma once
 
 #include <functional>
@@ -30,11 +31,13 @@ class ForcedClients {
   void RaceListings(int home);
   // Makes the consumers at `site` create `group` and read from it.
   void AddGroup(int site, const std::string& group) { groups_of_site_[site].push_back(group); }
-  // Records that `site` is lost for good. Only those of its writes that `survivors` hold now must survive.
+  // Records that `site` is lost for good. From then on, a write of that site must survive only if the sites in
+  // `survivors` hold it now.
   void NoteLost(int site, const std::vector<int>& survivors);
   // Makes the groups read all remaining entries at `home`, and checks that none is missed. Advances virtual time.
   void Drain(int home);
-  // Checks that `site`, which must be at rest, has all promised items. Advances virtual time.
+  // Checks that `site` has every job and stream entry that must survive. Writes and replication must have ended.
+  // Advances virtual time.
   void Judge(int site);
 
   uint64_t acks() const { return acks_; }
@@ -63,7 +66,7 @@ class ForcedClients {
   std::map<std::string, int> promised_;  // Maps each acknowledged job and entry to the site that acknowledged it.
   std::map<int, std::vector<std::string>> groups_of_site_;
   std::map<std::string, std::set<std::string>> delivered_;  // The entries that each group may have received.
-  std::set<std::string> unsure_groups_;                     // The groups that have lost the reply to a read.
+  std::set<std::string> unsure_groups_;  // The consumer groups for which the reply to a read was lost.
 };
 
 }  // namespace henge::sim

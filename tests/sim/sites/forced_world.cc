@@ -16,7 +16,8 @@ using std::chrono::seconds;
 constexpr int kFormerHome = 0;
 constexpr int kForcedHome = 1;
 constexpr Duration kForcedWaitTime = seconds(120);
-// The counters expire this long after the network partition begins, unless the forced home renews them.
+// The counters expire this long after the network partition begins, unless the site that takes over the bucket renews
+// their TTL.
 constexpr int64_t kCounterLifeMs = 5000;
 constexpr int64_t kRenewedLifeMs = 3'600'000;
 
@@ -74,8 +75,8 @@ void ForcedWorld::Count(int site, int64_t until_ms) {
   Insist(site, renew);
 }
 
-// Cuts the home off from one site after the other. With three sites, one standby thus gets more of the home's last
-// writes.
+// Cuts the link between the home (the bucket's writing site) and each other site, one link after the other. With three
+// sites, one standby thus gets more of the home's last writes than the other standby.
 void ForcedWorld::CutOffHome() {
   std::vector<int> others(members_.begin() + 1, members_.end());
   if (!random_.OneIn(4)) std::ranges::reverse(others);
@@ -83,7 +84,8 @@ void ForcedWorld::CutOffHome() {
     sites_.links().CutBoth(kFormerHome, others.back());
     Pass(milliseconds(700));
   }
-  // The forced home will create both keys anew, and none of these writes may remove what it adds to them (T54).
+  // The site that takes over will create both keys anew. When the sites merge, the following writes at the old site
+  // must not remove anything that the new site has added (T54).
   if (random_.OneIn(2)) Insist(kFormerHome, {"MSET", "visitors", "brief", "seen", "brief"});
   Insist(kFormerHome, {"DEL", "visitors", "seen"});
   Insist(kFormerHome, {"PFADD", "visitors", "a", "b"});
@@ -107,7 +109,7 @@ void ForcedWorld::ForceHome() {
   Insist(kForcedHome, {"PFADD", "visitors", "c", "d"});
   Insist(kForcedHome, {"SETBIT", "seen", "2", "1"});
   if (random_.OneIn(2)) clients_.AddGroup(kForcedHome, "late-west");
-  // The former home sees the counters expire, and doesn't know that they were renewed.
+  // Waits until the counters expire at the former home, which doesn't know that the new home has renewed them.
   sites_.Run(milliseconds(std::max<int64_t>(first_expiry_ms_ - sites_.WallMs(), 0) + 100));
   if (plan_.former_home_serves) Insist(kFormerHome, {"HGET", "quota", "user"}), Insist(kFormerHome, {"GET", "visits"});
   Count(kForcedHome, first_expiry_ms_ + kRenewedLifeMs);

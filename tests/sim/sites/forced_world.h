@@ -1,5 +1,6 @@
-// A story in which the home of a single-writer bucket is forced away from site 0, which has died or is only cut off. No
-// site may show half a transaction (I51), and in the end no count, job or stream entry may be lost (I55).
+// A simulated run in which only one site, the home, may write a bucket. Site 0 dies or is cut off, and an operator
+// forces the home to another site. No site may show half a transaction (I51), and in the end no increment, job or
+// stream entry may be lost (I55).
 #pragma once
 
 #include "tests/sim/sites/site_run.h"

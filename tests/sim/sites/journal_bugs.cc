@@ -1,4 +1,5 @@
-// The planted bugs of the journal, its shipments and its walks (S7 to S13).
+// Deliberate bugs in the replication between sites (S7 to S13): in the journal of unsent changes, in the messages that
+// carry records, and in the comparisons that find records that another site lacks.
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -13,7 +14,8 @@ namespace {
 constexpr size_t kEntriesKept = 16;
 constexpr int kEchoesMax = 3;
 
-// Removes a journal entry by forging receipts for it, as if the entry had never been made.
+// Removes an entry from the node's journal of unsent changes. It forges the messages (receipts) which say that another
+// owner has already sent the record to each site.
 void EndEntry(SimNode& node, Receipt::Record entry) {
   const RingPtr ring = node.node().ring();
   for (const Site* const site : ring->state().sites.Others()) {
@@ -64,7 +66,7 @@ class JournalBug final : public PlantedSiteBug {
 
   void OnArrival(LinkTrip* trip) override {
     if (bug_ != SiteBug::kEcho || !std::holds_alternative<Shipment>(trip->message.call)) return;
-    // A few echoes show the bug. Echoing every shipment would make the run slow.
+    // Sending a few shipments back to their sender is enough to show the bug. Sending all back would make the run slow.
     if (!trip->is_late && ++echoes_ > kEchoesMax) return;
     LinkTrip back{trip->to, trip->from, trip->message};
     std::swap(back.message.header.from, back.message.header.to);
@@ -98,7 +100,8 @@ class JournalBug final : public PlantedSiteBug {
     if (newest != newest_.end() && node.running()) EndEntry(node, newest->second);
   }
 
-  // Removes the records in which the sender has no version of its own. Only a walk ships such records.
+  // Removes from `shipment` each record in which the sending node wrote no version itself. A node sends such records
+  // only when a comparison has found that the other site lacks them.
   void LeaveOutRelayed(const LinkTrip& trip, Shipment* shipment) const {
     const StoreId own = sites_->at(trip.from.site).node(trip.from.node).store_id();
     const auto is_relayed = [own](const SharedRecord& record) {
@@ -112,7 +115,7 @@ class JournalBug final : public PlantedSiteBug {
   bool OffersNothing(const LinkTrip& trip) const {
     const RingPtr ring = sites_->RingOf(trip.from.site);
     if (bug_ == SiteBug::kUnannouncedLoss) return ring->state().sites.map.Find(trip.message.header.to)->losses > 0;
-    // In this bug's habitat each site begins with one node.
+    // In runs with this bug each site begins with one node, so any other node is a new owner.
     return bug_ == SiteBug::kSilentCopy && trip.from.node > 1;
   }
 

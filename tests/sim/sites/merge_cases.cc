@@ -9,9 +9,10 @@ namespace {
 // The write commands of one type. Each write is tested with a delete before it and with a delete after it. `add` is
 // tested with each of kWaysToDelete.
 //
-// A write stores what it found at its own site. If the result differs from a write to an absent key, " > " introduces
-// the commands that give the value expected after an earlier delete. "whole" means all that the writing site had after
-// the write.
+// In `writes`, a write may be followed by " > " and further commands. These build the value that is expected if the
+// other site has deleted the key earlier. They are needed where that value differs from a write to an absent key,
+// because the write also stores data that it found at its own site. " > whole" expects the key exactly as the writing
+// site had it after the write.
 struct TypeWrites {
   const char* before;
   const char* add;
@@ -57,8 +58,8 @@ constexpr const char* kWaysToDelete[] = {"DEL K",         "UNLINK K",          "
                                          "PEXPIREAT K 1", "SET K gone PXAT 1", "SUNIONSTORE K {merge}none",
                                          "RENAME O K",    "COPY O K REPLACE",  "RESTORE K 0 DUMP REPLACE"};
 
-// Two concurrent writes, tested with each site writing first. `alike` gives the expected result. Without it, the result
-// is that of both writes in time order.
+// Two concurrent writes, tested with each site writing first. The commands in `alike` build the expected result. If
+// `alike` is null, the expected result is that of running both writes in time order.
 struct WritePair {
   const char* before;
   const char* first;
@@ -125,8 +126,8 @@ void AddCasesOf(const TypeWrites& type, std::vector<MergeCase>* cases) {
   }
 }
 
-// Returns a command that adds so many members that further ones lie in pages. Returns "" unless the pair writes a hash
-// or a sorted set.
+// Returns a command that fills the collection's first record, so that further members go into additional records
+// (pages). Returns "" unless `pair` writes a hash or a sorted set.
 std::string FillerFor(const WritePair& pair) {
   const char family = *pair.first;
   if (family != 'H' && family != 'Z') return "";

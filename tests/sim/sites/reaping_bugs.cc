@@ -1,4 +1,5 @@
-// The planted bugs of joint rounds, stamps and removals (S16 to S20).
+// Deliberate bugs in the erasure of tombstones across sites (S16 to S20): in the rounds that all sites run together, in
+// the round numbers that expose outdated messages, and in the removal of a site.
 #include <numeric>
 
 #include "sites/model/member_message.h"
@@ -27,7 +28,8 @@ class ReapingBug final : public PlantedSiteBug {
     auto* const call = std::get_if<JointCall>(&trip->message.call);
     if (call == nullptr) return std::nullopt;
     if (bug_ == SiteBug::kNoBehind) call->floor = {};
-    // With local stamps, a site that runs on old disks needs no joint round, so the bug keeps rounds from it.
+    // This bug stamps messages with each site's local round number. A site that restarted from old disks then needs no
+    // shared round of tombstone erasure, so the call is answered here and never reaches that site.
     if (bug_ == SiteBug::kLocalStamp && HasGoneBack(trip->to.site)) return EncodeFields(JointCall::Reply());
     if (bug_ != SiteBug::kOwnProof) return std::nullopt;
     JointCall::Reply reply{.answer = JointCall::Reply::Answer::kDone};
@@ -43,7 +45,7 @@ class ReapingBug final : public PlantedSiteBug {
     const Site* const caller = ring->state().sites.map.Find(trip->message.header.from);
     if (caller == nullptr || !caller->is_removed()) return;
     if (std::holds_alternative<MapExchange>(trip->message.call)) trip->message.call = Probe();
-    // The removed caller poses as the third site of this bug's habitat.
+    // Runs with this bug have three sites. The removed caller poses as the site that takes no part in this call.
     trip->from.site = 3 - trip->from.site - trip->to.site;
     trip->message.header.from = sites_->RingOf(trip->from.site)->state().sites.self;
   }
@@ -75,7 +77,7 @@ class ReapingBug final : public PlantedSiteBug {
   }
 
  private:
-  // Returns whether the site has restarted from old disks. Nothing else restarts a node in these habitats.
+  // Returns whether the site has restarted from old disks. In runs with these bugs, nothing else restarts a node.
   bool HasGoneBack(int site) const { return sites_->at(site).node(1).starts() > 1; }
 
   void Restamp(LinkTrip* trip) const {

@@ -18,10 +18,11 @@ using std::chrono::seconds;
 
 constexpr char kSerialBucket[] = "serial";
 constexpr Duration kSerialCommandTime = seconds(3);
-// Bounds each wait for a step that must succeed eventually, such as the move of a home.
+// The longest wait for a step that must succeed eventually, such as making another site the bucket's writer.
 constexpr Duration kSerialWaitTime = seconds(60);
 constexpr milliseconds kClockJump = std::chrono::hours(1);
-// The client waits for an expiry that is this near, because it could otherwise occur during the command.
+// If a key expires within this time, the client first waits for the expiry, which could otherwise occur during its
+// command.
 constexpr int64_t kExpiryGuardMs = 30;
 constexpr size_t kSerialHistoryShown = 25;
 
@@ -56,7 +57,8 @@ class SerialWorld {
   void RestartNode();
   void Split();
   void JumpClocks();
-  // Applies to the model each expiry of `key` before `until_ms` that the cluster has applied early.
+  // Finds the expiries of `key` before `until_ms` that the cluster has applied early because of a wrong clock, and
+  // applies them to the model too.
   void AdoptEarlyExpiries(const std::string& key, int64_t until_ms);
   void ChangeSite(int site);
   void MoveHome();
@@ -208,7 +210,7 @@ void SerialWorld::Disturb() {
     Note("the sequencer changes");
     EndTenureOf(sites_, site_, kSerialBucket, kSerialTag);
   }
-  // An occasional pause lets keys expire and reaping rounds end.
+  // An occasional pause gives keys time to expire, and the cluster time to erase tombstones.
   if (random_.OneIn(60)) sites_.Run(random_.Between(Duration(seconds(1)), Duration(seconds(4))));
   if (random_.OneIn(200)) RestartNode();
   if (plan_.is_spread && !is_shared && random_.OneIn(50)) Split();
@@ -229,7 +231,8 @@ SiteRun SerialWorld::Run(bool keeps_log) {
     Step();
     Disturb();
   }
-  // Ending the tenure makes the last reads come from the disks of each site.
+  // Makes each sequencer drop the keys that it holds in memory, so that the last reads come from the disks of each
+  // site.
   for (int site = 0; site < sites_.size() && ledger_.violations().empty(); ++site) {
     ChangeSite(site);
     EndTenureOf(sites_, site, kSerialBucket, kSerialTag);

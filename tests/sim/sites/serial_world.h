@@ -1,5 +1,5 @@
-// A story with one client whose commands never overlap. Whatever happens between the commands, each reply must be that
-// of a single Redis server. A wrong clock may change only the moment of an expiry (I54).
+// A simulated run with one client whose commands never overlap. Whatever happens between the commands, each reply must
+// equal the reply of a single Redis server. A wrong clock may change only the moment of an expiry (I54).
 #pragma once
 
 #include "tests/sim/sites/site_run.h"

@@ -81,11 +81,12 @@ class SimLinks {
   // Sends a request whose reply nobody awaits.
   void Inject(LinkTrip trip, Duration delay);
 
-  // Cut() blocks one direction, and Mend() undoes one Cut(). Faults accumulate, so each needs its own end.
+  // Cut() blocks one direction of a link, and Mend() undoes one Cut(). A direction that was cut twice needs two calls
+  // of Mend().
   void Cut(int from, int to) { cuts_.insert({from, to}); }
   void Mend(int from, int to) { cuts_.extract({from, to}); }
   void CutBoth(int a, int b) { Cut(a, b), Cut(b, a); }
-  // Stall() drops the shipments of one direction, but lets small calls pass.
+  // Stall() drops the calls that carry records in one direction, but lets small calls such as heartbeats pass.
   void Stall(int from, int to) { stalls_.insert({from, to}); }
   void Unstall(int from, int to) { stalls_.extract({from, to}); }
   bool IsCut(int from, int to) const { return cuts_.contains({from, to}); }
@@ -106,7 +107,7 @@ class SimLinks {
   void Return(const TripPtr& trip, absl::StatusOr<std::string> answer, const std::weak_ptr<Caller>& caller);
   bool Passes(int from, int to) { return !IsCut(from, to) && !random_.Chance(options_.loss); }
   Duration DrawDelay();
-  // Queues `bytes` on the link, behind all earlier bytes. Returns the time until they have left.
+  // Queues `bytes` on the link, behind all earlier bytes. Returns the time until the last new byte has been sent.
   Duration Occupy(int from, int to, size_t bytes);
   void Count(const LinkMessage& message, size_t bytes);
 

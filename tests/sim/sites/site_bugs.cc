@@ -97,7 +97,8 @@ void ShapeForTypedBug(SitePlan* plan) {
   plan->faults.assign(bug == kNoFlush ? 8 : 4, bug == kNoFlush ? SiteFault::kStall : SiteFault::kSplit);
   plan->ends_tenures = bug == kOwnEras || bug == kNoFlush;
   if (plan->ends_tenures) plan->works = {SiteWork::kCounts, SiteWork::kOwn};
-  // These need records that travel one by one, or resets that only a fold removes.
+  // These bugs show only with the behaviour of an old release: records travel between sites one by one, and a counter's
+  // notes of its resets stay until the counter is compacted.
   plan->begins_old = bug == kHeadless || bug == kEarlyRelease || bug == kUnerasedRelease || bug == kCountWriters;
   plan->has_bank = bug == kUnstagedCuts || bug == kUnorderedCuts;
   if (plan->has_bank) plan->wan.reorder = 0.1;

@@ -12,45 +12,50 @@ namespace henge::sim {
 
 enum class SiteBug : uint8_t {
   kNone,
-  kMinterOnly,        // Only the minter of a write keeps a journal entry.
-  kAckByKey,          // A shipment's reply removes the newest journal entries of its keys.
-  kReceiptByKey,      // A receipt removes the newest journal entries of its keys.
-  kEarlyAck,          // A shipment is acknowledged before it is stored.
-  kDropOverflow,      // Old journal entries are dropped without leaving marks.
-  kSilentCopy,        // A new owner offers other sites nothing of what it has copied.
-  kEcho,              // A shipment that changes nothing is sent back.
-  kNeverJournalLink,  // A record with versions from another site gets no journal entry.
-  kNoWalk,            // The writes of a removed site are not passed on.
-  kUnannouncedLoss,   // Nothing is offered to a site that has lost a disk.
-  kOwnProof,          // The first site erases records without the other sites' proof.
-  kNoFloor,           // A shipment is accepted whatever its stamp.
-  kLateStamp,         // A shipment is stamped on arrival, not before its records are read.
-  kRawForward,        // The node that receives a shipment forwards it under its own stamp.
-  kLocalStamp,        // Shipments carry the local era instead of the joint one.
-  kNoBehind,          // A site that runs on old disks takes part in the next round.
-  kDeafToRemoval,     // A removed site is served like any other.
-  kOwnEras,           // Heads are folded by eras that need no other site.
-  kNoFlush,           // A joint round skips its barrier, and so doesn't wait for the journals.
-  kMintJoins,         // A sequencer mints a version for each record that arrives.
-  kNobodyJoins,       // No sequencer mints the join of siblings.
-  kHeadless,          // Pages are shipped without their head.
-  kStaleIndex,        // A key in memory ignores records that arrive from other sites.
-  kEarlyRelease,      // A page that the receiver's head doesn't count is lost, as if it had been released.
-  kUnerasedRelease,   // An emptied page doesn't ship its removals, as if it had been started anew.
-  kCountWriters,      // Resets never trigger a round, so they are never folded.
-  kEagerExpiry,       // A read deletes a key that looks expired.
-  kIdleDelete,        // DEL does nothing to a key that looks absent.
-  kTwoHomes,          // A new home starts serving without waiting for the old one.
-  kEarlyServing,      // A new site serves before its copy is complete.
-  kUnstagedCuts,      // Each part of a cut takes effect as soon as it arrives.
-  kUnorderedCuts,     // A cut doesn't wait for its predecessor.
-  kNewestWins,        // Fractions, bounds of scores and renewals merge as plain values.
-  kGuessedLives,      // A field's new life is guessed from its stamps.
-  kPassedEntries,     // A stream doesn't record owed entries, so a cursor skips a former home's late entries.
-  kEqualIds,          // Two homes give their stream entries the same ids.
-  kEagerFields,       // A former home removes a field that looks expired.
-  kTornRelay,         // A standby relays only part of a former home's transactions.
-  kBlindListing,      // A script's listing lacks the keys that arrived after it was made.
+  kMinterOnly,  // Only the node that made a write notes it in its journal of changes for other sites.
+  kAckByKey,  // The other site's ack for a key also removes that key's newer journal entries, which were not sent yet.
+  kReceiptByKey,  // Another owner's report that it has sent a key also removes that key's newer journal entries.
+  kEarlyAck,      // A site acknowledges records from another site before it has stored them.
+  kDropOverflow,  // A full journal drops old entries without noting which key ranges the other site may lack.
+  kSilentCopy,    // A new owner of a partition never checks whether other sites lack the records that it has copied.
+  kEcho,          // A site sends records back to their sender even if they changed nothing.
+  kNeverJournalLink,  // A record with versions from another site gets no journal entry, and so is never sent on.
+  kNoWalk,            // The writes of a removed site are not passed on to the sites that lack them.
+  kUnannouncedLoss,   // A site that has lost a disk is not sent the lost records again.
+  kOwnProof,          // The first site erases tombstones without proof that the other sites have them.
+  kNoFloor,           // A site accepts records that were read before the last erasure of tombstones.
+  kLateStamp,   // Records get their stamp (the number of the last erasure round) on arrival, not before they are read.
+  kRawForward,  // A node forwards another site's records with its own, newer number of the last erasure round.
+  // Records for other sites carry the number of the last local erasure round, not of the last round of all sites.
+  kLocalStamp,
+  kNoBehind,       // A site that runs on old disks takes part in the next round of tombstone erasure.
+  kDeafToRemoval,  // A removed site is served like any other.
+  kOwnEras,      // A counter is compacted after a local erasure round, without waiting for the other sites' increments.
+  kNoFlush,      // An erasure round of all sites doesn't wait until the journals of unsent changes have drained.
+  kMintJoins,    // A sequencer makes a new version for each record that arrives from another site.
+  kNobodyJoins,  // No sequencer replaces the concurrent versions of a key with one merged version.
+  kHeadless,     // A collection's additional records (pages) are sent without its first record (the head).
+  kStaleIndex,   // A key in memory ignores records that arrive from other sites.
+  kEarlyRelease,  // An arriving page of a collection is lost if the receiver's copy of the collection has fewer pages.
+  // A collection's emptied page is sent without the removals of its members, as if it were a new page.
+  kUnerasedRelease,
+  kCountWriters,  // A counter's resets never trigger its compaction, so the notes of the resets pile up.
+  kEagerExpiry,   // A read deletes a key that looks expired.
+  kIdleDelete,    // DEL does nothing to a key that looks absent.
+  kTwoHomes,      // A bucket's new home (its writing site) starts serving without waiting for the old home to stop.
+  kEarlyServing,  // A new site serves before its copy is complete.
+  kUnstagedCuts,  // Each part of a snapshot from another site takes effect on arrival, before the snapshot is complete.
+  kUnorderedCuts,  // A snapshot from another site takes effect without waiting for the previous snapshot.
+  // Fractional increments, scores set with GT, LT or NX, and TTL renewals merge like plain writes: the newest wins.
+  kNewestWins,
+  kGuessedLives,  // Whether a field was created anew after its expiry is guessed from timestamps, not recorded.
+  // A consumer group skips the stream entries that arrive late from the site that used to write the stream.
+  kPassedEntries,
+  kEqualIds,     // Two sites that both write a stream give their entries the same ids.
+  kEagerFields,  // The site that used to write a bucket removes a field that looks expired there.
+  kTornRelay,    // A standby site passes on only part of the transactions of the bucket's former writing site.
+  // A script's KEYS uses a list made in advance, which lacks the keys that have arrived from another site since.
+  kBlindListing,
 };
 
 struct SiteBugRow {
@@ -77,7 +82,8 @@ std::unique_ptr<PlantedSiteBug> PlantJournalBug(SiteBug bug, SiteScenes* sites);
 std::unique_ptr<PlantedSiteBug> PlantReapingBug(SiteBug bug, SiteScenes* sites);
 std::unique_ptr<PlantedSiteBug> PlantTypedBug(SiteBug bug, SiteScenes* sites);
 
-// Returns the reply of a site that has stored all parcels of `shipment`, or wants none of their records.
+// Returns the reply that reports success for all of `shipment`: the receiving site has stored its records, or needs
+// none of them.
 std::string AllDone(const Shipment& shipment);
 
 }  // namespace henge::sim

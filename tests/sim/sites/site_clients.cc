@@ -16,11 +16,11 @@ constexpr Duration kSiteRequestTime = std::chrono::seconds(1);
 constexpr Duration kReusePauseMax = std::chrono::seconds(3);
 constexpr int64_t kLoginMs = 3000;
 constexpr Duration kRenewalPause = std::chrono::milliseconds(500);
-// A delete must come at least this much later than a write, so that their stamps order them.
+// A delete must come at least this much later than a write, so that its timestamp is certainly the greater one.
 constexpr int64_t kStampsApartMs = 20;
 constexpr size_t kSetMembersMax = 150;
 constexpr char kCountInPeriod[] = "redis.call('INCR', KEYS[1]) return redis.call('PEXPIRE', KEYS[1], 100, 'NX')";
-// The first operation id for writes that are not items. The ids of items are lower.
+// The first operation id for writes that the ledger doesn't track as a SiteItem. The ids of tracked writes are lower.
 constexpr uint64_t kOtherOperations = uint64_t{1} << 32;
 
 ClientRequest RequestFor(ClientOp op, const char* bucket, std::string key, std::string value = "") {
@@ -172,7 +172,7 @@ void SiteClients::PutValue(int site, std::string key) {
 }
 
 void SiteClients::DeleteValue(int site) {
-  // A read of a random earlier key comes first, to detect a new site that serves too early.
+  // First reads a random earlier key, to detect a new site that serves reads before it has copied all data.
   const SiteItem* const old =
       ledger_.items().empty() ? nullptr : &ledger_.items()[random_.Below(ledger_.items().size())];
   if (old != nullptr && old->kind == Kind::kValue) {
@@ -273,7 +273,7 @@ void SiteClients::AddMembers(int site) {
   });
 }
 
-// Removes members of the set. A removal counts only if the site has seen the member.
+// Removes members of the set. A removal has an effect only if the member has already reached this site.
 void SiteClients::RemoveMembers(int site) {
   for (SiteItem* const item : DrawItems(Kind::kMember, fills_set_ ? 1 : 12)) {
     SiteEffect* const removal = &item->removals.emplace_back(SiteEffect{site});
@@ -313,7 +313,7 @@ void SiteClients::PushOrPop(int site) {
   });
 }
 
-// ---- The login ----
+// ---- The login: a key that stays alive only while its TTL is renewed ----
 
 void SiteClients::KeepLogin(int site) {
   login_site_ = renewal_.site = site;
@@ -327,7 +327,8 @@ void SiteClients::KeepLogin(int site) {
   sites_.scheduler().After(kRenewalPause, [this] { Renew(); });
 }
 
-// Renews the login. renewal_.acked_ms holds the time at which the last acknowledged renewal was sent.
+// Renews the TTL of the key "login". Sets renewal_.acked_ms to the time at which the last acknowledged renewal was
+// sent.
 void SiteClients::Renew() {
   const int64_t sent_ms = sites_.WallMs();
   const int64_t longest_ms = std::chrono::duration_cast<std::chrono::milliseconds>(kSiteRequestTime).count();
@@ -340,7 +341,7 @@ void SiteClients::Renew() {
                          .budget = kSiteRequestTime};
   SendCommands(sites_.scheduler(), DrawNode(login_site_), std::move(renewal), [=, this](const CommandEnd& end) {
     if (end.kind != CommandEnd::Kind::kAnswered || end.value.kind == RespValue::Kind::kError) return;
-    // An owner without a majority may lack the key, or keep the renewal to itself.
+    // The reply is from an owner without a majority, which may lack the key or fail to replicate the renewal.
     if (!end.exclusive) renewal_.end = End::kUnknown;
     if (!ledger_.IsSure(renewal_) || ledger_.IsLost(login_site_)) return;
     if (end.value.integer != 1) return ledger_.Report("S28", "the login has ended, although it was renewed in time");

@@ -28,35 +28,36 @@ enum class SiteWork : uint8_t {
   kCarts,     // One versioned key that all clients read, modify and write.
   kLastWins,  // One key in a last-writer-wins bucket.
   kStrings,   // Typed keys, each set once, and perhaps deleted and set again.
-  kCounts,    // Increments of a string, a hash and a sorted set with pages.
-  kMembers,   // Members of a set that grows by pages and shrinks again.
+  kCounts,    // Increments of a string, a hash, and a sorted set that spans several records.
+  kMembers,   // Members of a set that grows to several records and shrinks again.
   kChurn,     // Keys that are deleted, expire and change their type. Only their equality across sites is checked.
   kLimit,     // A rate limit: a counter that restarts ten times a second.
   kJobs,
-  kOwn,  // Keys of the local bucket, so that local rounds of reaping run beside the joint rounds.
+  kOwn,  // Keys of the unshared bucket, so that local erasure of tombstones runs beside the erasure across sites.
 };
 inline constexpr int kSiteWorks = 10;
 
 class SiteClients {
  public:
-  // A planted bug may change each command.
+  // A hook by which a planted bug may change each command before it is sent.
   using Rewrite = std::function<void(CommandWords*)>;
 
   SiteClients(SiteScenes& sites, SiteLedger& ledger, SimRandom random, std::vector<SiteWork> works, Rewrite rewrite);
 
-  // Starts sending a request to `site` about every `pause`. The site's copies must show all writes acknowledged before
-  // `since_ms`.
+  // Starts sending requests to `site`, with a mean interval of `pause`. Reads at that site must show all writes that
+  // any site acknowledged before `since_ms`.
   void Start(int site, Duration pause, int64_t since_ms);
   void Stop(int site) { active_.erase(site); }
   // Makes `site` keep the login key alive by renewals, while all sites read it.
   void KeepLogin(int site);
-  // Stops all clients, and gives the login a long TTL.
+  // Stops all clients, and gives the key "login" a long TTL, since nobody renews it any more.
   void StopAll();
-  // Receives each acknowledged single-key write that adds an item or removes a versioned item.
+  // A callback for each acknowledged single-key write that adds an item, or that removes an item from a versioned
+  // bucket.
   using Acked = std::function<void(const SiteItem&, const SiteEffect&)>;
   void OnAck(Acked acked) { acked_ = std::move(acked); }
 
-  // Returns whether each renewal of the login was acknowledged in time.
+  // Returns whether the key "login" must still exist, because each renewal of its TTL was acknowledged in time.
   bool login_lives() const { return login_site_ >= 0 && ledger_.IsSure(renewal_) && !login_in_doubt_; }
   uint64_t acks() const { return acks_; }
 
@@ -76,7 +77,7 @@ class SiteClients {
   // Takes up to `count` random items that were acknowledged and are still available for removal.
   std::vector<SiteItem*> DrawItems(Kind kind, size_t count);
 
-  // May write a new item to the deleted key, at about the time when the sites erase the key.
+  // Sometimes writes a new item to the key of `deleted`, at about the time when the sites erase that key's tombstone.
   void ReuseKey(int site, const SiteItem& deleted);
   // PutValue() and SetString() use a new key if `key` is empty.
   void PutValue(int site, std::string key = "");

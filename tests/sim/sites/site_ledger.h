@@ -48,7 +48,8 @@ class SiteLedger {
 
   // Records that `site` is lost. Only the writes that it acknowledged by `recovery_point_ms` must survive.
   void NoteLost(int site, int64_t recovery_point_ms);
-  // Records that the home was forced. From now on two sites may pop the same job, and the new home may lack jobs.
+  // Records that an operator has forced another site to take over the job queue. From now on two sites may pop the same
+  // job, and the new site may lack jobs.
   void NoteForcedHome() { is_home_forced_ = true; }
 
   bool is_home_forced() const { return is_home_forced_; }
@@ -60,7 +61,7 @@ class SiteLedger {
   std::deque<SiteItem>& items() { return items_; }
   std::vector<Count> counts() const;
 
-  // CheckItems() and CheckCount() check what a site holds at rest.
+  // CheckItems() and CheckCount() compare a site's final contents with the replies that the clients got.
   void CheckItems(const std::string& site, const std::set<std::string>& present);
   void CheckCount(const std::string& site, const Count& count, int64_t value);
 

@@ -7,7 +7,7 @@
 namespace henge::sim {
 namespace {
 
-// An expiry of this many seconds in a case must pass between the case's two writes.
+// The TTL, in seconds, that a test case uses for a key that must expire between the case's two writes.
 constexpr int kShortExpiryS = 6;
 // Replaces kShortExpiryS in a second attempt if the keys were slow to reach the other site, as with a tiny journal.
 constexpr int kStretchedExpiryS = 30;
@@ -82,8 +82,8 @@ std::string WithExpiry(const std::string& commands, int expiry_s) {
                               {absl::StrCat("EXPIRE K ", kShortExpiryS), absl::StrCat("EXPIRE K ", expiry_s)}});
 }
 
-// Runs all cases once. Returns false if the expiries passed before the first writes ended, which leaves nothing to
-// check.
+// Runs all cases once. Returns false if the short TTLs ran out before all cases had made their first write. Such a run
+// can't be checked.
 bool TryMerges(SiteScenes& sites, const char* bucket, int home, int other, std::span<const MergeCase> cases,
                int expiry_s, SiteLedger* ledger) {
   MergeStage stage(sites, bucket, *ledger);

@@ -13,7 +13,7 @@
 
 namespace henge::sim {
 
-// One merge test. Each member holds commands separated by "; ". The words K and O stand for the key and another key.
+// One merge test. Each string holds commands separated by "; ". The words K and O stand for the key and another key.
 struct MergeCase {
   std::string before;  // Runs first, and reaches both sites.
   std::string first;

@@ -90,7 +90,7 @@ void SiteNemesis::ActOnNode(SiteFault fault, int site, int number) {
       node.set_paused(false);
     });
   } else if (random_.OneIn(4)) {
-    // A node that is shutting down counts as paused, so that nobody gives it an order.
+    // Marks the node as paused while it shuts down, so that no simulated operator sends it a request.
     node.set_paused(true);
     node.ShutDown([this, site, number] { healed_ ? Restart(site, number) : RestartLater(site, number); });
   } else {
@@ -99,8 +99,8 @@ void SiteNemesis::ActOnNode(SiteFault fault, int site, int number) {
   }
 }
 
-// Fills the disk of one node or of all nodes. The nodes then refuse puts, or all writes (P37), but keep space for their
-// own notes.
+// Nearly fills the disk of one node or of all nodes of `site`. Those nodes then refuse puts, or all writes (P37), but
+// still have space for their own metadata.
 void SiteNemesis::FillDisks(int site) {
   filled_.insert(site);
   troubled_until_[site] = sites_.scheduler().now() + 2 * kLongestSpan;
@@ -114,7 +114,7 @@ void SiteNemesis::FillDisks(int site) {
   }
 }
 
-// Adds a node or wipes a disk. A disk is wiped only while all writes of its site have all their copies.
+// Adds a node to `site` or wipes a disk there. A disk is wiped only while all writes of the site are fully replicated.
 void SiteNemesis::Reshape(SiteFault fault, int site, int number) {
   Scene& scene = sites_.at(site);
   const bool is_calm = sites_.scheduler().now() >= troubled_until_[site] && scene.Settled() && scene.Hints() == 0;
@@ -129,7 +129,8 @@ void SiteNemesis::Reshape(SiteFault fault, int site, int number) {
     reshaped_.insert(site);
     if (plan_.copies_max == 1) {
       ledger_.NoteLost(site, 0);
-      scene.node(number).NoteRemoved();  // The wiped node is a majority by itself, and so will repeat terms.
+      // With N = 1 the wiped node is a majority by itself and will reuse term numbers, so the monitor is warned.
+      scene.node(number).NoteRemoved();
     }
     scene.node(number).PowerLoss();
     scene.node(number).Wipe();

@@ -17,7 +17,7 @@ class SiteNemesis {
 
   // Injects `fault` at a random site. `among` are the sites that are in the site map.
   void Act(SiteFault fault, const std::vector<int>& among);
-  // Makes the sequencers of each site lose their tenures again and again from now on.
+  // From now on, repeatedly makes the sequencers of each site stop serving a partition and load its keys anew.
   void EndTenures();
   // Stops restarting the nodes of `site` that go down.
   void Abandon(int site) { abandoned_.insert(site); }

@@ -16,7 +16,7 @@ constexpr char kConvertedBucket[] = "converted";
 
 std::string SiteBackupName(uint64_t number) { return absl::StrCat("backup", number); }
 
-// Sends `order` to all running nodes. Refusals are ignored, because a node that refuses simply leaves no part.
+// Sends `order` to all running nodes. Refusals are ignored: the backup then simply lacks the data of the refusing node.
 void OrderRunningNodes(Scene& scene, const BackupOrder& order) {
   for (const auto& node : scene.nodes()) {
     if (node->running() && !node->paused()) node->backups().Serve(order, [](const absl::Status&) {});

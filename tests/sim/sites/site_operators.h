@@ -13,7 +13,8 @@
 
 namespace henge::sim {
 
-// Takes a backup at all running nodes. `done` learns whether `henge backup create` would have kept it.
+// Takes a backup at all running nodes. `done` is told whether the backup is complete enough that `henge backup create`
+// would have kept it.
 void TakeSiteBackup(Scene& scene, SimBackupFolder& folder, uint64_t number, std::function<void(bool)> done);
 // Restores the jobs bucket from backup `number` into a new bucket, and returns its name. Advances virtual time.
 absl::StatusOr<std::string> RestoreJobs(SiteScenes& sites, int site, uint64_t number);
@@ -26,10 +27,11 @@ class SiteOperators {
 
   // Begins `count` backups, one after the other.
   void TakeBackups(int site, int count);
-  // Creates a local bucket in the partition of the jobs, and begins to spread it. Advances virtual time.
+  // Creates an unshared bucket in the same partition as the jobs bucket, and begins to convert it to a placement over
+  // all partitions. Advances virtual time.
   void BeginConversion(int site);
-  // Checks that each backup has a whole bank (I51), and that the conversion ends with all its keys (I47). Advances
-  // virtual time.
+  // Checks that no backup holds half a transfer between the bank's accounts (I51), and that the bucket's conversion
+  // ends without losing a key (I47). Advances virtual time.
   void Judge(int site);
 
  private:

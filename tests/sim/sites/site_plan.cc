@@ -14,8 +14,8 @@ constexpr std::array<const char*, kSiteFaults> kSiteFaultNames = {
 constexpr std::array<const char*, kSiteFates> kSiteFateNames = {"none", "forced-home", "leaves",
                                                                 "lost", "outcast",     "old-disks"};
 
-// A journal of this size overflows in most network partitions. It holds only a few reminders at a time, so dead records
-// may be erased slowly (S18).
+// A journal of this size overflows in most network partitions. A site also uses its journal to remind other sites of
+// tombstones that are still not erased. Only a few such reminders fit, so erasure may be slow (S18).
 constexpr uint64_t kTinyJournalBytes = 2048;
 
 // Draws the faults of a run from a random subset of the kinds, so that those kinds overlap often.
@@ -71,7 +71,7 @@ SitePlan PlanOfSeed(uint64_t seed) {
   plan.has_bank = !random.OneIn(3);
   plan.merges = random.OneIn(2) ? 12 : 0;
   plan.has_operators = plan.has_bank && random.OneIn(3);
-  // An upgrading run doesn't grow, because a node that joins would have the old release.
+  // No node joins in a run with an upgrade, because the new node would have the old release.
   if (plan.upgrades) std::erase(plan.faults, SiteFault::kGrowth);
   return plan;
 }

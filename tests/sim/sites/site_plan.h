@@ -13,10 +13,10 @@ namespace henge::sim {
 enum class SiteFault : uint8_t {
   kSplit,      // Two sites lose their link, perhaps in only one direction.
   kAbsence,    // One site is cut off for a long time.
-  kStall,      // A link loses only its shipments.
+  kStall,      // A link loses the calls that carry records, but no others.
   kPause,      // An operator pauses a link.
   kCheck,      // An operator runs 'henge site verify'.
-  kMoveHome,   // An operator moves a home without force.
+  kMoveHome,   // An operator makes another site the home (the writing site) of a bucket, without force.
   kFullDisk,   // The disk of one node, or of all nodes of a site, is full.
   kCrash,      // One node is killed, loses power or restarts cleanly.
   kBlackout,   // All nodes of a site lose power.
@@ -50,7 +50,7 @@ struct SitePlan {
   uint64_t seed = 1;
   SiteStory story = SiteStory::kMixed;
   std::vector<int> nodes = {3, 3};  // The number of nodes of each site.
-  int copies_max = 3;               // Bounds N at each site. With 1, a lost disk loses writes.
+  int copies_max = 3;  // The upper limit of the replica count N at each site. With 1, a lost disk loses writes.
   int shards = 1;
   WanOptions wan = {};
   uint64_t journal_bytes = uint64_t{1} << 20;
@@ -59,26 +59,30 @@ struct SitePlan {
   bool begins_old = false;      // If true, site 0 starts with release 0.4.
   bool upgrades = false;        // If true, site 0 is upgraded to this release under load.
   size_t merges = 0;            // The number of merge cases to check after the run.
-  bool is_spread = false;       // Whether the typed bucket is spread.
-  bool has_one_writer = false;  // Whether only the home writes the bucket of the serial story.
+  bool is_spread = false;       // Whether the typed bucket is spread over many partitions.
+  bool has_one_writer = false;  // In the runs of serial_world.h, whether only one site at a time may write the bucket.
   Duration clock_ahead_max{0};  // Each site's clocks run ahead by a random offset up to this.
 
   Duration duration = std::chrono::seconds(16);
   Duration pause = std::chrono::milliseconds(60);  // The mean time between two requests at a site.
   std::vector<SiteWork> works = {};
-  bool has_bank = false;        // If true, the clients of site_wholeness.h run.
-  bool has_operators = false;   // If true, operators take backups and convert a bucket.
-  bool ends_tenures = false;    // If true, tenures end all the time, so that heads have many writers.
-  bool races_listings = false;  // If true, scripts at the standbys list keys while the home creates them.
-  int login_site = 0;           // The site that renews the login. The home is site 0.
+  bool has_bank = false;       // If true, the clients of site_wholeness.h run.
+  bool has_operators = false;  // If true, operators take backups and convert a bucket.
+  // If true, sequencers restart their service often. Each restart adds a writer to the counters' metadata.
+  bool ends_tenures = false;
+  // If true, scripts at the read-only sites list keys while the writing site creates those keys.
+  bool races_listings = false;
+  // The site that renews the TTL of the key "login". Site 0 is the bucket's home, which decides on expiries.
+  int login_site = 0;
 
   std::vector<SiteFault> faults = {};  // The faults, in the order in which they occur.
   bool shares_late = false;            // If true, the buckets are shared only after they have data.
   bool joins_late = false;             // If true, the last site joins while the clients work.
   SiteFate fate = SiteFate::kNone;
   int fated = 0;
-  bool former_home_serves = false;  // In the forced-home story, whether the former home stays up instead of dying.
-  bool is_replaced = false;         // If true, a new cluster takes the name of the removed site.
+  // In the runs of forced_world.h, whether the site that loses the bucket stays up instead of dying.
+  bool former_home_serves = false;
+  bool is_replaced = false;  // If true, a new cluster takes the name of the removed site.
   SiteBug bug = {};
 };
 

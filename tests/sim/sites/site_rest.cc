@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kRestTime = std::chrono::seconds(120);
 constexpr Duration kRestPause = std::chrono::seconds(2);
 
-// What clients read at one site: the words of each key.
+// What clients read at one site. Maps each key to the strings in the reply to its read.
 using SiteView = std::map<std::string, std::vector<std::string>>;
 
 std::string ShowName(const SharedName& name) {
@@ -71,9 +71,9 @@ size_t CountUnequalRecords(SiteScenes& sites, const std::vector<int>& members) {
   return count;
 }
 
-// Waits until the sites are at rest, and extends the wait while the differences shrink. A site that missed an erasure
-// offers those records again, but only half a journal of them at a time (S18). That is seven records with the smallest
-// journals here.
+// Waits until the sites have equal records and nothing left to send, and extends the wait while their differences
+// shrink. Progress can be slow: a site that missed an erasure of tombstones proposes those records again, but only half
+// a journal of them at a time (S18). That is seven records with the smallest journals here.
 void AwaitRest(SiteScenes& sites, const std::vector<int>& members, bool erased, SiteLedger* ledger) {
   SimTime until = sites.scheduler().now() + kRestTime;
   std::optional<size_t> unequal_at_half_time;
@@ -149,8 +149,8 @@ int64_t CountIn(const std::vector<std::string>& words, const std::string& part) 
   return number != words.end() && absl::SimpleAtoi(*number, &count) ? count : 0;
 }
 
-// Marks the deletes of puts that were minted twice as unknown. The client of such a put deletes only the version that
-// it read (P8).
+// Finds the puts for which a retry made a second version, and marks the outcome of their deletes as unknown. Such a
+// delete removes only the version that its client read, so the other version may remain (P8).
 void ExcuseTwins(SiteScenes& sites, SiteLedger* ledger) {
   for (SiteItem& item : ledger->items()) {
     const Monitor& monitor = sites.at(item.added.site).monitor();
@@ -204,7 +204,8 @@ void JudgeAtRest(SiteScenes& sites, const std::vector<int>& members, bool login_
     }
   }
   if (!ledger->violations().empty()) return;
-  // These reads may have started background work, such as folds. That work must end even though clients keep reading.
+  // The reads above may have started background writes, such as the compaction of counters. Those writes must come to
+  // an end even though clients keep reading.
   const SimTime until = sites.scheduler().now() + kRestTime;
   for (uint64_t shipped = UINT64_MAX; std::exchange(shipped, sites.links().figures().shipped_records) != shipped;) {
     if (sites.scheduler().now() >= until) return ledger->Report("I41", "records are shipped while clients only read");

@@ -9,8 +9,8 @@
 
 namespace henge::sim {
 
-// Returns "" if the sites are at rest with equal records, and otherwise the reason why not. If `erased` is true, no
-// dead record may be left either.
+// Returns "" if the sites are at rest: their records are equal, and replication has ended. Otherwise returns the reason
+// why not. If `erased` is true, all tombstones must be erased too.
 std::string UnrestOf(SiteScenes& sites, const std::vector<int>& members, bool erased);
 
 // Waits until the sites are at rest, reads all keys at each site, and reports violations to `ledger`.

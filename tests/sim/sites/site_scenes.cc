@@ -9,8 +9,8 @@ namespace henge::sim {
 namespace {
 
 constexpr Duration kOrderTime = std::chrono::seconds(8);
-// The pause after an order. The next order goes to another member, which by then has heard of the change unless a fault
-// prevents it.
+// The pause after each request of an operator. It gives the member that gets the next request time to hear of the
+// previous change.
 constexpr Duration kTypingTime = std::chrono::milliseconds(5);
 constexpr uint64_t kSiteEventsMax = uint64_t{400} * 1000 * 1000;
 

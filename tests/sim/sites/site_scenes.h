@@ -35,7 +35,7 @@ struct SharedName {
   auto operator<=>(const SharedName&) const = default;
 };
 
-// Returns the options for three nodes that reap within seconds.
+// Returns the options for a cluster of three nodes that erase tombstones within seconds.
 SceneOptions SmallSite();
 
 class SiteScenes {
@@ -80,7 +80,7 @@ class SiteScenes {
   // ---- Inspection.
   // Returns a node of `site` that runs and is not paused, or null.
   SimNode* AnyRunning(int site);
-  // Returns the newest ring of any running member, or null if no member runs.
+  // Returns the newest cluster state that any running member of `site` has, or null if no member runs.
   RingPtr RingOf(int site);
   // Returns whether each running member has the shared bucket and serves it.
   bool Serves(int site, const std::string& bucket);

@@ -51,7 +51,7 @@ bool SiteWatch::Has(int site, Write write) {
     const VersionVector held = scene.monitor().DurableAt(node, key);
     copies += (is_removal ? scene.monitor().TombstonesCovered(key, held).empty() : held.empty()) ? 0 : 1;
   }
-  // A site that has joined after an erasure never gets the delete.
+  // A site that has joined after the key's tombstone was erased never gets that tombstone.
   if (is_removal && copies == 0 && !sites_.at(write.effect->site).monitor().ReapedOf(key).empty()) return true;
   return copies > (nemesis_.HasMovedOrLostCopies(site) ? 0 : ring->state().owners.front().size() / 2);
 }
@@ -60,7 +60,8 @@ void SiteWatch::CheckReport(int site, const SiteReport& report) {
   if (report.journal_bytes > report.journal_bytes_max) {
     ledger_.Report("I44", absl::StrCat("a journal at site ", site, " has ", report.journal_bytes, " bytes"));
   }
-  // A recovery point from before a bucket was shared says nothing about that bucket.
+  // A recovery point is the time up to which a site has another site's writes. It says nothing about a bucket that is
+  // not shared yet.
   if (!sites_.Serves(site, kCartsBucket) || !sites_.Serves(site, kWebBucket)) return;
   for (const int origin : members_) {
     const RingPtr ring = sites_.RingOf(origin);

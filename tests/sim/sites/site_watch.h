@@ -1,4 +1,5 @@
-// Checks during a run that sites report the truth about each other, and that journals keep their limit (I43, I44).
+// Checks during a run that a site really has the writes that it is reported to have, and that the journals of unsent
+// changes stay within their size limit (I43, I44).
 //
 // The world owns the watch, and outlives its scheduler events.
 #pragma once
@@ -17,7 +18,7 @@ class SiteWatch {
   SiteWatch(SiteScenes& sites, SiteLedger& ledger, const SiteNemesis& nemesis, const std::vector<int>& members,
             SimRandom random);
 
-  // Starts polling the sites for their recovery points.
+  // Starts polling the sites for their recovery points: the times up to which they have each other's writes.
   void Start();
   void Stop() { has_stopped_ = true; }
   // Records an acknowledged write. Sometimes also waits for other sites to have the write, and checks the wait's
@@ -44,7 +45,7 @@ class SiteWatch {
   const std::vector<int>& members_;
   SimRandom random_;
   std::map<int, std::vector<Write>> acked_;  // The acknowledged writes of each site, in order.
-  // For each origin and receiver, the number of the origin's writes already checked at the receiver.
+  // Maps a pair of a writing site and a receiving site to the number of writes whose arrival has been checked.
   std::map<std::pair<int, int>, size_t> checked_;
   uint64_t checks_ = 0;
   bool has_stopped_ = false;

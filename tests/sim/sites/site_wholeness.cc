@@ -6,7 +6,7 @@ namespace henge::sim {
 namespace {
 
 constexpr uint64_t kSiteAccounts = 12;
-// An entry of this size gets its own page.
+// A stream entry of this size fills a page (one of the stream's records) by itself.
 constexpr size_t kLargeEntryBytes = 4200;
 constexpr char kTransferScript[] = R"(
   redis.call('DECRBY', 'account' .. ARGV[1], 7)
@@ -56,8 +56,9 @@ void WholenessClients::Write(int site) {
        });
 }
 
-// Returns whether `site` promises whole transactions. Cuts require all sites to be upgraded. No promise holds at a site
-// with old disks, or after any site has lost its only copy.
+// Returns whether readers at `site` are guaranteed never to see half a transaction. The guarantee needs all sites to be
+// upgraded, so that they exchange consistent snapshots. It doesn't hold at a site that restarted from old disks, or
+// after any site has lost its only copy of the data.
 bool WholenessClients::IsPromised(int site) const {
   if (plan_.fate == SiteFate::kOldDisks && site == plan_.fated && ledger_.IsLost(site)) return false;
   for (int other = 0; other < sites_.size(); ++other) {
@@ -79,8 +80,9 @@ void WholenessClients::Check(int site, const char* bucket, CommandWords script, 
   });
 }
 
-// A lost site's last writes may have reached only one of the two other sites. Only a forced home makes the survivors
-// relay those writes whole.
+// Returns whether the accounts at `site` must add up. A removed site's last writes may have reached only one of two
+// surviving sites. The survivors pass those writes on as whole transactions only if the bucket's writing site was moved
+// by force.
 bool WholenessClients::HasWholeBank(int site) const {
   if (!IsPromised(site)) return false;
   if (!ledger_.IsLost(plan_.fated) || plan_.fate == SiteFate::kLost) return true;
@@ -95,7 +97,8 @@ std::string WholenessClients::Audit(int site, const std::string& bucket) {
 void WholenessClients::CheckAt(int site) {
   Check(site, kJobsBucket, {"EVAL_RO", kAuditScript, "0", absl::StrCat(kSiteAccounts)},
         [this, site] { return HasWholeBank(site); });
-  // In a bucket that all sites write, a third site may relay single records, so the gap check needs exactly two sites.
+  // In a bucket that all sites write, a third site may relay single records out of order, which leaves gaps in a list.
+  // The check for gaps therefore needs exactly two sites.
   if (plan_.nodes.size() > 2 || site > 1) return;
   Check(site, kWebBucket, {"EVAL_RO", kGapScript, "1", absl::StrCat("pushes", 1 - site)},
         [this, site] { return !served_alone_.contains(1 - site); });

@@ -21,9 +21,10 @@ class WholenessClients {
   void Stop() { has_stopped_ = true; }
   // Runs the checks once at every site.
   void CheckAll();
-  // Returns whether the manual promises a whole bank at `site` in the current state of the run.
+  // Returns whether the documented guarantees require the bank's accounts at `site` to add up at this point of the run.
   bool HasWholeBank(int site) const;
-  // Returns what is wrong with the copy of the bank in `bucket`, or "". Advances virtual time.
+  // Returns what is wrong with the bank (the test's accounts, task lists and stream) in `bucket`, or "" if nothing is.
+  // Advances virtual time.
   std::string Audit(int site, const std::string& bucket);
   uint64_t checks() const { return checks_; }
 
@@ -31,7 +32,8 @@ class WholenessClients {
   void Send(int site, const char* bucket, CommandWords words, std::function<void(CommandEnd)> done);
   void Write(int site);
   bool IsPromised(int site) const;
-  // Runs `script` at `site`. The script returns what is wrong or nothing, and its result counts only if `is_promised`.
+  // Runs `script` at `site`, and reports any text that the script returns as a violation. The text is ignored unless
+  // `is_promised` returns true.
   void Check(int site, const char* bucket, CommandWords script, std::function<bool()> is_promised);
   void CheckAt(int site);
 

@@ -1,11 +1,12 @@
-// One run of a world with several sites: clients and faults by a plan, then rest, and the verdict of all checkers.
+// One simulated run with several sites. Clients and faults act according to a plan, the sites catch up, and then all
+// checkers run.
 #pragma once
 
 #include "tests/sim/sites/site_run.h"
 
 namespace henge::sim {
 
-// Runs the story that the plan names.
+// Runs the kind of simulation that `plan` selects, and returns its result.
 SiteRun RunSites(const SitePlan& plan, bool keeps_log = false);
 
 }  // namespace henge::sim

@@ -1,4 +1,5 @@
-// The planted bugs of typed buckets, homes and new sites (S4, S21, S23 to S29, S38, S39, T54).
+// Deliberate bugs in the replication of Redis types between sites, in the move of a bucket's writing site, and in the
+// joining of a new site (S4, S21, S23 to S29, S38, S39, T54).
 #include <algorithm>
 #include <set>
 
@@ -67,9 +68,10 @@ class TypedBug final : public PlantedSiteBug {
       }
     }
     const auto* const round = std::get_if<JointCall>(&trip->message.call);
-    // A sequencer asks for a round by deleting a key that ends in a random number.
+    // A sequencer triggers a round of tombstone erasure by deleting a dummy key, whose name ends in a random number.
     const auto is_request = [](const SharedRecord& record) { return absl::ascii_isdigit(record.key.back()); };
-    // These rounds run again near the end, so that only the size of the head reveals the bug.
+    // The bug suppresses the triggered rounds only until the run's last phase. The final checks then pass, and only the
+    // size of the counter's record reveals the bug.
     const bool is_early = sites_->scheduler().now().time_since_epoch() < HabitatOf(bug_, 0).duration;
     if (bug_ == SiteBug::kCountWriters && is_early && round != nullptr &&
         std::ranges::any_of(round->records, is_request)) {
@@ -90,8 +92,9 @@ class TypedBug final : public PlantedSiteBug {
   }
 
  private:
-  // Makes the floor of local rounds count as a joint floor. Both sites take the lower floor, or one would seem to run
-  // on old disks.
+  // Plants the bug kOwnEras: passes off the progress of local tombstone erasure (the floor) as progress that all sites
+  // have made together. Both sites take the lower of their floors, because a site with a lower floor than the other
+  // would seem to run on old disks.
   void RaiseOwnEras() {
     sites_->scheduler().After(kOwnRoundPause, [this] { RaiseOwnEras(); });
     if (sites_->size() < 2 || !sites_->Serves(1, kWebBucket)) return;
@@ -128,7 +131,8 @@ class TypedBug final : public PlantedSiteBug {
 
   const SiteBug bug_;
   SiteScenes* const sites_;
-  // The page count of the last head shipped, by receiving site and key.
+  // Maps a receiving site and a collection's key to the page count in the last head (the collection's first record)
+  // sent there.
   std::map<std::pair<int, std::string>, uint32_t> pages_;
 };
 
@@ -137,20 +141,20 @@ constexpr char kEndExpiredField[] = R"(
   if not value then redis.call('HSET', KEYS[1], ARGV[1], 0) redis.call('HDEL', KEYS[1], ARGV[1]) end
   return value)";
 
-// The planted bugs of the serial story and the forced-home story.
+// The planted bugs for the runs of serial_world.h and forced_world.h.
 class StoryBug final : public PlantedSiteBug {
  public:
   StoryBug(SiteBug bug, SiteScenes* sites) : bug_(bug), sites_(sites) {}
 
-  // The bugs come from an old release level: the formats of release 0.5 can't record a field's life, or the entries
-  // that a stream owes.
+  // Plants two of the bugs by keeping the cluster at the formats of release 0.5. These formats can't record when a
+  // field was created anew, or which stream entries a consumer group has yet to get.
   void OnFounding(SceneOptions* options) override {
     if (bug_ == SiteBug::kGuessedLives || bug_ == SiteBug::kPassedEntries)
       options->upgrade.levels.newest = kLevelOfSiteCuts;
   }
 
-  // Hides arriving keys from the sequencer. Nobody writes these keys twice, so the sequencer holds no stale value for
-  // them.
+  // Plants kBlindListing: the sequencer is not told when certain keys arrive from another site. Nobody writes these
+  // keys twice, so only listings go wrong, and no read gets a stale value.
   void OnStart(int /*site*/, SimNode& node) override {
     if (bug_ != SiteBug::kBlindListing) return;
     node.OnEachShard([](Shard& shard) {
@@ -167,7 +171,8 @@ class StoryBug final : public PlantedSiteBug {
       *words = {"EVAL", kEndExpiredField, "1", (*words)[1], (*words)[2]};
   }
 
-  // The third site relays only some of the records that it received from the former home.
+  // Plants kTornRelay: the third site passes on only some of the records that it received from the bucket's former
+  // writing site.
   std::optional<std::string> OnSend(LinkTrip* trip) override {
     auto* const cuts = std::get_if<CutShipment>(&trip->message.call);
     if (bug_ != SiteBug::kTornRelay || cuts == nullptr || trip->from.site != 2) return std::nullopt;

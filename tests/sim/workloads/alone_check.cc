@@ -9,17 +9,17 @@ namespace henge::sim {
 namespace {
 
 constexpr Duration kReachStep = std::chrono::milliseconds(10);
-// The least time without a majority that excuses serving alone. A node waits for a second, but lost messages and slow
-// links may hide a majority for part of that second.
+// How long a node must have lacked a majority before it may serve without one. A node waits for a second, but lost
+// messages and slow links may hide a reachable majority for part of that second.
 constexpr Duration kLostAtLeast = std::chrono::milliseconds(500);
-// How long an owner may stay alone after the majority is back. A probe sent during the outage has to time out, and the
-// owner's writes have to be shared.
+// How long an owner may go on serving without a majority after the majority is back. A probe sent during the outage has
+// to time out, and the owner's writes have to reach the other owners.
 constexpr Duration kTimeToRejoin = std::chrono::seconds(3);
 
 bool HasVote(SimNode& holder, PartitionId partition) {
   Node& node = holder.node();
-  // After a start, a holder has no vote until it has asked its peers, since its disk may be an old one (P24). Slow
-  // links make that take long.
+  // After a start, a node doesn't count for a majority until it has asked its peers whether its disk is an old copy
+  // (P24). On slow links that takes long.
   if (!node.eras_compared()) return false;
   const Member* const member = node.ring()->state().FindMember(holder.member());
   return member != nullptr && member->store == holder.store_id() && !node.unsure().contains(partition);
@@ -55,9 +55,10 @@ void AloneCheck::Poll() {
     for (const PartitionId partition : partitions_) {
       if (!node->node().ring()->IsOwner(partition, node->member())) continue;
       Reach& reach = reach_[{node->member(), partition}];
-      // A paused owner keeps its excuse, because it may answer as soon as it resumes, before the next poll.
+      // A paused owner keeps its right to serve without a majority, because it may answer as soon as it resumes, before
+      // this check polls again.
       if (!node->paused()) {
-        // A link that flaps may be up only between the probes, so time with a majority counts for less.
+        // A flapping link may be up only between the node's probes, so time with a majority counts only half.
         reach.lost += ReachesMajority(*node, partition) ? -kReachStep / 2 : kReachStep;
         reach.lost = std::clamp(reach.lost, Duration{0}, kLostAtLeast);
         reach.excused = reach.lost == kLostAtLeast ? kTimeToRejoin : reach.excused - kReachStep;

@@ -1,5 +1,5 @@
-// Checks that a node serves a partition alone only after a majority of its holders has really been out of its reach
-// (I37).
+// Checks that a node serves a partition alone, that is, without a majority of the partition's replicas, only after that
+// majority has really been unreachable (I37).
 //
 // The check examines the simulated world itself, not what the nodes believe. Time in which a node is paused doesn't
 // count as time without a majority. The TypedWorkload owns the check, which runs in events of the scheduler.
@@ -21,7 +21,7 @@ class AloneCheck {
 
   // Watches these partitions until `until`.
   void Start(std::vector<PartitionId> partitions, SimTime until);
-  // Returns whether some owner was entitled to answer alone at any time since `sent`.
+  // Returns whether some owner was entitled to answer without a majority at any time since `sent`.
   bool Allows(SimTime sent) const { return excused_at_.has_value() && *excused_at_ >= sent; }
 
  private:

@@ -10,7 +10,8 @@
 namespace henge::sim {
 namespace {
 
-// The script stores an account as "CHANGES BALANCE". A missing account counts as "0 0".
+// The script stores each account as two numbers: its count of changes and its balance. A missing account counts as "0
+// 0".
 constexpr char kTransferScript[] = R"(
   local accounts = redis.call('mget', KEYS[1], KEYS[2])
   for _ = 1, ARGV[2] do end

@@ -22,8 +22,8 @@ class BankLedger {
   BankLedger(std::string tag, std::function<bool()> is_promised, Violations* violations)
       : tag_(std::move(tag)), is_promised_(std::move(is_promised)), violations_(violations) {}
 
-  // Returns a random transfer. If `is_long` is true, the script spins between its read and its writes until it becomes
-  // a long job.
+  // Returns a random transfer. If `is_long` is true, the script spins between its read and its writes, for so long that
+  // the node pauses it to serve other partitions.
   TypedStep Transfer(SimRandom& random, bool is_long = false);
   TypedStep Audit();
 

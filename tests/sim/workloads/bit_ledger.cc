@@ -8,8 +8,8 @@
 
 namespace henge::sim {
 
-// The first bits set lie in the head, so that the string may begin whole on one side of a network partition and in
-// pieces on the other.
+// Returns a command that sets a random bit. Early bits have low offsets, which fit into the key's first record. The
+// string may thus be one record on one side of a network partition, and several records on the other side.
 TypedStep BitLedger::Set(SimRandom& random) {
   const uint64_t pieces = 1 + possible_.size() / 4;
   const uint64_t bit = random.Below(8 * kPieceBytes * std::min<uint64_t>(pieces, 6));

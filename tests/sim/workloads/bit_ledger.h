@@ -1,5 +1,5 @@
-// A bitmap, stored in pieces, in which all clients set bits. The ledger generates the commands and checks their replies
-// (I39).
+// A bitmap that spans several records, and in which all clients set bits. The ledger generates the commands and checks
+// their replies (I39).
 //
 // The TypedWorkload owns the ledger.
 #pragma once

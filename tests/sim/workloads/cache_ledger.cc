@@ -7,8 +7,8 @@
 
 namespace henge::sim {
 
-// Returns a random write of `key`. Each choice must replace the old value: even a write that finds the key absent has
-// to delete it.
+// Returns a random write of `key`. After any of these commands the old value must be gone. Even a command that finds
+// the key absent must delete it, because other owners may still hold it.
 CommandWords CacheLedger::WriteOfKey(size_t key, const std::string& value, SimRandom& random) const {
   const CommandWords choices[] = {{"SET", NameOf(key), value},       {"SET", NameOf(key), value},
                                   {"META.SET", NameOf(key), value},  {"SET", NameOf(key), value, "PX", "700"},
@@ -17,8 +17,8 @@ CommandWords CacheLedger::WriteOfKey(size_t key, const std::string& value, SimRa
   return choices[random.Below(std::size(choices))];
 }
 
-// Returns a random write of a field. Each field has a long twin in another page, which reveals a copy that mixes two
-// versions.
+// Returns a random write of a hash field. The command also writes the value, padded, to a second field that lies in
+// another record. If the two fields ever differ, a replica has mixed two versions of the hash.
 CommandWords CacheLedger::WriteOfField(size_t key, const std::string& value, SimRandom& random) const {
   if (random.OneIn(30)) return {"DEL", tag_};
   if (random.OneIn(6)) return {"HDEL", tag_, NameOf(key), NameOf(kKeys + key)};

@@ -18,8 +18,8 @@ class CacheLedger {
  public:
   static constexpr size_t kKeys = 8;
 
-  // `hits` and `violations` must outlive the ledger. If `in_hash` is true, the keys are fields of one hash, each in its
-  // own page.
+  // `hits` and `violations` must outlive the ledger. If `in_hash` is true, the ledger uses the fields of one hash
+  // instead of keys, each field in a separate record of the hash.
   CacheLedger(std::string tag, bool in_hash, uint64_t* hits, Violations* violations)
       : tag_(std::move(tag)), in_hash_(in_hash), hits_(hits), violations_(violations) {}
 
@@ -40,7 +40,8 @@ class CacheLedger {
   uint64_t* const hits_;
   Violations* const violations_;
   int64_t now_ = 0;
-  // Maps each value that was not refused to the time at which it was acknowledged or first shown.
+  // Maps each value whose write was not refused to the time at which the write was acknowledged or a read first showed
+  // the value.
   std::map<std::string, int64_t> known_at_;
   // The latest start time of an acknowledged write or delete of each key.
   std::array<int64_t, kKeys> replaced_at_ = {};

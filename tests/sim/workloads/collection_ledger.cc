@@ -10,7 +10,7 @@ namespace {
 
 constexpr const char* kCollectionNames[] = {"set", "zset", "list", "stream", "cleared", "scores", "visitors"};
 constexpr size_t kMemberPadding = 900;
-// This many increments in a row go to one member, so that both sides of a network partition create it.
+// This many increments in a row go to the same member, so that both sides of a network partition create that member.
 constexpr int kIncrementsOfMember = 6;
 
 constexpr char kReadGroupScript[] =
@@ -61,8 +61,8 @@ TypedStep CollectionLedger::Add(SimRandom& random) {
   return {request, [this, members](const CommandEnd& end) {
             for (const int member : members) {
               if (end.kind == CommandEnd::Kind::kRefused) --possible_[member];
-              // A non-exclusive add to a cleared set proves nothing: stamps order it against a clear that it didn't
-              // see, and clocks may be wrong.
+              // If the set is also deleted as a whole, an add that was served without a majority may be lost.
+              // Timestamps order the add against a delete that it didn't see, and clocks may be wrong.
               if (end.kind != CommandEnd::Kind::kAnswered || (kind_ == Kind::kCleared && !end.exclusive)) continue;
               ++acknowledged_.added[member];
               if (!end.exclusive) continue;

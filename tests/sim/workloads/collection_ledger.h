@@ -1,6 +1,6 @@
 // A collection that all clients share. The ledger generates the commands and checks their replies (I33).
 //
-// Member names are long, so that a few members fill a page. The TypedWorkload owns the ledger.
+// Member names are long, so that even a small collection spans several records. The TypedWorkload owns the ledger.
 #pragma once
 
 #include <cstdint>
@@ -57,10 +57,12 @@ class CollectionLedger {
   Known acknowledged_;
   Known exclusive_;
   std::map<int, int64_t> possible_;  // For each member, the number of adds that were not refused.
-  std::map<int, int> followed_by_;   // Maps each exclusively added member to the first member added after its reply.
-  int unseen_pops_ = 0;              // The number of members that unanswered pops may have taken.
-  int open_clears_ = 0;              // The clears without an exclusive reply. They may remove any member.
-  int cleared_up_to_ = 0;            // The last member that a clear with an exclusive reply may have removed.
+  // Maps each member whose add a majority confirmed to the first member added after the reply to that add.
+  std::map<int, int> followed_by_;
+  int unseen_pops_ = 0;  // The number of members that unanswered pops may have taken.
+  // The number of deletes of the whole set that no majority has confirmed. Such a delete may remove any member.
+  int open_clears_ = 0;
+  int cleared_up_to_ = 0;  // The last member that a delete of the whole set, confirmed by a majority, may have removed.
 };
 
 }  // namespace henge::sim

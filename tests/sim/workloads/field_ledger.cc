@@ -11,7 +11,7 @@ namespace {
 constexpr int64_t kFarExpiryMs = int64_t{1} << 45;
 constexpr int64_t kNoExpiry = -1;
 
-// Returns a long field name, so that a few fields fill a page.
+// Returns a long field name, so that even a hash with few fields spans several records.
 std::string NameOfField(size_t field) { return absl::StrCat(field, std::string(700, '.')); }
 
 }  // namespace
@@ -24,12 +24,13 @@ TypedStep FieldLedger::Step(size_t field, CommandWords words, int64_t expires_at
             if (end.kind == CommandEnd::Kind::kUnknown) return;
             known.is_open = false;
             if (end.kind == CommandEnd::Kind::kRefused) return;
-            // A lone owner may lack the field, or the expiry that was to be removed.
+            // The command may have changed nothing: an owner without a majority may lack the field, or the expiry that
+            // was to be removed.
             if (!creates && end.value.elements.at(0).integer != 1) return;
             known.expires_at_ms = expires_at_ms;
             known.is_exclusive = known.is_exclusive && end.exclusive;
-            // The result stays unknown if stamps must order this step against one that it has not seen, since clocks
-            // may be wrong.
+            // Without a majority, this command may have missed an earlier change of the expiry. Timestamps then decide
+            // between the two, and clocks may be wrong, so the result stays unknown.
             known.is_open = !creates && !known.is_exclusive && known.steps > 2 && expires_at_ms != kNoExpiry;
           }};
 }

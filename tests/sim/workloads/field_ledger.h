@@ -1,8 +1,8 @@
 // A hash whose fields get expiries and lose them again. The ledger generates the commands and checks their replies
 // (I38).
 //
-// Each step on a field begins after the reply to the previous step, so no merge may undo it. The TypedWorkload owns the
-// ledger.
+// Each command on a field is sent after the reply to the previous command on that field, so no merge of replicas may
+// undo the later command. The TypedWorkload owns the ledger.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ class FieldLedger {
     int64_t expires_at_ms = -2;  // What HPEXPIRETIME must return after the last acknowledged step.
     bool is_brief = false;       // True if the field expires during the run.
     bool is_open = true;         // True if a step is in flight, or its outcome is unknown.
-    bool is_exclusive = true;    // True if all replies for this field were exclusive.
+    bool is_exclusive = true;    // True if a majority of the owners stood behind each reply for this field.
     int steps = 0;
   };
 

@@ -1,6 +1,8 @@
-// A spread bucket that clients fill and flush. The ledger generates the commands and checks their replies (I40).
+// A bucket, spread over many partitions, that clients fill and flush. The ledger generates the commands and checks
+// their replies (I40).
 //
-// A round writes so many new keys that the next flush swaps the bucket. The TypedWorkload owns the ledger.
+// Each flush follows so many new keys that the node replaces the bucket with an empty one instead of deleting key by
+// key. The TypedWorkload owns the ledger.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +27,7 @@ class FlushLedger {
   // When a command was sent and answered, counted in this ledger's events.
   struct Span {
     int64_t sent = 0;
-    int64_t answered = kNever;  // Set only by an exclusive reply.
+    int64_t answered = kNever;  // Stays kNever unless a majority of the owners stood behind the reply.
     bool is_refused = false;
   };
 

@@ -41,7 +41,7 @@ KeyWorkload::KeyWorkload(const SequencedOptions& options, const SimRandom& rando
 std::vector<std::string> KeyWorkload::Keys() const {
   std::vector<std::string> keys;
   keys.reserve(static_cast<size_t>(options_.keys));
-  // Each two keys share a hash tag, and so a partition and its terms.
+  // Each pair of keys shares a hash tag, and so a partition and its sequencer.
   for (int i = 0; i < options_.keys; ++i) keys.push_back(absl::StrCat("key/{", i / 2, "}", i));
   return keys;
 }
@@ -53,8 +53,8 @@ void KeyWorkload::Start(SimTime until) {
   if (options_.splits) SplitLater();
 }
 
-// Schedules a network partition that isolates the first key's sequencer with the first client. A client that reached
-// other nodes would soon leave that sequencer.
+// Schedules a network partition that puts the first key's sequencer and the first client on one side. The client is cut
+// off from all other nodes, because it would otherwise soon switch to one of them.
 void KeyWorkload::SplitLater() {
   place_.scheduler.After(random_.Between(milliseconds(100), milliseconds(1000)), [this] {
     const SimTime end = place_.scheduler.now() + random_.Between(milliseconds(600), milliseconds(1800));
@@ -70,7 +70,7 @@ void KeyWorkload::SplitLater() {
       place_.network.Cut(one, other);
       place_.network.Cut(other, one);
     }
-    // The isolated client sometimes only reads, because a failed write would end the term.
+    // The isolated client sometimes only reads, because a failed write would make the isolated sequencer stop serving.
     users_.front()->only_reads = random_.OneIn(2);
     place_.scheduler.After(end - place_.scheduler.now(), [this, links] {
       for (const auto& [one, other] : links) {
@@ -99,7 +99,7 @@ KeyOperation KeyWorkload::Draw(User& user, const std::string& key, ClientRequest
   if (expires && (operation.op == ClientOp::kSet || operation.op == ClientOp::kTouch)) {
     const auto ttl = std::chrono::ceil<std::chrono::milliseconds>(user.random.Between(kTtlMax / 40, kTtlMax));
     request->ttl_ms = ttl.count();
-    // Each change of the sequencer may round a time down.
+    // The value may expire slightly early, because each change of the sequencer may round the remaining TTL down.
     operation.may_end = options_.timely ? operation.begun + ttl - std::chrono::milliseconds(10) : operation.begun;
   }
   if (operation.op != ClientOp::kSet && operation.op != ClientOp::kDeleteIf) return operation;

@@ -16,7 +16,8 @@ namespace henge::sim {
 
 class LockWorkload {
  public:
-  // The TTL of each lock. It keeps a wait for the lock shorter than a client's timeout for one node.
+  // The TTL of each lock. It is short, so that a wait for an abandoned lock ends before the client's request to a node
+  // times out.
   static constexpr Duration kTtl = std::chrono::milliseconds(900);
 
   LockWorkload(const SequencedOptions& options, const SimRandom& random, SequencedPlace place);
@@ -34,7 +35,7 @@ class LockWorkload {
     RetryingClient client;
     std::string lock = {};
     uint64_t holder = 0;
-    size_t tenure = 0;  // The index of the locker's current tenure in tenures_[lock].
+    size_t tenure = 0;  // The index in tenures_[lock] of the entry for the lock that this client holds now.
   };
   using Done = std::function<void(const ClientReply&, SimTime sent)>;
 

@@ -12,10 +12,11 @@ namespace {
 
 constexpr int kFinalReader = 199;
 constexpr Duration kBucketCreationTime = std::chrono::seconds(60);
-// Bounds the time in which all waiters must get their locks once the faults are over.
+// The time within which all waiting clients must get their locks once the faults are over.
 constexpr Duration kClientsEndTime = std::chrono::seconds(60);
 constexpr Duration kFinalReadTimeout = std::chrono::seconds(10);
-// Bounds the watchers' catch-up. A lost poll is repeated after six seconds, and the repetition may be lost too.
+// The time within which the watchers must catch up. A lost poll is repeated after six seconds, and the repetition may
+// be lost too.
 constexpr Duration kWatchersCatchUpTime = std::chrono::seconds(30);
 
 }  // namespace
@@ -79,7 +80,8 @@ void SequencedWorkload::AwaitClients(Violations* violations) {
                                      place_.scheduler.now() + kClientsEndTime)) {
     violations->push_back({"I28", "a client still waits for its lock, long after the heal"});
   }
-  // The first read of a term may give a value its whole TTL once more.
+  // A new sequencer may restart a value's TTL when it first reads the key. So read all keys before waiting for them to
+  // expire.
   for (const std::string& key : keys_.Keys()) Read(kLinearizableBucket, key, violations);
   place_.scheduler.RunFor(KeyWorkload::kTtlMax);
 }

@@ -1,8 +1,9 @@
 // Simulates the clients of a linearizable bucket in one run: keys, locks, and watchers of that bucket and of the
 // default bucket.
 //
-// Don't use the workload on a network that duplicates requests, since a real stream never does, or with a disk that
-// silently returns to an old copy. The world owns the workload, which runs in events of the scheduler.
+// Don't use the workload on a simulated network that duplicates requests, which a real client connection never does.
+// Don't use it either with a disk that silently returns to an old copy. The world owns the workload, which runs in
+// events of the scheduler.
 #pragma once
 
 #include <functional>
@@ -27,8 +28,8 @@ class SequencedWorkload {
 
   // Creates the bucket, which advances simulated time. Then schedules the clients to act for `duration`.
   void Start(Duration duration, Violations* violations);
-  // AwaitClients() waits for the clients to finish, and Finish() then reads and checks all keys. Call both after the
-  // heal. Both advance simulated time.
+  // AwaitClients() waits for the clients to finish, and Finish() then reads and checks all keys. Call both after all
+  // faults have ended. Both advance simulated time.
   void AwaitClients(Violations* violations);
   void Finish(Violations* violations);
 

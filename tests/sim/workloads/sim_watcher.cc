@@ -18,7 +18,7 @@ SimWatcher::SimWatcher(WatchQuery query, SimRandom random, SequencedPlace place)
 
 void SimWatcher::Start() {
   place_.scheduler.After(kWatcherPollInterval, [this] { Start(); });
-  // A front end ends the watches of a node that has left.
+  // A real node ends its clients' watches once it has left the cluster, so this watcher leaves such a node too.
   if (NodeLives() && node_->node().door().Check().ok()) return;
   current_ = false;
   ++watches_;

@@ -1,8 +1,8 @@
-// A client that watches one key or prefix and keeps a map of it current. It moves to another node whenever its node
-// fails (I29).
+// A client that watches one key or prefix, and keeps a local copy of the watched keys up to date. It moves to another
+// node whenever its node fails (I29).
 //
-// The watcher stands in for both a front end and its client, so it runs on the control loop of its node. The
-// SequencedWorkload owns the watcher.
+// The watcher replaces both the client and the node's server code for that client, so it runs on the control loop of
+// its node. The SequencedWorkload owns the watcher.
 #pragma once
 
 #include <cstdint>

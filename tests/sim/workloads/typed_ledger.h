@@ -51,8 +51,10 @@ class TypedLedger {
   int names_ = 0;
   Known acknowledged_;
   Known exclusive_;
-  std::set<int64_t> numbers_;        // The counter values that exclusive entries received.
-  std::set<std::string> possible_;   // The entries that were not refused.
+  // The counter values in the replies that a majority of the owners stood behind. No value may occur twice.
+  std::set<int64_t> numbers_;
+  // The names of the transactions and scripts that were not refused, and so may have run.
+  std::set<std::string> possible_;
   std::set<std::string> contested_;  // The members that some client has tried to remove.
 };
 

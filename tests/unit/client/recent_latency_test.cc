@@ -140,7 +140,8 @@ TEST_P(SlowNodeTest, P61_ASlowOwnerKeepsOnlyConditionalWritesUntilItIsQuickAgain
   EXPECT_LE(std::chrono::microseconds(write.budget_us()), seconds(10) - kDistance) << "the answer must come back";
 
   is_far = false;
-  // Two trial calls never follow each other, so five calls in a row show that the client trusts the node again.
+  // The client never sends two calls in a row just to test a slow node, so five calls in a row show that it trusts the
+  // node again.
   for (int in_a_row = 0; in_a_row < 5;) in_a_row = node_of(get) == slow ? in_a_row + 1 : 0;
 }
 

@@ -36,8 +36,8 @@ TEST(SlotRosterTest, MovesAndJoinsLeaveTheListsAsTheFirstMapHadThem) {
   EXPECT_TRUE(roster.SlotsEverOf(MemberId(1)) == (first.at(MemberId(1)) | MapOf(runs, 1).at(MemberId(1))));
 }
 
-// The test models a client as those nodes of its slot map that have not stopped since it got the map. Asking these
-// nodes must be enough.
+// The test models a client as the set of nodes in its slot map that have not stopped since the client got the map. A
+// KEYS sent to these nodes must cover each slot exactly once.
 TEST(SlotRosterTest, EachClientWithASurvivingNodeGetsEachSlotOnce) {
   std::mt19937 random(7);
   PortRuns runs = ThreePorts();

@@ -1,4 +1,4 @@
-// The states that the model checker of a move explores. All of them are plain values.
+// The states that the model checker explores for the move of a partition to other nodes.
 #pragma once
 
 #include <array>
@@ -51,15 +51,18 @@ enum class Phase : uint8_t { kIdle, kRuns, kSpreads, kOver };
 // The state of the model at one instant. All fields are bytes, so a World is compared and hashed as raw memory.
 struct World {
   uint8_t decided = 0;
-  std::array<uint8_t, kNodes> at{};     // The decided version that each node knows.
-  Mask has = 0;                         // The nodes that have the record.
-  Mask lost = 0;                        // The nodes that may have lost data, so that their reads don't count (P15).
-  std::array<uint8_t, kNodes> heard{};  // For each node in `lost`, the peers that it has compared its copy with.
-  Mask ready = 0;                       // The nodes that have reported that they are ready for the move's next step.
-  Mask staged = 0;                      // The nodes that have read a page from a peer, and not stored it yet.
-  Mask staged_has = 0;  // The nodes whose staged page has the record. Other pages have the value from before the write.
-  Mask staged_old = 0;  // The nodes whose staged page was read before the key was reaped.
-  Mask dropping = 0;    // The nodes that have found their records on all holders, and have received nothing since.
+  std::array<uint8_t, kNodes> at{};  // The decided version that each node knows.
+  Mask has = 0;                      // The nodes that have the record.
+  Mask lost = 0;                     // The nodes that may have lost data, so that their reads don't count (P15).
+  // For each node in `lost`, the peers with which that node has compared its copy.
+  std::array<uint8_t, kNodes> heard{};
+  Mask ready = 0;   // The nodes that have reported that they are ready for the move's next step.
+  Mask staged = 0;  // The nodes that have read a page of records from a peer, and not stored the page yet.
+  // The nodes in `staged` whose page has the test's write. The other pages have the value from before the write.
+  Mask staged_has = 0;
+  Mask staged_old = 0;  // The nodes in `staged` whose page was read before the key's tombstone was erased.
+  // The nodes about to delete their copy: they found their records on all new replicas, and received nothing since.
+  Mask dropping = 0;
   uint8_t reaped = 0;
   uint8_t wipes = 0;
   uint8_t rolled_back = 0;

@@ -182,8 +182,8 @@ TEST(ReplicaChangeTest, P59AnAbortLeavesEachListWithTheMajorityOfItsOwnNumber) {
   EXPECT_EQ(state.owners.back().size(), 3u) << "the missing copy is made, and no other";
 }
 
-// Three of five owners have acknowledged a write, and two of these are lost. So two of the three remaining owners may
-// lack the write.
+// Three of five owners have acknowledged a write, and two of those three are lost. Two of the three remaining owners
+// may then lack the write, so they must compare their copies before the quorum shrinks.
 TEST(ReplicaChangeTest, P58OwnersThatAreLeftGatherBeforeTheirQuorumFalls) {
   ClusterState state = Sent(After(Sent(After(Changed(Upgraded(5), 5), RemoveLost("n4"))), RemoveLost("n5")));
   state = Stepped(Sent(Committed(Staged(state, 3))), /*steps=*/2);

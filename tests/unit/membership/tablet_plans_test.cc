@@ -1,4 +1,5 @@
-// Each member has its share of a bucket's tablets, at first and after each plan (T57).
+// Tests that each member owns its fair share of a bucket's tablets, at first and after each change of the membership
+// (T57).
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -25,7 +26,8 @@ std::vector<Member> Staying(const ClusterState& state) {
   return members;
 }
 
-// Returns the most tablets that a member with `share` may have: 30% more, or the share rounded up if that is greater.
+// Returns the most tablets that a member may have if its fair number is `share`: 30% more, or `share` rounded up if
+// that is greater.
 double MostFor(double share) { return std::max(1.3 * share, std::ceil(share)); }
 
 void ExpectEven(const ClusterState& state, const TabletMap& tablets) {

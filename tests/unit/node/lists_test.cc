@@ -1,4 +1,5 @@
-// Tests both sides of a call that carries a list (T45): PeerLists makes the lists, and a ListServer answers them.
+// Tests both sides of a call that carries a list of requests to one peer (T45). The class PeerLists makes the lists,
+// and a ListServer answers them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,7 +25,7 @@ using ::testing::Pair;
 
 constexpr MemberId kPeer{2};
 
-// In this fixture the peer has two shards. Each vote there waits until the test answers it.
+// In this fixture the peer has two shards. Each request that reaches a shard waits until the test answers it.
 class ListsTest : public ::testing::Test {
  protected:
   ListsTest() {

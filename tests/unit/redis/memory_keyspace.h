@@ -131,7 +131,8 @@ class MemoryKeyspace final : public Keyspace {
   int unreachable = -1;
   std::array<JobDatabase, kRedisDatabases> databases;
   std::array<std::map<std::string, Value>, kRedisDatabases> values;
-  std::string merge;  // Names the rule by which the latest write would merge, such as "sum".
+  // The rule by which the latest write would merge with a concurrent write on another replica, such as "sum".
+  std::string merge;
   std::vector<std::string> messages;
   std::string abort_error;  // The error of an abort. In this keyspace an abort undoes nothing.
 

@@ -108,7 +108,8 @@ TEST_F(SetCommands, SamplesEachPairEquallyOften) {
   EXPECT_EQ(Line("SRANDMEMBER s -9223372036854775807"), "ABORT " + std::string(kTooMuchWork));
 }
 
-// The work budget of a transaction is too small for 300 walks over a collection of 10,000 members.
+// A command that scanned the whole collection would fail here: a transaction's work budget is too small for 300 scans
+// of 10,000 members.
 TEST_F(SetCommands, TheWorkOfACommandDoesNotGrowWithItsCollection) {
   Fill("h", KeyType::kHash, 10'000);
   Fill("s", KeyType::kSet, 10'000);

@@ -1,4 +1,4 @@
-// Tests how the pace of reaping rounds follows the load of the clients.
+// Tests how the pace of tombstone erasure (reaping) follows the load of the clients.
 #include <gtest/gtest.h>
 
 #include <chrono>

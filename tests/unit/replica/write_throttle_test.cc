@@ -1,4 +1,5 @@
-// Writers that outrun the reaping are slowed down, and nobody else is.
+// Tests that writers are slowed down if they make tombstones faster than these can be erased, and that nobody else is
+// slowed.
 #include "replica/model/write_throttle.h"
 
 #include <gtest/gtest.h>
@@ -139,7 +140,8 @@ class BacklogWatchTest : public ::testing::Test {
  protected:
   static constexpr BucketId kBucket{5};
 
-  // Adds dead records to the bucket's pages in each of `periods` periods, and erases none.
+  // Adds dead records to the bucket's pages (the additional records of collections) in each of `periods` periods, and
+  // erases none.
   void Grow(int periods) {
     for (int period = 0; period < periods; ++period) {
       dead_ += 100'000;

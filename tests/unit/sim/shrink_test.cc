@@ -8,7 +8,8 @@ namespace shrink_test {
 TEST(ShrinkTest, LeavesWhatTheFailureNeedsAndItsNamesRepeatThat) {
   WorldOptions options = WorldOptions::FromSeed(1, Profile::kHotKeys);
   options.faults.pauses = options.faults.crashes = true;
-  // The shrinker can remove the moves only after it has reduced the keys, which comes later in its list.
+  // The shrinker can remove the moves only after it has reduced the keys. The reduction of the keys comes later in its
+  // list, so it needs a second pass.
   const auto fails = [](const WorldOptions& o) {
     return o.faults.pauses && o.workload.clients >= 3 && (o.Moves() || o.workload.keys == 1);
   };

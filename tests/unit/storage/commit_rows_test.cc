@@ -1,4 +1,5 @@
-// Tests the rows that the shards prepare for the commit worker, and the log that it writes.
+// Tests the RocksDB rows that the shards prepare for the commit thread, and the write-ahead log that this thread
+// writes.
 #include <gtest/gtest.h>
 
 #include <cstdint>

@@ -13,7 +13,7 @@ namespace range_test {
 
 using Records = std::vector<std::pair<std::string, std::string>>;
 
-// Reads all pages, and checks that each but the last is as full as its bounds allow.
+// Reads all pages of `range`, and checks that each page but the last is as full as the limits on its size allow.
 Records ReadAll(SimStore& store, RecordRange range, size_t bytes_max) {
   Records all;
   for (;;) {

@@ -1,4 +1,5 @@
-// Writes without a read, and the root by which a replica knows that it may make them (P44).
+// Tests writes that replace a record without reading it, and the Merkle root by which a replica knows that such a write
+// is safe (P44).
 #include <gtest/gtest.h>
 
 #include <memory>

@@ -10,13 +10,13 @@ namespace henge::sim {
 namespace {
 
 constexpr int kKeysOfKind = 2;
-// A few values of this size fill a page.
+// A few values of this size fill a page (one record of a collection).
 constexpr size_t kSerialLargeBytes = 1500;
 constexpr int64_t kSerialLongLifeMs = 600'000;
 constexpr char kAnyKind = '*';
 
-// The letter is the kind of the key: counter, text, bitmap, HyperLogLog, hash of counters, hash, set, sorted set, list
-// or stream. A placeholder stands for one word throughout its line:
+// Templates of commands. The first letter is the kind of the key: counter, text, bitmap, HyperLogLog, hash of counters,
+// hash, set, sorted set, list or stream. A placeholder stands for one word throughout its line:
 //   $K  a key of that kind    $O  perhaps another one    $F  a member    $V  a value    $N  a small number
 //   $R  a fraction            $T  an expiry              $I  a new id    $P  a recent id
 constexpr auto kSerialLines = std::to_array<const char*>({
@@ -100,8 +100,8 @@ SerialCommands::SerialCommands(SimRandom random)
     if (random_.OneIn(4)) kinds_.push_back(kind);
   }
   if (kinds_.empty() || random_.OneIn(3)) kinds_ = "n";
-  // Only some commands are kept, because a value that no command replaces has a long history. The first line of each
-  // kind is always kept, so that keys of that kind get a value.
+  // Keeps only a random subset of the commands. If no remaining command overwrites a value, the value builds up a long
+  // history. The first line of each kind is always kept, so that keys of that kind get a value.
   const uint64_t rarity = random_.Between(1, 3);
   for (const char* const line : kSerialLines) {
     std::vector<std::string>& of_kind = lines_[line[0]];

@@ -1,7 +1,6 @@
 // Draws random commands for one client's history: all types, with expiries of keys and fields (I54).
 //
-// A plain value, owned by the serial world. All expiries are absolute times, so no reply depends on when its command
-// runs.
+// SerialWorld owns the generator. All expiries are absolute times, so no reply depends on when its command runs.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +13,8 @@
 
 namespace henge::sim {
 
-// All keys have this hash tag, so a command may name two of them in a spread bucket, too.
+// All keys have this hash tag and so share a slot. A command may therefore name two keys even in a bucket that is
+// spread over many partitions.
 inline constexpr char kSerialTag[] = "{user}";
 
 struct SerialCommand {
@@ -31,7 +31,7 @@ class SerialCommands {
   std::vector<SerialCommand> Draw(int64_t earliest_ms);
   // Returns the keys that commands may name now.
   std::vector<std::string> Keys() const;
-  // Gives up a key whose value is no longer known. A new name takes its place.
+  // Stops using `key`, whose value the test no longer knows. A key with a new name takes its place.
   void Retire(const std::string& key);
   bool IsRetired(const std::string& key) const;
 

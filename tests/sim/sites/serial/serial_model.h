@@ -1,7 +1,7 @@
-// Models a single Redis server in memory, without versions, stamps or merges (I54). The model runs the node's own
-// command handlers, which the differential tests compare with a real Redis.
+// Models a single Redis server in memory, without any replication, to give the expected replies (I54). The model runs
+// the node's own command handlers, which the differential tests compare with a real Redis.
 //
-// A plain value, owned by the serial world.
+// SerialWorld owns the model.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,8 @@
 namespace henge {
 namespace cut_test {
 
-// Returns one character for each copy: "+" if ChooseCut counts the copy, and "-" if not.
+// Returns one character for each of a partition's `copies`: "+" if ChooseCut() includes the copy in the consistent
+// snapshot, and "-" if not.
 std::string Chosen(const std::vector<BatchSpan>& copies) {
   std::string marks;
   for (const bool counts : ChooseCut(copies, CopiesOfCut(3)).value_or(std::vector<bool>())) marks += counts ? '+' : '-';

@@ -87,7 +87,7 @@ TEST_F(KeyCommandsTest, AnIncrementTakesOnlyWholeNumbersAndNeverWraps) {
   }
 }
 
-// A rate limiter relies on this for its fixed window.
+// A fixed-window rate limiter needs this behaviour: later increments must not extend the window.
 TEST_F(KeyCommandsTest, OnlyTheFirstIncrementSetsTheExpiry) {
   ClientRequest count = Add(1);
   count.ttl_ms = kTtlMs;

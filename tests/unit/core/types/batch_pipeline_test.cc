@@ -124,12 +124,12 @@ TEST(BatchPipelineDeathTest, ASecondBatchInFlightEndsTheProcess) {
   EXPECT_DEATH(pipeline.SendOpenBatch(), "IsChoosing");
 }
 
-// Drives a pipeline as a Tenure does, with counters in the place of batches.
+// Drives a pipeline as its real user, the class Tenure, does. Counters stand in for the batches of writes.
 class Driver {
  public:
   explicit Driver(uint64_t seed) : random_(seed) {}
 
-  // Adds work, or begins or advances a long job.
+  // Adds work for the next batch, or begins or advances a job that runs in several steps.
   void AddWork() {
     const uint64_t draw = random_() % 8;
     if (draw == 0 && !pipeline_.is_reserved()) pipeline_.Reserve();
@@ -140,7 +140,7 @@ class Driver {
     pipeline_.Schedule(backlog());
   }
 
-  // Lets one thing happen that the pipeline may be waiting for. The own disk is the slowest of them.
+  // Triggers one random event that the pipeline may be waiting for. A write to the local disk completes least often.
   void Advance() {
     const uint64_t draw = random_() % 16;
     if (draw == 0 && own_writes_ > 0) {

@@ -267,7 +267,8 @@ TEST(CollectionTest, RecordsInAnyOrderGroupingAndNumberGiveOneCollection) {
   }
 }
 
-// Replaces or removes all members in one of five ways. Returns the value from which later increments of a member count.
+// Replaces or removes all members, in one of five ways. Returns the value that each member has afterwards, or 0 if the
+// members are gone.
 int64_t ResetAll(uint32_t way, Side& side) {
   const Members before = side.Shown();
   if (way == 0) side.key.Expire(side.write);
@@ -327,7 +328,7 @@ TEST(CollectionTest, T12AClearThatIsUndoneResetsNothing) {
   EXPECT_EQ(b.Shown()["99"], "6");
 }
 
-// These bytes are on users' disks.
+// Users' disks hold data in this format, so the expected bytes must never change.
 TEST(CollectionTest, TheFormatStays) {
   Side a(1);
   a.Open().Set(a.write, "g", PartKind::kGreatest, "1");

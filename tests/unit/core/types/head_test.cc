@@ -279,7 +279,7 @@ TEST(HeadTest, TheJoinIsALatticeOnRandomHistories) {
       ASSERT_TRUE(Joined(before, x) == x && Joined(x, x) == x) << seed << " " << step;
       ASSERT_TRUE(Joined(x, y) == Joined(y, x)) << seed << " " << step;
       ASSERT_TRUE(Joined(Joined(x, y), z) == Joined(x, Joined(y, z))) << seed << " " << step;
-      // A read of an expired key changes only the `lapsed` flag, whatever is joined afterwards.
+      // Marking the key as expired before a join must change nothing in the join's result except the `lapsed` flag.
       Head read = x;
       read.Lapse({});
       read.Join(y);
@@ -303,7 +303,7 @@ Head WithAllKindsOfParts() {
   return Joined(head, other);
 }
 
-// These bytes are on users' disks.
+// Users' disks hold data in this format, so the expected bytes must never change.
 TEST(HeadTest, TheFormatStays) {
   const std::string stored =
       "010000eb03000000000081800c0281800c88270180800c010002030001010000000000000081800801010200000000000000"

@@ -12,7 +12,7 @@
 namespace henge {
 namespace watched_keys_test {
 
-// A watcher that follows the instructions in client.proto.
+// A watcher that applies the updates as client.proto tells clients to.
 struct Reader {
   // Applies the next changes of `keys`. Returns true if there was any news.
   bool Read(const WatchedKeys& keys, size_t bytes_max) {

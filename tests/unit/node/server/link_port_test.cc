@@ -167,7 +167,8 @@ TEST(LinkPortTest, ALargeMessageOnANarrowLinkIsNotTakenForACut) {
   EXPECT_EQ(east.Ask(way->address(), "count" + Noise(300'000)), "300005");
 }
 
-// The transfer takes about one second. With the fixed window of the other ports it would take nine.
+// The transfer takes about one second. With the fixed flow-control window that the node's other ports use, it would
+// take nine seconds.
 TEST(LinkPortTest, TheWindowGrowsToFillALongLink) {
   Site east, west;
   const auto way = TcpProxy::Open(FreeAddress(), west.address()).value();
@@ -207,7 +208,8 @@ TEST(LinkPortTest, CallsBeyondTheMemoryAreRefusedUntilThereIsRoom) {
   EXPECT_EQ(east.Ask(west.address(), "small"), "small");
   answer(std::string());
   ASSERT_TRUE(first.get().ok());
-  // The server counts a call until gRPC has released it, so the next large call may need retries.
+  // A call counts against the server's limit until gRPC has released the call, so the next large call may be refused at
+  // first.
   const auto begun = std::chrono::steady_clock::now();
   while (!east.Begin(west.address(), "count" + large).get().ok()) ASSERT_LT(Since(begun), seconds(10));
 }

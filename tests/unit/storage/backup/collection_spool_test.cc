@@ -1,4 +1,4 @@
-// The heads and pages that a restore keeps: in memory, on the disk, and on a full disk.
+// Tests the spool in which a restore keeps the records of collections: in memory, on the disk, and on a full disk.
 #include "storage/backup/collection_spool.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,5 @@
-// Each checker accepts what its promise allows, and finds the smallest change that breaks it.
+// Tests that each checker accepts the histories that its guarantee allows, and detects the smallest change that breaks
+// the guarantee.
 #include "tools/chaos/check/check.h"
 
 #include <gmock/gmock.h>
@@ -37,8 +38,8 @@ class HistoryCheckTest : public ::testing::Test {
     return read;
   }
 
-  // Checks the history. Returns each promise that doesn't hold with the lines of its first evidence, or with "?" if it
-  // is undecided.
+  // Checks the history. Returns the name of each broken guarantee with the line numbers of its first counterexample,
+  // and the name of each undecided guarantee with "?".
   std::string Found() {
     const absl::StatusOr<Verdict> verdict = Check(history_);
     if (!verdict.ok()) return std::string(verdict.status().message());

@@ -1,5 +1,5 @@
-// The checkers of the drills on sites accept the effects that a network partition or a lost site may have, and find all
-// others.
+// Tests the checkers that judge fault injection across sites. They must accept the effects that a network partition or
+// a lost site may have, and report all other anomalies.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -34,7 +34,8 @@ class SiteCheckTest : public ::testing::Test {
     read.is_final = true;
     return read;
   }
-  // Records the loss of east after the operations so far. The first `covered` operations lie before the recovery point.
+  // Records the loss of the site east after the operations so far. The first `covered` operations are reported as
+  // replicated to the other site, and so must survive.
   void LoseSite(int covered) {
     history_.site_loss = SiteLoss{"east", history_.operations.back().end + seconds(1), seconds(10 * covered + 1)};
   }
@@ -119,7 +120,7 @@ TEST_F(SiteCheckTest, ASessionLivesWhileItsRenewalsComeInTime) {
   Add(kPut, "s", "a").duration = seconds(15);
   Operation& first = Add(kTouch, "s");
   first.duration = seconds(25);
-  Add(kGet, "s");  // This read is at a site that the renewals don't reach.
+  Add(kGet, "s");  // This read is at a site that the renewals of the key's TTL don't reach.
   Operation& last = Add(kTouch, "s");
   last.duration = seconds(1000);
   Operation& read = Final("s", {"a"});

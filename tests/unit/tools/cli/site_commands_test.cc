@@ -45,7 +45,7 @@ class SiteCommandsTest : public AdminCommandsTest {
     return site;
   }
 
-  // Serves `order` as the site `who`. The ticket in each reply names the order that the reply answers.
+  // Answers `order` as the site `who` would. The reply's ticket is a dummy text that names the answered order.
   v1::SitesReply Serve(const char* who, v1::SitesReply& view, const v1::SitesRequest& order) {
     const std::lock_guard lock(mutex_);
     if (order.action() == v1::SITE_ACTION_LOOK) {
@@ -73,7 +73,7 @@ class SiteCommandsTest : public AdminCommandsTest {
   v1::SitesReply own_;
   v1::SitesReply other_;
   std::vector<std::string> orders_;
-  int looks_ = 0;  // Counts the polls of the own site since the last order.
+  int looks_ = 0;  // How often the command has polled the local site since its last order.
   std::function<void(int)> on_look_ = [](int) {};
   std::function<void(const v1::SitesRequest&)> on_order_ = [](const auto&) {};
   FakeNode newcomer_;
