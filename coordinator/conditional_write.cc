@@ -17,8 +17,8 @@
 namespace henge {
 namespace {
 
-// Minimum retry delay for a client that was refused a turn on a busy key. The delay is random, up to twice this value,
-// which is long enough for several turns to pass.
+// Minimum retry delay for a client whose write was refused because too many conditional writes are queued on the key.
+// The delay is random, up to twice this value, which is long enough for several queued writes to finish.
 constexpr uint64_t kTurnPauseMsMin = 50;
 
 Task<absl::StatusOr<ReadReply>> ReadHere(CorePtr core, RecordKey key, MonotonicTime deadline) {
@@ -38,7 +38,8 @@ Task<bool> HasChangedHere(CorePtr core, RecordKey key, VersionVector seen, Monot
   co_return object.ok() && HasUnseen(*object, seen);
 }
 
-// Sends this node's record to W nodes. A fallback keeps a hint for each owner that is missing.
+// Sends this node's record of the key to W nodes (the write quorum). For each unreachable owner, a fallback node keeps
+// the record as a hint.
 Task<ClientReply> SpreadOwnRecord(CorePtr core, CheckedRequest checked) {
   absl::StatusOr<ReadReply> record = co_await ReadHere(core, checked.key, checked.deadline);
   if (!record.ok() || !record->found || !core->ring->IsOwner(checked.key.partition, core->options.self)) {
@@ -60,8 +61,8 @@ Task<void> LeaveHints(CorePtr core, CheckedRequest checked) {
   if (!reply.status.ok()) core->env.tracer.Event(Severity::kDebug, "NoHintLeft", {{"error", reply.status.ToString()}});
 }
 
-// Finishes a sloppy write that was made under a lease, and so has reached only owners. Returns the reply once the write
-// has its W copies.
+// Finishes a sloppy-quorum write that was made under the key's lease. Such a write goes only to owners at first, so it
+// may still need hints on fallback nodes. Returns the reply once the write has its W copies.
 Task<ClientReply> CompleteSloppy(CorePtr core, CheckedRequest checked, ClientReply reply) {
   if (static_cast<int>(reply.facts.durable) >= checked.quorum) {
     const auto is_missing = [&core](MemberId owner) { return core->StandingOf(owner) != Standing::kWell; };
@@ -135,14 +136,14 @@ ClientReply NoTurnReply(const CoordinatorCore& core) {
   return reply;
 }
 
-// Runs a conditional write in its turn on the key, under a lease. Of several concurrent writes, one is applied and the
-// others are told that the key has changed (P43).
+// Waits for this node's earlier conditional writes to the key, and then runs this one under the key's lease. Of several
+// concurrent writes, one is applied and the others are told that the key has changed (P43).
 Task<ClientReply> RunLeased(CorePtr core, ClientRequest request, CheckedRequest checked) {
   const RecordKey key = checked.key;
   const std::optional<Completion<bool>> turn = core->turns.Await(key);
   if (!turn.has_value()) co_return NoTurnReply(*core);
   if (!turn->is_set()) {
-    // The wait ends at `apply_by`, because no version may be minted after that time (P8).
+    // The wait ends at `apply_by`, because the write must not create a version after that time (P8).
     const CompleteAt<bool> late(core->env.executor, *turn, checked.apply_by, false);
     if (!co_await *turn) {
       co_return MakeReply(

@@ -15,14 +15,16 @@ namespace {
 
 // An owner may begin a write within this many quarters of the attempt's timeout. The rest is left for its reply.
 constexpr int kBeginQuarters = 3;
-// A long job gets this long to begin, because it may have to wait for another long job and for its keys.
+// The owner may begin a long job (a script or other job that runs over many turns of the loop) within this time. The
+// job may first have to wait for another long job, and for its keys to load.
 constexpr Duration kLongJobBeginTime = std::chrono::seconds(10);
 constexpr int64_t kFullQueueRetryAfterMs = 20;
 constexpr Duration kClientPollInterval = std::chrono::milliseconds(10);
 // Extra time per KiB for a large job to arrive. It suffices for 70 Mbit/s, and doubles with each pass over the owners.
 constexpr Duration kTransferTimeOfKiB = std::chrono::microseconds(160);
 
-// Returns the fields of one attempt. The owner must not begin a write at or after `valid_until`.
+// Returns the request fields for one attempt to forward `call`. The owner must not begin a write at or after
+// `valid_until`.
 ForwardTerms TermsOf(const SequencedCall& call, MonotonicTime valid_until, bool alone) {
   const ClientRequest& request = call.request;
   ForwardTerms terms{.as_fallback = call.hops > 0,
@@ -51,7 +53,8 @@ bool MustWaitOut(const ClientRequest& request) {
   return UndoesLaterWrites(request.op, ReplacesAll(request), ConflictPolicy::kNone);
 }
 
-// A kCommand doesn't wait: the claim of a blocked command is as short as any other write.
+// A kCommand never waits at the sequencer, even with `wait` set: it is one attempt to run a blocking command, and is as
+// short as any other write.
 bool WaitsAtSequencer(const ClientRequest& request) { return request.wait && request.op != ClientOp::kCommand; }
 
 Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
@@ -63,7 +66,8 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
   ++core_.metrics.forwarded;
   const MonotonicTime sent = core_.env.clock.Now();
   const MonotonicTime latest = std::min(request.valid_until.value_or(call->deadline), call->deadline);
-  // A client that fails over by itself gives each node more time than the last, so its time limit counts here too.
+  // A client that tries other nodes by itself allows each attempt more time than the last. So the timeout below grows
+  // with that client's time limit.
   const bool by_client = !request.patient && request.valid_until.has_value();
   const int growth = 1 << std::min(attempt.pass, kTimeoutDoublingsMax);
   const bool takes_notices = core_.ring->state().level >= kLevelOfLargeWork;
@@ -74,7 +78,8 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
       is_large ? kTransferTimeOfKiB * static_cast<int64_t>(bytes_ahead >> 10) * growth : Duration{0};
   Duration timeout = std::max(PeerReach::kSilence * growth + transfer, by_client ? (latest - sent) / 2 : Duration{0});
   MonotonicTime valid_until = std::min(sent + timeout * kBeginQuarters / 4, latest);
-  // A long job has no timeout of its own. Only a broken connection shows that its owner is gone.
+  // A long job, such as a slow script, may take until the request's deadline. Only a broken connection shows that the
+  // owner running it is gone.
   if (call->job.is_long) {
     timeout = call->deadline - sent;
     valid_until = std::min(sent + kLongJobBeginTime + transfer, latest);
@@ -88,7 +93,8 @@ Task<void> Forwarder::Forward(SequencedCall* call, Attempt attempt) {
     waits_.emplace(number, answered);
   }
   Send(call, attempt.owner, terms, std::min(sent + wait + timeout, call->deadline), answered);
-  // Only Redis commands are withdrawn. An SDK picks its own op ids, and may repeat an operation at another node.
+  // If the client leaves, the owner is told to drop the job, but only for a Redis command. An SDK picks its own op ids,
+  // and may send the same operation again through another node.
   const bool is_command = request.client != nullptr && request.ready_at != MonotonicTime();
   std::optional<TimerId> watching;
   if (takes_notices && is_command && (is_large || call->job.is_long)) WatchClient(call, attempt.owner, &watching);
@@ -134,7 +140,8 @@ void Forwarder::WatchClient(const SequencedCall* call, MemberId owner, std::opti
 void Forwarder::NoteEnd(SequencedCall& call, const Attempt& attempt, MonotonicTime sent, const absl::Status& answered) {
   const bool was_busy =
       (!answered.ok() || !call.reply.status.ok()) && core_.env.transport.BusyUntil(attempt.owner) > sent;
-  // A full queue between the nodes means that the owner is alive. The sender must slow down, and the term can stay.
+  // A full queue to an owner that is busy with a large transfer is no sign of a failure. So the client is told to retry
+  // later, and no election is started.
   const bool is_unsent = was_busy && IsQueueFull(answered) && !call.in_doubt;
   if (is_unsent || (call.request.op == ClientOp::kQuery && absl::IsResourceExhausted(answered))) {
     Refuse(call, answered);

@@ -11,9 +11,11 @@ namespace henge {
 namespace {
 
 constexpr char kStopNotice[] = "stop";
-// A stop notice expires after this time. The peer has closed its connections by then, and may have restarted.
+// A peer's notice that it is shutting down expires after this time. The peer has closed its connections by then, and
+// may have restarted.
 constexpr Duration kStopNoticeLife = std::chrono::milliseconds(1500);
-// A notice goes to each of this many first partitions. That reaches every shard, as no node has more shards.
+// The shutdown notice is sent once for each partition number below this. That reaches every shard of a peer, as no node
+// has more shards.
 constexpr uint16_t kStopNoticePartitions = 64;
 
 }  // namespace

@@ -37,7 +37,8 @@ struct SubscriberNews {
 struct ChannelCall {
   enum class Op : uint8_t {
     kPublish = 0,
-    kWake = 1,         // Announces that the sender has a subscriber again.
+    // Announces that the sender has a subscriber again, so the receiver must resume forwarding messages to it.
+    kWake = 1,
     kCount = 2,        // Counts the subscribers of each of `names`.
     kList = 3,         // Lists the channels that have subscribers and match the pattern `names[0]`.
     kAddress = 4,      // Asks for the addresses of the Redis ports.
@@ -45,9 +46,12 @@ struct ChannelCall {
     kFindScripts = 6,  // Returns the texts of the known scripts whose SHA-1 digests are `names`.
     kFlushScripts = 7,
     // All operations below need release level 5.
-    kSentinel = 8,      // Exchanges SentinelNotes, in `names[0]` of the call and of the answer.
-    kRoster = 9,        // Exchanges RosterNotes, in `names[0]` of the call and of the answer.
-    kSubscribers = 10,  // Delivers `news`.
+    // Exchanges views of which node is the Sentinel master (SentinelNote), in `names[0]` of the call and of the answer.
+    kSentinel = 8,
+    // Exchanges views of which node answers KEYS for which slots (RosterNote), in `names[0]` of the call and of the
+    // answer.
+    kRoster = 9,
+    kSubscribers = 10,  // Delivers the sender's changed subscriber counts, in `news`.
     // PortQuestions answers the operations below. In them, `session` is the id of a client.
     kSummary = 11,  // Returns an encoded MemberSummary in `names[0]` of the answer.
     // Lists the clients that match the filters and values in `names`. The answer's `names[0]` holds the lines for
@@ -62,7 +66,7 @@ struct ChannelCall {
     // keys if none follow.
     kInvalidate = 16,
     // Returns at most `sequence` entries of the slow log in the answer's `names`, and counts all entries. If the call
-    // has a `names[0]`, only that user's entries are included.
+    // has a user name in `names[0]`, only that user's entries are included.
     kListSlowCommands = 17,
     kResetSlowLog = 18,
     kConfigure = 19,  // Applies the settings and values in `names`.

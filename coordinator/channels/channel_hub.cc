@@ -25,8 +25,8 @@ void ChannelHub::UpdateRing(RingPtr ring) {
   questions_.UpdateMembers(state);
   if (state.level < kLevelOfTerms) return;
   for (const Member& member : state.members) {
-    // The previous process of this node may have answered "quiet" to the member, which then sends nothing for
-    // kQuietTime.
+    // Before a restart, this node may have told the member that it has no subscribers. The member then forwards no
+    // messages for kQuietTime, so assume that this period began when this process started.
     if (member.id != self_) peers_.try_emplace(member.id, Peer{nullptr, started_at_ + kQuietTime});
   }
 }

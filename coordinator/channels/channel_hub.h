@@ -142,7 +142,7 @@ class ChannelHub : public ControlService {
   ShardEnvironment env_;
   const std::function<bool(MemberId)> is_dead_;
   const MonotonicTime started_at_;
-  std::map<MemberId, Peer> peers_;  // Empty while the cluster version has no pub/sub.
+  std::map<MemberId, Peer> peers_;  // The other members. Empty while the cluster version is too old for pub/sub.
   SubscriberTable table_;
   SubscriberDirectory directory_;
   PortQuestions questions_{self_, env_, is_dead_};
@@ -150,9 +150,11 @@ class ChannelHub : public ControlService {
   size_t waking_ = 0;
   std::vector<Closure> confirmations_;  // The callbacks that confirm subscriptions. They run once `waking_` is 0.
   RespEndpoint endpoint_;
-  ScriptStore* scripts_ = nullptr;                           // Null without a Redis port.
-  std::function<std::string(const std::string&)> sentinel_;  // Null without a Redis port.
-  std::function<std::string(const std::string&)> roster_;    // Null without a Redis port.
+  ScriptStore* scripts_ = nullptr;  // Null without a Redis port.
+  // Answers the requests of AskSentinel(). Null without a Redis port.
+  std::function<std::string(const std::string&)> sentinel_;
+  // Answers the requests of AskRosters(). Null without a Redis port.
+  std::function<std::string(const std::string&)> roster_;
   std::vector<Done<RespAddresses>> wanting_addresses_;
   ChannelFigures figures_;
 };

@@ -23,18 +23,18 @@ namespace henge {
 namespace {
 
 // Maximum number of pages that one SCAN reads, however few keys they hold. A SCAN reads more only to finish its first
-// segment.
+// segment (1/256 of a partition), because a cursor can't point into a segment.
 constexpr int kScanPagesMax = 16;
 // Estimated size of a record. COUNT times this size is the size of the first page.
 constexpr int64_t kScanRecordBytes = 256;
 constexpr int64_t kScanCountMax = 100'000;
 constexpr size_t kFlushKeysOfJob = 1024;
 constexpr Duration kSwapRepeatPause = std::chrono::milliseconds(10);
-// Offset in the SCAN cursors of a together bucket. If the bucket has become spread by the next call, the offset shows
-// that the scan must restart.
+// Added to the SCAN cursors of a bucket whose keys all lie in one partition. If the bucket has been spread over many
+// partitions by the next call, the offset shows that the scan must restart.
 constexpr uint32_t kTogetherCursorMark = kRingSegments;
-// Offset in a SCAN cursor for each conversion of its bucket, so that a scan restarts after a conversion. The count
-// wraps at kConversionsOfCursor, which keeps a cursor within 31 bits.
+// Added to a SCAN cursor once for each time that its bucket's keys were moved to other partitions (a conversion), so
+// that a scan restarts after such a move. The count wraps at kConversionsOfCursor, which keeps a cursor within 31 bits.
 constexpr uint32_t kConversionCursorMark = 2 * kRingSegments;
 constexpr uint32_t kConversionsOfCursor = 256;
 
@@ -77,8 +77,9 @@ std::string ScanReplyOf(uint32_t segment, uint32_t marks, const KeyArray& keys) 
   return reply;
 }
 
-// Runs SCAN. The cursor is the number of a segment, and a reply holds whole segments, so any node can continue the
-// scan. No key is returned twice unless its tablet splits: the scan then reads both halves from their beginnings.
+// Runs SCAN. The cursor is the number of a segment (1/256 of a partition), and a reply holds whole segments, so any
+// node can continue the scan. No key is returned twice unless its tablet splits: the scan then reads both halves from
+// their beginnings.
 Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const CommandWords* words) {
   const absl::StatusOr<ScanArguments> asked = ParseScanArguments(*words);
   if (!asked.ok()) co_return ErrorReply(std::string(asked.status().message()));
@@ -104,8 +105,8 @@ Task<std::string> ScanDatabase(DispatchCall* call, const Bucket* bucket, const C
       return wanted <= 0;
     };
     for (const ScanRecord& record : *page) {
-      // With a partition for each slot, each key has cost messages of its own. The reply then takes the whole page, so
-      // that no key is read twice.
+      // A bucket with a partition for each slot needs separate messages for nearly every key, so reading a key twice is
+      // expensive. Its reply therefore takes the whole page, even beyond COUNT.
       if (reach(RingSegmentOf(StoredKey(*bucket, record.key))) && !bucket->tablets.is_per_slot()) {
         co_return ScanReplyOf(at, marks, whole);
       }
@@ -185,8 +186,8 @@ Task<std::string> CountDatabase(DispatchCall* call, const Bucket* bucket, const 
   co_return absl::StrCat(":", keys, "\r\n");
 }
 
-// Flushes the bucket by swapping it for an empty successor, and returns true if it did. A swap pauses the bucket, so it
-// pays only if the bucket has many records.
+// Deletes all keys of the bucket by replacing it with a new, empty bucket, and returns true if it did. The replacement
+// pauses the bucket's commands, so it pays only if the bucket has many records.
 Task<absl::StatusOr<bool>> FlushBySwap(DispatchCall* call, const Bucket* bucket) {
   if (bucket->shared()) co_return false;
   if (!bucket->typed || call->slots() != nullptr || call->core().ring->state().level < kLevelOfSwaps) co_return false;
@@ -282,11 +283,13 @@ Task<absl::Status> TryToSwapDatabases(DispatchCall* call, DatabasePair numbers) 
   for (size_t i = 0; i < sides.size(); ++i) {
     const Bucket* const bucket = FindDatabase(core.ring->state(), numbers[i]);
     if (bucket == nullptr) {
-      // The opened database may have another name than expected, and so other roles. The next attempt checks them.
+      // The new database's bucket may get another name than expected, and access rights depend on that name. The next
+      // attempt checks the rights again.
       status = co_await call->OpenDatabase(numbers[i]);
       co_return status.ok() ? absl::AbortedError("the database is new") : status;
     }
-    // A proposal to swap a paused database would only compete with the proposal that ends the pause.
+    // A swap is a change of the cluster state. Proposing it now would only compete with the change that ends the
+    // database's pause.
     if (IsPaused(core.ring->state(), bucket->id)) co_return absl::AbortedError("the database is paused");
     sides[i] = {bucket->id, numbers[i], bucket->exchange, core.env.random.Next64() | 1};
   }

@@ -22,7 +22,8 @@ bool IsWatched(const ClientRequest& request) {
   return IsMutation(request.op) && request.if_unchanged && !request.context.empty();
 }
 
-// Returns the request's condition. With if_unchanged, an empty context covers no value, so the key must be absent.
+// Returns the condition under which the request's write applies. With `if_unchanged`, an empty causal context means
+// that the client has seen no value, so the key must be absent.
 KeyCondition ConditionOfOperation(const ClientRequest& request) {
   const bool expects_none = IsMutation(request.op) && request.if_unchanged && request.context.empty();
   return request.condition == KeyCondition::kNone && expects_none ? KeyCondition::kAbsent : request.condition;
@@ -72,7 +73,8 @@ CommandWords ExpiryCommand(const ClientRequest& request, const Bucket& bucket) {
   return {"pexpire", request.key, absl::StrCat(ttl_ms)};
 }
 
-// Appends the request's expiry to the command `words`. A command without such words gets the bucket's TTL.
+// Appends the request's expiry to the command `words`, as the option "pxat", "px" or "persist". A command without any
+// of these options gets the bucket's TTL.
 CommandWords WithExpiry(CommandWords words, const ClientRequest& request, const Bucket& bucket) {
   const uint64_t ttl_ms = request.ttl_ms.value_or(bucket.ttl_ms);
   if (request.expires_at_ms != 0) {

@@ -30,8 +30,8 @@ Task<absl::Status> RangeRound::Run() {
     if (!timed_out && AskMore()) continue;
     const int owners_in_reach = Count(/*owners=*/true, State::kLate, State::kAnswered);
     const int in_reach = owners_in_reach + Count(/*owners=*/false, State::kLate, State::kAnswered);
-    // Even without hope of a quorum, the round waits for the owners that are not late yet. Otherwise the error would
-    // list healthy owners as not answering.
+    // Even if a quorum has become impossible, the round waits for the owners whose answers are not overdue yet.
+    // Otherwise the error would list healthy owners as not answering.
     const bool is_futile =
         (owners_in_reach == 0 || in_reach < read_.quorum) && Count(/*owners=*/true, State::kAsked, State::kAsked) == 0;
     if (timed_out || is_futile) {

@@ -25,7 +25,8 @@ Task<absl::Status> ScanCoordinator::EnterTablet(Scan* scan) {
     co_await SleepUntil(loop_, clock_.Now() + kPausedTabletPollInterval);
   }
   scan->cursor = scan->share.Confine(InListedTablet(std::move(scan->cursor), scan->tablets), scan->tablets);
-  // Confine() may have moved the cursor to the start of the share, in a tablet that the scan has not entered yet.
+  // Confine() may have moved the cursor to the start of the range that this scan covers (`share`). That start may lie
+  // in another tablet, so the cursor is adjusted again.
   scan->cursor = InListedTablet(std::move(scan->cursor), scan->tablets);
   if (scan->cursor.partition == kPartitionCount) co_return absl::OkStatus();
   const std::string_view tag = PartitionTag(PartitionId(static_cast<uint16_t>(scan->cursor.partition)));
@@ -41,7 +42,8 @@ void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* p
   page->done = at.partition == kPartitionCount;
   page->partitions_done = static_cast<uint32_t>(at.partition);
   page->segments_done = RingSegmentOf(at);
-  // Clients show `partitions_done` as their progress, so a bucket with ranges of slots reports the slots that are done.
+  // Clients show `partitions_done` as their progress. A tablet's partition number says nothing about progress, so for
+  // tablets that are ranges of slots the field gets the number of finished slots.
   const std::optional<Tablet> tablet = scan.tablets.TabletIn(PartitionId(static_cast<uint16_t>(at.partition)));
   if (scan.tablets.is_ranged() && tablet.has_value())
     page->partitions_done =

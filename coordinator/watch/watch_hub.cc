@@ -82,7 +82,8 @@ void WatchHub::OnNews(const std::shared_ptr<Group>& group) {
                                                    limits_.bytes_max >> 20,
                                                    " MiB, and this watch takes most: watch a longer prefix")));
   }
-  // The count starts at 1 once the topic is ready, so that the snapshot of an empty scope wakes the watchers too.
+  // `news` counts the changes of the watched keys, plus 1 once their first snapshot is loaded. The watchers therefore
+  // wake for that snapshot even if it has no keys.
   const uint64_t news = topic.ready() ? topic.keys().changes() + 1 : 0;
   if (topic.status().ok() && std::exchange(group->told, news) == news) return;
   for (const WatcherId id : std::exchange(group->asleep, {})) {

@@ -16,7 +16,8 @@ namespace henge {
 namespace {
 
 constexpr size_t kSocketReadBytes = size_t{64} << 10;
-// Bounds the reads of one socket in a turn. It allows a whole page of a copy, but doesn't starve other sockets.
+// Limits the reads of one socket in one turn of the event loop. That is enough for a whole page of a partition that is
+// being copied, but doesn't starve other sockets.
 constexpr int kSocketReadsOfTurnMax = 32;
 // Large frames are encrypted in chunks of this size, because OpenSSL never shrinks its buffer.
 constexpr size_t kEncryptedPieceBytes = size_t{64} << 10;
@@ -51,7 +52,7 @@ FrameSocket::~FrameSocket() { user_->OnClosed(why_); }
 void FrameSocket::Close(const absl::Status& why) {
   if (state_ == State::kClosed) return;
   if (std::exchange(state_, State::kClosed) == State::kOpen) why_ = why;
-  // A posted closure drops the last reference, because the user may still be on the stack.
+  // The posted closure keeps this object alive until later, because a callback of its User may still be on the stack.
   loop_.Post([self = shared_from_this()] {});
   loop_.Cancel(timer_);
 }
@@ -78,7 +79,8 @@ void FrameSocket::Pause(bool paused) {
 }
 
 void FrameSocket::UpdateWatch() {
-  // A paused socket must still notice that the peer has closed, because the peer's next process waits for that (P7).
+  // A paused socket must still notice that the peer has closed it. If the peer restarts, its new process is refused for
+  // as long as the old one seems connected (P7).
   const uint32_t events = (paused_ ? EPOLLRDHUP : EPOLLIN) | (unsent_.empty() ? 0U : EPOLLOUT);
   if (!watch_.Want(events)) Close(BrokenBy(errno));
 }
@@ -166,7 +168,8 @@ void FrameSocket::UsePieces() {
   if (is_open() && !std::exchange(uses_pieces_, true)) Write(PieceReceipt(0), {});
 }
 
-// A paused socket reads no receipts, so it ignores the window and relies on TCP's flow control.
+// A paused socket doesn't read the peer's acknowledgements of pieces, so its send window would never reopen. It
+// therefore ignores the window and relies on TCP's flow control.
 void FrameSocket::WritePieces() {
   while (is_open() && !large_.empty() && (large_.is_window_open() || (paused_ && unsent_.empty()))) {
     large_.WriteNextPiece([this](auto header, auto body) { Write(header, body); });

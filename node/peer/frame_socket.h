@@ -56,7 +56,7 @@ class FrameSocket final : public SocketWatcher, public std::enable_shared_from_t
   void Send(std::string_view frame);
   // Sends `frame` in pieces, so that later frames of Send() may overtake it. Acts as Send() unless uses_pieces().
   void SendLarge(std::string frame);
-  // Records that the other side accepts pieces, and tells it that this side does too.
+  // Records that the other side accepts large frames in pieces, and tells it that this side does too.
   void UsePieces();
   bool uses_pieces() const { return uses_pieces_; }
   const LargeFrames& large_frames() const { return large_; }

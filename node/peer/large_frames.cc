@@ -50,7 +50,8 @@ void LargeFrames::NoteReceipt(size_t bytes, MonotonicTime now) {
   }
 }
 
-// Only a transfer that has lasted kTransferNoticedAfter marks the peer as busy. A quick one explains no delay.
+// Only a transfer that has lasted kTransferNoticedAfter makes the peer count as busy, which extends the timeouts of
+// calls to it. A quick transfer can't be the reason for late answers.
 void LargeFrames::NoteProgress(std::optional<MonotonicTime>* since, bool goes_on, MonotonicTime now) {
   const MonotonicTime begun = since->value_or(now);
   if (now - begun >= kTransferNoticedAfter) busy_until_ = now + kBusyAfterProgress;

@@ -1,4 +1,5 @@
-// The bytes on a socket between two members, inside TLS if their port has it (docs/internals/FORMAT.md). Pure.
+// Encodes and parses the bytes on a socket between two members, inside TLS if their port has it
+// (docs/internals/FORMAT.md). This code does no I/O.
 //
 //   each direction := greeting (frame | piece | receipt)* last?
 //   greeting       := "henge/1" shard:byte                of the caller; 0 from the callee
@@ -59,7 +60,8 @@ class FrameReader {
 
   size_t held_bytes() const { return buffer_.size() - taken_ + pieces_.size(); }
 
-  // Sums up the pieces and receipts that Next() has consumed since the last TakePieceNews().
+  // Sums up the pieces of large frames, and the acknowledgements (receipts) of such pieces, that Next() has consumed
+  // since the last TakePieceNews().
   struct PieceNews {
     size_t received = 0;              // The bytes received in pieces.
     bool more_follow = false;         // True if the last piece announced more pieces.

@@ -45,7 +45,8 @@ absl::Status PeerSession::OnFrame(v1::PeerFrame* frame, const std::shared_ptr<Re
   }
   if (first) {
     member_ = MemberId(hello_.member());
-    // The caller may forward a touch at once, and needs this node's clock for it.
+    // The answering hello carries this node's time. The caller may at once forward a change of a key's expiry (a
+    // touch), whose deadline it must express on this node's clock.
     std::string hello = server_.hello_;
     AppendVarintField(v1::PeerFrame::kTimeUsFieldNumber, TimeToWire(server_.clock_.Now()), &hello);
     stream->Append(hello);

@@ -19,7 +19,8 @@ namespace henge {
 namespace {
 
 constexpr Duration kLastAnswersTime = std::chrono::seconds(1);
-// A socket reports its buffered input in multiples of this size, because all threads contend for the shared bound.
+// A socket reports its buffered input in multiples of this size. That keeps the reports rare, because all threads
+// contend for the one counter that limits the input of all sockets.
 constexpr size_t kHeldInputGrain = size_t{64} << 10;
 
 // Peeks at the first bytes of a connection to identify its protocol, and leaves them in the socket. Its timer owns it,
@@ -60,8 +61,8 @@ class ProtocolSniffer final : public SocketWatcher, public std::enable_shared_fr
 
 }  // namespace
 
-// Routes each connection to the socket protocol or to `other`. That protocol is not thread-safe, and both the listener
-// and the Handshaker call it, so a lock guards it.
+// Routes each connection of the peer port either to the socket protocol or to `other`. `other` is not thread-safe, and
+// both the listener and the Handshaker call it, so a lock guards it.
 class SocketCallers::Port final : public PortProtocol {
  public:
   Port(SocketCallers& callers, std::unique_ptr<PortProtocol> other) : callers_(callers), other_(std::move(other)) {}
@@ -101,7 +102,8 @@ class SocketCallers::Port final : public PortProtocol {
   const std::unique_ptr<PortProtocol> other_;
 };
 
-// The reply stream of one socket. Other shards send on it by posting to the loop of its home shard.
+// The reply stream of one socket. One shard's loop owns the socket, and other shards send on it by posting to that
+// loop.
 class SocketCallers::Stream final : public ReplyStream,
                                     public FrameSocket::User,
                                     public std::enable_shared_from_this<Stream> {

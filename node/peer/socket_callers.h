@@ -43,7 +43,7 @@ class SocketCallers {
   // Greet() and HandOver() run on the Handshaker's loop.
   void Greet(FileDescriptor socket);
   void HandOver(OpenSocket socket);
-  // Adopt() and Forget() run on the loop of the socket's home shard.
+  // Adopt() and Forget() run on the loop of the shard that owns the socket (`home`).
   void Adopt(int home, PeerCaller caller, OpenSocket socket);
   void Forget(const std::shared_ptr<Stream>& stream);
 

@@ -17,7 +17,8 @@ namespace {
 
 constexpr Duration kRedialPauseMin = std::chrono::milliseconds(50);
 constexpr Duration kRedialPauseMax = std::chrono::seconds(1);
-// Bounds the wait for the peer's greeting. A new dial finds a returned peer sooner than TCP's retransmissions do.
+// Limits the wait for the peer's greeting. If the peer comes back after an outage, a new dial reaches it sooner than
+// TCP's retransmissions do.
 constexpr Duration kGreetingTimeout = std::chrono::seconds(2);
 
 absl::Status CheckCertificateOf(const OpenSocket& socket, const CertificateCheck& check) {
@@ -50,7 +51,8 @@ class SocketConnection::ShardSocket final : public FrameSocket::User {
   }
 
   void OnProgress() override {
-    // The calling side closes at once. Only the called side has final frames that are worth waiting for.
+    // Once the socket is shutting down, the calling side closes it without waiting for its queued frames to leave. Only
+    // the called side has last frames that are worth that wait.
     if (!socket->is_open()) socket->Close(absl::CancelledError());
     const LargeFrames& large = socket->large_frames();
     if (std::exchange(busy_until_, large.busy_until()) != large.busy_until()) connection_->owner_.NoteBusy(busy_until_);
@@ -78,7 +80,7 @@ class SocketConnection::ShardSocket final : public FrameSocket::User {
   FrameParser parser_;
   bool greeted_ = false;
   size_t waiting_bytes_ = 0;        // this socket's share of the connection's waiting_bytes_
-  size_t large_waiting_bytes_ = 0;  // its share of the connection's large_waiting_bytes_
+  size_t large_waiting_bytes_ = 0;  // this socket's share of the connection's large_waiting_bytes_
   MonotonicTime busy_until_ = MonotonicTime::min();
 };
 

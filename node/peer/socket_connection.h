@@ -52,7 +52,7 @@ class SocketConnection final : public std::enable_shared_from_this<SocketConnect
 
   struct Options {
     uint64_t number = 0;                 // Unique among the connections of one link.
-    std::string hello;                   // The first fragment that the connection sends.
+    std::string hello;                   // The encoded hello, which each socket sends as its first frame.
     CertificateCheck check_certificate;  // may be null
     size_t waiting_bytes_max = 0;
   };

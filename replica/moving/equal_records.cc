@@ -1,6 +1,6 @@
-// The methods of FormerRecords that erase this node's records of a partition that has moved away, if all of the
-// partition's current holders have the same records. This takes one pass over the partition, and those records need not
-// be sent (P28).
+// The methods of FormerRecords that erase this node's records of a partition that has moved away, if all members that
+// now store the partition (its holders) have the same records. This takes one pass over the partition, and those
+// records need not be sent (P28).
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -139,8 +139,8 @@ Task<void> FormerRecords::ProveSegment(EqualPass* pass) {
   const auto& left = pass->segments.left;
   const auto told =
       std::ranges::lower_bound(left, pass->segment, {}, [](const auto& one) { return one.first.segment; });
-  // If the segment has changed since the pass began, or is only partly listed, its hash differs from the Merkle leaf.
-  // Then nothing shows that the holders have its records.
+  // If the segment has changed since the pass began, or is only partly listed, its hash differs from its Merkle leaf.
+  // Then nothing proves that the partition's current replicas have these records, so none is erased.
   if (told == left.end() || told->first.segment != pass->segment || hash != pass->tree.leaf(pass->segment)) co_return;
   if (told->second != hash) {
     // The holders' hash of the segment differs. Under load that soon holds for every segment, although most records are

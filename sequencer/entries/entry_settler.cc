@@ -13,9 +13,11 @@ namespace henge {
 namespace {
 
 constexpr Duration kPatrolPause = std::chrono::milliseconds(50);
-// If nobody waits for a pending entry, its sequencer gets this long to settle it. That is longer than a vote round.
+// How long a stored but unapplied entry is left to its sequencer if no reader waits for it. After that, this node finds
+// out by itself whether to apply the entry. The time is longer than a vote round.
 constexpr Duration kOrphanAfter = std::chrono::seconds(3);
-// Each owner waits this long per owner before it in the list, so that the owners don't compete for the term.
+// Each owner delays its attempt by this much for each owner before it in the partition's list, so that the owners don't
+// all start an election at once.
 constexpr Duration kOwnerHeadStart = std::chrono::milliseconds(100);
 constexpr int kSettleAttemptsMax = 256;
 constexpr size_t kWindowLoadsMax = 128;
@@ -57,7 +59,8 @@ Task<void> EntrySettler::LoadAll() {
     for (const auto& [partition, loading] : loads) {
       const absl::Status loaded = co_await loading;
       if (!loaded.ok()) Track(partition);
-      // An entry from before this process started is overdue already, so its wait is skipped.
+      // An unapplied entry from before this process started has waited long enough, so it is handled without the usual
+      // delay.
       if (unsettled_.contains(partition)) Track(partition).since -= kOrphanAfter;
     }
     next_unread_ = next;
@@ -82,8 +85,8 @@ void EntrySettler::OnChange(PartitionId partition) {
   if (holder().OldestPending(partition) == 0 && !unsettled_.contains(partition)) return;
   Unsettled& unsettled = Track(partition);
   TellWaiters(partition, unsettled);
-  // Every write to a spread bucket passes here. Erasing at once is cheaper than in the patrol, whose CPU caches are
-  // cold.
+  // Every write to a bucket that is spread over many partitions passes here. Erasing the element at once is cheaper
+  // than leaving it to Patrol(), which would find it gone from the CPU's caches.
   if (!patrol_checks_ && IsDone(partition, unsettled)) unsettled_.erase(partition);
 }
 
@@ -92,7 +95,8 @@ bool EntrySettler::IsDone(PartitionId partition, const Unsettled& unsettled) con
   return !unsettled.holds_reaping || holder().Window(partition).newest().IsAtRest();
 }
 
-// Posts the callbacks of the waiters that are finished. They must not run inline, because the caller may be in a write.
+// Posts the callback of each waiter whose batches are applied, whose deadline has passed, or that lacks a majority. The
+// callbacks must not run inline, because the caller may be in the middle of a write.
 void EntrySettler::TellWaiters(PartitionId partition, Unsettled& unsettled) {
   if (unsettled.waiters.empty()) return;
   const uint64_t oldest = holder().OldestPending(partition);
@@ -156,7 +160,8 @@ int EntrySettler::FirstPending(PartitionId from) const {
 
 bool EntrySettler::Drain(PartitionId partition, Era era) {
   if (!active_ || !core_.ring->IsOwner(partition, core_.self)) return true;
-  // The load isn't awaited, because the leader of the reaping round asks again.
+  // The load isn't awaited. If it is still running, this call returns false, and the leader of the tombstone collection
+  // asks again.
   LoadWindow(holder(), partition);
   if (holder().Close(partition, era)) return true;
   Track(partition).holds_reaping = true;
@@ -196,8 +201,8 @@ bool EntrySettler::IsDue(PartitionId partition, const Unsettled& unsettled) cons
   return core_.env.clock.Now() >= unsettled.since + timeout + kOwnerHeadStart * (self - owners.begin());
 }
 
-// Tries to settle the partition, cheapest way first. A takeover comes last, because it unloads the keys of a sequencer
-// that may be alive.
+// Tries to get the partition's pending batches applied or discarded, cheapest way first. Taking over as sequencer comes
+// last, because the current sequencer may be alive and would lose its loaded keys.
 Task<void> EntrySettler::Attempt(PartitionId partition) {
   Unsettled& unsettled = unsettled_.at(partition);
   unsettled.in_attempt = true;
@@ -242,8 +247,8 @@ Task<bool> EntrySettler::TakeOver(PartitionId partition) {
   const Votes probe = co_await probing;
   if (!probe.status.ok()) co_return probe.refused;
   if (const KeyLoaderPtr loader = tenures_.Of(partition); loader != nullptr) {
-    // Neither tenure needs ending: one that serves alone ends once a majority answers, and the entry's own is only
-    // slow.
+    // This node already serves the partition, and two cases need no new term. If it serves without a majority, it stops
+    // by itself once a majority answers. If its own term made the pending entry, it is only slow to apply it.
     Tenure& tenure = loader->tenure();
     if (tenure.alone() || tenure.term() == TermOf(holder().Window(partition).newest().ballot)) co_return true;
     tenure.End();

@@ -13,8 +13,8 @@
 namespace henge {
 namespace {
 
-// A round's timeout grows by this for each MiB that it carries, since no term can begin without the pending batches,
-// however large they are.
+// A vote round's timeout grows by this much for each MiB that it carries. A new term must replicate the batches that
+// earlier terms left pending, so with a fixed timeout a very large batch would make every term fail.
 constexpr Duration kRoundTimeOfMiB = std::chrono::milliseconds(500);
 constexpr Duration kSettleTimeout = std::chrono::seconds(2);
 
@@ -26,12 +26,14 @@ Task<absl::Status> TenureEntries::Open(EntryReports reports) {
   const PartitionId partition = tenure_.partition();
   closed_ = reports.closed;
   const EntryHeader adopted = EntryToAdopt(reports.windows);
-  // After a forced recovery, a survivor may have taken entries of a term whose promises are lost.
+  // After a forced recovery, the surviving replicas may have entries of a term whose promises were lost. This term is
+  // then not the newest, and must end.
   if (TermOf(adopted.ballot) >= tenure_.term()) {
     tenure_.End(TermOf(adopted.ballot));
     co_return tenure_.Check();
   }
-  // All holders have reported, so none can have a later entry, and the term needs no opening.
+  // Normally a new term first replicates the newest entry again, to overrule entries that it hasn't seen. That is
+  // unnecessary if nothing is pending and all owners have reported their entries.
   if (adopted.IsAtRest() && core.ring->MoveOf(partition) == nullptr &&
       reports.members.size() == core.ring->Owners(partition).size()) {
     last_ = adopted;
@@ -86,7 +88,8 @@ Task<absl::Status> TenureEntries::Append(Addition addition, RoundOptions options
   }
   sent->message.stores = addition.stored.stores;
   sent->message.caches = std::move(addition.caches);
-  // A holder that misses a very large batch gets it by anti-entropy.
+  // The records are kept to make hints for replicas that miss the batch. A very large batch gets no hints, and reaches
+  // such replicas by anti-entropy.
   if (entry.body.size() <= kJobBytesMax) sent->records = std::move(addition.stored.records);
   sent->minted = std::move(addition.minted);
   sent->keys = std::move(addition.keys);
@@ -110,7 +113,7 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundOptions 
   const EntryHeader header = sent->message.entry.header;
   const std::shared_ptr<Sent> previous = unapplied_;
   HENGE_CHECK(header.ballot > last_.ballot);
-  // The entries form one chain, which each term opens once (T42).
+  // Entries have consecutive indexes. Only the first entry of a term may repeat an earlier one (T42).
   HENGE_CHECK(header.opens ? last_.ballot == 0 : header.index == last_.index + 1);
   HENGE_CHECK(header.previous == (previous == nullptr ? BatchName() : previous->message.entry.header.batch));
   if (previous != nullptr && tenure_.Check().ok()) sent->message.previous_base = BaseOf(*previous);
@@ -131,12 +134,13 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundOptions 
     };
   }
   options.timeout += kRoundTimeOfMiB * static_cast<int64_t>(bytes >> 20);
-  // The tenure has announced its own large batches, but nobody has announced those of earlier terms.
+  // Tell the peers to expect a large transfer if the batch comes from an earlier term (`keys` is null). The Tenure has
+  // already done that for its own batches.
   const LargeWork::Token large = tenure_.core.large.Begin(tenure_.partition(), sent->keys == nullptr ? bytes : 0);
   const Completion<Votes> round = VoteRound::Start(tenure_.core, std::move(request), std::move(options));
   const Votes votes = co_await round;
-  // The previous batch's keys are released now, because a call to a silent holder outlasts the round and must not hold
-  // up reaping.
+  // Release the previous batch's keys now. A call to an unresponsive replica keeps `previous` alive beyond this round,
+  // and its `keys` would delay tombstone collection for that long.
   if (previous != nullptr) previous->keys.reset();
   if (!votes.status.ok()) {
     tenure_.End(votes.promised);
@@ -148,7 +152,7 @@ Task<absl::Status> TenureEntries::Send(std::shared_ptr<Sent> sent, RoundOptions 
   co_return absl::OkStatus();
 }
 
-// The vote is not retried: a holder that misses it settles its pending entry by itself (T43).
+// The request is not retried. A replica that misses it finds out by itself that its pending entry is committed (T43).
 void TenureEntries::End() {
   const std::shared_ptr<Sent> committed = std::exchange(unapplied_, nullptr);
   if (committed == nullptr) return;

@@ -1,5 +1,5 @@
-// The part of the Voter that handles entries. It reports them to a new term, stores them, and applies their batches
-// (T41 to T43).
+// The part of the Voter that handles the log entries in which batches of writes are replicated. It reports its entries
+// to a new sequencer, stores new entries, and applies their batches (T41 to T43).
 #include <utility>
 
 #include "core/model/messages/ballots.h"
@@ -7,8 +7,9 @@
 
 namespace henge {
 
-// Refuses a vote whose kind doesn't fit the cluster version. A sequencer that knows no entries would miss pending
-// batches, and each of its majorities includes a holder that refuses it here.
+// Refuses a request whose kind doesn't fit the cluster version. A sequencer that still acts on a version without log
+// entries would overlook pending batches. Every majority includes a replica that knows the newer version, so this check
+// stops such a sequencer.
 absl::Status Voter::CheckLevelOf(VoteKind kind) const {
   const bool keeps_entries = ring_->state().level >= kLevelOfWholeBatches;
   if (kind == VoteKind::kRecall && keeps_entries) {
@@ -48,7 +49,8 @@ void Voter::TakeEntry(Vote&& vote) {
   });
 }
 
-// Applies the batch even if its term has ended, because a majority has it. Only the reply depends on the promise.
+// Applies the batch even if the sender's term has ended, because a majority has stored the batch. A promise to a later
+// term changes only the reply.
 void Voter::Settle(Vote&& vote) {
   absl::StatusOr<EntryMessage> message = EntryMessage::Decode(std::exchange(vote.request.object, {}));
   if (!message.ok()) return vote.done(message.status());

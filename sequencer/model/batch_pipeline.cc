@@ -16,7 +16,8 @@ bool BatchPipeline::Schedule(const Backlog& backlog) {
 
 BatchPipeline::Choice BatchPipeline::Choose(const Backlog& backlog) {
   HENGE_CHECK(IsChoosing());
-  // The holders expect an announced batch, so no arrivals overtake it.
+  // The replicas were told to expect a large open batch if it is announced, so records from other sites (arrivals) must
+  // not overtake it. Otherwise the two kinds take turns.
   const bool open_batch_is_due = is_open_batch_announced() || (arrivals_went_last_ && backlog.open_batch);
   arrivals_went_last_ = backlog.arrivals && !open_batch_is_due;
   if (arrivals_went_last_) {
@@ -92,7 +93,7 @@ absl::Status BatchPipeline::CheckInvariants(const Backlog& backlog) const {
   HENGE_INVARIANT(committed_ + (state_ == State::kSendingBatch ? 2 : 1) == open_);
   if (IsChoosing()) HENGE_INVARIANT(has_backlog);
   if (state_ == State::kAnnouncing) HENGE_INVARIANT(is_open_batch_announced());
-  // Waiting work needs a later event that schedules it: the end of an own write, or the release.
+  // An idle pipeline may have waiting work only if a later event will schedule it: OnOwnWriteDone() or Release().
   if (state_ == State::kIdle && has_backlog) HENGE_INVARIANT(own_writes_ == kOwnWritesMax || HoldsBack(backlog));
   return absl::OkStatus();
 }

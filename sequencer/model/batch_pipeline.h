@@ -1,5 +1,5 @@
-// Decides when the batches of one tenure leave for the holders. Only one batch is in flight at a time, so that a holder
-// that has a batch knows that a majority has all earlier ones (T5).
+// Decides when a partition's sequencer sends its batches of writes to the replicas (holders). Only one batch is in
+// flight at a time, so that a replica that gets a batch knows that a majority has all earlier ones (T5).
 //
 // A pure state machine, owned by its Tenure. The Tenure keeps the contents of the batches, sends them, and reports each
 // event here. Jobs add their changes to the open batch. Records of other sites, the arrivals, travel in batches of
@@ -25,13 +25,13 @@ namespace henge {
 
 class BatchPipeline {
  public:
-  // The other holders may be ahead of this node's disk by at most this many batches.
+  // The other replicas may be ahead of this node's disk by at most this many batches.
   static constexpr int kOwnWritesMax = 8;
 
   enum class State : uint8_t {
     kIdle,             // No batch is in flight or about to leave.
     kScheduled,        // A batch leaves at the end of this turn of the loop.
-    kAnnouncing,       // The open batch is large, and waits until the notice of it has reached the holders (T50).
+    kAnnouncing,       // The open batch is large, and waits until the replicas have been told to expect it (T50).
     kSendingBatch,     // A batch of jobs waits for a majority.
     kSendingArrivals,  // A batch of records from other sites waits for a majority.
     kEnded,            // No further batch leaves. One that was in flight may still be committed.
@@ -42,14 +42,15 @@ class BatchPipeline {
   enum class Reservation : uint8_t {
     kNone,
     kReserved,  // Other jobs wait, and batches still leave.
-    kHeld,      // The open batch may have keys that the job has half changed, so it stays if it has any keys.
+    kHeld,  // The long job may have half changed the open batch's keys, so that batch isn't sent if it has any keys.
   };
 
-  // The work that waits in the tenure.
+  // The work that waits to be sent.
   struct Backlog {
-    bool open_batch = false;  // The open batch has keys or waiters, or must leave as an entry even without them.
-    bool open_keys = false;   // The open batch has keys. This implies `open_batch`.
-    bool arrivals = false;    // At least one batch of arrivals waits.
+    // The open batch has keys or waiters, or must be sent as a log entry even though it is empty.
+    bool open_batch = false;
+    bool open_keys = false;  // The open batch has keys. This implies `open_batch`.
+    bool arrivals = false;   // At least one batch of records from other sites waits.
   };
 
   enum class Choice : uint8_t { kNothing, kArrivals, kOpenBatch };
@@ -61,23 +62,25 @@ class BatchPipeline {
   bool is_idle() const { return state_ == State::kIdle && !is_reserved() && own_writes_ == 0; }
   uint64_t open_batch() const { return open_; }
   bool IsCommitted(uint64_t batch) const { return batch <= committed_; }
-  // Returns whether a large batch was announced and is not committed yet.
+  // Returns whether the replicas were told to expect a large batch that is not committed yet.
   bool sends_large_batch() const { return !IsCommitted(announced_); }
   bool is_open_batch_announced() const { return announced_ == open_; }
 
   // Returns whether the caller must now arrange for Choose() to run at the end of the turn. The caller asks whenever
   // the backlog has grown, and after OnCommit(), OnOwnWriteDone() and Release().
   bool Schedule(const Backlog& backlog);
-  // Picks what leaves next. After kArrivals the caller sends the oldest arrivals. After kOpenBatch it calls Announce()
-  // or SendOpenBatch(). The state must be kScheduled or kAnnouncing.
+  // Picks what is sent next. After kArrivals the caller sends the oldest batch of records from other sites. After
+  // kOpenBatch it calls Announce() or SendOpenBatch(). The state must be kScheduled or kAnnouncing.
   Choice Choose(const Backlog& backlog);
-  // Delays the open batch, which is large. The caller calls Choose() again after the delay. A batch is announced once.
+  // Delays the open batch, which is large, while the replicas are told to expect it. The caller calls Choose() again
+  // after the delay. Call it at most once for each batch.
   void Announce();
   // Puts the open batch in flight, opens the next one, and returns the number of the batch that leaves.
   uint64_t SendOpenBatch();
-  // Notes that a majority has the batch in flight, which has the number `batch`, or 0 if it has arrivals.
+  // Notes that a majority has stored the batch in flight. `batch` is its number, or 0 for a batch of records from other
+  // sites.
   void OnCommit(uint64_t batch);
-  // Returns false if the pipeline had ended before.
+  // Stops the pipeline for good. Returns false if it had stopped before.
   bool End();
 
   // These count the batches that this node's own replica is writing.
@@ -86,9 +89,9 @@ class BatchPipeline {
 
   // Reserves the open batch for a long job. It must not be reserved already.
   void Reserve();
-  // Keeps the keys of the open batch from leaving until the release. The batch must be reserved.
+  // Prevents the open batch's keys from being sent until Release(). The batch must be reserved.
   void Hold();
-  // Ends the reservation, and returns whether it had held the open batch back.
+  // Ends the reservation, and returns whether Hold() was called during it.
   bool Release();
 
   // Returns INTERNAL if an invariant of the fields is broken, or if work waits that no later event would send.
@@ -100,7 +103,7 @@ class BatchPipeline {
 
   State state_ = State::kIdle;
   Reservation reservation_ = Reservation::kNone;
-  // The number of the open batch. The batches of jobs count from 1, and arrivals have no number.
+  // The number of the open batch. The batches of jobs count from 1. Batches of records from other sites have no number.
   uint64_t open_ = 1;
   // The number of the newest batch that a majority has. It is open_ - 2 while a batch of jobs is in flight, and stays
   // so if that batch fails. Otherwise it is open_ - 1.
@@ -109,7 +112,8 @@ class BatchPipeline {
   uint64_t announced_ = 0;
   // The number of batches that this node's replica has yet to store, from 0 to kOwnWritesMax.
   int own_writes_ = 0;
-  // Whether the last choice fell on arrivals. The open batch then goes next, so that neither kind starves the other.
+  // True if Choose() last picked records from other sites. The open batch then goes next, so that neither kind starves
+  // the other.
   bool arrivals_went_last_ = false;
 };
 

@@ -44,7 +44,7 @@ struct SequencerCore {
   }
   static bool MayBeginLate(const SequencedCall& call) { return call.job.is_long || call.bytes >= kBulkItemBytes; }
 
-  // Runs the closures of `settling` whose rounds have ended.
+  // Runs each closure of `settling` for which all awaited vote rounds have ended.
   void TellSettled() {
     while (!settling.empty() && rounds.HaveEnded(settling.front().first)) {
       Closure settled = std::move(settling.front().second);
@@ -68,14 +68,17 @@ struct SequencerCore {
   WithdrawnJobs withdrawn;
   HolderProcesses processes;
   SequencerMetrics metrics;
-  RequestAges rounds;  // Tracks the vote rounds in flight. Each new ring begins a new age (P25).
-  std::deque<std::pair<uint64_t, Closure>> settling;  // Each closure runs once all rounds up to its age have ended.
+  // Groups the vote rounds in flight by the ring under which they began. Each new ring starts a new group (an age), so
+  // that a partition's move can wait for the older rounds (P25).
+  RequestAges rounds;
+  // Closures, each with an age of `rounds`. A closure runs once all vote rounds up to that age have ended.
+  std::deque<std::pair<uint64_t, Closure>> settling;
   size_t unstored_hint_bytes = 0;
   bool draining = false;
   CommandRunner runner{[this] { return env.clock.Now(); }};
   std::function<void(std::vector<ChannelMessage>)> publish = [](const auto&) {};
   std::function<SubscriberCountsPtr()> subscribers = [] { return std::make_shared<const SubscriberCounts>(); };
-  // Runs when the tenure of a partition changes its batches. It must not call the sequencer.
+  // Runs when a partition's Tenure queues or sends a batch, or ends. It must not call the sequencer.
   std::function<void(PartitionId)> on_tenure_change = [](PartitionId) {};
 };
 

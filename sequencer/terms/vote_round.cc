@@ -12,17 +12,20 @@
 namespace henge {
 namespace {
 
-// A confirmation first goes only to a quorum. After this delay it goes to the other holders too.
+// A request to confirm the term first goes only to as many replicas as a quorum needs. After this delay it goes to the
+// others too.
 constexpr Duration kConfirmHedgeDelay = std::chrono::milliseconds(10);
-// A holder that has not answered is asked again after this delay, which doubles each time.
+// A replica that has not answered is asked again after this delay, which doubles each time.
 constexpr Duration kAskAgainDelay = std::chrono::milliseconds(100);
-// A read for a retry waits this long for the holders beyond its quorum, because they may remember older writes.
+// A read that looks for the first attempt of a retried write waits this long for the replicas beyond its quorum,
+// because they may remember older writes.
 constexpr Duration kRecallLinger = std::chrono::milliseconds(100);
-// Another holder's ack counts only if this node's own write follows within this time (T9). A holder that loses its disk
-// is rebuilt from the others, so the write must be on this node's disk by then. No disk is replaced and rebuilt this
-// fast.
+// Another replica's ack counts only if this node's own write follows within this time (T9). If that replica loses its
+// disk, it is rebuilt from the others, so the write must be on this node's disk by then. No disk is replaced and
+// rebuilt this fast.
 constexpr Duration kEarlyAckLife = std::chrono::milliseconds(250);
-// A larger batch isn't resent to a silent holder: the second copy could overflow the queue in which the first waits.
+// A batch above this size isn't resent to a replica that hasn't answered. The first copy may still be in the send
+// queue, and a second copy could overflow that queue.
 constexpr size_t kRepeatedBytesMax = 2 * kValueBytesMax;
 
 }  // namespace
@@ -56,14 +59,16 @@ VoteRound::VoteRound(SequencerCore& core, VoteRequest&& request, RoundOptions&& 
     }
   }
   if (request_.kind != VoteKind::kConfirm) return;
-  // Each node asks the members after it first, whatever the partition, so that its confirmations share frames.
+  // Each node prefers the members whose ids follow its own, whatever the partition. Its confirmations for different
+  // partitions then go to the same peers, and share frames.
   std::ranges::sort(holders_, {}, [&core](const Holder& one) { return std::pair(one.member < core.self, one.member); });
 }
 
 void VoteRound::Begin() {
   if (!CarriesBatch() || holders_.size() == 1) Ask(0);
   if (finished_) return;
-  // The candidate's own promise is durable first, so that a holder that loses its disk gets the promise back (T9).
+  // A candidate stores its own promise before it asks the others. A replica that promises and then loses its disk thus
+  // gets the promise back when it is rebuilt (T9).
   const bool own_first = request_.kind == VoteKind::kPromise;
   const bool few = request_.kind == VoteKind::kConfirm && votes_.ring->Others(request_.key.partition).empty();
   if (few) {
@@ -87,15 +92,15 @@ void VoteRound::AskTheRest() {
 }
 
 void VoteRound::Ask(size_t index) {
-  // This node stores a batch only after another holder has, so that no batch exists on the sequencer alone (T30).
+  // This node stores a batch only after another replica has, so that no batch exists only on the sequencer (T30).
   HENGE_CHECK(index != 0 || !CarriesBatch() || holders_.size() == 1 ||
               std::ranges::count(holders_, State::kAgreed, &Holder::state) > 0);
   holders_[index].state = State::kAsked;
   Send(index, request_);
 }
 
-// Sends the previous batch to a holder that lacks it. This also runs after the round has ended, so that a holder that
-// has missed one entry gets all records.
+// Sends the previous entry's batch to a replica that has reported that it lacks that batch. This also runs after the
+// round has ended, so that a replica that has missed one entry gets all records.
 void VoteRound::SendPrevious(size_t index) {
   if (holders_[index].gets_large_batch) return;
   VoteRequest settle{request_.key, request_.epoch, request_.era, VoteKind::kSettle, request_.term, options_.previous()};
@@ -134,16 +139,18 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
   if (index == 0 && options_.own_answer) std::exchange(options_.own_answer, nullptr)(reply.ok() && reply->granted);
   if (index != 0 && !reply.ok() && holder.state != State::kAgreed && options_.missed) options_.missed(holder.member);
   if (finished_ || holder.state == State::kAgreed) return;
-  // The queue to a busy holder will drain, so the holder is asked again later.
+  // The send queue is full because of a large transfer that is making progress. It will drain, so the replica is asked
+  // again later.
   if (IsQueueFull(reply.status()) && core_.large.IsBusy(holder.member)) {
     holder.state = State::kNotAsked;
     return;
   }
-  // A holder that has restarted since the round began may have lost the entry, so it gets the entry again.
+  // A replica that has restarted since the round began may have lost the entry, so it gets the entry again.
   if (std::exchange(holder.reports, false) && reply.ok() && reply->remembers < core_.env.clock.Now() - begun_) {
     return Ask(index);
   }
-  // The round's own timer is about to fire, and it notes all late holders together.
+  // Ignore a timeout this close to the round's deadline. The round's own timer is about to fire, and handles all late
+  // replicas together.
   const MonotonicTime due = deadline_ - PeerLists::kDeadlineSpread;
   if (absl::IsDeadlineExceeded(reply.status()) && core_.env.clock.Now() >= due) return;
   if (reply.ok() && request_.kind == VoteKind::kAsk) votes_.heard.push_back(holder.member);
@@ -250,13 +257,14 @@ void VoteRound::OnDue() {
   if (request_.object.size() >= kBulkItemBytes && AwaitsBusyHolder(/*first=*/1)) {
     core_.large.NoteSlowTransfer(request_.key.partition);
   }
-  // A candidate has no term to confirm yet.
+  // While a large transfer delays this round, a separate round confirms the term, so that the replicas don't elect
+  // another sequencer. A candidate has no term to confirm yet.
   if (is_slow && request_.term != Term() && request_.kind != VoteKind::kPromise) ConfirmTerm();
   WakeAfter(is_slow ? kAskAgainDelay : std::max(2 * pause_, kAskAgainDelay));
 }
 
-// Returns whether a busy holder, from index `first` on, has yet to answer. This node counts only once it was asked, so
-// that its own work doesn't hide that nobody answers.
+// Returns whether a replica from index `first` on has yet to answer and is busy with a large message. This node counts
+// only once it was asked. Otherwise its own large work would extend a round in which no other replica answers.
 bool VoteRound::AwaitsBusyHolder(size_t first) const {
   return std::any_of(holders_.begin() + first, holders_.end(), [this](const Holder& holder) {
     const bool is_open =
@@ -269,7 +277,8 @@ bool VoteRound::ShouldAskAgain(const Holder& holder) const {
   if (holder.state == State::kNotAsked) return true;
   if (holder.state == State::kAgreed || pause_ < kAskAgainDelay) return false;
   const bool is_large = request_.object.size() > kRepeatedBytesMax;
-  // Resending a large batch to a holder that refused it would fill the link while a busy holder still needs it.
+  // A large batch isn't resent to a replica that refused it while another replica is still receiving it, because the
+  // two transfers would compete for bandwidth.
   if (holder.state == State::kFailed) return request_.object.size() < kLargeMessageBytes || !AwaitsBusyHolder();
   return !is_large && !core_.large.IsBusy(holder.member);
 }
@@ -289,7 +298,7 @@ void VoteRound::Finish(bool met) {
   if (timer_.has_value()) core_.env.executor.Cancel(*std::exchange(timer_, std::nullopt));
   votes_.agreed = static_cast<uint32_t>(std::ranges::count(holders_, State::kAgreed, &Holder::state));
   if (!met) votes_.status = absl::UnavailableError(Describe());
-  // Frees the body early, because calls to silent holders keep this object alive for a while.
+  // Frees the body early, because calls to unresponsive replicas keep this object alive for a while.
   std::string().swap(request_.object);
   age_.reset();
   if (!met) options_.own_answer = nullptr;

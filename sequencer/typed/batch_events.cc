@@ -15,11 +15,12 @@ namespace {
 
 constexpr Duration kReceiptTimeout = std::chrono::seconds(5);
 constexpr Duration kReceiptPause = std::chrono::milliseconds(200);
-// The search for a receipt ends after this time, because owners that are silent for so long have failed.
+// FindReceipt() stops asking whether a batch took effect after this time, because owners that don't answer for so long
+// have failed.
 constexpr Duration kReceiptSearchTimeout = std::chrono::minutes(2);
 
-// Adds a receipt to the open batch, and returns the query for its version. The version is 0 only if the receipt has no
-// record.
+// Adds a receipt to the open batch: a tombstone with a random key, which proves later that the batch took effect.
+// Returns a query for the version of that key. The version is 0 only if the tombstone doesn't exist.
 SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
   SequencedRequest question;
   question.typed = true;
@@ -68,7 +69,8 @@ Task<void> BatchEvents::PublishIfGivenUp(StatusCompletion committed, BatchName n
   const absl::Status status = co_await committed;
   Expiries expiries = std::move(expiries_.extract(name).mapped());
   if (status.ok() || absl::IsCancelled(status)) co_return;
-  // An owner that serves alone stores its own copy at once, so its batch counts without a search for the receipt.
+  // An owner that serves without a majority stores its own copy at once. Its batch has therefore taken effect, and
+  // FindReceipt() need not check that.
   bool counts = expiries.alone;
   if (!counts) counts = co_await FindReceipt(expiries.question);
   if (counts) core_.publish(std::move(expiries.events));

@@ -21,8 +21,8 @@ constexpr size_t kLongUndoBytesMax = size_t{768} << 20;
 constexpr size_t kWritesBetweenPauses = 64;
 // A job begins no further command once it has changed, or holds, this many bytes.
 constexpr size_t kJobBytesUsual = size_t{1} << 20;
-// A key that lapses is rewritten whole. Once a job has changed this many bytes, it leaves expired keys to a later read
-// or to the sweep.
+// Marking an expired key as ended (a lapse) rewrites the key's whole record. Once a job has changed this many bytes, it
+// leaves expired keys to a later read or to the background sweep.
 constexpr size_t kLapseBytesMax = size_t{4} << 20;
 constexpr size_t kChangeHeaderBytes = 64;
 constexpr size_t kPrefetchedKeysMax = 32;
@@ -184,8 +184,8 @@ void JobKeyspace::NoteSlotOf(const LoadedKey& key) {
   crosses_slots_ = key.key.bucket != first_key_->key.bucket || slot_of(key) != slot_of(*first_key_);
 }
 
-// A spread bucket runs a script in the slot of its declared keys, or else in slot 0. The script may use undeclared
-// keys, so the keys that it really used are compared too.
+// A bucket that is spread over many partitions runs a script in the slot of its declared keys, or else in slot 0. The
+// script may use undeclared keys, so the slots of the keys that it really used are compared too.
 bool JobKeyspace::CrossedSlots(std::span<const CommandWords> commands) const {
   if (first_call_ == nullptr || !first_bucket_->tablets.is_together()) return false;
   if (!job_.transaction && first_call_->Has(CommandSpec::kSplits)) return false;
@@ -257,7 +257,8 @@ LoadedKey& JobKeyspace::Find(std::string_view key) {
   } else if (!MayUseSlotOf(key, name_.partition)) {
     Abort(CrossSlotError(bucket_->name));
   } else if (counted_keys_ >= keys_max && !tenure_.keys.WasUsedIn(run_, name_)) {
-    // Only new keys exceed the limit, because a key that the command has already seen must not vanish.
+    // The limit refuses only keys that this run has not used yet, because a key that the command has already seen must
+    // not vanish.
     Exceed(absl::StrCat("ERR a command, transaction or script may use at most ", keys_max, " keys",
                         counted_keys_ > used_.size() ? ", and fewer with long names" : ""));
   } else {
@@ -291,7 +292,8 @@ LoadedKey& JobKeyspace::UseNamedKey() {
   return stand_ins_[name_];
 }
 
-// Searches only the run's own keys, because the table of loaded keys may belong to a later tenure by this time.
+// Searches only the keys that this run has used. By now, the shard's table of loaded keys may have been refilled for a
+// later term.
 LoadedKey& JobKeyspace::FindUsed() {
   if (const auto stand_in = stand_ins_.find(name_); stand_in != stand_ins_.end()) return stand_in->second;
   if (used_by_name_.empty()) {
@@ -400,7 +402,8 @@ void JobKeyspace::Store(std::string_view key, KeyType type, size_t bytes, absl::
   if (aborted()) return;
   Write(found, [&] {
     const int64_t expires_at_ms = bucket_->ttl_ms == 0 ? 0 : now_ms() + static_cast<int64_t>(bucket_->ttl_ms);
-    // The client sees a new key, so it gets a new expiry. The hidden fields stay, as another site may yet renew them.
+    // All fields of the hash have expired, so the client sees a new key, which gets a new expiry. The expired fields
+    // stay in the record, as another site may yet extend their TTLs.
     if (found.hides_all_fields()) found.head.SetExpiry(write_, expires_at_ms);
     const uint64_t former = found.head.created.first;
     const bool creates = found.type() != type;

@@ -21,14 +21,18 @@ namespace {
 
 // No further job joins a batch of this size.
 constexpr size_t kOpenBatchBytesMax = size_t{2} << 20;
-// A tenure that serves alone remembers this many written records. Anti-entropy carries any further ones.
+// While this node serves without a majority, it remembers up to this many written records, to send them to the other
+// owners afterwards. Anti-entropy carries any further ones.
 constexpr size_t kUnsharedKeysMax = 16'384;
-// A result is kept for retries only while its batch stays below this size, and so fits the queue of a peer.
+// A job's large result is replicated for retries only if its batch stays within this size, and so fits the send queue
+// of a peer.
 constexpr size_t kBatchWithResultBytesMax = size_t{24} << 20;
-// The holders learn that a batch counts from the next entry. A client's next write may bring that within this time.
+// The replicas apply a batch only when the next log entry tells them that it is committed. If no write brings such an
+// entry within this time, an empty entry is sent.
 constexpr Duration kApplyDelay = std::chrono::milliseconds(2);
-// One more entry pushes the applied batch out of the holders' windows. It may come late, because only reaping needs it,
-// and reaping asks for it.
+// The replicas store the last two log entries, so a second empty entry is sent after this delay to overwrite the
+// applied batch. The delay can be long: only tombstone collection depends on that entry, and it calls ComeToRest() to
+// get it sooner.
 constexpr Duration kRestDelay = std::chrono::seconds(10);
 
 bool HasContent(const RecordBatch& batch) {
@@ -43,8 +47,8 @@ void TellAll(StatusCompletions* waiting, const absl::Status& status) {
   for (StatusCompletion& one : std::exchange(*waiting, {})) one.Set(status);
 }
 
-// Each tenure mints as a new actor and counts its mints over all keys. So it never repeats a dot, and needs no stored
-// counters (P4).
+// Each Tenure writes under a new random actor id, with one counter for all its keys. So it never repeats a dot (a
+// version's actor and counter), and needs no stored counters (P4).
 Tenure::Tenure(const TenureParts& parts, PartitionId partition, Term term)
     : TenureParts(parts),
       partition_(partition),
@@ -78,7 +82,7 @@ void Tenure::End(Term seen) {
   }
   std::ranges::move(std::exchange(awaiting_apply_, std::nullopt).value_or(StatusCompletions()),
                     std::back_inserter(open_.waiting));
-  // The waiters resume later, so that they change nothing under the caller of End().
+  // The waiters resume in a later closure, so that they can't change state while the caller of End() is still running.
   core.env.executor.Post([waiting = std::exchange(open_, {}).waiting]() mutable {
     TellAll(&waiting, absl::CancelledError("the sequencer's term has ended"));
   });
@@ -240,8 +244,8 @@ void Tenure::MintRecords(Batch* batch) {
       all.push_back({segment, {std::move(name), minted.Encode()}, {key.get(), page, TraitsOfRecord(minted)}});
     });
   }
-  // The records are sorted by segment, as the store's keys are. Inserts into the memtable in that order find most of
-  // their path in the processor's cache.
+  // The records are sorted by segment (a hash of the key), as the store's keys are. Consecutive inserts into the
+  // memtable then find most of their search path in the processor's cache.
   absl::InlinedVector<std::pair<uint8_t, uint32_t>, 2> order;
   order.reserve(all.size());
   for (const Minted& one : all) order.emplace_back(one.segment, order.size());
@@ -267,7 +271,8 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
   } else if (batch->needs_entry) {
     status = co_await SendEntry(batch);
     RestLater();
-    // This entry has applied the arrivals of the last one, and its own need a further one.
+    // An entry is applied only together with the next one. So those who wait for the previous entry's records from
+    // other sites are done now, while the waiters for such records in this entry need one more entry.
     const StatusCompletions applied = std::exchange(awaiting_apply_, std::nullopt).value_or(StatusCompletions());
     if (has_arrivals) status.Update(Check());
     if (has_arrivals && status.ok()) {
@@ -332,7 +337,8 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   RoundOptions options;
   std::shared_ptr<MissedBatch> missed;
   if (!batch->keys.empty() || HasContent(batch->message)) {
-    HENGE_CHECK(!uses_entries_ || batch->message.records.empty());  // Stored records travel only in entries (T41).
+    // Where log entries are in use, records for the disk must travel in them, and never in a kBatch (T41).
+    HENGE_CHECK(!uses_entries_ || batch->message.records.empty());
     request.kind = VoteKind::kBatch;
     request.era = batch->era;
     request.object = batch->message.Encode();
@@ -354,7 +360,7 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
 }
 
 StatusCompletion Tenure::Confirm() {
-  // An open batch that is the next to leave confirms the term on its way.
+  // If the open batch is the next to be sent, its commit confirms the term too, and no separate round is needed.
   if (alone() || (!open_.keys.empty() && pipeline_.IsCommitted(pipeline_.open_batch() - 1))) return Commit();
   ConfirmSoon();
   return confirming_.emplace_back();
@@ -372,10 +378,11 @@ VoteRequest Tenure::Confirmation() {
 }
 
 void Tenure::SendConfirmation() {
-  HENGE_CHECK(!alone());  // A tenure that serves alone has no term to confirm (T7).
+  HENGE_CHECK(!alone());  // A node that serves without a majority has no term to confirm (T7).
   is_confirmation_scheduled_ = false;
   if (const absl::Status holds = Check(); !holds.ok()) return TellAll(&confirming_, holds);
-  // A read that runs from now on waits for the next round, because this one began before it (T4).
+  // Only the reads that wait now may use this round. A later read waits for the next round, because the term must be
+  // confirmed after the read has run (T4).
   auto done = [self = shared_from_this(), waiting = std::exchange(confirming_, {})](const Votes& votes) mutable {
     if (!votes.status.ok()) self->End(votes.promised);
     TellAll(&waiting, votes.status);

@@ -1,6 +1,6 @@
-// A tenure is the time for which this node serves the typed keys of one partition. It lies within a term, or the node
-// serves alone because no majority answers (T7). The tenure gathers the changes of jobs in batches and replicates them.
-// Its BatchPipeline decides when each batch leaves.
+// A tenure is the time for which this node serves the typed keys of one partition. Either a majority has elected the
+// node for a term, or no majority answers and the node serves *alone* (T7). The tenure gathers the changes of jobs in
+// batches, and sends them to the partition's replicas (holders). Its BatchPipeline decides when each batch leaves.
 //
 // It runs on the sequencer's loop, and is shared by the TenureTable, its jobs and its tasks. A later tenure loads its
 // keys again.
@@ -35,47 +35,49 @@ struct TenureParts {
 };
 
 using StatusCompletion = Completion<absl::Status>;
-// One completion is inline, because in a spread bucket most batches and confirmations have one job.
+// One completion is stored inline, because with keys spread over many partitions most batches and confirmations have
+// one job.
 using StatusCompletions = absl::InlinedVector<StatusCompletion, 1>;
 // Completes all of `waiting` with `status`. It empties the list first, because the waiters resume inside this call.
 void TellAll(StatusCompletions* waiting, const absl::Status& status);
 
 class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
  public:
-  // Begins a tenure within `term`. With the empty term, the node serves alone.
+  // Begins to serve the partition in `term`. An empty term means that the node serves without a majority.
   Tenure(const TenureParts& parts, PartitionId partition, Term term);
 
   PartitionId partition() const { return partition_; }
   uint64_t id() const { return actor_.lifetime.value(); }
   Term term() const { return term_; }
   bool alone() const { return term_ == Term(); }
-  // Returns whether holders keep the tenure's batches as pending entries until a majority has them (T41). The changes
-  // of caches never become entries.
+  // Returns whether batches are replicated as log entries, which a replica applies only once a majority has stored them
+  // (T41). The changes of caches never become entries.
   bool uses_entries() const { return uses_entries_; }
-  // Returns whether jobs may run over many turns. That needs a majority: without one, no other owner could learn of
-  // such a job in time (T46).
+  // Returns whether a job may run over many turns of the event loop. That needs a majority: without one, no other owner
+  // could learn of such a job in time (T46).
   bool RunsLongJobs(bool of_cache) const { return uses_entries_ && (!of_cache || caches.knows_pages()); }
   // Makes a request to the holders that carries this tenure's term.
   VoteRequest Vote(VoteKind kind, std::string body = {}) const;
 
   // Returns UNAVAILABLE, and ends the tenure, if its term is lost or the owners have changed. Call it after each wait.
   absl::Status Check();
-  // Ends the tenure and gives up its term. `seen` is a later term that a holder has named. A batch in flight may still
-  // be committed.
+  // Ends the tenure and gives up its term. `seen` is a later term that a replica has reported, if any. A batch in
+  // flight may still be committed.
   void End(Term seen = Term());
 
   // ---- The open batch.
 
   // Returns whether the open batch can take another job.
   bool HasCapacity() const;
-  // Returns whether a large batch is announced or in flight. A write that ran now would wait so long for a majority
-  // that its outcome could stay unknown (T50).
+  // Returns whether a large batch is about to be sent or is in flight. A write that ran now would queue behind that
+  // batch, and might time out with an unknown outcome (T50).
   bool sends_large_batch() const { return pipeline_.sends_large_batch(); }
   // Returns a completion that is set when HasCapacity() may have become true.
   StatusCompletion NextCapacity();
   // Returns OK once the open batch can take another job.
   Task<absl::Status> AwaitCapacity();
-  // Returns whether a long job has reserved the open batch. No other job changes a stored key meanwhile (T46).
+  // Returns whether a job that runs over many turns of the loop has reserved the open batch. No other job changes a
+  // stored key meanwhile (T46).
   bool is_reserved() const { return pipeline_.is_reserved(); }
   // Returns whether no long job runs, and no batch is open or in flight.
   bool is_idle() const { return pipeline_.is_idle() && !HasOpenWork(); }
@@ -84,15 +86,18 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // Keeps the open batch from leaving until Release(), because the long job may have half changed its keys.
   void HoldBatches() { pipeline_.Hold(); }
   size_t open_bytes() const { return open_.bytes; }
-  // Returns the era and the writer's id that the changes of the open batch carry.
+  // Returns the tag that the open batch's changes carry: this tenure's id as their writer, and the round of tombstone
+  // collection (era) in which they are made.
   CellWriter writer() const;
-  // Returns the writer for buckets that are shared with other sites. Their heads use the era of all sites (S23).
+  // Returns the tag that changes carry in buckets that are shared with other sites. Its era counts the rounds of
+  // tombstone collection that all sites run together, in place of this cluster's own rounds (S23).
   CellWriter SharedWriter() const { return {core.reaping.eras.Of(partition_).joint_era.round, id()}; }
   bool IsShared(BucketId bucket) const { return core.ring->state().FindShared(bucket) != nullptr; }
   CellWriter WriterOf(BucketId bucket) const { return IsShared(bucket) ? SharedWriter() : writer(); }
-  // Returns the bucket's floor: no write of an earlier era can still reach this node.
+  // Returns the oldest round of tombstone collection (era) from which a write to the bucket can still reach this node.
   Era FloorOf(BucketId bucket) const;
-  // Adds a changed key to the open batch. The tenure must have loaded the key, and must not have ended.
+  // Adds a changed key to the open batch. `stores` says that the change needs free disk space. The tenure must have
+  // loaded the key, and must not have ended.
   void AddKey(const LoadedKeyPtr& key, bool stores);
   // Adds the result of a job to the open batch, so that a retry of the job finds it.
   void AddResult(OpId id, const std::string& result, bool of_cache);
@@ -104,27 +109,31 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // Completes with OK once a majority has confirmed the term after this call. A read is then known not to be stale
   // (T4).
   StatusCompletion Confirm();
-  // Makes a confirmation leave in this turn. It also tells the holders which keys of caches were read.
+  // Schedules a round that confirms the term for the end of this turn of the loop. The round also tells the replicas
+  // which keys of caches were read.
   void ConfirmSoon();
 
-  // Sends another entry, if need be without a batch, unless the holders have applied all batches.
+  // Sends another log entry, an empty one if need be, so that the replicas apply and drop their pending batches. Does
+  // nothing if the last entries hold no batch.
   void ComeToRest();
 
   // ---- Arrivals: records from other sites, which the sequencer orders among its own batches (S31).
 
-  // The era in which a batch of arrivals was made, and a token that keeps reaping from passing that era.
+  // The round of tombstone collection (era) in which a batch of records from other sites was made, and a token that
+  // delays later rounds while it lives.
   struct Age {
     Era era;
     RequestAges::Token token;
   };
-  // Begins the age of a batch of arrivals. Call it before the reads that the batch depends on.
+  // Returns the Age to pass to AddArrivals(). Call it before the reads that the batch depends on.
   Age BeginAge();
-  // Sends `records` in an entry of their own, in the order of the calls. Completes with OK once this node and a
-  // majority have applied that entry.
+  // Replicates `records`, which come from another site, in a log entry of their own, in the order of the calls.
+  // Completes with OK once this node and a majority have applied that entry.
   StatusCompletion AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age);
-  // Completes once this node has applied all arrivals that any other holder may have applied by now.
+  // Completes once this node has applied all records from other sites that any other replica may have applied by now.
   StatusCompletion AwaitArrivals();
-  // The buckets that have only some records of a staged cut, because the cut is being applied.
+  // The buckets to which a snapshot from another site (a cut) is being applied in parts, so that they have only some of
+  // its records.
   std::vector<BucketId> half_filled;
 
   // Returns INTERNAL if the pipeline and the batches contradict each other. Call it between turns of the loop.
@@ -133,23 +142,24 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   TenureCaches caches{*this};
   TenureEntries entries{*this};
 
-  // The holders whose last batches this tenure has settled before its first job.
+  // The replicas that this tenure asked, before its first job, for the unfinished batches of earlier terms.
   std::vector<MemberId> settled_with;
 
-  // ---- The state of a tenure that serves alone.
+  // ---- The state of a tenure that serves without a majority.
 
   // The records that were written while no majority was in reach. The other owners get them when the outage ends.
   std::set<RecordKey> unshared;
-  // The holders that have answered since the outage, whatever gossip says of them. It is empty during the outage.
+  // The replicas that have answered once a majority was reachable again, even if gossip still calls them dead. Empty
+  // while no majority answers.
   std::vector<MemberId> rejoined;
   // Whether a job has run since the last probe for a majority.
   bool in_use = false;
 
  private:
   struct Batch {
-    // What the holders apply at once: the changes of caches, and everything if the tenure uses no entries.
+    // The changes that the replicas apply on arrival: those of caches, or all changes unless uses_entries().
     RecordBatch message;
-    // What the holders first keep as a pending entry.
+    // The changes that the replicas store as a log entry, and apply only once a majority has that entry.
     RecordBatch pending;
     // Whether the batch leaves as an entry even if `pending` is empty.
     bool needs_entry = false;
@@ -159,7 +169,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
     // The estimated size of the records and results.
     size_t bytes = 0;
     Era era;
-    // Keeps reaping from passing `era` (P21). It is set from the batch's first key on.
+    // Delays the rounds of tombstone collection after `era` until the batch is done (P21). Null until the batch gets
+    // its first key.
     RequestAges::Token age;
     // Tells the peers that this node is busy (T50). It is null for a batch of ordinary size.
     LargeWork::Token large;
@@ -180,10 +191,11 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // Sends a batch that needs no entry. For a batch without content it only confirms the term.
   Task<absl::Status> AskMajority(std::shared_ptr<Batch> batch);
   Task<absl::Status> SendEntry(const std::shared_ptr<Batch>& batch);
-  // Returns the callback for this node's own write of the batch. It keeps the keys loaded until then, since a load from
-  // the store would miss their changes (T30).
+  // Returns the callback for this node's own write of the batch. The callback keeps the batch's keys loaded until it
+  // runs, since loading them from the store before that would miss their changes (T30).
   absl::AnyInvocable<void(bool)> AwaitOwnWrite(std::shared_ptr<Batch> batch);
-  // Sets a timer for an empty entry after the last one. The next entry cancels the timer.
+  // Sets a timer that sends an empty log entry, so that the replicas apply or drop the last batch even if no write
+  // follows. Any other entry cancels the timer.
   void RestLater();
   void CancelRest();
   VoteRequest Confirmation();
@@ -194,24 +206,24 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   const LayoutEpoch epoch_;
   const Actor actor_;
   const bool uses_entries_;
-  // The number of records that `actor_` has minted, over all keys.
+  // The number of record versions that this tenure has created as `actor_`, over all keys.
   uint64_t mints_ = 0;
 
   BatchPipeline pipeline_;
   // The batch that jobs add to. It has no keys and no waiters once the tenure has ended.
   Batch open_;
-  // The batches of arrivals that wait to be sent, the oldest first.
+  // The batches of records from other sites that wait to be sent, the oldest first.
   std::list<std::shared_ptr<Batch>> arrivals_;
-  // The waiters for the arrivals of the last committed entry, which the next entry applies. It has a value only while
-  // there are such arrivals, and a further entry is then due.
+  // If the last committed entry has records from other sites, the callers that wait until those are applied. Otherwise
+  // nullopt. Only the next entry applies the records, so one must be sent while this has a value.
   std::optional<StatusCompletions> awaiting_apply_;
-  // The jobs that wait for the end of a reservation. There are none without a reservation.
+  // The jobs that wait for a long job to call Release(). Empty unless is_reserved().
   StatusCompletions awaiting_release_;
   std::optional<TimerId> rest_timer_;
 
-  // Whether a confirmation leaves at the end of this turn.
+  // True if a round that confirms the term is scheduled for the end of this turn of the loop.
   bool is_confirmation_scheduled_ = false;
-  // The reads that wait for that confirmation. There are none unless it is scheduled.
+  // The reads that wait for the scheduled confirmation of the term. Empty if none is scheduled.
   StatusCompletions confirming_;
 };
 using TenurePtr = std::shared_ptr<Tenure>;

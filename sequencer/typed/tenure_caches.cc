@@ -71,8 +71,8 @@ TenureCaches::OfCache& TenureCaches::StateOf(BucketId bucket) {
 
 uint64_t TenureCaches::NextBallot() { return tenure_.terms.NextBallot(tenure_.partition()); }
 
-// The number of times that the cache was converted to another placement goes into the highest bits, below the sign bit.
-// That keeps the values distinct from those of the cache's former partitions.
+// The highest bits below the sign bit count how often the cache's keys were moved to other partitions. That keeps the
+// CAS values distinct from those that the cache's former partitions gave out.
 uint64_t TenureCaches::NextCas(const Bucket& cache) {
   constexpr int kConversionsShift = 55;
   // This node has lost its term during a long job. That job will be undone, so any value will do.
@@ -96,7 +96,8 @@ void TenureCaches::Fill(LoadedKey& key, std::string_view item, int64_t expires_a
   tenure_.keys.Recount(key);
 }
 
-// A key with a write in flight stays loaded and ready, so it is never reloaded from a table that lacks the write.
+// A key with a write in flight stays loaded and ready, so it is never reloaded from this node's cache while that cache
+// still lacks the write.
 void TenureCaches::Open(const LoadedKeyPtr& key, bool doubts_miss) {
   if (loads_.contains(key->key)) return;
   const OfCache& state = StateOf(key->key.bucket);
@@ -221,8 +222,8 @@ Task<absl::Status> TenureCaches::Install(LoadedKeyPtr key, Source source, bool i
   co_return absl::OkStatus();
 }
 
-// The key isn't ready, so nobody writes it during the load. If the cache is flushed meanwhile, no batch takes the key,
-// and Open() forgets it.
+// The key isn't ready, so nobody writes it during the load. If the cache is flushed meanwhile, the stale value does no
+// harm: no batch includes the key, and the next Open() discards the value.
 Task<absl::StatusOr<bool>> TenureCaches::LoadPages(LoadedKeyPtr key, Source source) {
   UnpackItem(source.copy.item, WriteOfLoad(), source.copy.expires_at_ms, key.get(), &key->marks);
   key->held_in_pages = key->may_use_pages = true;

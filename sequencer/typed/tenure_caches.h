@@ -27,8 +27,8 @@ class Tenure;
 struct CacheDoubts {
   // For each key of such a batch, the lowest ballot (version) that a copy must have to include the change.
   std::map<RecordKey, uint64_t> ballots = {};
-  // The replicas that reported no ballots, as they do below kLevelOfCacheGaps. A key is kept only if each of them holds
-  // it.
+  // The replicas that reported no ballots, as they do below kLevelOfCacheGaps. A key is kept only if each of these
+  // replicas has a copy of it.
   std::vector<MemberId> witnesses = {};
 
   bool empty() const { return ballots.empty() && witnesses.empty(); }
@@ -47,7 +47,7 @@ class TenureCaches {
   // Loads at most kLoadKeysMax keys that Open() couldn't make ready. The caller must keep the Tenure alive.
   Task<absl::Status> Fetch(std::vector<LoadedKeyPtr> keys, CacheDoubts doubts);
 
-  // How a successful run has used a key. Close() takes this after the run.
+  // How a successful run of a job has used a key. Pass it to Close() after the run.
   struct Usage {
     bool read = false;
     bool written = false;
@@ -61,12 +61,14 @@ class TenureCaches {
   // Returns a ballot (the term and a sequence number, which together version a cached copy) above all earlier ones of
   // the partition.
   uint64_t NextBallot();
-  // Returns a CAS value that no item of this cache has had, even in the partition that it used before a conversion.
+  // Returns a CAS value that no item of this cache has had, even before the cache's keys were moved to this partition.
   uint64_t NextCas(const Bucket& cache);
 
-  // Returns the cache changes of the open batch. `keys` are the batch's keys, and may include stored ones.
+  // Returns the cache changes of the open batch. `keys` are the batch's keys. Those that belong to no cache are
+  // ignored.
   CacheBatch TakeBatch(std::span<const LoadedKeyPtr> keys);
-  // Returns the callback for RoundOptions::lacks_pages, or null if the batch has no patch.
+  // Returns the callback for RoundOptions::lacks_pages, which resends a collection to replicas that lack some of its
+  // pages. Returns null if the batch changes no single pages.
   absl::AnyInvocable<void(std::string_view)> RefillerFor(const CacheBatch& batch);
   // Returns the body of a kTouch request, which tells the replicas which keys were read, if one is due. It is then sent
   // in place of the next confirmation of the term. Returns nullopt otherwise.
@@ -104,10 +106,10 @@ class TenureCaches {
   Task<absl::StatusOr<CachePatch>> AskForPages(CachePageQuestion question);
   void NoteNewProcesses();
 
-  // Starts to resend all pages of the key `name` (a refill), because a replica has answered the batch with `ballot`
-  // that it lacks some.
+  // Starts to resend all pages of the key `name` (a refill). `ballot` identifies the batch to which a replica has
+  // answered that it lacks some of the pages.
   void BeginRefill(const RecordKey& name, uint64_t ballot);
-  // Runs refills until no holder lacks pages. `tenure` keeps this object alive.
+  // Resends the key's pages until no replica lacks any. `tenure` keeps this object alive.
   Task<void> Refill(std::shared_ptr<Tenure> tenure, LoadedKeyPtr key);
   // Rewrites all pages of the key in steps. Returns false if that has become unnecessary or impossible.
   Task<bool> RewritePages(LoadedKeyPtr key);

@@ -12,7 +12,8 @@
 
 namespace henge {
 
-// Returns whether the holders that aren't silent form a quorum. It sends no message.
+// Returns whether the partition's replicas form a quorum without those that have stopped answering. It sends no
+// message.
 bool SeemsToReachMajority(const SequencerCore& core, PartitionId partition);
 
 class TenureTable {
@@ -31,7 +32,7 @@ class TenureTable {
   // Notes that the replica writes a record from another site.
   void OnArrival(const RecordKey& key, const Object& record);
 
-  // Checks the invariants of the partition's tenure, if it has one.
+  // Checks the invariants of the partition's Tenure, if this node is serving the partition.
   absl::Status CheckInvariants(PartitionId partition) const;
 
  private:

@@ -1,5 +1,5 @@
-// The part of the TypedSequencer that delays jobs for swaps and splits (docs/internals/design/0076-swaps.md), and for
-// reaping.
+// The part of the TypedSequencer that delays jobs so that background work keeps up: the copying of keys when a bucket
+// is replaced or a tablet splits (docs/internals/design/0076-swaps.md), and tombstone collection.
 #include <algorithm>
 #include <utility>
 
@@ -56,7 +56,8 @@ absl::Status TypedSequencer::CheckThrottle(Job* job, const JobKeyspace& keys) co
   return ThrottledError();
 }
 
-// The delay of one job is bounded, so the throttle can slow a deep pipeline only if that runs as many small jobs.
+// The throttle delays each job by a limited time. So it can slow a deep pipeline of commands only if the pipeline is
+// divided into many small jobs.
 size_t TypedSequencer::CommandsMax(const Job& job) const {
   const WriteThrottle* const throttle = ThrottleOf(job);
   const bool is_limited = throttle != nullptr && throttle->rate().has_value();
@@ -91,7 +92,8 @@ void TypedSequencer::AwaitQuiet(const TabletMap& tablets, absl::AnyInvocable<voi
   StatusCompletions commits;
   for (size_t i = 0; i < tablets.size(); ++i) {
     const KeyLoaderPtr loader = tenures_.Of(tablets[i].partition);
-    // A bucket with a tablet per slot skips idle tenures, because a round for each slot would outlast the pause.
+    // A bucket with a tablet per slot skips the partitions with no work in progress. A vote round for each of its slots
+    // would take longer than the bucket may stay paused.
     if (loader == nullptr || (tablets.is_per_slot() && loader->tenure().is_idle())) continue;
     commits.push_back(loader->tenure().Commit());
   }

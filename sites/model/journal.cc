@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint64_t kGrowthSlackBytes = 1024;
 
-// Returns the memory of an entry, with its place in the table of hashes.
+// Returns the memory that an entry takes, including its element of `by_hash_`.
 size_t MemoryOfEntry(const Journal::Entry& entry) { return sizeof(entry) + 32 + entry.key.key.size(); }
 
 }  // namespace
@@ -23,8 +23,9 @@ bool Journal::Add(Entry entry, uint64_t before, MonotonicTime merge_until) {
     const uint64_t number = replaced->second;
     Entry& old = *Find(number);
     const bool has_grown = entry.bytes > 2 * uint64_t{old.bytes} + kGrowthSlackBytes;
-    // A shipment reads the record's newest form, so the earlier entries get the new size. A record that has grown also
-    // gets a new entry, whose stored row keeps that size over a restart.
+    // Sending an entry to another site reads the record's newest form, so the earlier entries of a grown record get the
+    // new size. Such a record also gets a new entry, because only new entries are stored, and the size must survive a
+    // restart.
     for (Entry* earlier = &old; has_grown && earlier != nullptr; earlier = Find(earlier->previous))
       earlier->bytes = entry.bytes;
     entry.bytes = std::min(entry.bytes, old.bytes);
@@ -50,7 +51,8 @@ void Journal::Close(Entry& entry, Lanes lanes) {
   entry.busy &= ~lanes;
 }
 
-// A record includes the one that it has replaced.
+// A record includes the changes of all its earlier forms, so a site that has this form no longer needs the earlier
+// entries.
 void Journal::End(uint64_t number, Lanes lanes) {
   for (Entry* entry = Find(number); entry != nullptr && (entry->open & lanes) != 0; entry = Find(entry->previous)) {
     Close(*entry, lanes);
@@ -76,8 +78,9 @@ void Journal::Trim(size_t bytes_max, absl::FunctionRef<void(uint64_t, const Entr
     if (indexed != by_hash_.end() && indexed->second == first_) by_hash_.erase(indexed);
     bytes_ -= MemoryOfEntry(entry);
   }
-  HENGE_CHECK(bytes_ <= bytes_max);  // The journal is bounded (S12).
-  // The table of hashes gives back the memory that it has taken during an outage.
+  // The journal's memory stays within its limit, however long another site is down (S12).
+  HENGE_CHECK(bytes_ <= bytes_max);
+  // Free the memory that `by_hash_` has taken while another site was down.
   constexpr size_t kIdleCapacityMax = 1 << 15;
   if (entries_.empty() && by_hash_.capacity() > kIdleCapacityMax) by_hash_ = {};
 }
@@ -86,7 +89,9 @@ uint64_t Journal::OldestOpen(size_t lane) {
   uint64_t& number = oldest_[lane];
   number = open_[lane] == 0 ? end() : std::max(number, first_);
   while (number < end() && (Find(number)->open & BitOf(lane)) == 0) ++number;
-  HENGE_CHECK(open_[lane] == 0 || number < end());  // A barrier must not pass an open entry (S14).
+  // If an entry is still unsent, it must be found. Otherwise a wait for all earlier writes to reach that site would end
+  // too soon (S14).
+  HENGE_CHECK(open_[lane] == 0 || number < end());
   return number;
 }
 

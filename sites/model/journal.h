@@ -1,7 +1,7 @@
 // The journal of one shard, in memory: the changes of shared records that other sites have yet to get (S7).
 //
-// A pure value. Entries have ascending numbers, from 1. Each other site has a lane, and an entry is open in a lane
-// until that site has a record that includes the entry's.
+// A plain value. Entries have ascending numbers, from 1. Each other site has an index, called its lane. An entry is
+// *open* in a lane until that site has a form of the record that includes the entry's change.
 #pragma once
 
 #include <array>
@@ -19,7 +19,7 @@ namespace henge {
 
 class Journal {
  public:
-  using Lanes = uint64_t;  // A set of lanes, with one bit for each.
+  using Lanes = uint64_t;  // A set of other sites. Each site has an index (its lane), which selects its bit.
   static constexpr size_t kLanesMax = kSiteEntriesMax;
   static constexpr Lanes BitOf(size_t lane) { return Lanes{1} << lane; }
 
@@ -30,19 +30,22 @@ class Journal {
     // An estimate of the size of the record's newest form, which may be up to about twice as large.
     uint32_t bytes = 0;
     MonotonicTime at = {};
-    // The lanes whose sites still need the change.
+    // The sites that still need the change, one bit for each.
     Lanes open = 0;
-    // The lanes with a shipment of the record in flight, which may lack later changes (S8). All of them are open.
+    // The sites to which the record is being sent now. The copy in flight may lack later changes (S8). Always a subset
+    // of `open`.
     Lanes busy = 0;
     // The number of the entry for the record's previous form, or 0. It is below this entry's number.
     uint64_t previous = 0;
     bool typed = false;  // The record's bucket is typed.
-    // The record is large and has siblings, so the other sites may get the same record by a merge of their own.
+    // True if the record is large and has siblings. The other sites may reach the same record by their own merge, so
+    // they are asked before it is sent.
     bool is_large_merge = false;
   };
 
-  // Adds a change of the record whose hash was `before`. Returns false if the record's last entry now stands for this
-  // change too, which it may once it has waited since `merge_until`. So a long outage costs one entry for each key.
+  // Adds a change of the record whose hash was `before`. If the record's last entry dates from `merge_until` or earlier
+  // and is not being sent, that entry may absorb the change, and the result is false. So a long outage costs one entry
+  // for each key.
   bool Add(Entry entry, uint64_t before, MonotonicTime merge_until);
 
   // Returns the entry with this number, or null if Trim() has removed it or it doesn't exist yet.
@@ -51,21 +54,22 @@ class Journal {
   uint64_t end() const { return first_ + entries_.size(); }
   size_t bytes() const { return bytes_; }
 
-  // Closes the entry in `lanes`, and with it the earlier entries of its record.
+  // Notes that the sites in `lanes` no longer need the entry, nor the earlier entries of the same record.
   void End(uint64_t number, Lanes lanes);
-  // Closes the entry with this hash as End() does, because another owner has shipped a record that includes it (S11).
+  // Calls End() for the entry with this hash, because another owner has sent the sites in `lanes` a record that
+  // includes the entry's change (S11).
   void EndEqual(uint64_t hash, Lanes lanes);
   void EndIf(Lanes lanes, absl::FunctionRef<bool(const Entry&)> ends);
 
-  // Removes the oldest entries while they are closed in all lanes, or while the journal is larger than `bytes_max`.
-  // `overflow` gets each removed entry that was still open.
+  // Removes the oldest entries while no site needs them, or while the journal is larger than `bytes_max`. `overflow`
+  // gets each removed entry that a site still needed.
   void Trim(size_t bytes_max, absl::FunctionRef<void(uint64_t number, const Entry&)> overflow);
 
-  // Returns the number of the oldest entry that is open in the lane, or end() if there is none.
+  // Returns the number of the oldest entry that the site with index `lane` still needs, or end() if there is none.
   uint64_t OldestOpen(size_t lane);
   size_t CountOpen(size_t lane) const { return open_[lane]; }
 
-  // Returns INTERNAL if the entries and the fields that summarise them disagree. It walks all entries.
+  // Returns INTERNAL if the entries and the fields that summarise them disagree. It visits all entries.
   absl::Status CheckInvariants() const;
 
  private:
@@ -78,9 +82,9 @@ class Journal {
   size_t bytes_ = 0;
   // Maps a hash to the number of an entry that is present and has that hash.
   absl::flat_hash_map<uint64_t, uint64_t> by_hash_;
-  // For each lane, the number of entries that are open in it.
+  // For each other site, the number of entries that it still needs.
   std::array<size_t, kLanesMax> open_ = {};
-  // For each lane, a number below which no entry is open. It only saves OldestOpen() a search.
+  // For each other site, a number below which it needs no entry. It only saves OldestOpen() a search.
   std::array<uint64_t, kLanesMax> oldest_ = {};
 };
 

@@ -99,8 +99,8 @@ std::vector<MarkCause> MarkCausesOf(const SiteState& sites) {
       causes.push_back({CauseId("start", site.id.value(), site.cold_start_ms), site.id, MarkKind::kOwn});
   }
   for (const Share& share : sites.map.shares) {
-    // After a bucket's home was moved by force, the last writes of the former home may have reached only some of the
-    // other sites. So every site compares the whole bucket with the others (S39).
+    // After the role of a bucket's home site was moved by force, the last writes of the former home may have reached
+    // only some of the other sites. So every site compares the whole bucket with the others (S39).
     if (!share.dropped && share.forced_moves() > 0 && sites.map.sites.size() > 2) {
       causes.push_back({CauseId("force", share.id.value(), share.forced_moves()), SiteId(), MarkKind::kOwn, share.id});
     }

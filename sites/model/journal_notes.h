@@ -41,7 +41,8 @@ struct JournalLedger {
   };
   uint32_t shards = 0;                  // The number of shards of the process that wrote the ledger.
   std::vector<PartitionId> owned = {};  // The partitions of which the journal has all changes.
-  // The MarkCause::id of each event for which the shard has made its marks, ascending.
+  // The ids, ascending, of the events (MarkCause) for which the shard has already scheduled a comparison with other
+  // sites.
   std::vector<uint64_t> causes = {};
   int64_t checked_at_ms = 0;  // When the last comparison of all records with the other sites began.
   std::vector<Mark> marks = {};
@@ -53,11 +54,12 @@ struct JournalLedger {
 std::string RowName(uint32_t shard, uint64_t number);
 std::string LedgerName(uint32_t shard);
 
-// Encodes `segments` as a bitmap, or as an empty string if all segments are marked.
+// Encodes the set `segments` as a bitmap, or as an empty string if it has all segments of a partition.
 std::string PackSegments(const MarkedSegments& segments);
 MarkedSegments UnpackSegments(std::string_view packed);
 
-// The stored state with which a shard starts: the changed keys and the marked segments that other sites may still lack.
+// The stored state with which a shard starts: the changed keys, and the whole segments of partitions, that other sites
+// may still lack.
 struct StoredJournal {
   JournalRow row;
   JournalLedger ledger;

@@ -11,11 +11,11 @@
 namespace henge {
 namespace {
 
-// An entry that has waited for so long also stands for the later changes of its record.
+// A journal entry that has waited this long absorbs the later changes of its record, which then need no new entries.
 constexpr Duration kMergeEntriesAfter = std::chrono::seconds(2);
 
-// Returns whether the record has siblings and is large enough to be offered before it is sent. A smaller record costs
-// less than the round trip of an offer.
+// Returns whether the record has siblings and is so large that the other sites should be asked whether they have it
+// before it is sent. Sending a smaller record costs less than that round trip.
 bool IsLargeMerge(std::string_view record) {
   constexpr size_t kOfferedMergeBytes = size_t{64} << 10;
   return record.size() > kOfferedMergeBytes && Object::Decode(record).value_or(Object()).siblings().size() > 1;
@@ -38,7 +38,7 @@ absl::StatusOr<std::vector<StoredJournal>> LoadJournal(StoreEngine& engine, uint
   return divided;
 }
 
-// A stored row doesn't say which sites have got its entries, so they are offered to all sites.
+// The stored journal doesn't say which sites have got its entries, so every entry counts as needed by all sites again.
 JournalKeeper::JournalKeeper(ShardCore& core, StoredJournal stored)
     : core_(core),
       causes_(std::move(stored.ledger.causes)),
@@ -62,7 +62,8 @@ JournalKeeper::JournalKeeper(ShardCore& core, StoredJournal stored)
     const FeedPtr feed = core_.FeedOf(mark.site);
     if (feed != nullptr) feed->MarksOf(mark.kind).Add(mark.partition, {UnpackSegments(mark.segments), 0, core_.now()});
   }
-  // The rows may hold more than the limit, since they leave the disk later than their entries end.
+  // The stored entries may exceed the journal's memory limit, since entries are deleted from the disk later than from
+  // memory.
   Trim();
 }
 
@@ -78,8 +79,9 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
     const Bucket* const bucket = state.FindShared(item.key.bucket);
     if (bucket == nullptr || bucket->tablets.IsFormer(item.key.partition)) continue;
     const bool is_cut = bucket->typed && state.sites.uses_cuts();
-    // The only writer builds on the late writes of a former home, so it passes them on to a third site together with
-    // its own (S39).
+    // Records from another site normally get no journal entry. But if this site is the bucket's only writer, its writes
+    // build on the late writes of the site that had this role before. So it passes those on to third sites together
+    // with its own (S39).
     const bool passes_on = is_cut && bucket->role == SiteRole::kOnlyWriter && core_.feeds.size() > 1;
     if (item.arrived && !passes_on) continue;
     item.read_soon = !is_cut && core_.ShipperOf(item.key.partition) == core_.self;
@@ -104,7 +106,8 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
 }
 
 void JournalKeeper::OfferAgain(const RecordKey& key, size_t bytes) {
-  // A repeated offer must not push the entry of a write out of the journal.
+  // Sending a record again is optional, so it uses only the first half of the journal's memory, and never pushes out
+  // the entry of a write.
   if (lanes_ == 0 || !owned_[key.partition.value()] || core_.journal.bytes() > bytes_max() / 2) return;
   core_.journal.Add({.key = key,
                      .bytes = static_cast<uint32_t>(bytes),
@@ -136,8 +139,9 @@ void JournalKeeper::Trim() {
 
 void JournalKeeper::FollowRing() {
   FollowSites();
-  // Stored marks, and marks from before the sites used cuts, don't tell typed records from others. So each of them is
-  // also made a cut mark.
+  // A mark notes segments that another site may lack. Marks loaded from disk, or made before the sites sent typed
+  // records as consistent snapshots (cuts), don't say whether those records are typed. So each such mark is also copied
+  // to the marks for cuts.
   if (!std::exchange(has_cut_marks_, core_.sites().uses_cuts())) {
     for (const auto& [site, feed] : core_.feeds) {
       for (const auto& [partition, segments] : feed->MarksOf(MarkKind::kOwn).All())
@@ -163,7 +167,8 @@ void JournalKeeper::FollowSites() {
     if (is_linked(feed.site)) return false;
     feed.is_gone = true;
     core_.journal.EndIf(feed.bit(), [](const Journal::Entry&) { return true; });
-    HENGE_CHECK(core_.journal.CountOpen(feed.lane) == 0);  // Nothing waits for a removed site (S20).
+    // No journal entry may wait for a site that was removed (S20).
+    HENGE_CHECK(core_.journal.CountOpen(feed.lane) == 0);
     lanes_ &= ~feed.bit();
     return true;
   });
@@ -206,7 +211,8 @@ bool JournalKeeper::FollowCauses() {
   return std::exchange(causes_, heeded) != heeded;
 }
 
-// A recovery copies whole tables into the store, which makes no journal entries. So the partitions are marked first.
+// A recovery copies whole tables into the store, which makes no journal entries. So the partitions are first scheduled
+// for a full comparison with the other sites.
 void JournalKeeper::NoteRecovering(const std::vector<PartitionId>& partitions) {
   if (core_.feeds.empty()) return;
   std::vector<PartitionId> owned;
@@ -230,7 +236,7 @@ void JournalKeeper::CheckIfDue() {
   const int64_t interval_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(core_.options.check_interval).count();
   if (interval_ms == 0 || std::abs(WallMs() - checked_at_ms_) < interval_ms) return;
-  // The first comparison is skipped, because a new journal has just marked everything.
+  // The first periodic comparison is skipped, because a new journal has just scheduled all records for comparison.
   if (std::exchange(checked_at_ms_, WallMs()) != 0) BeginCheck(SiteId());
   is_ledger_stale_ = true;
   core_.on_work();
@@ -293,8 +299,9 @@ JournalLedger JournalKeeper::Ledger() const {
   return ledger;
 }
 
-// A row leaves in the same write in which the marks for its entries come. It needs no sync: a crash that undoes it also
-// undoes all later writes.
+// When journal entries overflow, marks (segments to compare with another site) replace them. One write deletes the
+// stored entries and stores those marks, so a crash can't lose both. The write needs no sync: a crash that undoes it
+// also undoes all later writes.
 void JournalKeeper::Store() {
   Trim();
   NoteChanges changes;

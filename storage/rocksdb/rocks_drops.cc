@@ -1,5 +1,5 @@
-// The part of RocksEngine that drops whole partitions. It deletes no single records: one stored note raises the
-// partitions' generations, which hides all their records (P46).
+// The part of RocksEngine that drops whole partitions. It deletes no single records. Each record carries its
+// partition's generation number, and one metadata write raises that number, which hides all older records (P46).
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
@@ -89,8 +89,9 @@ absl::Status RocksEngine::WriteDrops(std::span<const WholePartition* const> part
   figures_.dropped += partitions.size();
   bytes_since_rest_ += bytes;
   parts_.space->NoteWrite(0, bytes);
-  // The files may be deleted only after the note is stored, which makes all records in their range dead. A store with
-  // blob files keeps its tables, because RocksDB would not learn that a deleted table's blobs are garbage.
+  // The files may be deleted only now that the partitions' new generation numbers are stored, which makes all records
+  // in the files obsolete. A store with blob files keeps its tables, because RocksDB would not learn that a deleted
+  // table's blobs are garbage.
   if (parts_.flush_bytes != 0 || HasBlobFiles()) return absl::OkStatus();
   for (const WholePartition* whole : partitions) {
     if (whole->bytes < kBytesWithOwnTables) continue;

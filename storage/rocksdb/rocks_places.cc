@@ -8,8 +8,8 @@
 
 namespace henge {
 
-// The key counts and the places change in the same batches. So if the counts show no records for a bucket, the bucket
-// has no place that is yet to be found.
+// Returns the set of partitions in which the bucket has records, and loads it on first use. The key counts change in
+// the same write batches as these sets. So if the counts show no records for the bucket, its empty set is complete.
 BucketPlaces& RocksEngine::PlacesOf(BucketId bucket) {
   const auto [at, is_new] = places_.of_bucket.try_emplace(bucket);
   if (!is_new) return at->second;
@@ -32,8 +32,8 @@ std::vector<std::pair<std::string, std::string>> RocksEngine::NotePlaces(std::sp
     if (places == nullptr) places = &PlacesOf(key->bucket);
     places->Add(key->partition);
   }
-  // Below this level the places are not stored: an earlier release may still open the store, and would add records
-  // without updating the note.
+  // Below this release level, the buckets' sets of partitions are not stored. An earlier release may still open the
+  // store, and would add records without updating them.
   if (level() < kLevelOfTerms) return notes;
   for (const auto& [bucket, places] : written) {
     if (places->TakeChange()) notes.emplace_back(PlacesName(bucket), places->Encode());
@@ -41,7 +41,8 @@ std::vector<std::pair<std::string, std::string>> RocksEngine::NotePlaces(std::sp
   return notes;
 }
 
-// Scans only for a bucket that had records before the store began to note its places. All others are fully known.
+// Scans only for a bucket that had records before the store began to track each bucket's partitions. The partitions of
+// all other buckets are already known.
 BucketPlaces RocksEngine::LearnPlaces(BucketId bucket, size_t bytes_max) {
   if (tree_key_ == ClusterId{}) return {};
   std::unique_lock lock(places_.mutex);

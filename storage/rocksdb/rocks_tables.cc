@@ -1,8 +1,8 @@
 // The part of RocksEngine that ingests copied records as whole table files, bypassing the log and the memtable (P45).
 //
 // The table worker writes the file. RocksDB can't ingest it atomically with the changes of the Merkle leaves and the
-// key counts. So the commit worker first stores those changes as a note. After a crash, the next start uses the note to
-// complete the ingestion (P29).
+// key counts. So the commit worker first stores those changes in a metadata entry. After a crash, the next start uses
+// that entry to complete the ingestion (P29).
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/sst_file_writer.h>
@@ -65,14 +65,14 @@ struct RocksEngine::TableJob : WorkItem {
   // The table file's path. It is empty in a deterministic store, which can't wait for an ingestion's memtable flush.
   std::string path;
   std::vector<Row> rows;           // The records that the store lacks, in ascending key order.
-  std::vector<LeafChange> deltas;  // What `rows` add to the hashes of the leaves, in ascending order.
+  std::vector<LeafChange> deltas;  // What `rows` add to the hashes of the Merkle leaves, in ascending order.
 };
 
 rocksdb::Status RocksEngine::TableJob::WriteFile(rocksdb::DB& db, const Generations& generations) const {
   rocksdb::Options options = db.GetOptions();
   options.compression_per_level.resize(1);  // Compress as in the first level.
   rocksdb::EnvOptions file_options(options);
-  file_options.rate_limiter = nullptr;  // The budget for moves has already limited these bytes.
+  file_options.rate_limiter = nullptr;  // The rate limit for moving partitions has already paced these bytes.
   rocksdb::SstFileWriter file(file_options, options, db.DefaultColumnFamily(), /*invalidate_page_cache=*/false);
   rocksdb::Status status = file.Open(path);
   std::string value;
@@ -182,7 +182,8 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
     if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts.Encode(bucket), &batch);
   }
   if (filled.ok()) filled = PutTabletCounts(of_tablets, &batch);
-  // A place without records does no harm, so the places are stored even if the ingestion then fails.
+  // Store which partitions each bucket has records in, before the ingestion. If that then fails, a listed partition
+  // without records does no harm.
   for (const auto& [name, note] : NotePlaces(keys)) HENGE_RETURN_IF_ERROR(WriteMeta(name, note));
   if (!job.path.empty() && filled.ok()) HENGE_RETURN_IF_ERROR(IngestFile(job, &batch));
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
@@ -196,8 +197,9 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
   return absl::OkStatus();
 }
 
-// Ingests the job's file, after storing `rest` as a note for crash recovery. The file's first key is the witness: the
-// store has that key if and only if the ingestion took place.
+// Ingests the job's file. It first saves `rest`, the write batch that must follow the file, in a metadata entry for
+// crash recovery. The entry also names the file's first key (`witness`): the store has that key if and only if the
+// ingestion took place.
 absl::Status RocksEngine::IngestFile(const TableJob& job, rocksdb::WriteBatch* rest) {
   HENGE_CHECK(!job.rows.empty());
   const std::string& witness = job.rows.front().storage_key;

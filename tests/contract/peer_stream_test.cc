@@ -1,5 +1,5 @@
-// What the peer port still offers to nodes of earlier releases, which open a gRPC stream until they know a cluster
-// version of 0.4 or later.
+// Tests the gRPC stream that the peer port still serves for nodes of earlier releases. Those nodes use it in place of
+// sockets until they know a cluster version of 0.4 or later.
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -50,7 +50,8 @@ class PeerStreamTest : public ::testing::Test {
     return stream->Finish();
   }
 
-  // The reply names the oldest level that the callee has credited the newcomer with.
+  // Asks to join as a node that supports `levels`. For the test to check, `reply->member()` holds the oldest level that
+  // the callee assumes the new node to support.
   grpc::Status Join(LevelRange levels, v1::JoinReply* reply) {
     v1::JoinRequest request;
     request.set_protocol(kPeerProtocol);

@@ -20,13 +20,13 @@
 
 namespace henge::contract {
 
-// Of the members "a" and "b", each with a free address.
+// Returns a ring of the members "a" and "b", each with an unused address.
 RingPtr RingOfTwo();
 PeerIdentity IdentityIn(const Ring& ring, std::string_view name, uint64_t process);
-// False after kPatience.
+// Waits until `holds` returns true. Returns false if that takes longer than kPatience.
 [[nodiscard]] bool Eventually(const std::function<bool()>& holds);
 
-// Thread-safe.
+// A Tracer that records the names of all events. Thread-safe.
 class EventNames final : public Tracer {
  public:
   bool Enabled(Severity /*severity*/) const override { return true; }
@@ -48,10 +48,10 @@ class SocketMember final : private PeerHandler {
     bool serves_grpc = false;
     size_t calls_max = PeerHubOptions().calls_max;
     size_t waiting_bytes_max = kPeerQueueBytesDefault;
-    PeerHandler* handler = nullptr;  // as Serve(), for calls that may come at once
+    PeerHandler* handler = nullptr;  // Takes effect like Serve(), but before the first call can arrive.
   };
 
-  // It listens, but dials only after Connect().
+  // Starts the member `name` of `ring`. It listens at once, but dials its peers only after Connect().
   SocketMember(const RingPtr& ring, std::string_view name, Options options);
   ~SocketMember() override { Stop(); }
 
@@ -66,7 +66,7 @@ class SocketMember final : private PeerHandler {
   PeerServer& server() { return *server_; }
   const Clock& clock() const { return clock_; }
   const EventNames& events() const { return events_; }
-  // The connections that the port has left to another protocol, unless that is gRPC.
+  // Returns how many connections did not speak the socket protocol. Those passed on to a gRPC server are not counted.
   int other_connections() const { return other_connections_; }
 
  private:

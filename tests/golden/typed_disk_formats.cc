@@ -1,5 +1,5 @@
-// What typed buckets keep on disk. The heads are filled in field by field, so that their bytes change only with the
-// format, and not with the rules of writes and joins.
+// Golden bytes of what typed buckets keep on disk. Each Head (a typed key's main record) is filled in field by field,
+// so that its bytes change only with the format, and not with the logic of writes and merges.
 #include <utility>
 #include <vector>
 
@@ -217,7 +217,8 @@ TabletMap ThreeTablets() {
   return TabletMap::Spread(partitions);
 }
 
-// The database was converted into tablets, and is on its way back.
+// Returns a cluster state in which a database was spread over tablets, and is now being converted back into one
+// partition.
 std::string StateWithTablets() {
   ClusterState state = *ClusterState::Decode(SwappingState());
   state.level = kLevelOfTablets;
@@ -226,7 +227,7 @@ std::string StateWithTablets() {
   return BeginConversion(state, "redis-0", {.together = true})->Encode();
 }
 
-// One tablet has split, and the next one is paused.
+// Returns a cluster state in which one tablet has split, and another is paused for its split.
 std::string SplittingState() {
   ClusterState state = *CancelConversion(*ClusterState::Decode(StateWithTablets()), "redis-0");
   TabletMap map = ThreeTablets().Renewed(/*chosen_for=*/6);
@@ -283,7 +284,7 @@ std::string PageOfPieces() {
   return page.Encode();
 }
 
-// What a stream notes during a network partition (T53).
+// Returns a stream with the members that track which entries were added and delivered during a network partition (T53).
 std::string StreamMarks() {
   using enum StreamMember;
   Head head = EmptyHead(KeyType::kStream);
@@ -294,7 +295,8 @@ std::string StreamMarks() {
   return head.Encode();
 }
 
-// Returns a shared stream with the marks of a new group (S38).
+// Returns a stream, shared between sites, that records where a new consumer group began and which entry it has taken
+// (S38).
 std::string MarksOfNewGroup() {
   using enum StreamMember;
   Head head = EmptyHead(KeyType::kStream);
@@ -303,7 +305,7 @@ std::string MarksOfNewGroup() {
   return head.Encode();
 }
 
-// A second writer has counted on in a field that expires (T54).
+// Returns a hash with an expiring field that a second writer has incremented before the expiry (T54).
 std::string FieldWithLife() {
   Head head = EmptyHead(KeyType::kHash);
   Cell& cell = AddMember(head, KeyType::kHash, "user", "10");

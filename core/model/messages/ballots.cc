@@ -14,7 +14,8 @@ namespace {
 
 using PromiseKeys = std::array<std::array<char, 2>, kPartitionCount>;
 
-// CRC16 permutes the two-byte keys, so each partition has four of them. The greatest is its promise key.
+// Finds for each partition the key under which it stores its promise of a term. CRC16 permutes the two-byte keys, so
+// four of them hash to each partition, and the greatest of the four is used.
 PromiseKeys FindPromiseKeys() {
   PromiseKeys keys{};
   for (uint32_t number = 0; number <= UINT16_MAX; ++number) {
@@ -35,7 +36,8 @@ bool HasQuorumIn(std::span<const MemberId> list, uint32_t replicas, std::span<co
 
 }  // namespace
 
-// All sequencers of a partition are one actor, so the version vector keeps one entry.
+// All sequencers of a partition write under the same actor id, so the record's version vector never has more than one
+// entry.
 Object RecordUnder(uint64_t ballot, const RecordKey& key, Sibling version) {
   const Actor actor{StoreId(1), Lifetime(key.bucket.value()), uint64_t{key.partition.value()} + 1};
   version.dot = {actor, ballot};

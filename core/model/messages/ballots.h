@@ -1,8 +1,9 @@
 // Ballots, the records that carry them, and the quorum that decides on them
 // (docs/internals/design/0060-linearizable-keys.md).
 //
-// Pure. A ballot has a term in its upper 32 bits and a sequence number in the lower ones. A record stores it as its
-// version's timestamp, so the merge of two records keeps the greater ballot.
+// The functions have no side effects. A ballot orders the writes of a partition's sequencers. It has the sequencer's
+// term in its upper 32 bits and a sequence number in the lower ones. A record stores the ballot as its version's
+// timestamp, so the merge of two records keeps the greater ballot.
 #pragma once
 
 #include <cstddef>
@@ -26,19 +27,21 @@ constexpr Term TermOf(uint64_t ballot) { return Term(static_cast<uint32_t>(ballo
 // Returns a record of `key` that holds only `version`, with `ballot` as its dot and timestamp.
 Object RecordUnder(uint64_t ballot, const RecordKey& key, Sibling version);
 
-// Returns the key of the record that holds a partition's promise. That record's ballot is the term and the candidate's
-// id. Moves, repairs and the rebuilding of a lost disk thus copy promises along with the data (T9, T10).
+// Returns the key of the record in which a replica stores the newest election term that it has promised for the
+// partition. That record's ballot consists of the term and the candidate's id. As it is an ordinary record, moves,
+// repairs and the rebuilding of a lost disk copy promises along with the data (T9, T10).
 RecordKey PromiseKey(PartitionId partition);
 
 // Returns the owners, followed by the other members that hold the partition while it moves.
 std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition);
 
-// Returns how many owners form a quorum: a majority of the partition's N, even if its list has lost members. A list
-// that is shorter than this majority needs all its members (T10, P59).
+// Returns how many owners form a quorum: a majority of the partition's replica count N, even if owners were removed by
+// force. If fewer owners than that majority are left, all of them are needed (T10, P59).
 size_t QuorumOf(const Ring& ring, PartitionId partition);
 
-// Returns whether the agreeing holders, `all`, are a quorum in both lists of a moving partition (T10). `whole` is the
-// subset that has lost no data. Only that subset counts in the list of owners (T9).
+// Returns whether the agreeing members, `all`, are a quorum of the partition. While the partition moves, they must be a
+// quorum of both its old and its new owners (T10). `whole` is the subset of `all` that has lost no data. Only that
+// subset counts among the current owners (T9).
 bool IsQuorum(const Ring& ring, PartitionId partition, std::span<const MemberId> whole, std::span<const MemberId> all);
 
 }  // namespace henge

@@ -1,6 +1,7 @@
-// Tells from the words of a Redis command whether and how it blocks. The SDK, which has no command table, uses it too.
+// Finds out from the words of a Redis command whether and how it blocks. The SDK, which has no command table, uses
+// these functions too.
 //
-// Pure. The words need not be a valid command.
+// The functions have no side effects. The words need not be a valid command.
 #pragma once
 
 #include <chrono>

@@ -9,10 +9,11 @@ namespace {
 
 constexpr uint8_t kJobFormat = 1;
 
-// These values replace the byte that announces a listing, or the need for one, if a listing mark follows.
+// In an encoded job, one byte says whether a list of keys (a listing) is present. In an encoded result, one byte says
+// what the job needs. The two bytes take these values if a `listing_mark` follows.
 constexpr uint8_t kMarkedListing = 2;
 constexpr uint8_t kNeedsMarkedListing = 3;
-// These values replace the same bytes if a KeySelection follows the listing mark.
+// The same two bytes take these values if the `listing_mark` is followed by a KeySelection.
 constexpr uint8_t kSelectedListing = 3;
 constexpr uint8_t kNeedsSelectedListing = 4;
 // `no_touch` and `watch_use` share the byte that holds the RESP version.

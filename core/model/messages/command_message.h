@@ -30,12 +30,14 @@ using CommandWords = std::vector<std::string>;
 
 enum class RespVersion : uint8_t { kTwo = 2, kThree = 3 };
 
-// Bounds the words of one job, and also the records that the job changes.
+// Limits the total size of one job's commands and, separately, of the records that the job changes.
 inline constexpr size_t kJobBytesMax = size_t{16} << 20;
-// These two bound the words and the changed records of a long job (docs/internals/design/0075-long-jobs.md).
+// These two limit the size of the commands and of the changed records of a long job, which is a job that may run over
+// many turns of the event loop (docs/internals/design/0075-long-jobs.md).
 inline constexpr size_t kLongJobBytesMax = size_t{128} << 20;
 inline constexpr size_t kLongJobChangeBytesMax = size_t{192} << 20;
-// Scales a long job's `bound` down for a node with little memory, whose `command_bytes_max` is below kLongJobBytesMax.
+// Scales `bound`, a size limit of long jobs, down for a node with little memory, whose `command_bytes_max` is below
+// kLongJobBytesMax.
 constexpr size_t BoundForCommandSize(size_t bound, size_t command_bytes_max) {
   return bound * command_bytes_max / kLongJobBytesMax;
 }
@@ -54,8 +56,8 @@ struct KeyVersion {
 // The purpose of a job's WATCH commands. With every purpose, WATCH returns the key's version.
 enum class WatchUse : uint8_t {
   kVersion = 0,      // only the version is wanted
-  kTransaction = 1,  // an absent key's version also reveals a creation and deletion in between
-  kRefill = 2,       // a cache also sends the key to all its owners again
+  kTransaction = 1,  // an absent key's version also changes if the key is created and deleted again
+  kRefill = 2,       // in a cache, the sequencer also sends the key to all its owners again
 };
 
 class ClientPresence;
@@ -87,14 +89,16 @@ struct CommandReply {
   std::vector<CommandWords> rest = {};
   // The first failure of the cluster, such as a missing quorum. A command's own error doesn't count.
   absl::Status status = {};
-  bool in_doubt = false;  // True if a command that met a failure of the cluster may still have taken effect.
-  bool exclusive = true;  // False if an owner has answered without a majority (T7).
+  // True if a command that was answered with a failure of the cluster may still have taken effect.
+  bool in_doubt = false;
+  // False if an owner has answered without a majority, so that the replies may miss concurrent writes (T7).
+  bool exclusive = true;
   // The words of the commands that have run, returned so that the port can reuse their memory.
   std::vector<CommandWords> spent = {};
 };
 
-// Selects the keys of a together bucket that lie in the segments [first, end) and match one of `patterns`. Without
-// patterns, every key of those segments matches.
+// Selects keys of a bucket that lies in one partition: those in the partition's hash segments [first, end) that match
+// one of `patterns`. Without patterns, every key of those segments matches.
 struct KeySelection {
   static constexpr uint32_t kSegments = 256;
 
@@ -112,9 +116,10 @@ struct JobDatabase {
   BucketId bucket;  // Zero if the number belongs to a bucket that the job can't reach.
   Role role = Role::kNone;
   uint32_t key_events = 0;
-  // The bucket's keys that `listed` selects. Set once the job has asked for them with Need::kListing.
+  // The names of the bucket's keys that `listed` selects. Set once the sequencer has asked for them with
+  // Need::kListing.
   std::optional<std::vector<std::string>> listing = {};
-  uint64_t listing_mark = 0;  // Copied from the JobResult that asked for the listing.
+  uint64_t listing_mark = 0;  // Says when the sequencer asked for `listing`. Copied from JobResult::listing_mark.
   KeySelection listed = {};
 
   bool operator==(const JobDatabase&) const = default;
@@ -129,20 +134,22 @@ struct BlockedCommand {
   bool operator==(const BlockedCommand&) const = default;
 };
 
-// The steps of one blocking command, each of which is a job (docs/internals/design/0071-blocking-commands.md).
+// The steps of one blocking command, each of which is a job (docs/internals/design/0071-blocking-commands.md). The
+// sequencer keeps a queue of waiting commands for each key.
 enum class WaitStep : uint8_t {
-  kFirst = 0,   // runs the command; if it blocks, it gets a place in the lines of its keys
-  kListen = 1,  // keeps the place until the waiter is called or a second passes; writes nothing
-  kClaim = 2,   // runs the command if it is the waiter's turn
-  kLast = 3,    // gives the place up, and runs the command once more
-  kLeave = 4,   // gives the place up
+  kFirst = 0,   // runs the command; if it blocks, it joins the queue of each of its keys
+  kListen = 1,  // stays queued until it is woken or a second passes; writes nothing
+  kClaim = 2,   // runs the command if it is its turn
+  kLast = 3,    // leaves the queues, and runs the command once more
+  kLeave = 4,   // leaves the queues
 };
 
 struct JobWait {
   WaitStep step = WaitStep::kFirst;
   uint64_t sender = 0;  // A random id of the dispatcher.
   uint64_t number = 0;  // Identifies the command within its dispatcher.
-  // `ticket` and `keys` repeat the first step's result, so that any sequencer can restore the waiter's place.
+  // `ticket` and `keys` repeat the first step's result, so that a new sequencer can put the command back at its
+  // position in the queues of its keys.
   uint64_t ticket = 0;
   std::vector<std::string> keys = {};
 
@@ -150,7 +157,7 @@ struct JobWait {
 };
 
 struct WaitResult {
-  bool called = false;  // True if the waiter was called, so that its next step is kClaim.
+  bool called = false;  // True if the waiting command was woken to run again, so that its next step is kClaim.
   // Only the first step sets `ticket` and `command`. That step's reply is what the client gets if the wait times out.
   uint64_t ticket = 0;
   BlockedCommand command = {};
@@ -158,7 +165,8 @@ struct WaitResult {
   bool operator==(const WaitResult&) const = default;
 };
 
-// Commands on one partition; in a linearizable bucket, one command or transaction on one key.
+// The commands that a sequencer runs on one partition. In a linearizable bucket, a job is one command or transaction on
+// one key.
 struct CommandJob {
   absl::InlinedVector<JobDatabase, 1> databases = {};  // the first one is selected
   std::vector<CommandWords> commands = {};
@@ -167,7 +175,8 @@ struct CommandJob {
   RespVersion protocol = RespVersion::kTwo;
   std::optional<JobWait> wait = {};  // Set only if the job has a single command.
   bool is_long = false;              // Only a single command or a transaction may be a long job.
-  // An encoded CutPart from another site (sites/model/link_message.h). A job with one has no commands.
+  // A piece of a consistent snapshot of the partition from another site, as an encoded CutPart
+  // (sites/model/link_message.h). If this is not empty, the job has no commands.
   std::string cut = {};
   bool no_touch = false;  // See CommandRequest::no_touch.
   WatchUse watch_use = WatchUse::kVersion;
@@ -191,15 +200,16 @@ struct JobResult {
   enum class Need : uint8_t {
     kNothing = 0,
     kDatabase = 1,  // the database with the number `database`
-    kListing = 2,   // a listing with at least the `wanted` keys of `database`
+    kListing = 2,   // a list of key names with at least the `wanted` keys of `database`
     kLongJob = 5,
-    kSuccessor = 6,  // a bucket of the job is paused, or a successor has replaced it (T47)
+    kSuccessor = 6,  // a bucket of the job is paused, or a new bucket has replaced it (T47)
   } need = Need::kNothing;
   int database = 0;
   bool exclusive = true;
   std::optional<WaitResult> wait = {};  // Set if the command has to wait.
-  // Accompanies Need::kListing. The job returns the mark with its listing, so that the sequencer can tell which keys
-  // the listing may lack. 0 means that any listing will do.
+  // With Need::kListing, an opaque value that says when the sequencer asked for the list of keys. The job is sent again
+  // with the list and this value, so that the sequencer knows which newer keys the list may lack. 0 means that any list
+  // will do.
   uint64_t listing_mark = 0;
   KeySelection wanted = {};  // Valid only if `listing_mark` is not 0.
 

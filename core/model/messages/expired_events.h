@@ -1,4 +1,5 @@
-// Predicates for the key event `expired`. No client retry replaces a lost one, so several components guard it. Pure.
+// Predicates for the key event `expired`. Other events come from a client's command, which the client retries after a
+// failure. Nothing repeats an expiry, so several components take care not to lose this event.
 #pragma once
 
 #include "core/model/messages/command_message.h"

@@ -1,6 +1,8 @@
-// The reply to a write of a linearizable key, packed into two integers. The record keeps it for a retry (T8).
+// The reply to a write of a linearizable key, packed into two integers. The key's record stores it, so that a retry of
+// the write gets the same reply (T8).
 //
-// A pure value. It doesn't record whether it answers an operation or a Redis command: the retry knows which.
+// A plain value. It doesn't record whether it answers an SDK operation or a Redis command, because the retry's own
+// request shows that.
 #pragma once
 
 #include <cstdint>

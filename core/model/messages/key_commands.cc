@@ -17,11 +17,13 @@
 namespace henge {
 namespace {
 
-// A dead waiter delays the waiters behind it for its TTL, but at most this long.
+// The longest time for which a client keeps its place in a lock's queue without asking again. A dead client delays the
+// clients behind it for its lock's TTL, but at most this long.
 constexpr uint64_t kPlaceMsMax = 15'000;
-// A waiter asks this many times within the lifetime of its place.
+// A client that waits for a lock repeats its request this many times before its place in the queue would expire.
 constexpr uint64_t kAsksOfPlace = 3;
-// While the running and the wall clock disagree by less than this, reads report the expiry that the writer was told.
+// While the sequencer's monotonic clock and its wall clock disagree about an expiry by less than this, reads report the
+// expiry time that the writer was told.
 constexpr int64_t kClocksApartMsMax = 1000;
 
 CommandResult Refused(absl::Status why) {
@@ -138,7 +140,8 @@ CommandResult QueueForLock(const ClientRequest& request, SequencerTime now, KeyS
     place = waiters.insert(place, {.holder = request.holder});
   }
   result.queued = true;
-  // A waiter that asks again early causes no write, as long as its place outlasts the next two waits.
+  // Renewing the waiter's place in the queue costs a write. It is skipped while the place lasts well beyond the
+  // waiter's next two requests.
   const auto place_ms = static_cast<int64_t>(std::min(request.ttl_ms.value_or(0), kPlaceMsMax));
   result.changed = place->ends_ms - now.running_ms < place_ms - place_ms / static_cast<int64_t>(2 * kAsksOfPlace);
   if (result.changed) place->ends_ms = now.running_ms + place_ms;
@@ -267,7 +270,8 @@ bool ShowsNotRun(const ClientRequest& request, const KeyState& state) {
 
 // The id includes a hash of the request, so that a reused op id never returns the reply to a different write.
 OpId WriteIdOf(const ClientRequest& request) {
-  // A job's contents stay out of the hash, because two nodes may make different jobs of one request.
+  // A job's commands stay out of the hash, because a retry at another node may turn the same request into a different
+  // job.
   if (IsJobOp(request.op))
     return {request.op_id.high ^ Hash64(request.key, Hash64(request.bucket, 0)), request.op_id.low};
   const uint64_t numbers =

@@ -1,6 +1,7 @@
 // The commands of linearizable buckets, as functions from the state of a key to its next state and a reply.
 //
-// Pure. The sequencer sends the reply once a quorum holds the state (docs/internals/design/0060-linearizable-keys.md).
+// The functions do no I/O. The sequencer sends the reply once a quorum has stored the new state
+// (docs/internals/design/0060-linearizable-keys.md).
 #pragma once
 
 #include <chrono>
@@ -14,7 +15,7 @@
 
 namespace henge {
 
-// The surroundings of one command.
+// The inputs of one command other than its request and the key's state.
 struct CommandContext {
   SequencerTime now;
   uint64_t version = 0;        // The version that a new value gets. It exceeds all earlier versions of the key.
@@ -24,7 +25,7 @@ struct CommandContext {
 struct CommandResult {
   ClientReply reply;
   bool changed = false;        // True if the command has changed the key's state.
-  bool queued = false;         // True if a kLock has a place among the waiters.
+  bool queued = false;         // True if a kLock request now waits in the lock's queue.
   std::string job_reply = {};  // The RESP reply to a job's command or transaction. Set if the status is OK.
 };
 
@@ -41,13 +42,14 @@ bool StoresValue(ClientOp op);
 bool MustRunOnce(ClientOp op);
 // Returns whether `state` alone proves that `request` has not run yet. The proof relies on versions never repeating.
 bool ShowsNotRun(const ClientRequest& request, const KeyState& state);
-// Returns the id under which the holders remember the write of `request`.
+// Returns the id under which the replicas remember the write of `request`, in order to recognize a retry.
 OpId WriteIdOf(const ClientRequest& request);
 
-// A waiting kLock reserves at most this much of its budget for the turn that grants the lock and for the reply.
+// A waiting kLock request stops waiting up to this long before its deadline, which leaves time to grant the lock and to
+// reply.
 inline constexpr Duration kTimeToGrantMax = std::chrono::milliseconds(200);
 
-// Returns how long one kLock request may wait. The client then asks again, which keeps its place in the line.
+// Returns how long one kLock request may wait. The client then asks again, which renews its place in the lock's queue.
 Duration LockWaitMax(uint64_t ttl_ms);
 
 }  // namespace henge

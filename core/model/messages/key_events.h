@@ -1,4 +1,5 @@
-// The key events that a bucket publishes: the letters of Redis's notify-keyspace-events, as bits. Pure.
+// Parses and formats the set of key events that a bucket publishes: the letters of Redis's notify-keyspace-events, as a
+// bit mask.
 #pragma once
 
 #include <cstdint>

@@ -49,7 +49,8 @@ Object KeyState::ToRecord(const RecordKey& key, int64_t wall_ms) const {
     out.Byte(write.chosen ? 1 : 0);
   }
   out.Raw(value);
-  // The record expires too, so that reaping erases a value that nobody reads again. Key counts need the write's time.
+  // The record gets an expiry too, so that garbage collection erases a value that nobody reads again. `touched` gets
+  // the time of the write, which the store's key counts need.
   if (ends_ms != 0) {
     sibling.expires_at_ms = expires_at_ms + kExpiryLateMsMax;
     sibling.touched = static_cast<uint64_t>(std::max<int64_t>(wall_ms, 1)) << HybridClock::kLogicalBits;

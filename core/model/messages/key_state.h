@@ -1,8 +1,8 @@
 // All that is known of one linearizable key: its value, its lock and its last writes.
 //
-// A pure value. Each record holds the whole state, so the record with the greatest ballot is all that a reader needs
-// (docs/internals/FORMAT.md, "Linearizable keys"). Times are milliseconds on the running clock of the sequencer that
-// wrote the record.
+// A plain value. Each record holds the whole state, so a reader needs only the newest record, the one with the greatest
+// ballot (docs/internals/FORMAT.md, "Linearizable keys"). Times are milliseconds on the monotonic ("running") clock of
+// the sequencer that wrote the record.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,7 @@ namespace henge {
 // A value outlives its wall-clock expiry by at most this long, however often its sequencer changes (T24).
 inline constexpr int64_t kExpiryLateMsMax = 60'000;
 
-// One instant, read from both clocks of a sequencer.
+// One instant, read from a sequencer's monotonic ("running") clock and from its wall clock.
 struct SequencerTime {
   int64_t running_ms = 0;
   int64_t wall_ms = 0;
@@ -41,10 +41,12 @@ struct KeyState {
   uint64_t version = 0;
   std::string value;
   uint64_t holder = 0;              // The lock's holder, or 0 if the value is not a lock.
-  int64_t ends_ms = 0;              // When the value expires on the running clock. 0 means never.
+  int64_t ends_ms = 0;              // When the value expires, on the sequencer's monotonic clock. 0 means never.
   int64_t expires_at_ms = 0;        // The same expiry as Unix time.
   std::vector<LockWaiter> waiters;  // The first waiter gets the lock next.
-  std::vector<RecentWrite> writes;  // Recent writes stay here until a quorum remembers them (T8).
+  // The latest writes with their replies, for retries. Each stays here until a quorum of replicas remembers it in
+  // memory (T8).
+  std::vector<RecentWrite> writes;
 
   bool operator==(const KeyState&) const = default;
   bool has_value() const { return version != 0; }
@@ -57,12 +59,13 @@ struct KeyState {
   static absl::StatusOr<KeyState> FromBytes(std::string_view bytes);
 
   void DropValue();
-  // Moves the times to the clock of a new sequencer. The record is at least `age_ms` old (T24).
+  // Converts the state's times to the monotonic clock of a new sequencer. The record is at least `age_ms` old, and that
+  // much is taken off the time left (T24).
   void Adopt(SequencerTime now, uint64_t age_ms);
   // Removes the value and the waiters that have expired. Returns whether it removed anything.
   bool Expire(int64_t running_ms);
-  // Notes that a quorum holds a record with the first `count` writes. Among these writes, it drops the ones that were
-  // already chosen, and marks the others as chosen (T8).
+  // Updates `writes` after a quorum has stored a record with its first `count` elements. Of these, it removes the ones
+  // whose `chosen` flag was already set, and sets the flag of the others (T8).
   void SettleWrites(size_t count);
 };
 

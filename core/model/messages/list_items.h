@@ -1,6 +1,8 @@
-// Encodes votes and jobs for other nodes as the items of a list, and other sequenced requests as separate calls.
+// Encodes the requests that go to other nodes' sequencers and voters. Votes and jobs become items of a list, which is
+// one message with many requests. Other requests for a sequencer become separate calls.
 //
-// Pure. What comes from a peer is untrusted. docs/internals/FORMAT.md, "Lists", has the bytes.
+// The functions do no I/O, and treat a peer's bytes as untrusted. docs/internals/FORMAT.md, "Lists", describes the
+// encoding.
 #pragma once
 
 #include <optional>
@@ -13,7 +15,8 @@
 
 namespace henge {
 
-// Returns INVALID_ARGUMENT for an unknown `kind`, a `term` that doesn't fit the kind, or too many `recalled` writes.
+// Validates a peer's vote request. Returns INVALID_ARGUMENT for an unknown `kind`, a `term` that doesn't fit the kind,
+// or if `recalled`, the size of VoteRequest::recall, is too large.
 absl::Status CheckVote(uint32_t kind, Term term, size_t recalled);
 
 void WriteVoteItem(const VoteRequest& vote, ByteWriter* out);
@@ -21,7 +24,8 @@ absl::StatusOr<VoteRequest> ReadVoteItem(const ListItem& item);
 void WriteVoteReply(const VoteReply& reply, ByteWriter* out);
 absl::StatusOr<VoteReply> ReadVoteReply(std::string_view bytes);
 
-// The fields of a request that differ between its attempts at other owners. They mean the same as in ForwardRequest.
+// The fields of a request that may change each time it is forwarded to an owner. They mean the same as in
+// ForwardRequest.
 struct ForwardTerms {
   bool as_fallback = false;
   bool retry = false;

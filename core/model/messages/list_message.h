@@ -1,8 +1,8 @@
-// Lists: all votes, or all jobs, that one turn sends to one peer (T45,
+// A list is one message with all vote requests, or all jobs, that one turn of the event loop sends to one peer (T45,
 // docs/internals/design/0009-lists-and-equal-replicas.md).
 //
-// Pure values. The receiver checks and answers each item separately, so the answer to a list may come in several parts.
-// docs/internals/FORMAT.md, "Lists", describes the encoding.
+// The types are plain values. The receiver checks and answers each item separately, so the answer to a list may come in
+// several parts. docs/internals/FORMAT.md, "Lists", describes the encoding.
 #pragma once
 
 #include <cstddef>

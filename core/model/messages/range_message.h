@@ -19,7 +19,7 @@ struct RangeQuery {
   std::string end = {};    // empty = no upper bound
   bool reverse = false;
   uint32_t limit = 0;       // 0 = the default
-  std::string cursor = {};  // sealed; empty = the first page
+  std::string cursor = {};  // the previous page's RangeResult::cursor; empty = the first page
   uint32_t bytes_max = 0;   // 0 = the default
   Consistency consistency = {};
   Duration budget{0};    // 0 = the default
@@ -37,7 +37,7 @@ struct RangeEntry {
 struct RangeResult {
   absl::Status status;
   std::vector<RangeEntry> entries = {};
-  std::string cursor = {};  // The sealed cursor for the next page.
+  std::string cursor = {};  // An opaque token with which the client asks for the next page.
   bool done = false;
   int64_t now_ms = 0;  // This node's wall time, from which clients compute the time to live. Set if a value expires.
   ReplyFacts facts = {};

@@ -11,7 +11,7 @@
 namespace henge {
 
 struct SequencedRequest {
-  ClientRequest request;  // For a job, this is only the envelope, and has no value.
+  ClientRequest request;  // For a job, this has only the routing and retry fields, and `job` has the commands.
   CommandJob job = {};    // Set for a kCommand or a kQuery.
   uint32_t readers = 1;   // The number of clients that share the reply to a kQuery.
   // The coordinator fills in the fields below.

@@ -1,5 +1,5 @@
-// The messages between the sequencer of a partition and its holders, as plain values
-// (docs/internals/design/0060-linearizable-keys.md).
+// The messages between the sequencer of a partition and the members that store the partition (its holders), as plain
+// values (docs/internals/design/0060-linearizable-keys.md).
 #pragma once
 
 #include <cstddef>
@@ -29,23 +29,24 @@ enum class VoteKind : uint8_t {
   kPromise = 2,  // promise this term, which nobody else has asked for (T1)
   kRead = 3,     // promise this term, then send your record (T3)
   kConfirm = 4,  // have you promised no later term? (T4)
-  kWrite = 5,    // store this record, then confirm
+  kWrite = 5,    // store this record, then answer as for kConfirm
   kRewrite = 6,  // like kWrite, but without a new value, so a nearly full disk accepts it
   // The next kinds serve typed buckets. Their `object` is a message of sequencer/model/batch_message.h.
   kLoad = 7,    // promise this term, then send these records (T3)
   kBatch = 8,   // store these records at once, unless you have promised a later term (T1, T21)
-  kRecall = 9,  // promise this term, then say what earlier terms have left in doubt (T8)
-  kAlone = 10,  // store these records of an owner that has no term (T7)
+  kRecall = 9,  // promise this term, then report the writes of earlier terms whose outcome is unknown (T8)
+  kAlone = 10,  // store these records from an owner that serves without a majority (T7)
   // The next kinds serve caches. Their `object` is a message of sequencer/model/cache/cache_message.h.
   kFetch = 11,  // promise this term, then send your copies of these keys (T25)
-  kTouch = 12,  // note that these keys were read, then confirm
-  // The next kinds serve typed buckets from kLevelOfWholeBatches on. Their `object` is a message of
-  // sequencer/entries/holder.
-  kReport = 13,  // promise this term, then send the last entry that you have taken (T42)
+  kTouch = 12,  // note that these keys were read, then answer as for kConfirm
+  // The next kinds serve typed buckets from kLevelOfWholeBatches on. They concern entries: the log entries in which
+  // batches of writes are replicated. Their `object` is a message of sequencer/entries/holder.
+  kReport = 13,  // promise this term, then describe the last entries that you have stored (T42)
   kEntry = 14,   // store this entry as pending, unless you have promised a later term (T41)
-  kSettle = 15,  // a majority has this entry: apply it
+  kSettle = 15,  // a majority has stored this entry, so apply its batch
   // The next kind serves caches from kLevelOfCachePages on.
-  kFetchPages = 16,  // send some pages of this copy if the request names you, and confirm (T64)
+  // answer as for kConfirm; the holder that the request names also sends some pages of its cached collection (T64)
+  kFetchPages = 16,
 };
 
 // The most commands that a sequencer runs on one linearizable key in one turn.

@@ -21,9 +21,9 @@ std::vector<std::string> TakeWordsFrom(CommandWords& words, std::ptrdiff_t first
   return {std::make_move_iterator(words.begin() + first), std::make_move_iterator(words.end())};
 }
 
-// Returns true if the cluster version supports pub/sub. Before that version, older members would get no message. On
-// false, the command has got an error reply or will run again shortly. It is retried in a new cluster, which begins to
-// serve just before its members agree on the version.
+// Returns true if the cluster version supports pub/sub. Below that version, older members would get no message. If it
+// returns false, it has either written an error reply or scheduled the command to run again shortly. It does the latter
+// in a new cluster, which begins to serve just before its members agree on the version.
 bool HasChannels(RespSession& session, CommandWords& words) {
   const RingPtr ring = session.port().node.ring();
   const absl::Status known = CheckFeature("pub/sub", kLevelOfTerms, ring->state().level);
@@ -50,9 +50,9 @@ std::string_view KeyOfEvent(const ChannelMessage& event) {
   return channel.starts_with("__keyspace@") ? channel.substr(channel.find(':') + 1) : event.payload;
 }
 
-// Returns true if this node must deliver the key event to the client. A client that follows one key or hash tag may
-// have subscribed only at the node that its slot map names, so such events go out for every slot that the node has ever
-// had.
+// Returns true if this node must deliver the key event to a client of the cluster port. Normally a node delivers the
+// events of its own slots. But a client that follows one key or hash tag may have subscribed only at the node that had
+// the slot back then. So such a client gets the events of every slot that this node has ever had.
 bool IsEventOfNode(const SlotMap& map, const ClientState& client, const ChannelMessage& event,
                    const std::optional<std::string>& pattern) {
   const bool is_aimed =
@@ -61,13 +61,13 @@ bool IsEventOfNode(const SlotMap& map, const ClientState& client, const ChannelM
 }
 
 // Writes the messages in the session's mailbox to the client. The cluster port skips the key events of other nodes'
-// slots. If `slots` is null there, writing stops before the first key event.
+// slots. If the cluster port has no slot map yet (`slots` is null), writing stops before the first key event.
 void WriteLetters(RespSession& session, const SlotMapPtr& slots) {
   const ClientSubscriptions& own = session.state().subscriptions;
   const std::optional<std::vector<Mailbox::Letter>> letters =
       own.mailbox->Take(/*with_key_events=*/slots != nullptr || !session.at_cluster_port());
   if (!letters.has_value()) return session.Evict();
-  // The access file may have changed since the client subscribed.
+  // Check the client's rights again, because the access file may have changed since the client subscribed.
   if (!letters->empty() && !own.as_guest && !session.MayRead(own.database)) return session.Abort();
   ReplyWriter out = session.push();
   for (const auto& [message, pattern] : *letters) {
@@ -105,8 +105,9 @@ void ConfirmSteps(RespSession& session, ChannelKind kind, const SubscriptionStep
 
 bool HearsOnlySentinel(RespSession& session) { return session.at_sentinel_port() || IsSentinelGuest(session); }
 
-// Returns the channel names of the running command and of each repetition that follows in the pipeline. The commands
-// then share one round trip to the members. A guest's commands are not grouped, because each needs its own check.
+// Returns the channel names of the running command and of each command of the same kind that follows in the pipeline.
+// The commands then share one round trip to the members. A guest (a client that may hear only Sentinel events) gets no
+// grouping, because each of its commands needs its own permission check.
 std::vector<CommandWords> TakeNamesOfCalls(RespSession& session, CommandWords& words) {
   std::vector<CommandWords> calls;
   calls.push_back(TakeWordsFrom(words, 1));
@@ -151,7 +152,8 @@ void AnswerSubscribe(RespSession& session, CommandWords& words) {
   if (own.any() && own.as_guest != is_guest) {
     return session.reply().Error("ERR this connection has subscribed with other rights: unsubscribe first");
   }
-  // A guest gets a new mailbox, so that it can't read messages that were queued while the connection had a token.
+  // A guest may hear only Sentinel events. So it gets a new mailbox, without the messages that were queued while the
+  // connection was authenticated.
   if (own.mailbox == nullptr || own.as_guest != is_guest) own.mailbox = session.NewMailbox();
   own.as_guest = is_guest;
   own.database = session.state().database;

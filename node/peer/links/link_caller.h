@@ -17,7 +17,8 @@ namespace henge {
 
 class LinkCaller final : public SiteLinks {
  public:
-  // `dial` maps site names to addresses that override a target's own. `security` and `thread` must outlive this object.
+  // `dial` maps site names to addresses, which are dialled in place of the address in a call's LinkTarget. `security`
+  // and `thread` must outlive this object.
   LinkCaller(std::map<std::string, std::string> dial, const LinkSecurity& security, LinkThread& thread)
       : dial_(std::move(dial)), security_(security), thread_(thread) {}
 

@@ -125,7 +125,8 @@ std::string LinkConnection::WhyNotConnected(const grpc::Status& failure) const {
   return absl::StrCat("can't be reached (", text, "): check the address, and the network between the sites");
 }
 
-// gRPC's servers send no alert, so the reason has to be inferred from how far the handshake came.
+// A gRPC server sends no TLS alert when it closes a connection, so the reason has to be inferred from how far the
+// handshake came.
 std::string LinkConnection::WhyClosed() const {
   if (!tls_.has_value()) {
     return "has closed the connection at once: if it encrypts, give this node tls.site_cert, tls.site_key and "

@@ -12,7 +12,7 @@ namespace henge {
 namespace {
 
 constexpr int kZstdLevel = 1;
-// Shorter messages, such as heartbeats and receipts, would hardly shrink and are sent uncompressed.
+// Shorter messages, such as heartbeats and acknowledgements, would hardly shrink and are sent uncompressed.
 constexpr size_t kPackedBytesMin = 256;
 
 absl::Status CheckPlainBytes(size_t bytes) {

@@ -1,4 +1,4 @@
-// A LinkPort holds a node's links to other sites: the server for their calls and the caller for its own
+// A LinkPort holds a node's links to other sites: the server for incoming calls and the client for outgoing ones
 // (docs/guide/security.md).
 //
 // The process's startup code owns it and calls its methods on one thread. It must outlive the node that uses links(),

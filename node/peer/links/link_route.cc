@@ -11,8 +11,8 @@
 namespace henge {
 namespace {
 
-// A dial that fails within this time was refused, which fails the waiting calls. A later failure counts as silence,
-// whatever gRPC reports, and the calls wait for the next dial.
+// A dial that fails within this time counts as refused, and the waiting calls fail with it. A dial that fails later
+// counts as unanswered, whatever gRPC reports, and the calls wait for the next dial.
 constexpr Duration kRefusalTimeMax = std::chrono::milliseconds(1500);
 
 // Returns a deadline on the monotonic clock, because the wall clock may jump.
@@ -153,8 +153,8 @@ void LinkRoute::TakeOver(Dial& dial) {
     if (!counts.ok())
       return FailWaiting(absl::UnavailableError(AboutPort(absl::StrCat("is shut out: ", counts.message()))));
   }
-  // Earlier dials got no answer either, so the network was partitioned and not just slow. TCP may back off for minutes
-  // on the old connection, so its calls are failed.
+  // The earlier dials got no answer, so the network was partitioned and the old connection is not just slow. TCP may
+  // back off for minutes on that connection, so fail its calls now.
   if (dial.begun - dialling_since_.value_or(dial.begun) >= kLinkSilenceMax) {
     GiveUpSent(absl::UnavailableError(AboutPort("was cut off, and the call was lost")));
   }

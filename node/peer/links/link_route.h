@@ -38,7 +38,8 @@ class LinkRoute {
 
   // Acts as SiteLinks::Call(), except that `done` runs on the LinkThread, possibly before this method returns.
   void Call(std::string request, MonotonicTime deadline, SiteLinks::Callback done);
-  // Fails all calls with `why` and cancels all dials. Some end only later. Call() must not be used afterwards.
+  // Fails all calls with `why` and cancels all dials. Calls and dials in flight end only once gRPC reports their
+  // cancellation. Call() must not be used afterwards.
   void Close(const absl::Status& why);
 
   bool idle() const { return waiting_.empty() && sent_.empty() && dials_.empty(); }

@@ -166,7 +166,8 @@ grpc::ServerUnaryReactor* LinkServer::Take(grpc::CallbackServerContext* context,
   const size_t bytes = PlainBytesOf(request) <= kLinkMessageBytesMax ? PlainBytesOf(request) : 0;
   const size_t before = served_bytes_.fetch_add(bytes);
   const bool is_refused = before > 0 && before + bytes > bytes_max_;
-  // A refused call is never unpacked, so it must not keep the next ones out until gRPC lets go of it.
+  // A refused call is never decompressed, so its bytes are uncounted at once. Otherwise they would cause more refusals
+  // until gRPC releases the call.
   if (is_refused) served_bytes_ -= bytes;
   auto* const call = new Call(*this, context, is_refused ? 0 : bytes, reply);
   if (is_refused) {
@@ -192,7 +193,7 @@ void LinkServer::Serve(const std::shared_ptr<Answer>& answer, std::optional<std:
     if (!reply.ok()) return answer->Give(reply.status());
     thread_.Post([this, answer, reply = *std::move(reply)]() mutable {
       absl::StatusOr<v1::LinkMessage> packed = thread_.codec().Pack(std::move(reply));
-      // A reply that is too long is no fault of the caller.
+      // Report a reply that is too long as INTERNAL. INVALID_ARGUMENT would blame the caller and close its connection.
       answer->Give(packed.ok() ? std::move(packed) : absl::InternalError(packed.status().message()));
     });
   });

@@ -1,4 +1,5 @@
-// The thread of a node's links to other sites. It dials and compresses, which would stall a shard or gRPC's poller.
+// The thread that runs a node's links to other sites. It dials and compresses, because that work would stall a shard or
+// gRPC's poller.
 //
 // The LinkPort owns it, and it outlives all its users. Any thread may call Post(). The loop and the codec are only for
 // the thread itself.

@@ -24,7 +24,8 @@ void EntryHolder::OnWrite(const RecordKey& key, const Object& record) {
   Partition& known = partitions_[key.partition];
   known.stored[WindowPositionOf(key)].reset();
   if (record.empty()) {
-    // The partition is being given up or discarded, with all that was applied.
+    // An entry record is erased only when this node gives up or discards the partition. The applied batches go too, so
+    // forget them.
     known.window.headers[WindowPositionOf(key)] = {};
     known.applied = 0;
     known.unbroken_until = 0;
@@ -73,7 +74,9 @@ void EntryHolder::LoadFrom(PartitionId partition, size_t position, Done done) {
   place_.local.ReadStored(EntryRecordKey(partition, position), std::move(loaded));
 }
 
-// A batch is applied only after a majority has applied all earlier ones, and a floor rises only above settled ones.
+// Two cases count. This store has applied this batch or a later one, and a later one is applied only after a majority
+// has applied all earlier ones. Or the batch is from before the oldest round of tombstone collection that is still
+// accepted (`floor`), which rises only once no older batch is pending.
 bool EntryHolder::IsSettled(PartitionId partition, const BatchName& batch) {
   return batch.id <= partitions_[partition].applied || batch.era < place_.reaping.eras.Of(partition).floor;
 }
@@ -114,7 +117,8 @@ void EntryHolder::NoteKnown(PartitionId partition, uint64_t index) {
   }
 }
 
-// The entries before the newest one are committed, so the copies of any majority will have their batches.
+// Tracking starts at the newest entry. The entries before it are committed, so the store copies of any majority will
+// include their batches.
 void EntryHolder::FollowBatches(MonotonicTime until) {
   follows_until_ = until;
   followed_ = std::vector<Followed>(clock_.Now() < until ? kPartitionCount : 0);
@@ -134,7 +138,8 @@ std::vector<BatchSpan> EntryHolder::Spans() {
   std::vector<BatchSpan> spans(clock_.Now() < follows_until_ ? followed_.size() : 0);
   for (size_t p = 0; p < spans.size(); ++p) {
     spans[p] = followed_[p].span;
-    // The store has also missed a pending batch that later entries have replaced.
+    // If the newest entry is more than one ahead of the applied batches, later entries have overwritten a batch before
+    // this store applied it. That batch counts as missed too.
     const Partition* const known = partitions_.Find(PartitionId(static_cast<uint16_t>(p)));
     const uint64_t newest = known == nullptr ? 0 : known->window.newest().index;
     if (newest > followed_[p].next + 1) spans[p].needs = std::max(spans[p].needs, newest - 1);
@@ -142,7 +147,8 @@ std::vector<BatchSpan> EntryHolder::Spans() {
   return spans;
 }
 
-// An earlier process may have closed any era up to the present one.
+// The value is not stored. Before a restart, this node may have promised to refuse the batches of any era (round of
+// tombstone collection) before the present one, so the value starts at the present era.
 Era EntryHolder::Closed(PartitionId partition) {
   std::optional<Era>& closed = partitions_[partition].closed;
   if (!closed.has_value()) closed = place_.reaping.eras.Now(partition);
@@ -178,7 +184,8 @@ void EntryHolder::DropUnneeded(PartitionId partition) {
   });
 }
 
-// An entry replaces the stored one only with a greater ballot. Its record never expires.
+// An entry replaces the stored one only if its ballot is greater. An entry's record never expires, hence
+// KeyKind::Lasting().
 std::optional<Overwrite> EntryHolder::OverwriteOfEntryRecord(PartitionId partition, const EntryHeader& header) {
   const Partition& known = partitions_[partition];
   const std::optional<RecordSummary>& stored = known.stored[header.position()];
@@ -217,8 +224,8 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
     }
     HENGE_RETURN_IF_ERROR(admit());
     partitions_[partition].window.Merge(header);
-    // An empty `previous` means that the entry before had no batch, except in the opening of a term: that also omits a
-    // batch that a majority has applied.
+    // An empty `previous` means that the entry before had no batch, and so no job results that the log could lack. The
+    // first entry of a term is an exception: it also omits a previous batch that a majority has applied.
     if (!header.opens && header.previous.empty() && header.index > 0) NoteKnown(partition, header.index - 1);
     NotifyListeners(partition);
     return absl::OkStatus();
@@ -227,7 +234,8 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
     absl::Status added = AddBatch(partition, *previous, OverwritesOfPrevious(partition, &offer), &merges);
     if (!added.ok()) return done(std::move(added));
   }
-  // The next entry may come before this one is written, if the other holders are faster.
+  // Keep the batch in memory before the write begins. If the other replicas are faster, the next entry, which applies
+  // this batch, may arrive before the write ends.
   const std::shared_ptr<Held> held = Hold(partition, std::move(offer.message.entry));
   Write(place, std::move(merges), std::move(previous),
         [this, partition, header, held, complete, done = std::move(done)](absl::Status stored) mutable {
@@ -235,14 +243,16 @@ void EntryHolder::Take(const Place& place, Offer offer, absl::AnyInvocable<void(
           if (span != nullptr && stored.ok() && !header.opens && header.previous.empty())
             span->has = std::max(span->has, header.index);
           if (stored.ok()) return done(complete);
-          // A batch that the disk has refused must not get in with the next entry.
+          // The write failed, so forget the batch. Otherwise the next entry would apply a batch that the disk has
+          // refused.
           if (held != nullptr && held->writes == 0) std::erase(partitions_[partition].held, held);
           done(std::move(stored));
         });
 }
 
 void EntryHolder::Settle(const Place& place, EntryMessage message, Done done) {
-  // A batch that lies in the window was admitted to the disk before, so a nearly full disk must not refuse it now.
+  // A batch that is already stored as a pending entry has passed the check for disk space, so a nearly full disk must
+  // not refuse it now.
   const bool stores = message.stores && Window(place.partition).Find(message.entry.header.batch) == nullptr;
   if (absl::Status admitted = place_.local.AdmitWrite(/*tombstone=*/!stores); !admitted.ok()) {
     return done(std::move(admitted));
@@ -256,7 +266,8 @@ void EntryHolder::Settle(const Place& place, EntryMessage message, Done done) {
 
 absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
                                    std::vector<std::optional<Overwrite>> overwrites, BatchReplica::Merges* merges) {
-  HENGE_CHECK(!IsSettled(partition, committed.name));  // An old batch could bring an erased key back (T44).
+  // Applying an old batch again could bring an erased key back (T44).
+  HENGE_CHECK(!IsSettled(partition, committed.name));
   HENGE_ASSIGN_OR_RETURN(RecordBatch batch, RecordBatch::Decode(committed.body, partition));
   if (overwrites.size() != batch.records.size()) overwrites.assign(batch.records.size(), std::nullopt);
   std::ranges::move(merges->records, std::back_inserter(batch.records));
@@ -264,7 +275,8 @@ absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
   merges->records = std::move(batch.records);
   merges->overwrites = std::move(overwrites);
   merges->arrived = batch.arrived;
-  // Records from other sites were not minted by the sequencer, so it gets no report of their stored form.
+  // Records from other sites were not created by the sequencer, so `written` must not report them to it. It still
+  // reports the record that stores the entry itself.
   if (batch.arrived && merges->written) {
     merges->written = [written = std::move(merges->written)](const RecordKey& key,
                                                              const std::optional<RecordSummary>& stored) mutable {

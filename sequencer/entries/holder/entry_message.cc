@@ -31,7 +31,8 @@ void WriteBatchBase(const BatchBase& base, ByteWriter* out) {
   }
 }
 
-// Reads a BatchBase. One with too many records is dropped, and the holder then reads and merges the batch's records.
+// Reads a BatchBase. If it has too many records it is dropped, which is safe: the replica then reads each stored record
+// before it merges the batch.
 BatchBase ReadBatchBase(ByteReader* in) {
   BatchBase base{.root = in->Fixed64()};
   const size_t count = in->Count(1);

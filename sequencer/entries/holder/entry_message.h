@@ -1,5 +1,5 @@
-// The bodies of the votes on entries (core/model/messages/vote_message.h), as plain values. docs/internals/FORMAT.md,
-// "Entries", has the bytes.
+// The bodies of the vote requests and replies (core/model/messages/vote_message.h) that replicate batches of writes as
+// log entries. All are plain values. docs/internals/FORMAT.md, "Entries", describes the encoding.
 #pragma once
 
 #include <optional>
@@ -14,8 +14,8 @@
 
 namespace henge {
 
-// What the records of a batch replace in each replica whose partition has the Merkle root `root`. Such a replica writes
-// them without a read (P44).
+// Describes the stored records that a batch overwrites. It holds for each replica whose partition has the Merkle root
+// `root`, so such a replica applies the batch without reading those records (P44).
 struct BatchBase {
   uint64_t root = 0;
   // One element for each record of the batch. It is empty where the sequencer doesn't know what the record replaces.
@@ -26,25 +26,28 @@ struct BatchBase {
 struct EntryMessage {
   Entry entry;
   bool stores = false;  // The batch stores a new value, so it needs free space on the disk.
-  // An encoded RecordBatch with changes of caches, which is not stored. Only a kEntry has one, and it may be empty.
+  // An encoded RecordBatch with the changes of caches, which go to memory and never to disk. Only a kEntry request has
+  // it, and it may be empty.
   std::string caches = {};
-  // What the previous batch replaces. Only a kEntry has it, since the holder applies that batch with this entry.
+  // The records that the previous entry's batch overwrites. Only a kEntry request has it, since a replica applies that
+  // batch when it stores this entry.
   std::optional<BatchBase> previous_base = {};
 
   std::string Encode() const;
   static absl::StatusOr<EntryMessage> Decode(std::string_view bytes);
 };
 
-// A holder answers a kEntry with this if it has stored the entry, but needs a kSettle with the batch before.
+// A replica answers a kEntry request with this if it has stored the entry but lacks the previous entry's batch. The
+// sequencer then sends that batch in a kSettle request.
 inline constexpr std::string_view kLacksPrevious = "\x01";
 
 // The answer to a kReport.
 struct EntryReport {
   EntryWindow window;
-  Era closed;          // The holder takes no new batch of an earlier era (T44).
+  Era closed;          // The replica refuses new batches from before this round of tombstone collection (T44).
   std::string recall;  // An encoded RecallReply.
-  // The holder has applied each batch below this index that was committed within the last `unbroken_for`. So it can
-  // tell that a retried job never ran in that time (T30).
+  // The replica has applied every batch below this index that was committed within the last `unbroken_for`. So if it
+  // doesn't know a retried job, that job was not committed in that time (T30).
   uint64_t unbroken_until = 0;
   Duration unbroken_for{0};
 

@@ -1,4 +1,5 @@
-// T41 to T44 on whole nodes: a batch takes effect whole or never, and one that was acknowledged is seen by all readers.
+// Tests on whole nodes that a batch of writes takes effect completely or not at all, and that all readers see an
+// acknowledged batch (T41 to T44).
 #include <algorithm>
 #include <set>
 
@@ -20,7 +21,7 @@ constexpr char kTransfer[] =
     "local from, to = redis.call('get', KEYS[1]), redis.call('get', KEYS[2]) "
     "redis.call('set', KEYS[1], from - ARGV[1]) return redis.call('set', KEYS[2], to + ARGV[1])";
 
-// A base, so that it outlives the scene.
+// Holds the backup folder in a base class of the fixture, so that the folder outlives the simulated nodes.
 struct WithBackups {
   SimBackupFolder folder;
 };
@@ -65,7 +66,8 @@ class WholeBatchesScenario : protected WithBackups, public DispatcherScene {
       if (node != absent) scene_.Start(node);
     }
   }
-  // The write is acknowledged, and no holder has applied it.
+  // Sets `key`, and cuts the power after the write is acknowledged but before any replica has applied it. Then restarts
+  // the nodes.
   void SetAndCutPower(const std::string& key, const char* bucket = "redis-0") {
     ASSERT_TRUE(Run(owners_[0], {"SET", key, "v"}, bucket).exclusive);
     CutPower();
@@ -73,7 +75,8 @@ class WholeBatchesScenario : protected WithBackups, public DispatcherScene {
     ASSERT_EQ(Copies(KeyOf(key, bucket)), 0);
   }
 
-  // Only the last owner has a transfer when all nodes lose power. The next transfer runs before `absent` is back.
+  // Cuts the power of all nodes when only the last owner has stored a transfer between two accounts. Runs a second
+  // transfer before node `absent` is back, and returns the final balances.
   std::string TransferTwiceAroundAPowerCut(int absent) {
     scene_.Cut(owners_[0], owners_[1]);
     scene_.Cut(owners_[2], owners_[0]);
@@ -180,7 +183,8 @@ TEST_F(WholeBatchesScenario, T9APendingBatchOutlastsTheLossOfOneOfItsTwoDisks) {
   EXPECT_EQ(Accounts(owners_[2]), "900 1100 1000");
 }
 
-// The slots keep the write, since its sequencer dies before it frees them. The delete goes through no entry.
+// The sequencer dies while its last log entries still hold a write of the key. The key is then deleted without a
+// majority, which adds no entry. The old entries must not restore the key after its tombstone is erased.
 TEST_F(WholeBatchesScenario, T44AnEntryBringsNoErasedKeyBack) {
   const RecordKey key = KeyOf("a");
   scene_.node(owners_[0]).Kill();
@@ -231,7 +235,8 @@ TEST_F(WholeBatchesScenario, T30AHeldTransactionRunsOnceWheneverTheOtherOwnersLo
   }
 }
 
-// The client's node stands still between its scan and the job, while a key is created and the sequencer changes.
+// The client's node is paused after it has listed the keys for the script, but before the script runs. Meanwhile a key
+// is created and the sequencer changes.
 TEST_F(WholeBatchesScenario, AScriptThatCountsAllKeysMissesNone) {
   constexpr char kUncounted[] = "return redis.call('get', 'a') - 997 - redis.call('dbsize')";
   constexpr char kCreate[] = "return redis.call('set', 'k' .. redis.call('incr', 'a'), 'v')";
@@ -252,13 +257,15 @@ TEST_F(WholeBatchesScenario, AScriptThatCountsAllKeysMissesNone) {
 TEST_F(WholeBatchesScenario, T7ANodeThatWakesFromAPauseDoesNotServeAlone) {
   Order({.name = "spread", .kind = "typed", .tablets = "per-slot"});
   for (int delay = 0; delay < 400; delay += 40) {
-    // Each key is the first of its partition, so the pause falls into an election.
+    // Each key is the first that its partition gets, so its write starts an election, and the pause below interrupts
+    // that election.
     const std::string key = absl::StrCat("n", delay);
     const std::vector<int> owners = scene_.Owners(key);
     const Pending first = Send(owners[0], {.bucket = "spread", .commands = {{"INCR", key}}});
     scene_.Run(microseconds(delay));
     scene_.node(owners[0]).Pause();
-    // A process that wakes runs its timers before it has read its sockets.
+    // Delay the node's input until just after the pause, because a real process that resumes runs its timers before it
+    // reads its sockets.
     const SimTime readable = scene_.scheduler().now() + milliseconds(1520);
     for (int node = 1; node <= scene_.size(); ++node) scene_.network().Clog(node, owners[0], readable);
     const Pending second = Send(owners[1], {.bucket = "spread", .commands = {{"INCR", key}}});

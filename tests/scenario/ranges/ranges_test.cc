@@ -1,4 +1,4 @@
-// Ranges as their clients see them: order, bounds, cursors, and replicas that differ (P56).
+// Tests range reads as their clients see them: order, bounds, cursors, and replicas that differ (P56).
 #include <algorithm>
 
 #include "tests/scenario/ranges/range_scene.h"
@@ -21,7 +21,7 @@ using RangeScenario = RangeScene;
 
 TEST_F(RangeScenario, KeysComeInOrderBetweenTheirBounds) {
   Order({.name = "last", .conflict = "lww"});
-  // Neighbours in the same partition.
+  // Add keys that lie in the same partition, but before and after the prefixes that this test reads.
   Fill(2, "{u1}");
   Fill(2, "{u1};");
   Fill(2, "x{u1}:");
@@ -83,7 +83,8 @@ TEST_F(RangeScenario, DeletedAndExpiredKeysTakeNoPlaceInAPage) {
   scene_.Run(seconds(6));
   EXPECT_EQ(All(others_[0], {.prefix = "{u1}:", .limit = 7}), keys);
   EXPECT_EQ(pages_, 3);
-  // Each round then reads one record, so the bound on the rounds makes pages empty.
+  // With a limit of one byte, each round of replica reads returns one record. A page has a limited number of rounds, so
+  // a run of deleted keys gives an empty page.
   const RangeQuery narrow{.prefix = "{u1}:", .bytes_max = 1};
   const RangeResult empty = Page(owners_[0], narrow);
   EXPECT_TRUE(empty.status.ok() && empty.entries.empty() && !empty.done && !empty.cursor.empty());
@@ -106,7 +107,7 @@ TEST_F(RangeScenario, LargeValuesEndAPageBeforeItsLimit) {
 
 TEST_F(RangeScenario, P56ReplicasThatDifferNeitherSkipNorRepeatAKey) {
   const Keys old = Fill(30);
-  // The first owner misses deletes and puts, and no repair reaches it before the ranges.
+  // The first owner misses the following deletes and puts, and no repair reaches it before the range reads.
   scene_.node(owners_[0]).Kill();
   Keys keys;
   for (size_t i = 0; i < old.size(); ++i) {

@@ -1,4 +1,4 @@
-// Five nodes of two shards each, to which a test sends commands as their front ends do.
+// A test fixture of five nodes with two shards each. A test sends them Redis commands as their front ends do.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -38,7 +38,8 @@ class DispatcherScene : public ::testing::Test {
   }
   void TearDown() override {
     std::vector<std::string> troubles = scene_.Troubles(planned_alarm_);
-    // The monitor knows a record by its key alone, and these tests have one key in several buckets.
+    // Ignore false reports about version vectors. The invariant checker identifies a record by its key alone, and these
+    // tests use the same key in several buckets.
     std::erase_if(troubles, [](const std::string& trouble) { return trouble.starts_with("I6: the version vector"); });
     if (copies_records_) std::erase_if(troubles, [](const std::string& one) { return one.starts_with("I5: dot"); });
     EXPECT_THAT(troubles, ::testing::IsEmpty());
@@ -64,7 +65,7 @@ class DispatcherScene : public ::testing::Test {
   std::string Do(int node, CommandWords words, int database = 0) {
     return Call(node, {.database = database, .commands = {std::move(words)}}).replies.at(0);
   }
-  // Returns once the command has its place.
+  // Sends a blocking command to `node`, and returns once the command is waiting for its key.
   Client Block(int node, CommandWords words = {"BLPOP", "q", "0"}) {
     const auto waits = std::make_shared<bool>(false);
     const auto wait = std::make_shared<ClientWait>([waits] { *waits = true; });
@@ -73,7 +74,8 @@ class DispatcherScene : public ::testing::Test {
     return {reply, wait};
   }
 
-  // Switches these events on. The list gets "CHANNEL PAYLOAD" for each that a sequencer publishes.
+  // Enables the key events in `letters`. Returns a list that gets "CHANNEL PAYLOAD" for each event that a sequencer
+  // publishes.
   std::shared_ptr<std::vector<std::string>> RecordKeyEvents(std::string_view letters) {
     auto events = std::make_shared<std::vector<std::string>>();
     for (int i = 0; i < 2 * scene_.size(); ++i) {
@@ -88,9 +90,11 @@ class DispatcherScene : public ::testing::Test {
   }
 
   std::string planned_alarm_;
-  bool copies_records_ = false;  // the test puts a version under a second key
+  // Set by a test that copies a record to a second key, so that its duplicate version id is not reported.
+  bool copies_records_ = false;
   Scene scene_;
-  // Of the databases that nobody has configured.
+  // The hash tag and the owners of the partition that holds the default Redis databases, and a node that is not an
+  // owner.
   const std::string tag_{PartitionTag(HomeOfBucket("redis-0"))};
   const std::vector<int> owners_ = scene_.Owners(tag_);
   const int other_ = scene_.Others(tag_)[0];

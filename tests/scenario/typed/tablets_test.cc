@@ -1,4 +1,5 @@
-// Buckets with tablets on whole nodes, and conversions between all placements (T48, T55, T56).
+// Tests buckets with tablets on whole nodes, and conversions between one partition, tablets and a partition per slot
+// (T48, T55, T56).
 #include <chrono>
 #include <set>
 #include <string>
@@ -27,7 +28,7 @@ class TabletScenario : public DispatcherScene {
   void Create(const char* tablets) { Order({.name = "wide", .kind = "typed", .redis_db = 0, .tablets = tablets}); }
   const Bucket& Database() { return *FindDatabase(State(1), 0); }
 
-  // Each value is its key, and the padding.
+  // Writes `count` keys and returns them. Each value is its key followed by `padding`.
   Keys Fill(int count, const std::string& prefix = "key", const std::string& padding = "") {
     Keys keys;
     CommandWords words = {"MSET"};
@@ -37,7 +38,7 @@ class TabletScenario : public DispatcherScene {
     return keys;
   }
 
-  // No tablets: together.
+  // Begins to convert the bucket "wide" to `tablets`. An empty string puts all its keys into one partition.
   absl::Status BeginConverting(const std::string& tablets) {
     return scene_.Change(1, [tablets](const ClusterState& state) {
       return BeginConversion(state, "wide", {tablets.empty(), *ParseTabletWish(tablets, /*shards=*/2)});
@@ -58,7 +59,7 @@ class TabletScenario : public DispatcherScene {
     return true;
   }
 
-  // Returns the next cursor.
+  // Runs one SCAN from `cursor`, adds its keys to `keys`, and returns the next cursor.
   std::string ScanOnce(const std::string& cursor, Keys* keys) {
     const RespValue page = *ParseRespValue(Do(2, {"SCAN", cursor, "COUNT", "15"}));
     for (const RespValue& key : page.elements.at(1).elements) keys->insert(key.text);
@@ -126,7 +127,8 @@ TEST_F(TabletScenario, AScanMissesNoKeyAcrossConversions) {
   }
 }
 
-// The tablets are the same again, but the new bucket id orders their keys differently.
+// After the two conversions the bucket has one tablet again. But it has a new id, which changes the order in which a
+// scan finds its keys.
 TEST_F(TabletScenario, AScanMissesNoKeyAfterAConversionThereAndBack) {
   Create("1");
   const Keys keys = Fill(60);
@@ -195,7 +197,8 @@ TEST_F(TabletScenario, ALongPipelineOfLargeReadsLeavesTheRestToTheClient) {
   }
 }
 
-// With one copy, since the conversion asks each owner of each partition.
+// Uses a single replica to keep the tests fast, since converting a bucket with a partition per slot asks each owner of
+// each partition.
 class PerSlotScenario : public TabletScenario {
  protected:
   PerSlotScenario() : TabletScenario(SceneOptions{.nodes = 2, .shards = 2, .replicas = 1}) {}

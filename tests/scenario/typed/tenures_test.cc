@@ -1,4 +1,4 @@
-// The sequencer of typed keys on whole nodes, in the situations that its rules are made for.
+// Tests the sequencer of typed keys on whole nodes, under crashes and network partitions.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -42,13 +42,14 @@ class TypedScenario : public ::testing::Test {
     return AwaitCommands(scene_.scheduler(), scene_.node(node),
                          {.bucket = bucket, .commands = {words}, .budget = seconds(5)});
   }
-  // The last owner and one other member, against the rest.
+  // Partitions the network, with the last owner and one non-owner on one side and all other nodes on the other.
   void Split() {
     for (const int one : {owners_[2], others_[0]}) {
       for (const int other : {owners_[0], owners_[1], others_[1]}) scene_.CutBoth(one, other);
     }
   }
-  // Each of the other nodes sends `words`, and the first owner dies after `delay`. It is back at the end.
+  // Sends `words` from every node but the first owner, and crashes that owner, the sequencer, after `delay`. Restarts
+  // it, and returns the outcomes of the commands.
   std::vector<CommandEnd> RunWhileTheSequencerDies(const CommandWords& words, const char* bucket, Duration delay) {
     EXPECT_TRUE(Run(owners_[0], {"GET", "{k}a"}, bucket).exclusive);
     std::vector<CommandEnd> ends;
@@ -64,7 +65,8 @@ class TypedScenario : public ::testing::Test {
     return ends;
   }
 
-  // Only the second owner gets a write. It shows it as the next sequencer, and dies.
+  // Lets a write reach only the second owner, which becomes the sequencer, returns the new value to a reader, and dies.
+  // Returns what the remaining owners then read.
   std::string ReadAgainWhatOneOwnerHad() {
     Run(owners_[0], {"SET", "k", "old"});
     scene_.Run(milliseconds(100));
@@ -89,7 +91,7 @@ class TypedScenario : public ::testing::Test {
 
 TEST_F(TypedScenario, T2AValueThatWasShownStays) { EXPECT_EQ(ReadAgainWhatOneOwnerHad(), "new"); }
 
-// Only without entries can a minority hold the records of a batch.
+// Runs at a cluster version without log entries. Only there can a batch be applied on a minority of the owners.
 class NoEntriesScenario : public TypedScenario {
  protected:
   explicit NoEntriesScenario(PlantedBug planted = PlantedBug::kNone)
@@ -123,7 +125,8 @@ TEST_F(TypedScenario, T30EachJobRunsOnceAndWithinASecondWheneverTheSequencerDies
 TEST_F(NoEntriesScenario, T30AReplyThatATermHasMissedIsNotGiven) {
   ASSERT_EQ(Run(owners_[0], {"INCR", "{k}n"}).value.integer, 1);
   scene_.Run(milliseconds(100));
-  // Only the last owner gets the batch, and nobody hears it. The second one takes over with the first.
+  // Only the last owner gets the next batch, and nothing that it sends arrives. The second owner then becomes the
+  // sequencer with the first owner's vote.
   scene_.Cut(owners_[0], owners_[1]);
   for (int node = 1; node <= scene_.size(); ++node) scene_.Cut(owners_[2], node);
   CommandEnd first;

@@ -1,4 +1,4 @@
-// Gets, puts, watches, scans and explain on the keys of a typed bucket.
+// Tests the SDK's gets, puts, watches and scans, and `henge explain`, on the keys of a typed bucket.
 #include "tests/scenario/typed/dispatcher_scene.h"
 
 namespace henge::sim {
@@ -30,7 +30,7 @@ class TypedOperationsScenario : public DispatcherScene {
   std::string Ttl() { return Do(other_, {"TTL", "k"}); }
 };
 
-// A cluster of version 0.3 has scripts for what is a command later.
+// Runs the tests at cluster versions 0.3 and 0.4.
 class TypedOperationsAtLevel : public TypedOperationsScenario, public ::testing::WithParamInterface<uint32_t> {
  protected:
   TypedOperationsAtLevel()

@@ -20,11 +20,11 @@ namespace {
 
 using Action = SiteOrder::Action;
 
-// Bounds the operator steps that remain when the faults end.
+// The time that the remaining operator steps may take after the faults end.
 constexpr Duration kChoresTime = std::chrono::seconds(120);
 constexpr int kBackupsOfRun = 4;
-// Bounds the record of a rate limit's key. The record gains a few bytes in each period, until a joint round allows it
-// to be folded.
+// The size limit that the run checks for the record of a rate limiter's key. The record gains a few bytes in each
+// period, until a round of tombstone collection at all sites allows it to be compacted.
 constexpr size_t kLimitBytesMax = size_t{12} << 10;
 
 absl::Status OkIf(bool holds, const char* awaited) {
@@ -64,7 +64,7 @@ class SiteWorld {
   void Resume();
   void TryMerges();
   bool AllServe();
-  // Returns whether every node of the remaining sites runs and knows that the fated site is removed.
+  // Returns whether every node of the remaining sites runs, and knows that the site `plan_.fated` was removed.
   bool AllKnowOfRemoval();
   bool IsBehindForSure();
   int Survivor() const {
@@ -201,7 +201,7 @@ void SiteWorld::PlanUpgrade() {
   });
 }
 
-// ---- The fate of a site ----
+// ---- The removal or loss of a site ----
 
 void SiteWorld::PlanFate() {
   if (plan_.fate == SiteFate::kNone) return;
@@ -234,7 +234,8 @@ void SiteWorld::PlanFate() {
   if (plan_.fate != SiteFate::kForcedHome) PlanRemoval();
 }
 
-// Records the fated site as lost. Only its writes up to a recovery point that a survivor reports must survive.
+// Records that the site `plan_.fated` is lost. Its writes may be lost too, except those up to the latest time for which
+// a surviving site reports that it has all of them.
 void SiteWorld::GiveUpFated() {
   ledger_.NoteLost(plan_.fated, sites_.WallMs());
   std::erase(members_, plan_.fated);
@@ -245,8 +246,8 @@ void SiteWorld::GiveUpFated() {
   ledger_.NoteLost(plan_.fated, point_ms - sites_.AheadMs(plan_.fated));
 }
 
-// Stops the clients of the fated site once it begins to leave. After it has left, its buckets are local and would
-// accept writes again.
+// Stops the clients of the site `plan_.fated` once that site begins to leave. After it has left, its buckets are no
+// longer shared and would accept writes again.
 void SiteWorld::StopClientsOfLeaver() {
   const RingPtr ring = sites_.RingOf(plan_.fated);
   const bool is_leaving =
@@ -298,7 +299,8 @@ void SiteWorld::PlanReturn() {
   });
 }
 
-// Returns whether a joint round has ended since the disks of the fated site were copied.
+// Returns whether a round of tombstone collection at all sites has ended since the disks of the site `plan_.fated` were
+// copied.
 bool SiteWorld::IsBehindForSure() {
   SimNode* const witness = sites_.AnyRunning(Survivor());
   for (size_t p = 0; witness != nullptr && p < kPartitionCount; ++p) {
@@ -333,7 +335,8 @@ void SiteWorld::PlanOldDisks() {
     *is_behind = IsBehindForSure();
     return absl::OkStatus();
   });
-  // A verification makes the restored site offer all its old values to the other sites.
+  // Order a verification, which makes the site with the restored disks compare all its old values with the other sites,
+  // and try to send them.
   Later([this] {
     const absl::Status begun = sites_.Order(plan_.fated, {.action = Action::kVerify}).status();
     return absl::IsFailedPrecondition(begun) ? absl::OkStatus() : begun;
@@ -409,13 +412,13 @@ SiteRun SiteWorld::Run(bool keeps_log) {
   PlanFate();
   if (ledger_.violations().empty()) Play();
   nemesis_.Heal();
-  // An order that has timed out may still take effect.
+  // Wait, because an operator's command that has timed out may still take effect.
   sites_.Run(std::chrono::seconds(1));
   Resume();
   is_playing_ = false;
   clients_.StopAll();
   wholeness_.Stop();
-  // A key with a short life must have expired by the slowest clock, too.
+  // Wait until the keys with a short TTL have expired even by the slowest clock.
   sites_.Run(std::chrono::seconds(2) + plan_.clock_ahead_max);
   Resume();
   FinishChores();

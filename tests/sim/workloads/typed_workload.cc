@@ -26,8 +26,9 @@ constexpr uint32_t kPagesLookedFor = 200;
 std::string TagOfLedger(int ledger) { return absl::StrCat("{ledger", ledger, "}"); }
 std::string NameOfCachedHash(int hash, int ledgers) { return absl::StrCat(TagOfLedger(hash % ledgers), "hash", hash); }
 
-// Reports holders that keep different pages of the cached hash `name` under one ballot (T64). A client would see a
-// wrong page only if that holder took over before the page was written again.
+// Reports a violation if two replicas keep different pages for the same version of the cached hash `name` (T64).
+// Clients alone would rarely notice: the replica with the wrong page would have to become the sequencer before the page
+// is written again.
 void CompareCachedPages(const TopologyPlace& world, const std::string& name, Violations* violations) {
   std::map<std::pair<RecordKey, uint64_t>, std::string> copies;
   for (const auto& machine : world.nodes) {
@@ -105,7 +106,8 @@ void TypedWorkload::Start(Duration duration) {
   partitions.reserve(options_.ledgers);
   for (int ledger = 0; ledger < options_.ledgers; ++ledger) partitions.push_back(PartitionOfLedger(ledger));
   if (options_.swaps) {
-    // The conversion will choose the same tablets as the FlushLedger's bucket has.
+    // Also add the partitions that the keys will have once the bucket is spread. That conversion will choose the same
+    // tablets as the FlushLedger's bucket has.
     const TabletMap later = world_.Newest()->state().FindBucket(FlushLedger::kBucket)->tablets;
     for (int ledger = 0; ledger < options_.ledgers; ++ledger)
       partitions.push_back(later.PartitionOfKey(TagOfLedger(ledger)));
@@ -169,8 +171,8 @@ void TypedWorkload::UpgradeLater(Duration within) {
   }
 }
 
-// Crashes all nodes shortly. In two blackouts of three, only the last owner gets the next batch, and the next term
-// begins without that owner.
+// Crashes all nodes after a short delay. Two times out of three, it first arranges that only the last owner gets the
+// next batch, and that the next term begins without that owner.
 void TypedWorkload::BeginBlackout() {
   Duration delay = random_.Exponential(milliseconds(2));
   MemberId late;
@@ -193,8 +195,8 @@ void TypedWorkload::CrashAll(MemberId late) {
   for (size_t i = 0; i < world_.nodes.size(); ++i) {
     SimNode& node = *world_.nodes[i];
     if (!node.running()) continue;
-    // A killed process keeps its unsynced writes and a power loss doesn't, so mixing both makes the holders differ more
-    // often.
+    // A killed process keeps its unsynced writes and a power loss doesn't, so mixing both makes the replicas differ
+    // more often.
     if (random_.OneIn(2)) {
       node.Kill();
     } else {
@@ -263,7 +265,8 @@ TypedStep TypedWorkload::NextStep(User& user) {
       CompareCachedPages(world_, NameOfCachedHash(i, options_.ledgers), violations_);
     CacheLedger& cache = caches_[user.random.Below(caches_.size())];
     if (dice < 6) return cache.Read(user.random.Below(CacheLedger::kKeys));
-    // While a member is silent, the flush of a cache with a partition for each slot takes thousands of terms.
+    // Flush only a cache with few partitions. With a partition for each slot, a flush needs thousands of elections
+    // while a member is unresponsive.
     return (!options_.spread || options_.tablets > 0) && user.random.OneIn(30) ? cache.Flush()
                                                                                : cache.Change(user.random);
   }
@@ -272,7 +275,8 @@ TypedStep TypedWorkload::NextStep(User& user) {
     return dice == 0 ? collection.Read(/*at_rest=*/false) : collection.Change(user.random);
   }
   if (options_.swaps && user.random.OneIn(2)) return UseNewerKeys(user);
-  // Release 0.3 may apply half of a transfer, so the bank opens only once all nodes apply whole batches.
+  // Release 0.3 may apply half of a transfer between accounts, so transfers begin only once all nodes apply batches
+  // atomically.
   const auto keeps_entries = [](const std::unique_ptr<SimNode>& node) {
     return node->running() && node->node().ring()->state().level >= kLevelOfWholeBatches;
   };
@@ -356,7 +360,7 @@ bool TypedWorkload::AreOwnersEqual() const {
   return true;
 }
 
-// Runs `step` after the heal. It tries three times, because the network may still lose messages.
+// Runs `step` after the faults have ended. It tries three times, because the network may still lose messages.
 void TypedWorkload::RunAtRest(const TypedStep& step) {
   const RingPtr ring = world_.Newest();
   const std::vector<Member>& members = ring->state().members;

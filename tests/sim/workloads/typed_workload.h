@@ -1,5 +1,6 @@
-// Simulates the clients of a typed bucket in one run (I30 to I40). The clients share ledgers. Each also has a key of
-// its own, which it sets, increments, deletes and lets expire.
+// Simulates the clients of a typed bucket in one run (invariants I30 to I40). The clients share *ledgers*: objects that
+// issue commands on some keys and check the replies. Each client also has a key of its own, which it sets, increments,
+// deletes and lets expire.
 //
 // The world owns the workload, which runs in events of the scheduler.
 #pragma once
@@ -30,24 +31,28 @@ struct TypedOptions {
   bool collections = false;  // If true, most commands go to three CollectionLedgers.
   size_t cache_bytes = 0;    // If not 0, the bucket is a cache of about this size, and all commands go to CacheLedgers.
   int cached_hashes = 0;     // The number of additional CacheLedgers that keep their keys as fields of a hash.
-  // If true, half of the commands exercise a hash with expiries, a bitmap, long jobs and a second bucket that is
-  // flushed. Meanwhile the typed bucket is converted to a spread one, unless it is spread already.
+  // If true, half of the commands exercise a hash with expiries, a bitmap, long-running jobs and a second bucket that
+  // is flushed. Meanwhile the typed bucket is converted from one partition to many, unless it has many already.
   bool swaps = false;
   bool spread = false;
   bool strict = false;
   uint32_t write_quorum = 0;
-  bool splits = false;  // If true, network partitions occur that last long enough for an owner to serve alone.
+  // If true, network partitions occur that last long enough for an owner to serve without a majority.
+  bool splits = false;
   Duration timeout = std::chrono::seconds(2);
   Duration think_time_mean = std::chrono::milliseconds(10);
-  int blackouts = 0;      // How many times all nodes crash together, each time in the middle of a transfer.
+  int blackouts = 0;      // How many times all nodes crash together, each time during a transfer between accounts.
   bool upgrades = false;  // If true, the nodes begin as release 0.3 and are upgraded one by one.
   size_t tablets = 0;     // The number of tablets of each spread bucket. 0 means one partition for each slot.
 };
 
 struct TypedCounts {
   uint64_t exclusive = 0, alone = 0, refused = 0, unknown = 0, folds = 0, hits = 0;
-  uint64_t lone_tenures = 0, long_jobs = 0;  // The world counts these from the nodes' log events.
-  uint64_t swaps = 0;                        // How often either bucket got a new id while the clients worked.
+  // How often a node began to serve without a majority, and how many jobs ran over several turns of the loop. The world
+  // counts both from the nodes' log events.
+  uint64_t lone_tenures = 0, long_jobs = 0;
+  // How often the typed bucket or the flushed bucket was replaced by one with a new id while the clients worked.
+  uint64_t swaps = 0;
 
   void CountEvent(const std::string& line) {
     folds += line.find(" SubtotalsFolded") != std::string::npos ? 1 : 0;
@@ -76,7 +81,8 @@ class TypedWorkload {
   struct User {
     SimRandom random;
     size_t node = 0;
-    // The user's own key. The user takes a new key after a write that is not exclusive, so it always knows the value.
+    // The user's own key. The user takes a new key after a write that no majority has confirmed, so it always knows the
+    // value.
     std::string key = {};
     std::optional<int64_t> value = {};
     bool expires = false;

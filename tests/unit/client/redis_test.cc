@@ -28,7 +28,7 @@ class RedisTest : public testing::Test {
     }
   }
 
-  // Runs the first command only, and answers with its last word.
+  // Plays the server: it runs only the request's first command, and answers with that command's last word.
   v1::ExecuteReply Serve(const v1::ExecuteRequest& request) {
     if (request.commands().empty()) return Refusal(StatusCode::kInvalidArgument);
     const auto& words = request.commands(0).words();

@@ -16,7 +16,7 @@ struct Inbox : Subscriber {
   std::vector<std::string> payloads;
 };
 
-// Member 1 publishes, and member 2 has the subscriber. The test carries each call.
+// Member 1 publishes, and member 2 has the subscriber. The test itself delivers each call between the two.
 class ChannelHubTest : public ::testing::Test {
  protected:
   ChannelHubTest() { loop_.Pass(kQuietTime); }
@@ -143,7 +143,7 @@ TEST_F(ChannelHubTest, ExpiredEventsGoAgainToASlowMemberAndArriveOnce) {
   EXPECT_EQ(one_.figures().dropped, 0U);
 }
 
-// The sender stands for a member of release 0.5, which refuses no channel.
+// The sender stands for a member of release 0.5, which lets its clients publish even on reserved channels.
 TEST_F(ChannelHubTest, AClientsMessageOnAReservedChannelIsNotTakenFromAMember) {
   two_.Subscribe(inbox_, ChannelKind::kPattern, {"*"}, [](const auto&) {});
   one_.Publish({{"+switch-master", "false"},

@@ -1,4 +1,4 @@
-// Typed buckets and Redis databases in the cluster state.
+// Tests how the cluster state keeps typed buckets and Redis databases.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

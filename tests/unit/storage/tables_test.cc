@@ -1,4 +1,5 @@
-// Tables of copied records, dropped partitions and reads of the page cache, with real files and threads (P45, P46).
+// Tests the ingestion of copied records as table files, the dropping of partitions, and reads from the page cache, with
+// real files and threads (P45, P46).
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -30,7 +31,7 @@ namespace fs = std::filesystem;
 constexpr ClusterId kCluster{7};
 constexpr int kRecords = 300;
 
-// Tells of each sync of a file, and lets the test refuse it.
+// A file system that calls `on_sync` for each sync of a file, so that a test can observe the sync or make it fail.
 class WatchedFiles final : public rocksdb::FileSystemWrapper {
  public:
   WatchedFiles() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
@@ -44,7 +45,7 @@ class WatchedFiles final : public rocksdb::FileSystemWrapper {
     return status;
   }
 
-  std::function<rocksdb::IOStatus(const std::string&)> on_sync;  // set while the store is idle
+  std::function<rocksdb::IOStatus(const std::string&)> on_sync;  // May be assigned only while the store is idle.
 
  private:
   struct File final : rocksdb::FSWritableFileOwnerWrapper {
@@ -92,7 +93,7 @@ class TablesTest : public ::testing::Test {
     begin([&promise](auto&&... results) { promise.set_value(Result(std::forward<decltype(results)>(results)...)); });
     return promise.get_future().get();
   }
-  // Three partitions have all keys, and every tenth value is a large one.
+  // The keys lie in three partitions, and every tenth value is large.
   static RecordKey KeyAt(int number) { return Key(absl::StrCat("{", number % 3, "}", number)); }
   static std::string ValueAt(int number) { return std::string(number % 10 == 0 ? 10'000 : 100, 'c'); }
 
@@ -121,7 +122,8 @@ class TablesTest : public ::testing::Test {
         [&](auto done) { engine_->ReadBlocking({KeyAt(number)}, loop_, done); });
     return read.at(0)->value_or(StoredRecord{"(absent)"}).object;
   }
-  // The records that scans find. Their roots and their number must be those that the store keeps.
+  // Returns the number of records that scans find. Also checks that the store's Merkle roots and record count agree
+  // with those records.
   uint64_t CountChecked() {
     uint64_t count = 0;
     for (int i = 0; i < 3; ++i) {
@@ -223,7 +225,7 @@ TEST_F(TablesTest, AReadThatMayNotBlockNeedsNoBlockCache) {
   Open(options_.data_dir);
   const RecordKey key = KeyAt(151);
   const RecordKey* const keys[] = {&key};
-  // Some file systems have no reads of the page cache alone.
+  // Find out whether the file system supports reading only from the page cache (RWF_NOWAIT). Some don't.
   char byte = 0;
   const iovec into{&byte, 1};
   const int fd = open((options_.data_dir + "/FORMAT").c_str(), O_RDONLY | O_CLOEXEC);

@@ -1,4 +1,4 @@
-// The record of a linearizable key, and the memory of its writes.
+// Tests the record of a linearizable key, and how its recent writes are remembered for retries.
 #include "core/model/messages/key_state.h"
 
 #include <gmock/gmock.h>
@@ -21,7 +21,8 @@ constexpr int64_t kWallMs = 1'700'000'000'000;
 
 RecordKey Key() { return {PartitionOf("k"), BucketId(2), "k"}; }
 
-// Written at 1000 by its sequencer's clock; the lock has 9 s left then, and the waiter's place 4 s.
+// Returns a held lock with one waiter, written at 1000 ms on its sequencer's clock. At that time the lock expires in 9
+// s, and the waiter's place in the queue in 4 s.
 KeyState HeldLock() {
   return {.ballot = BallotOf(Term(3), 8),
           .written_ms = 1000,
