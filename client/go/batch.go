@@ -28,8 +28,8 @@ func (e *BatchError) Error() string {
 	return fmt.Sprintf("%v; %d keys of the batch have failed, see BatchError.Failed", e.first, len(e.Failed))
 }
 
-// Is matches the first error, and [ErrOutcomeUnknown] of any key. It never matches [ErrNotApplied], because other keys
-// may have been written.
+// Is matches the error of the first key that failed, and matches [ErrOutcomeUnknown] if the outcome of any key is
+// unknown. It never matches [ErrNotApplied], because other keys may have been written.
 func (e *BatchError) Is(target error) bool {
 	for _, err := range e.Failed {
 		if target == ErrOutcomeUnknown && errors.Is(err, target) {

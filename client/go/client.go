@@ -65,8 +65,8 @@ func Connect(ctx context.Context, endpoints string, options ...ConnectOption) (*
 	return client, nil
 }
 
-// Close ends all calls, watches and lock renewals of the client and its views, and waits until the connections are
-// closed. The error is always nil.
+// Close ends all calls, watches and lock renewals of the client and of all clients made from it by [Client.With], and
+// waits until the connections are closed. The error is always nil.
 func (c *Client) Close() error {
 	c.cluster.close()
 	return nil

@@ -21,7 +21,7 @@ const (
 	reconnectPauseMax = time.Second
 )
 
-// A cluster holds the connections that a client and its views share.
+// A cluster holds the connections that a client shares with its views, the clients that [Client.With] returns.
 type cluster struct {
 	dialing
 	life          context.Context
@@ -29,19 +29,19 @@ type cluster struct {
 	goroutines    sync.WaitGroup
 	ring          atomic.Pointer[ring]
 	newestVersion atomic.Uint64 // The highest cluster state version that any node has reported.
-	changed       chan struct{} // Wakes settle when a node connects or fails.
+	changed       chan struct{} // Wakes settle() when a node connects or fails.
 	quota         retryQuota
 
 	mutex     sync.Mutex
 	nodes     map[string]*node
-	addresses []string         // The keys of nodes, sorted.
+	addresses []string         // The keys of the map `nodes`, sorted.
 	links     map[string]*link // The links that currently take requests, by address.
 }
 
 // A node is an address that a goroutine keeps connected.
 type node struct {
 	stop    context.CancelFunc
-	failure *failure // Why the node has no link.
+	failure *failure // Why the node is not connected.
 }
 
 func newCluster(how dialing) *cluster {
@@ -55,7 +55,8 @@ func newCluster(how dialing) *cluster {
 }
 
 func (c *cluster) close() {
-	// Goroutines start under the mutex and only while the client lives, so none starts during the wait.
+	// Goroutines start only under the mutex and before the context ends. So once the mutex has been taken here, no new
+	// goroutine can start during the wait below.
 	c.mutex.Lock()
 	c.end()
 	c.mutex.Unlock()
@@ -156,7 +157,8 @@ func (c *cluster) stayConnected(ctx context.Context, address string, n *node) {
 	}
 }
 
-// install adopts the ring if it is a newer one of the client's cluster, and returns the id of that cluster.
+// install adopts the ring if it belongs to the client's cluster and is newer than the current ring, and returns the id
+// of that cluster.
 func (c *cluster) install(reply *pb.RingReply) string {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()

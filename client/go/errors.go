@@ -28,7 +28,7 @@ var (
 var (
 	// ErrConflict says that one value was asked for, and the key has several.
 	ErrConflict = errors.New("henge: the key has concurrent values")
-	// ErrLockLost says that a lock has ended before its release. Another client may have had it meanwhile.
+	// ErrLockLost says that a lock has ended before its release. Another client may have held the lock meanwhile.
 	ErrLockLost = errors.New("henge: the lock is lost")
 )
 

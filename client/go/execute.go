@@ -35,7 +35,8 @@ func (c *Client) Execute(ctx context.Context, words []string, options ...Option)
 	} else if c.sites != 0 {
 		return nil, invalid("Execute can't wait for other sites: give it Sites(0), or use WAITSITES on a Redis port")
 	} else if len(words) > 1 {
-		way.key = words[1] // Most commands name their key first, and a wrong guess costs one hop.
+		// Most commands name their key first, and a wrong guess only makes the node forward the command.
+		way.key = words[1]
 	}
 	request := &pb.ExecuteRequest{Bucket: cmp.Or(c.bucket, defaultBucket), Commands: []*pb.ExecuteRequest_Command{command}}
 	var reply *pb.ExecuteReply
@@ -48,7 +49,8 @@ func (c *Client) Execute(ctx context.Context, words []string, options ...Option)
 				return err
 			})
 		}
-		// Probe a suspect node first, because a write that it doesn't answer stays in doubt.
+		// Probe a node that is suspected to be down first, because a write that got no answer would have an unknown
+		// outcome.
 		if to.isTrial && to.hasOthers {
 			if why := ask(&pb.ExecuteRequest{}, to.patience(c.cluster.failoverTimeout)); why != nil {
 				return why, nil
@@ -65,7 +67,7 @@ func (c *Client) Execute(ctx context.Context, words []string, options ...Option)
 		switch code := codes.Code(reply.Code); {
 		case code == codes.OK && len(reply.Results) > 0:
 			return nil, nil
-		case code == codes.Aborted && unanswered != nil: // The node refuses the retry, because the command writes.
+		case code == codes.Aborted && unanswered != nil: // The node refuses to repeat a command that writes.
 			return nil, a.giveUp(unanswered)
 		case reply.Outcome != pb.Outcome_OUTCOME_NOT_APPLIED:
 			return nil, unknown(code, "%s", reply.Message)

@@ -11,7 +11,8 @@ import (
 
 const coversNothing = "this Seen covers no value: read the key, and pass the Seen of that read"
 
-// Get reads a key. An absent key is not an error: its Read has no values, but it has a Seen.
+// Get reads a key. An absent key is not an error: its Read has no values, but its field Seen is valid for a later
+// write.
 func (c *Client) Get(ctx context.Context, key string, options ...Option) (Read, error) {
 	c = c.With(options...)
 	reply, err := c.newRequest(ctx, c.deadline(ctx), key, &pb.Request{Op: pb.Op_OP_GET}).send()
@@ -32,8 +33,9 @@ func (c *Client) Delete(ctx context.Context, key string, options ...Option) (Rec
 	return c.With(options...).replace(ctx, key, pb.Op_OP_DELETE, nil, nil)
 }
 
-// PutOver replaces only the values that seen covers. Other values stay as siblings, so a nil seen replaces nothing.
-// Linearizable and typed buckets keep no siblings: there the error is [ErrConditionFailed] if the key has changed.
+// PutOver replaces only the values that seen covers, which are those that the call that returned seen has shown. Other
+// values stay as siblings, so a nil seen replaces nothing. Linearizable and typed buckets keep no siblings: there the
+// error is [ErrConditionFailed] if the key has changed.
 func (c *Client) PutOver(ctx context.Context, key string, value []byte, seen Seen, options ...Option) (Receipt, error) {
 	c = c.With(options...)
 	return c.writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_PUT, Value: value, Context: seen, TtlMs: c.ttlMs()})
@@ -48,7 +50,7 @@ func (c *Client) DeleteSeen(ctx context.Context, key string, seen Seen, options 
 }
 
 func (c *Client) writeOver(ctx context.Context, key string, m *pb.Request) (Receipt, error) {
-	// A typed bucket compares the context only if the request sets IfUnchanged.
+	// A typed bucket ignores the causal context (m.Context) unless the request sets IfUnchanged.
 	m.IfUnchanged = len(m.Context) > 0 && c.cluster.ring.Load().bucket(c.bucket).GetKind() == "typed"
 	return c.write(ctx, key, m)
 }
@@ -158,7 +160,8 @@ func (c *Client) replace(ctx context.Context, key string, op pb.Op, value []byte
 			receipt.Blind = err == nil && read == nil
 			return receipt, err
 		}
-		// Other writers have filled the record with versions since the read.
+		// Other writers have added so many concurrent versions since the read that the key takes no more. Read it
+		// again.
 		if err := rounds.pause(refusal(codes.Unavailable, err.(*Error).Message)); err != nil {
 			return Receipt{}, err
 		}
@@ -169,8 +172,8 @@ func (c *Client) replace(ctx context.Context, key string, op pb.Op, value []byte
 	return write(op, false, nil)
 }
 
-// readBefore reads the key before a put or delete. It returns nil if the read fails and the put should go on blind,
-// because a sloppy put is always accepted.
+// readBefore reads the key before a put or delete, to get its causal context. It returns nil if the cluster can't serve
+// the read and the write is a sloppy (not strict) put. Such a put must stay available, so it goes on without a context.
 func (c *Client) readBefore(ctx context.Context, deadline time.Time, key string, forPut bool) (*pb.Reply, error) {
 	mayBeBlind := forPut && !c.isStrict()
 	read := func(quorum int, limit time.Duration) (*pb.Reply, bool, error) {

@@ -25,10 +25,11 @@ const (
 	frameRequestsMax = 1024
 	frameBytes       = 1 << 20 // A frame ends with the request that takes it past this size.
 	messageBytesMax  = 64 << 20
-	windowBytes      = 4 << 20 // A fixed flow control window. gRPC's own sizing pings after nearly each frame.
-	pingInterval     = 20 * time.Second
-	ringTimeout      = 2 * time.Second
-	clockDriftParts  = 2000 // The node's clock may run slower than ours by one part in this many.
+	// A fixed flow control window. To size the window itself, gRPC would send a ping after nearly each frame.
+	windowBytes     = 4 << 20
+	pingInterval    = 20 * time.Second
+	ringTimeout     = 2 * time.Second
+	clockDriftParts = 2000 // The node's clock may run slower than ours by one part in this many.
 )
 
 // A link is one connection to a node, with its stream of requests.
@@ -40,7 +41,7 @@ type link struct {
 	kv         pb.KvClient
 	metadata   metadata.MD
 	opened     time.Time
-	clockBase  atomic.Int64 // A lower bound for the node's clock at the time opened, in microseconds.
+	clockBase  atomic.Int64 // A lower bound for the node's clock at the time in the field `opened`, in microseconds.
 	lastID     atomic.Uint64
 	inFlight   atomic.Int64
 	hasQueued  chan struct{}
@@ -52,7 +53,7 @@ type link struct {
 	ended   *failure
 }
 
-// A pending is a request that waits for its reply. It receives nil instead if the link ends first.
+// A pending is a request that waits for its reply. If the link ends first, nil is delivered in place of the reply.
 type pending struct {
 	id    uint64
 	data  []byte // The encoded request, or nil once it was sent or withdrawn.
@@ -90,7 +91,8 @@ func (l *link) run(ctx context.Context, ready func()) *failure {
 	if err != nil {
 		return l.failureOf(err)
 	}
-	// If the greeting lacks the node's clock, the stream has failed. Recv then returns the reason.
+	// The node's greeting, the header of the stream, carries the node's clock. If the clock is missing, the stream has
+	// failed, and Recv returns the reason.
 	greeting, _ := stream.Header()
 	clock, err := strconv.ParseInt(strings.Join(greeting.Get("henge-time-us"), ""), 10, 64)
 	if err == nil && patience.Stop() {
@@ -227,8 +229,8 @@ func (l *link) send(request *pb.Request) (*pending, error) {
 	return p, nil
 }
 
-// forget withdraws the request if it is still queued. It reports whether the request was sent and, if the link has
-// ended, why.
+// forget withdraws the request if it is still queued. It returns whether the request was sent. If the request is
+// unanswered and the link has ended, it also returns why the link has ended.
 func (l *link) forget(p *pending, isAnswered bool) (hasLeft bool, ended *failure) {
 	if l.inFlight.Add(-1); isAnswered {
 		return true, nil

@@ -15,10 +15,12 @@ import (
 
 const (
 	renewalsPerTTL = 3
-	// The last tenth of the TTL is a margin. It allows for clock drift, and gives the holder time to stop.
-	marginsPerTTL  = 10
-	nodeWaitMax    = 5 * time.Second
-	lockAnswerTime = time.Second // A node gets this long beyond the wait, for an election and a write.
+	// The client counts the lock as lost for the last tenth of its TTL. This margin allows for clock drift, and gives
+	// the application time to stop.
+	marginsPerTTL = 10
+	nodeWaitMax   = 5 * time.Second
+	// The time to answer, beyond the time that the node may wait for the lock. It covers an election and a write.
+	lockAnswerTime = time.Second
 	leaveTimeout   = time.Second
 	overtakePause  = 200 * time.Millisecond
 	lockPause      = 20 * time.Millisecond
@@ -31,7 +33,7 @@ type Lock struct {
 	name          string
 	ttl           time.Duration
 	holder, token uint64
-	mayBeListed   bool // True if a node may list this holder, as the lock's owner or in its queue.
+	mayBeListed   bool // True if a node may have recorded this client as the lock's holder or as a waiter.
 	life          context.Context
 	end           context.CancelCauseFunc
 
@@ -108,8 +110,8 @@ func (c *Client) lock(ctx context.Context, name string, value []byte, ttl time.D
 	l := &Lock{client: c, name: name, ttl: ttl, holder: rand.Uint64() | 1}
 	asked, err := l.acquire(ctx, value, waits)
 	if err != nil {
-		// Give up the lock or the place in its queue. Both expire with the TTL if this fails. The release may overtake
-		// the Lock call, so a refused release is repeated once.
+		// Give up the lock, or this client's place in the queue of waiters. If that fails, both expire with the TTL.
+		// The release may reach the node before the Lock call does, so a refused release is repeated once.
 		if l.mayBeListed && refusalOf(l.release(ctx, leaveTimeout)) == codes.FailedPrecondition {
 			c.cluster.sleep(context.WithoutCancel(ctx), overtakePause)
 			l.release(ctx, leaveTimeout)
@@ -192,8 +194,8 @@ func (l *Lock) ask(ctx context.Context, to choice, limit time.Duration, m *pb.Re
 	return nil
 }
 
-// confirm extends the time for which the lock is trusted. It counts from when the request was sent, because the TTL may
-// have begun at the node right then.
+// confirm extends the time for which the client considers the lock held. That time counts from when the request was
+// sent, because the node may have started the TTL right then.
 func (l *Lock) confirm(asked time.Time) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()

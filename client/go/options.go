@@ -34,8 +34,8 @@ func Quorum(replicas int) Option { return func(s *settings) { s.quorum = replica
 // Strict lets only the owners of a key count towards the quorum.
 func Strict(strict bool) Option { return func(s *settings) { s.strict = strict } }
 
-// Sites makes a write in a shared bucket wait for this many other sites. At its timeout the write succeeds with fewer
-// sites, so check Receipt.Facts.Sites.
+// Sites makes a write in a shared bucket wait for this many other sites. If the timeout comes first, the write still
+// succeeds with fewer sites, so check Receipt.Facts.Sites.
 func Sites(others int) Option { return func(s *settings) { s.sites = others } }
 
 // Timeout bounds a call with all its retries, as does the deadline of its context. With neither, a call has 5 seconds.
@@ -107,7 +107,8 @@ func ConnectTimeout(timeout time.Duration) ConnectOption {
 	return dialOption(func(d *dialing) { d.connectTimeout = timeout })
 }
 
-// FailoverTimeout sends a call to another node once its node has served no call for this long. The default is 500 ms.
+// FailoverTimeout sets how long a node may answer no call at all before a waiting call goes to another node. The
+// default is 500 ms.
 func FailoverTimeout(timeout time.Duration) ConnectOption {
 	return dialOption(func(d *dialing) { d.failoverTimeout = timeout })
 }

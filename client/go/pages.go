@@ -20,7 +20,7 @@ const (
 // An Item is a key of a scan or a range.
 type Item struct {
 	Read
-	Type   string // The Redis type, in a typed bucket. There only a string has a value.
+	Type   string // The key's Redis type, in a typed bucket. Keys of types other than string come without a value.
 	Cursor []byte // A scan or range from this cursor repeats the page of this item.
 }
 
@@ -124,7 +124,7 @@ func (c *Client) fetchPage(ctx context.Context, key string, ask pageRequest, cal
 	a := attempts{ctx: ctx, cluster: c.cluster, deadline: c.deadline(ctx)}
 	err = a.run(route{c.bucket, key, reads}, func(to choice, sent time.Time) (*failure, error) {
 		limit := a.deadline.Sub(sent)
-		if to.hasOthers { // A shorter timeout loses no work, because the node returns what it has by then.
+		if to.hasOthers { // A shorter timeout loses no work: the node then returns a partial page.
 			limit = min(limit, a.stretched(to.patience(2*c.cluster.failoverTimeout)))
 		}
 		ask.budgetUs = budgetUs(limit, to.roundTrip)

@@ -12,8 +12,9 @@ import (
 	"henge/internal/pb"
 )
 
-// These constants set the time within which a node must begin the first attempt of a replacing write. The time is
-// short, because after a lost connection the retry has to wait that long.
+// These constants set the time within which a node must begin the first attempt of a replacing write (a write that
+// overwrites all values of its key). The time is short, because after a lost connection the retry must wait until the
+// first attempt can no longer begin.
 const (
 	validityMin          = 20 * time.Millisecond
 	validityMax          = 500 * time.Millisecond
@@ -37,9 +38,10 @@ func (c *Client) newRequest(ctx context.Context, deadline time.Time, key string,
 	m.Key, m.Bucket, m.Quorum, m.Mode = []byte(key), c.bucket, c.quorumField(), c.mode()
 	way := route{c.bucket, key, reads}
 	if m.Op != pb.Op_OP_GET {
-		// The system seeds this generator and a program can't, so processes don't repeat each other's op ids.
+		// The runtime seeds this generator, and a program can't reseed it. So no two processes draw the same operation
+		// ids.
 		m.OpIdHigh, m.OpIdLow, way.traffic = rand.Uint64(), rand.Uint64(), writes
-		if m.Holder == 0 { // A lock stays in one site.
+		if m.Holder == 0 { // A lock's request has a Holder, and never waits for other sites.
 			m.Sites = uint32(c.sites)
 		}
 		if m.IfUnchanged || m.Sites > 0 || m.Holder != 0 {
@@ -136,7 +138,7 @@ func (r *request) await(to choice, p *pending, wait, timeout time.Duration) *pb.
 			return nil
 		case <-timer.C:
 		}
-		// Keep waiting while the node serves other calls: then this call is slow, not the node.
+		// Keep waiting while the node serves other calls: the node is then healthy, and only this call is slow.
 		r.cluster.note(to.link, func(h *health, now time.Time) {
 			if wait = timeout; len(r.cluster.links) > 1 {
 				wait = h.servedAt.Add(timeout).Sub(now)
@@ -192,7 +194,8 @@ func (r *request) judge(to choice, reply *pb.Reply, sent time.Time) (*failure, e
 		r.reply = reply
 		return nil, nil
 	case bySequencer || (code == codes.Aborted && isNotApplied):
-		// A sequencer's answer gives the outcome of all attempts. So does the answer that the key has changed.
+		// Two answers also hold for all earlier attempts, and so end the call: an answer of the sequencer (the node
+		// that orders the key's writes), and the answer that the key has changed.
 		err := &Error{Code: code, Message: reply.Message, Unknown: !isNotApplied, Version: reply.Version}
 		if len(reply.Values) > 0 {
 			err.Value = reply.Values[0]
@@ -208,8 +211,8 @@ func (r *request) failureOf(to choice, reply *pb.Reply) *failure {
 	m := r.message
 	why := &failure{cause: failed, code: codes.Code(reply.Code), message: reply.Message,
 		retryAfter: time.Duration(reply.RetryAfterMs) * time.Millisecond}
-	// A retry for which the node sought no quorum counts as refused. Its outcome is unknown only because of the earlier
-	// attempt.
+	// If the node asked no replicas for a retry, this attempt did nothing and counts as refused. The node reports an
+	// unknown outcome only because an earlier attempt may have been applied.
 	isRefused := reply.Facts.GetNeeded() == 0
 	if r.writes() {
 		isRefused = reply.Outcome == pb.Outcome_OUTCOME_NOT_APPLIED || (m.Retry && isRefused)
@@ -219,14 +222,16 @@ func (r *request) failureOf(to choice, reply *pb.Reply) *failure {
 	}
 	switch {
 	case isRefused && reply.BusyKey:
-		r.tried = nil // Retry the same node, since another would wait for the same lease.
+		// Another write holds the key's lease. Retry the same node, since any other node would wait for that lease too.
+		r.tried = nil
 	case isRefused && why.code == codes.DataLoss:
 		why.code = codes.Unavailable // Only this node's copy is damaged, so another node may succeed.
 	case !isTransient(why.code):
 	case !isRefused:
 		r.cluster.note(to.link, func(h *health, now time.Time) { h.noteFailure(now, r.cluster.failoverTimeout) })
 	case !m.Replace || r.retries > 0 || why.code != codes.DeadlineExceeded:
-		// The first attempt of a replacing write has so little time that a healthy node may miss it.
+		// A refusal counts against the node's health, except if the first attempt of a replacing write (m.Replace) came
+		// too late. That attempt has so little time that a healthy node may miss its deadline.
 		r.cluster.note(to.link, (*health).noteRefusal)
 	}
 	return why

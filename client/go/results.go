@@ -8,8 +8,8 @@ import (
 	"henge/internal/pb"
 )
 
-// Seen is the context of a read or a write: opaque bytes that say which values the caller has seen. It never expires,
-// and is valid only for its key.
+// Seen is the causal context of a read or a write: opaque bytes that say which values the caller has seen. It never
+// expires, and is valid only for its key.
 type Seen []byte
 
 // Facts tell how the cluster has served a call. docs/reference/api.md explains the fields.
@@ -88,10 +88,12 @@ func readOf(key string, reply *pb.Reply) Read {
 
 // A Receipt is the result of a write that the quorum has on disk.
 type Receipt struct {
-	Seen     Seen // Seen covers this write, and no value that the caller has not read.
-	Siblings int  // The number of values that the key has after the write.
+	// Seen is the causal context for the next write. It covers this write, and no value that the caller has not read.
+	Seen     Seen
+	Siblings int // The number of values that the key has after the write.
 	Version  uint64
 	Facts    *Facts
-	Attempts int  // The number of attempts, or 0 if an update had nothing to write.
-	Blind    bool // True if no owner was reachable, so that the write replaced only what fallbacks hold.
+	Attempts int // The number of attempts, or 0 if an update had nothing to write.
+	// True if no owner was reachable, so the write replaced only the values on the nodes that stand in for the owners.
+	Blind bool
 }

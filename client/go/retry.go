@@ -11,9 +11,11 @@ import (
 )
 
 const (
-	backoffFirst        = 25 * time.Millisecond
-	attemptMin          = 20 * time.Millisecond // With less time, an attempt would only leave a write in doubt.
-	returnMax           = 50 * time.Millisecond // The most time that a node's budget leaves for the reply to travel.
+	backoffFirst = 25 * time.Millisecond
+	// An attempt with less time would likely time out, and leave a write's outcome unknown.
+	attemptMin = 20 * time.Millisecond
+	// The most time that is taken off a node's timeout so that its reply can travel back.
+	returnMax           = 50 * time.Millisecond
 	busyPause           = 20 * time.Millisecond
 	refusalsBeforePause = 3
 	fullDisksMax        = 3
@@ -46,18 +48,20 @@ type failure struct {
 	code       codes.Code
 	message    string
 	retryAfter time.Duration
-	validFor   time.Duration // For this long the node may still begin the write, which could undo later writes.
+	// For this long the node may still begin the write, which could then overwrite later writes.
+	validFor time.Duration
 }
 
 func (f *failure) mayHaveRun() bool { return f.cause >= failed }
 
-// refusal returns the failure for a refusal whose reply has no field retry_after_ms.
+// refusal returns the failure for a refusal whose type of reply can't ask for a pause (it has no field retry_after_ms).
 func refusal(code codes.Code, message string) *failure {
 	return &failure{cause: refused, code: code, message: message,
 		retryAfter: busyPause * time.Duration(oneIf(code == codes.ResourceExhausted))}
 }
 
-// budgetUs returns the node's share of the time left, in microseconds. The rest is for the network round trip.
+// budgetUs returns the timeout to give the node, in microseconds: the time left, less an allowance for the network
+// round trip.
 func budgetUs(left, roundTrip time.Duration) uint64 {
 	left -= min(roundTrip, left/2)
 	return uint64(max((left - min(left/10, returnMax)).Microseconds(), 1))
@@ -93,13 +97,13 @@ type attempts struct {
 	deadline      time.Time
 	tried         []string
 	retries, slow int
-	cost          time.Duration // How much of the quota the last attempt has cost.
+	cost          time.Duration // How much of the retry quota the last attempt has cost.
 	roundTrip     time.Duration
 	doubt         string // Why a write may have been applied, or empty.
 	answer        string // The message of the last node that has answered.
 }
 
-// run calls ask with one node after another, until an attempt succeeds or the call must end.
+// run calls the function `ask` with one node after another, until an attempt succeeds or the call must end.
 func (a *attempts) run(way route, ask func(to choice, now time.Time) (*failure, error)) error {
 	for {
 		if err := a.cluster.interruption(a.ctx); err != nil {
@@ -135,7 +139,8 @@ func (a *attempts) stretched(timeout time.Duration) time.Duration {
 func (a *attempts) pause(why *failure) error {
 	deadline := a.deadline
 	if why.cause == refused || why.cause == failed {
-		// Leave time for the next attempt's answer. Its timeout would only hide this error.
+		// Retry only if there is time for the next attempt's answer. Otherwise the caller would get a timeout in place
+		// of this more useful error.
 		deadline, a.answer = deadline.Add(-2*a.roundTrip), why.message
 	}
 	left, backoff := time.Until(deadline), min(backoffFirst<<min(a.retries, doublingsMax), backoffMax[why.cause])
@@ -191,7 +196,8 @@ func (a *attempts) conclude(err *Error) error {
 }
 
 // codeWithoutVersion turns NotFound for a bucket that the client knows into Unavailable, during the first attempts. It
-// replaces codeOfRefusal for replies that don't tell whether their node's state is older.
+// replaces codeOfRefusal for replies without a cluster state version, whose node may just not have heard of a new
+// bucket yet.
 func (c *Client) codeWithoutVersion(code codes.Code, retries int) codes.Code {
 	if code == codes.NotFound && retries+1 < newBucketAttempts && c.cluster.ring.Load().bucket(c.bucket) != nil {
 		return codes.Unavailable

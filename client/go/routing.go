@@ -10,7 +10,7 @@ import (
 
 const (
 	avoidAfterRefusal = 100 * time.Millisecond
-	trialInterval     = time.Second            // A suspect node gets one trial call per interval.
+	trialInterval     = time.Second            // A node that is suspected to be down gets one trial call per interval.
 	trialTimeout      = 100 * time.Millisecond // A suspect node has this long to answer, plus the round trip.
 	failuresToSuspect = 3
 	roundTripMax      = 500 * time.Millisecond // Slower answers are due to the node's work, not its distance.
@@ -32,7 +32,8 @@ type traffic int
 const (
 	reads traffic = iota
 	writes
-	pinned // Pinned calls stay with the first owner however slow it is, so that a key's writers meet at one node.
+	// Pinned calls go to the key's first owner however slow it is, so that all writers of a key use the same node.
+	pinned
 )
 
 // A route says where a call should go. Without a key, any node will do.
@@ -50,8 +51,8 @@ type health struct {
 	latencies              [pinned]latency
 }
 
-// A latency tracks the quickest answer of the last one or two windows. So a slow key doesn't count against a node, and
-// one quick answer makes the node count as quick again.
+// A latency tracks a node's shortest answer time in the last one or two time windows. With the minimum, one slow key
+// doesn't make the node look slow, and one quick answer makes the node count as quick again.
 type latency struct {
 	recent, usual, previousMin, windowMin time.Duration
 	windowBegan, answeredAt, triedAt      time.Time
@@ -80,8 +81,8 @@ func (l *latency) isMuchSlowerThan(other *latency, now time.Time) bool {
 	return l.recent > 2*max(other.usual, other.recent)+latencyMargin
 }
 
-// takeTrial counts a call that would avoid the node. It reports whether the call should go there anyway, to find out
-// whether the node is quick again.
+// takeTrial counts a call that would avoid the node for being slow. It reports whether the call should go there anyway,
+// to find out whether the node is quick again.
 func (l *latency) takeTrial(now time.Time) bool {
 	if l.avoided++; l.avoided < callsPerTrial || now.Sub(l.triedAt) < min(latenciesPerTrial*l.recent, trialPauseMax) {
 		return false
@@ -103,7 +104,8 @@ func (h *health) noteRefusal(now time.Time) {
 	}
 }
 
-// noteFailure counts a failed call. Only several make the node suspect, because one call may fail due to its own key.
+// noteFailure counts a failed call. The node is suspected to be down only after several failures, because a single
+// failure may be due to the call's key.
 func (h *health) noteFailure(now time.Time, timeout time.Duration) {
 	if h.failures++; h.failures >= failuresToSuspect {
 		h.noteSilence(now, timeout)
@@ -123,7 +125,8 @@ type choice struct {
 	roundTrip, replaceTook time.Duration
 }
 
-// patience returns how long to wait for the node's answer: the usual timeout, or less for a suspect node.
+// patience returns how long to wait for the node's answer: the usual timeout, or less for a node that is suspected to
+// be down.
 func (to choice) patience(usual time.Duration) time.Duration {
 	if to.isTrial {
 		return min(usual, trialTimeout+to.roundTrip)
@@ -131,8 +134,8 @@ func (to choice) patience(usual time.Duration) time.Duration {
 	return usual
 }
 
-// choose returns the first healthy owner that the call has not tried, or else the next best node. It adds the chosen
-// node to tried.
+// choose returns the first healthy owner that the call has not tried, or else the next best node. It appends the chosen
+// node's address to *tried.
 func (c *cluster) choose(way route, tried *[]string, now time.Time) (choice, *failure) {
 	var owners []string
 	if way.key != "" {
@@ -165,8 +168,8 @@ func (c *cluster) choose(way route, tried *[]string, now time.Time) (choice, *fa
 }
 
 func (c *cluster) nextBest(way route, owners, tried []string, now time.Time) (best *link) {
-	// An endpoint may be an owner under another address. So the pinned calls of a key always try the endpoints in the
-	// same order.
+	// An endpoint may be an owner under another address, which the client can't recognize. So calls that must meet at
+	// one node (pinned calls) try the endpoints in an order that depends only on the key.
 	first := uint64(rand.Uint32())
 	if way.traffic == pinned && way.key != "" {
 		first = uint64(crc32.ChecksumIEEE([]byte(way.key)))
@@ -177,7 +180,7 @@ func (c *cluster) nextBest(way route, owners, tried []string, now time.Time) (be
 		if candidate == nil {
 			continue
 		}
-		// The node of the last attempt ranks last, and the avoided nodes rank just before it.
+		// The node of the last attempt is the worst choice. Nodes that are avoided after failures are the next worst.
 		turn, place := slices.Index(tried, address), slices.Index(owners, address)
 		if place < 0 {
 			place = len(owners) + int((first+uint64(i))%uint64(len(c.addresses)))
@@ -213,7 +216,7 @@ func (c *cluster) quickest(best *link, kind traffic, owners, tried []string, now
 	return best
 }
 
-// note applies change to the health of a link, under the mutex.
+// note calls the function `change` on the health of a link, under the mutex.
 func (c *cluster) note(l *link, change func(h *health, now time.Time)) {
 	now := time.Now()
 	c.mutex.Lock()

@@ -15,7 +15,8 @@ import (
 const (
 	// rivalWait is how long the writer of the newer of two concurrent versions waits for the other writer.
 	rivalWait = 250 * time.Millisecond
-	// bystanderWait is how long a third writer waits for the writers of two concurrent versions to settle them.
+	// bystanderWait is how long a third writer waits for the writers of two concurrent versions to replace those
+	// versions with one.
 	bystanderWait = time.Second
 	roundPause    = time.Millisecond
 	roundPauseMax = 20 * time.Millisecond
@@ -29,8 +30,9 @@ var (
 	DeleteKey = errors.New("henge: delete the key")
 )
 
-// Update reads the key, and writes what change returns for it. If somebody else writes in between, Update starts again,
-// so change may run several times. An error of change ends the update, unless it is [KeepKey] or [DeleteKey].
+// Update reads the key, and writes what the function `change` returns for it. If somebody else writes in between,
+// Update starts again, so the function may run several times. An error of the function ends the update, unless it is
+// [KeepKey] or [DeleteKey].
 //
 // A [Resolver] first merges concurrent values. The value keeps its expiry, unless a [TTL] is given.
 func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]byte, error),
@@ -67,23 +69,28 @@ func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]by
 	}
 }
 
-// An updatePlan makes the decisions of Update, without I/O. All SDKs share its rules, because the writers of a key
-// settle their concurrent versions by them. client/src/calls/update_plan.h explains the rules.
+// An updatePlan makes the decisions of Update, without I/O. All SDKs share its rules, because the writers of a key rely
+// on these rules to agree on how to resolve concurrent versions. client/src/calls/update_plan.h explains the rules.
 //
-// A step returns a write to send, or the receipt of the update. If it returns neither, the key must be read again.
+// Each step (a method such as onRead) returns a write to send, or the receipt of the update. If it returns neither, the
+// key must be read again.
 type updatePlan struct {
 	*settings
 	change             func(Read) ([]byte, error)
 	isStrict, isLeased bool
-	sought             [2]uint64 // The op id of written, or of a refused write whose version may still appear.
-	written            *Receipt  // The last applied write that had concurrent versions.
-	lastSeen           Seen      // The context that the last write was sent with.
-	awaited            Seen      // The context of concurrent versions that their writers may still resolve.
+	// The operation id whose value reads look for: that of the write in `written`, or of a refused write that may still
+	// show up.
+	sought   [2]uint64
+	written  *Receipt // The last applied write that had concurrent versions.
+	lastSeen Seen     // The context that the last write was sent with.
+	// The context of the concurrent versions for which this update waits, since their writers may still resolve them.
+	awaited Seen
 
 	settledBy, leftOutAfter, unseenAt, lastStepAt time.Time
 }
 
-// onRead decides what follows a read. own is the position of the sought write's value, from 1, or 0 if it is absent.
+// onRead decides what follows a read. `own` is the position, counted from 1, of this update's own value (see the field
+// `sought`) among the values read, or 0 if that value is absent.
 func (p *updatePlan) onRead(read Read, own int, now time.Time) (*pb.Request, *Receipt, error) {
 	if own == 0 {
 		p.unseenAt = p.lastStepAt
@@ -101,7 +108,8 @@ func (p *updatePlan) onRead(read Read, own int, now time.Time) (*pb.Request, *Re
 	case p.written != nil && (replaced || isNewest || !conflict):
 		receipt := *p.written
 		if receipt.Siblings = len(read.Values); own == 1 && !conflict {
-			receipt.Seen = read.Seen // Only in this case does read.Seen cover no value that change has never seen.
+			// The key has only this update's value, so read.Seen covers no value that the caller has not seen.
+			receipt.Seen = read.Seen
 		}
 		return nil, &receipt, nil
 	case conflict && merges:
@@ -123,7 +131,8 @@ func (p *updatePlan) onRead(read Read, own int, now time.Time) (*pb.Request, *Re
 	return p.decide(read.only(2-own), false)
 }
 
-// isSloppyLease reports whether the last write had a lease, although others may write the key without one.
+// isSloppyLease reports whether the last write held the key's lease in sloppy (not strict) mode, in which others may
+// still write the key without the lease.
 func (p *updatePlan) isSloppyLease() bool { return p.isLeased && !p.isStrict }
 
 func (p *updatePlan) awaits(read Read, own int, now time.Time) bool {

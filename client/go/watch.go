@@ -35,12 +35,14 @@ func (c *Client) WatchPrefix(ctx context.Context, prefix string, options ...Opti
 }
 
 type watcher struct {
-	client   *Client
-	request  *pb.WatchRequest
-	yield    func(State, error) bool
-	present  map[string]State
-	unnamed  map[string]State // The known keys that the incoming snapshot has not listed yet.
-	beginBy  time.Time        // The deadline for the next part of the first snapshot. Zero once that has ended.
+	client  *Client
+	request *pb.WatchRequest
+	yield   func(State, error) bool
+	present map[string]State
+	// The known keys that the incoming snapshot has not listed yet. Those left at its end were deleted.
+	unnamed map[string]State
+	// The deadline for the next part of the first snapshot. Zero once that snapshot is complete.
+	beginBy  time.Time
 	failures int
 }
 
@@ -56,7 +58,8 @@ func (c *Client) watch(ctx context.Context, key string, isPrefix bool) iter.Seq2
 	}
 }
 
-// run follows the watch at one node after another. It returns nil once the caller has left its loop.
+// run reads the watch from one node, and moves to another node after each failure. It returns nil once the caller has
+// left its range loop.
 func (w *watcher) run(ctx context.Context) error {
 	cluster := w.client.cluster
 	for tried := []string(nil); ; w.failures++ {
@@ -78,7 +81,7 @@ func (w *watcher) run(ctx context.Context) error {
 	}
 }
 
-// follow reads the watch at one node until that fails. It returns nil once the caller has left its loop.
+// follow reads the watch from one node until the stream fails. It returns nil once the caller has left its range loop.
 func (w *watcher) follow(ctx context.Context, to choice) *failure {
 	ctx, cancel := context.WithCancel(to.outgoing(ctx))
 	defer cancel()
@@ -128,7 +131,8 @@ func (w *watcher) take(reply *pb.WatchReply) bool {
 	return true
 }
 
-// apply yields a state only if it differs from the known one, because each new connection repeats a snapshot.
+// apply yields a key's state only if it differs from the state last yielded, because each new connection starts with a
+// snapshot of all watched keys.
 func (w *watcher) apply(state State) bool {
 	known := w.present[state.Key]
 	if slices.EqualFunc(known.Values, state.Values, bytes.Equal) && (known.Version == state.Version || !state.Exists()) {

@@ -9,23 +9,24 @@ from collections.abc import Iterable
 
 OLDER_FILES = "scripts/checks/older_files.txt"
 _BY_PROTOC = re.compile(r"_pb2(_grpc)?\.pyi?$")
-_OF_A_RELEASE = re.compile(r"tests/golden/\d+\.\d+/")  # copies that never change
+_OF_A_RELEASE = re.compile(r"tests/golden/\d+\.\d+/")  # Files kept from a release, which never change.
 _QUOTED_INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
 
 @dataclasses.dataclass
 class NewFiles:
-    """Paths from the top of the tree."""
+    """The files to lint, by language. Paths are relative to the top of the tree."""
 
     cpp: list[str] = dataclasses.field(default_factory=list)
     python: list[str] = dataclasses.field(default_factory=list)
     shell: list[str] = dataclasses.field(default_factory=list)
-    # Entries of the list whose file is gone: it would be taken for a new one in its new place.
+    # The entries of older_files.txt whose file no longer exists. If such a file has moved, it would be mistaken for a
+    # new file.
     gone: list[str] = dataclasses.field(default_factory=list)
 
     @property
     def typed_python(self) -> list[str]:
-        """Tests need no annotations."""
+        """The Python files that mypy checks: all but the tests, which need no annotations."""
         return [path for path in self.python if "tests" not in path.split("/")]
 
 
@@ -55,7 +56,7 @@ def find(top: str) -> NewFiles:
 
 
 def _sources_by_unit(top: str, build: str) -> list[tuple[dict[str, str], list[str]]]:
-    """Each compile command of the build, with the sources of the tree that it compiles."""
+    """Returns each compile command of the build, with the sources of the tree that it compiles."""
     units = []
     for entry in json.loads(_read(os.path.join(build, "compile_commands.json"))):
         is_unity = os.path.basename(entry["file"]).startswith("unity_")
@@ -65,7 +66,7 @@ def _sources_by_unit(top: str, build: str) -> list[tuple[dict[str, str], list[st
 
 
 def _reached(top: str, sources: Iterable[str]) -> set[str]:
-    """The sources, and all files of the tree that they include, also through others."""
+    """Returns the sources, and all files of the tree that they include, directly or indirectly."""
     seen = set(sources)
     waiting = list(seen)
     while waiting:
@@ -78,14 +79,18 @@ def _reached(top: str, sources: Iterable[str]) -> set[str]:
 
 
 def write_units(top: str, build: str, cpp: list[str]) -> tuple[list[dict[str, str]], list[str]]:
-    """Writes translation units that hold only the files `cpp`, since parsing the libraries' headers for each file alone
-    would take ten times as long. Returns their compile commands, and the files that the build doesn't compile."""
+    """Writes translation units that together include only the files in `cpp`.
+
+    Linting each file alone would take ten times as long, because the libraries' headers would be parsed each time.
+    Returns the compile commands of the units, and the files that the build doesn't compile.
+    """
     units = _sources_by_unit(top, build)
     left = set(cpp)
     parts = [[path for path in sources if path in left] for _, sources in units]
     for part in parts:
         left -= _reached(top, part)
-    # A header that only older sources include goes into a unit with their flags.
+    # A new header that only older (unlinted) sources include goes into the unit that has the compiler flags of those
+    # sources.
     for part, (_, sources) in zip(parts, units, strict=True):
         headers = left & _reached(top, sources) if left else set()
         part += sorted(headers)

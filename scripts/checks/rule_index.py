@@ -1,4 +1,4 @@
-"""The page that lists each numbered rule, with the note that states it and the sources that assert it."""
+"""Makes the page that lists each numbered rule, with the design note that states it and the sources that assert it."""
 
 import os
 import re
@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 PAGE = "docs/internals/design/rules.md"
 KINDS = {"P": "Stores, replicas and members", "T": "Terms, typed buckets and caches", "S": "Sites"}
 _ROW = re.compile(r"^\| \*\*([PTS])(\d+)\*\* *([^|]*?) *\|", re.M)
-# The comment stands above the assertion or behind it.
+# Matches a HENGE_CHECK with its comment, which may name a rule. The comment is on the line above, or trails the check.
 _ASSERTION = re.compile(r"(?:^ *//.*\n)? *HENGE_CHECK\([^;]*;.*", re.M)
 _HEAD = """# Index of rules
 
@@ -19,7 +19,7 @@ That note also lists the hazards, with H.
 
 
 def rows(documents: Mapping[str, str]) -> Iterator[tuple[str, int, str, str]]:
-    """The letter, the number, the name and the note of each rule."""
+    """Yields the letter, the number and the name of each rule, and the path of the design note that states it."""
     for path, text in documents.items():
         if path.startswith("docs/internals/design/"):
             for letter, number, name in _ROW.findall(text):

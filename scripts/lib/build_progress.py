@@ -14,12 +14,12 @@ from pathlib import Path
 from progress import Progress
 
 STEP_PREFIX = "step: "
-# Rough seconds of a slow core. Only their ratios matter.
+# The estimated costs of build steps, roughly in seconds on a slow core. Only their ratios matter.
 LINK_COST = 0.3
 PRECOMPILED_COST = 13.0
 SINGLE_SOURCE_COST = 4.0
 SOURCE_BYTES_PER_SECOND = 12_000
-# Coroutines and tests become much more code than their text.
+# Sources with coroutines or tests compile more slowly per byte, because they expand into much more code.
 COROUTINE_BYTES_PER_SECOND = 7_500
 TEST_BYTES_PER_SECOND = 4_500
 HEADER_BYTES_PER_SECOND = 48_000
@@ -35,7 +35,7 @@ def text_of(file: Path) -> str:
 
 
 def included_by(file: Path) -> set[Path]:
-    """Only the files of this tree. The others are precompiled."""
+    """Returns the files of this tree that `file` includes. Headers from outside the tree are precompiled."""
     return {TOP / name for name in re.findall(r'#include "(.*)"', text_of(file)) if (TOP / name).is_file()}
 
 
@@ -67,7 +67,8 @@ def cost_of(build: Path, step: str) -> float:
 
 
 def planned_steps(build: Path, targets: list[str]) -> list[str]:
-    # A dry run of build.ninja itself ends at the step that would write that file again.
+    # A dry run of build.ninja itself would stop at the step that regenerates build.ninja. So run a file that only
+    # includes it.
     with tempfile.NamedTemporaryFile("w", encoding="utf-8", suffix=".ninja") as plan:
         print("include build.ninja", file=plan, flush=True)
         dry = subprocess.run(["ninja", "-n", "-f", plan.name, *targets], cwd=build, capture_output=True, text=True,
@@ -76,7 +77,10 @@ def planned_steps(build: Path, targets: list[str]) -> list[str]:
 
 
 def spent_s(log: Path, offset: int) -> float:
-    """Of the steps that ninja has logged behind `offset`. A step with several outputs has several lines."""
+    """Returns the total seconds of the steps in ninja's log after byte `offset`.
+
+    A step with several outputs has several lines in the log, but counts once.
+    """
     lines = log.read_bytes()[offset:].splitlines() if log.exists() else []
     spans = {(int(span[1]), int(span[2])) for line in lines if (span := re.match(rb"(\d+)\t(\d+)\t", line))}
     return sum(end_ms - begin_ms for begin_ms, end_ms in spans) / 1000

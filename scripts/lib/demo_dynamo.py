@@ -19,7 +19,8 @@ def say(text: str) -> None:
 
 class DynamoCluster(clusters.HengeCluster):
     def _bench_command(self) -> list[str]:
-        # The probe for readiness would else drop a bucket, whose keys a node counts for a while.
+        # Without --in-place, the readiness probe would create and drop a bucket. A node still counts the keys of a
+        # dropped bucket for a while.
         return [*super()._bench_command(), "--in-place"]  # type: ignore[no-untyped-call]
 
 
@@ -71,7 +72,7 @@ class DynamoDemo:
         return seen[0]
 
     def _read_cart(self, wanted: list[str]) -> str:
-        """Returns the context of the read."""
+        """Reads and prints the cart, and checks that it has the values `wanted`. Returns the read's causal context."""
         read = self._cluster.run(["get", "cart"], TIMEOUT_S)
         values = sorted(one["value"] for one in read["values"])
         say(f"   henge {'get cart':<44} {'two siblings: ' if len(values) == 2 else ''}{' and '.join(values)}")

@@ -15,7 +15,7 @@ def say(text: str) -> None:
 
 
 class RedisDemo:
-    """The node that dies is the one that runs the commands. The clients talk to another one."""
+    """Kills the node that runs the commands (the sequencer), while the clients are connected to another node."""
 
     def __init__(self, cluster: redis_clusters.HengeRedisCluster) -> None:
         self._cluster = cluster

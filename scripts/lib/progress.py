@@ -1,4 +1,4 @@
-"""Tells how far a long task is, in whole lines that also suit a log."""
+"""Reports the progress of a long task, in whole lines that also suit a log."""
 
 import sys
 import threading
@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 
 PAUSE_S = 30
-# Before this part of the work is done, an estimate would be a guess.
+# The time left is shown only once this fraction of the work is done. An earlier estimate would be a guess.
 ESTIMATE_FROM = 0.04
 
 
@@ -15,9 +15,10 @@ def duration(seconds: float) -> str:
 
 
 class Progress:
-    """Prints a line twice a minute within its `with`. `steps` have a name, which may repeat, and a relative time.
+    """Prints a progress line twice a minute during a with block.
 
-    `at_once` steps run side by side. `spent_s` returns the seconds that the finished steps have taken together.
+    Each of `steps` is a name, which may repeat, and a relative duration. `at_once` is the number of steps that run in
+    parallel. `spent_s` returns the seconds that the finished steps have taken together.
     """
 
     def __init__(self, noun: str, steps: list[tuple[str, float]], at_once: int, spent_s: Callable[[], float]) -> None:
@@ -48,7 +49,8 @@ class Progress:
         part = min(1.0, sum(self._done) / (sum(cost for _, cost in self._steps) or 1))
         if part < ESTIMATE_FROM:
             return text
-        # The steps that are under way have done a part of their work. At most half of all that is left counts so.
+        # Extrapolate from the finished steps, and subtract the time that the running steps have already had. Subtract
+        # at most half of the estimate.
         spent_s = self._spent_s() / self._at_once
         open_s = spent_s * (1 - part) / part
         return f"{text}, about {duration(max(open_s - max(elapsed_s - spent_s, 0), open_s / 2))} left"

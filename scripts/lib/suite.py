@@ -14,23 +14,26 @@ from typing import Any
 
 from progress import Progress
 
-# Seconds of a test that has not run in this build, by its label.
+# The assumed duration in seconds of a test that has not yet run in this build, by its ctest label.
 USUAL_COSTS = {"cluster": 1.3, "check": 0.6, "consumer": 7.0, "sim": 1.5, "model": 2.0}
 UNIT_TEST_COST = 0.1
-# Such a test is a whole file of cases.
+# The assumed duration of a cluster test that is a script, which runs a whole file of test cases.
 CLUSTER_SCRIPT_COST = 6.5
 _RESULT = re.compile(r" *\d+/\d+ Test +#\d+: (.*?) \.* *(\*\*\*\w+|Passed)")
 
 
 def listed_tests(build: Path, arguments: list[str]) -> list[tuple[str, dict[str, Any]]]:
-    """The name and the properties of each test that ctest would run."""
+    """Returns the name and the properties of each test that ctest would run."""
     shown = subprocess.run(["ctest", "--show-only=json-v1", *arguments], cwd=build, stdout=subprocess.PIPE, check=True)
     return [(test["name"], {one["name"]: one["value"] for one in test.get("properties", [])})
             for test in json.loads(shown.stdout)["tests"]]
 
 
 def names_in_source(text: str) -> Iterator[str]:
-    """ctest learns these names only from the built program. Those with a parameter end before it."""
+    """Yields the names of the GoogleTest tests in a source, which ctest learns only from the built program.
+
+    The name of a parameterized test is cut off before the parameter.
+    """
     for suite, name in re.findall(r"\b(?:TYPED_)?TEST(?:_[FP])?\(\s*(\w+),\s*(\w+)", text):
         yield f"{suite}.{name}"
         for prefix in re.findall(rf"_SUITE_P\(\s*(\w+),\s*{suite}\b", text):
@@ -38,7 +41,10 @@ def names_in_source(text: str) -> Iterator[str]:
 
 
 def targets_for(pattern: str, programs: dict[str, list[str]], listed: Iterable[str]) -> set[str]:
-    """`programs` has the names in the sources of each program of GoogleTest."""
+    """Returns the build targets that the tests matching `pattern` need.
+
+    `programs` maps each GoogleTest program to the test names in its sources. `listed` has the names that ctest knows.
+    """
     wanted = re.compile("|".join([pattern, re.sub(r"(\.\w+/)\w+", r"\1", pattern)]))
     targets = {program for program, names in programs.items() if any(map(wanted.search, names))}
     for name in filter(wanted.search, listed):
@@ -84,7 +90,7 @@ def costs_of(build: Path, tests: list[tuple[str, dict[str, Any]]]) -> list[tuple
 
 
 def skips_in(log: str) -> list[str]:
-    """The tests that GoogleTest, unittest or a script has skipped, each with its reason."""
+    """Returns the tests that GoogleTest, unittest or a script has skipped, each with its reason."""
     of_gtest = re.findall(r"(?m): Skipped\n(.*)\n+\[  SKIPPED \] (\S+)", log)
     of_unittest = re.findall(r"(?m)^\w+ \(__main__\.(\S+)\) \.\.\. skipped .(.*).$", log)
     of_scripts = re.findall(r"(?m)^skipped: (\S+): (.*)", log)

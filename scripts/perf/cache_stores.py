@@ -1,4 +1,4 @@
-"""Caches of one size on loopback: three nodes of Henge, Valkey with two replicas and no log, or one memcached."""
+"""Caches of equal size on loopback: three Henge nodes, Valkey with two replicas and no AOF, or one memcached."""
 
 import os
 import pwd
@@ -24,7 +24,7 @@ class HengeCache(HengeRedisCluster):
 class ValkeyCache(ValkeyCluster):
     def __init__(self, folder: str, build: str, mebibytes: int, policy: str) -> None:
         ValkeyCluster.__init__(self, folder, build)
-        # Its backlog counts towards the bound, and has 10 MiB by default.
+        # Valkey's replication backlog counts towards maxmemory, so shrink it from its default of 10 MiB.
         self._cache = [f"maxmemory {mebibytes}mb", f"maxmemory-policy {policy}", "repl-backlog-size 1mb"]
 
     @property
@@ -60,7 +60,7 @@ class MemcachedServer(clusters.Cluster):
 
 
 class CacheConnection(Connection):
-    """Pipelines of one kind of command."""
+    """A connection that reads or stores many cache keys in one pipeline."""
 
     def missing(self, keys: Sequence[bytes]) -> list[bytes]:
         replies = self._served([(b"GET", key) for key in keys])

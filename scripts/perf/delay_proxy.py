@@ -1,4 +1,4 @@
-"""A port on loopback that passes connections on to another, late, and counts their bytes."""
+"""A TCP proxy on loopback that delays the bytes that it forwards, and counts them."""
 
 import asyncio
 import contextlib
@@ -12,7 +12,7 @@ CHUNK_BYTES = 1 << 18
 
 
 class DelayProxy:
-    """A context manager. It runs in a process of its own, so that it doesn't wait for the script's threads."""
+    """The proxy, as a context manager. It has its own process, so that the calling script's threads don't delay it."""
 
     def __init__(self, delay_s: float) -> None:
         self._delay_s = delay_s
@@ -38,18 +38,18 @@ class DelayProxy:
         self._target.value = port
 
     def narrow(self, bytes_per_second: int) -> None:
-        """For all connections and both directions together; 0 ends it."""
+        """Limits the bandwidth of all connections and both directions together. 0 removes the limit."""
         self._rate.value = bytes_per_second
 
     def set_cut(self, is_cut: bool) -> None:
-        """While it is cut, each connection ends with its next bytes."""
+        """Breaks or heals the link. While the link is broken, a connection is closed as soon as it carries bytes."""
         self._is_cut.value = is_cut
 
     def pin(self, core: int) -> None:
         os.sched_setaffinity(self._process.pid or 0, {core})
 
     def passed_bytes(self) -> int:
-        """In both directions."""
+        """Returns the bytes forwarded so far, in both directions together."""
         return int(self._bytes.value)
 
     async def _serve(self) -> None:

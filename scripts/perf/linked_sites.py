@@ -1,4 +1,4 @@
-"""Two sites of three nodes, 80 ms apart. Each site has one core, and the caller shares that of the first."""
+"""Two sites of three nodes, 80 ms apart. Each site has one core, and this process shares the first site's core."""
 
 import contextlib
 import os
@@ -17,7 +17,7 @@ class Site(HengeRedisCluster):
         self.name = name
         HengeRedisCluster.__init__(self, folder, build)
         self._dial = dial
-        self.port = 0  # the Redis port of the shared database's sequencer
+        self.port = 0  # The Redis port of the node that runs the shared database's commands (its sequencer).
 
     def _command(self, i: int) -> list[str]:
         return [*HengeRedisCluster._command(self, i), "--site-listen=127.0.0.1:0", f"--site-dial={self._dial}"]

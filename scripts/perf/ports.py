@@ -1,16 +1,16 @@
-"""Ports of 127.0.0.1 that stay with one process, also before their server starts and while it is stopped."""
+"""Reserves ports of 127.0.0.1 for one process. A port stays reserved even while no server listens on it."""
 
 import errno
 import os
 import socket
 import threading
 
-# They lie below the range of outgoing connections.
+# The first port of each block. The blocks lie below the kernel's ephemeral ports, which outgoing connections use.
 BLOCKS = range(21000, 32000, 50)
 
 
 def _bind(port: int) -> socket.socket | None:
-    """A socket on the port, or None if the port is in use."""
+    """Returns a socket bound to the port, or None if the port is in use."""
     bound = socket.socket()
     try:
         bound.bind(("127.0.0.1", port))
@@ -25,8 +25,8 @@ def _bind(port: int) -> socket.socket | None:
 class PortPool:
     """Hands out each port once. Any thread may use it.
 
-    It claims a block of ports by binding the first one, so the pools of other processes pass over that block. The
-    kernel ends the claims with the process.
+    The pool reserves a block of ports by binding the block's first port, so the pools of other processes skip that
+    block. The reservations end when the process exits.
     """
 
     def __init__(self) -> None:
@@ -36,7 +36,7 @@ class PortPool:
         self._lock = threading.Lock()
 
     def take(self, count: int) -> list[int]:
-        """Returns fewer ports if no block is left."""
+        """Returns `count` free ports, or fewer if no block of ports is left."""
         found: list[int] = []
         with self._lock:
             while len(found) < count and (self._ports or self._claim_block()):

@@ -16,7 +16,7 @@ def cli_command(port: int, *words: str) -> list[str]:
 
 
 def redis_cli(port: int, *words: str, text: str = "") -> str:
-    """What redis-cli prints. An error reply is a Failure."""
+    """Runs redis-cli, and returns what it prints. Raises Failure for an error reply."""
     done = subprocess.run(cli_command(port, "-e", *words), input=text, capture_output=True, text=True, check=False,
                           timeout=COMMAND_S)
     if done.returncode != 0:
@@ -25,13 +25,15 @@ def redis_cli(port: int, *words: str, text: str = "") -> str:
 
 
 def peer_program(name: str, build: str, package: str = "") -> str:
-    """The one in PATH, or else that of a conda-forge package (by default of this name),
-    which goes into the build folder."""
+    """Returns the path of the program `name`: from PATH if it is there, and otherwise as conda_program() does."""
     return shutil.which(name) or conda_program(name, build, package)
 
 
 def conda_program(name: str, build: str, package: str = "") -> str:
-    """As peer_program, even if PATH has one of this name."""
+    """Returns the path of the program `name` from conda-forge, and ignores PATH.
+
+    Installs `package` (by default `name`) into the build folder if it is not there yet.
+    """
     prefix = os.path.abspath(os.path.join(build, "peers", package.replace("=", "-") or name))
     path = os.path.join(prefix, "bin", name)
     if os.path.exists(path):
@@ -57,14 +59,17 @@ class HengeRedisCluster(clusters.HengeCluster):
         return [*clusters.HengeCluster._command(self, i), "--resp-listen", f"127.0.0.1:{self.redis_ports[i]}"]
 
     def sequencer(self) -> int:
-        """The node that runs the commands of database 0."""
+        """Returns the number of the node that runs the commands of database 0."""
         for port in self.redis_ports:
             redis_cli(port, "DEL", "any")
         return int(self.run(["--bucket", "redis-0", "explain", "any"], COMMAND_S)["sequencer"].removeprefix("n")) - 1
 
 
 class PrimaryWithReplicas(clusters.Cluster):
-    """All three sync each write. The primary answers after its own sync, and doesn't wait for the replicas."""
+    """A primary and two replicas, which all sync each write to disk.
+
+    The primary answers after its own sync, and doesn't wait for the replicas.
+    """
 
     program = ""
 

@@ -17,17 +17,18 @@ from .redis_clusters import HengeRedisCluster
 from .redis_compare import Ratios, Sample, Samples, Stage, benchmark, median_rate, timed
 from .redis_connection import Connection
 
-MEMBER = "m:__rand_int__"  # redis-benchmark puts 12 digits there
+MEMBER = "m:__rand_int__"  # redis-benchmark replaces __rand_int__ with 12 digits.
 BOARD_COMMANDS = {"ZADD": f"ZADD {{}} __rand_int__ {MEMBER}", "ZINCRBY": f"ZINCRBY {{}} 1 {MEMBER}",
                   "ZRANK": f"ZRANK {{}} {MEMBER}", "top ten": "ZREVRANGE {} 0 9 WITHSCORES"}
 QUEUE = "LPUSH with RPOP"
 QUEUE_FLOORS = {"valkey": 1 / 3, "kvrocks": 3.0}
-GROWTH_FLOOR = 0.5  # of the rate on the large board, divided by that on the small one
+GROWTH_FLOOR = 0.5  # The least acceptable ratio of the rate on the large leaderboard to the rate on the small one.
 TINY_BOARD = 100
 MEMBERS_OF_ONE_FILL = 1000
 SLOW_READ_MS = 10
 TAKEOVER_S_MAX = 60
-DELETION_STAGES = 5  # other keys are watched for the time of so many stages
+# After DEL, another key's latency is measured for this many times the duration of one benchmark stage.
+DELETION_STAGES = 5
 PROBE_PAUSE_S = 0.002
 
 
@@ -53,7 +54,8 @@ def fill_board(port: int, size: int) -> None:
 def measure_board(port: int, workload: str, size: int, arguments: argparse.Namespace) -> Sample:
     words = BOARD_COMMANDS[workload].format(board(size)).split()
     clients = arguments.clients[0]
-    # If a store counts a rank by walking, one request of each client would take many seconds.
+    # If a store computes a rank by iterating over the members, even one request per client would take many seconds. So
+    # use fewer clients.
     if workload == "ZRANK" and benchmark(port, words, 3, 1, 1, size).p50_ms > SLOW_READ_MS:
         clients = min(clients, os.cpu_count() or 1)
         print(f"{workload} of {size:,} is slow: only {clients} clients", file=sys.stderr)
@@ -78,7 +80,7 @@ def measure_queue(port: int, pipeline: int, arguments: argparse.Namespace) -> Sa
 
 
 def await_board(port: int, size: int) -> float:
-    """The time at which the whole board has answered."""
+    """Waits until ZCARD reports all `size` members of the leaderboard, and returns the monotonic time."""
     deadline = time.monotonic() + TAKEOVER_S_MAX
     with Connection(port) as connection:
         while (reply := connection.call("ZCARD", board(size))) != b":%d\r\n" % size:
@@ -131,7 +133,10 @@ def measure_deletion(port: int, size: int, seconds: float) -> dict[str, float]:
 
 
 def memory_of(cluster: redis_compare.Store) -> dict[str, float]:
-    """Of the sequencer or the primary. Another owner shows how much of it is the buffers of the store."""
+    """Returns the memory use of the node that runs the commands: Henge's sequencer, or the other store's primary.
+
+    For Henge it adds the memory of another replica, which shows how much is due to the storage engine's buffers.
+    """
     if not isinstance(cluster, HengeRedisCluster):
         return {"resident memory": proc.resident_bytes(cluster.pids[0])}
     node = cluster.sequencer()
@@ -180,7 +185,7 @@ def ratios_of(samples: Samples, small: int, large: int) -> Ratios:
 
 
 def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
-    """The exit status."""
+    """Runs the suite, prints its results, and returns the exit status."""
     sizes = arguments.keys // 100, arguments.keys
     samples: Samples = {}
     versions = {}

@@ -17,7 +17,7 @@ PEERS: dict[str, type[redis_clusters.PrimaryWithReplicas]] = {"valkey": redis_cl
                                                               "kvrocks": redis_clusters.KvrocksCluster}
 PIPELINES = (1, 16)
 WORKLOADS = ("SET", "GET", "INCR", "INCR one key")
-# The least that Henge's rate may be, divided by that of the peer.
+# The least acceptable ratio of Henge's rate to that of another store, by store and workload.
 FLOORS = {"valkey": {"SET": 0.5, "GET": 0.5, "INCR": 0.5}, "kvrocks": {"SET": 4.0, "INCR": 4.0}}
 KEYS_OF_ONE_FILL = 500
 LOAD_S_MAX = 600
@@ -34,28 +34,34 @@ class Sample:
 
 Store = redis_clusters.HengeRedisCluster | redis_clusters.PrimaryWithReplicas
 Stage = tuple[str, int]  # a workload and a pipeline depth
-Samples = dict[str, dict[Stage, list[Sample]]]  # by system
-Ratios = list[tuple[str, Stage, float, float | None]]  # what Henge's rate is divided by, where, the ratio, its floor
+Samples = dict[str, dict[Stage, list[Sample]]]  # The samples of all rounds, by the name of the store and the stage.
+# Each entry has the name of what Henge is compared with, the stage, the ratio of the rates, and the least acceptable
+# ratio (None if there is none).
+Ratios = list[tuple[str, Stage, float, float | None]]
 STAGES: list[Stage] = [(workload, pipeline) for workload in WORKLOADS for pipeline in PIPELINES]
 
 
 def benchmark(port: int, words: list[str], requests: int, clients: int, pipeline: int, keys: int) -> Sample:
-    """Each __rand_int__ in the words becomes a number below `keys`."""
+    """Runs redis-benchmark with the command `words`, in which each __rand_int__ becomes a number below `keys`."""
     done = subprocess.run(
         [processes.need_program("redis-benchmark", "redis-tools"), "-h", "127.0.0.1", "-p", str(port), "--csv",
          "-c", str(clients), "-P", str(pipeline), "-n", str(requests), "-r", str(keys), *words],
         capture_output=True, text=True, check=False, timeout=LOAD_S_MAX)
-    # It ends at the first error reply.
+    # redis-benchmark exits with a failure at the first error reply.
     if done.returncode != 0:
         raise processes.Failure(f"redis-benchmark, {words[0]}: {done.stderr.strip()}")
     row = next(csv.DictReader(line for line in done.stdout.splitlines() if line.startswith('"')))
-    if row["rps"] == "inf":  # it counts whole milliseconds
+    if row["rps"] == "inf":  # The run was too short: redis-benchmark measures whole milliseconds.
         return benchmark(port, words, 10 * requests, clients, pipeline, keys)
     return Sample(float(row["rps"]), float(row["p50_latency_ms"]), float(row["p99_latency_ms"]))
 
 
 def timed(run: Callable[[int], Sample], least: int, requests: int, arguments: argparse.Namespace) -> Sample:
-    """redis-benchmark takes a number of requests, not a time. So the warm-up finds the rate, from `requests` on."""
+    """Calls `run` with as many requests as take about `arguments.seconds`, and at least `least`.
+
+    redis-benchmark takes a number of requests, not a time. So warm-up runs, the first with `requests` requests, measure
+    the rate beforehand.
+    """
     warmed_s = 0.0
     while True:
         rate = run(requests).ops_per_s
@@ -103,7 +109,7 @@ class Load:
 
 
 def end_at_once(cluster: clusters.Cluster) -> None:
-    """All nodes must have lived until now. An orderly end would only cost time."""
+    """Checks that no node has died, and then kills all nodes. An orderly shutdown would only cost time."""
     cluster.check()
     for i in range(cluster.size):
         cluster.kill(i)
@@ -114,7 +120,7 @@ def new_store(name: str, folder: str, arguments: argparse.Namespace) -> Store:
 
 
 def port_of(cluster: Store, arguments: argparse.Namespace) -> int:
-    """The one that the clients talk to."""
+    """Returns the port that the benchmark's clients connect to."""
     if isinstance(cluster, redis_clusters.HengeRedisCluster):
         return cluster.redis_ports[(cluster.sequencer() + int(arguments.forwarded)) % cluster.size]
     return int(cluster.client_ports[0])
@@ -163,7 +169,7 @@ def print_tables(samples: Samples, ratios: Ratios, versions: dict[str, str], arg
 
 
 def turns(names: list[str], rounds: int) -> Iterator[str]:
-    """Each system once in each round. They take turns at going first."""
+    """Yields each name once per round. The names take turns at going first."""
     for number in range(rounds):
         for name in names[number % len(names):] + names[:number % len(names)]:
             print(f"round {number + 1} of {rounds}: {name}", file=sys.stderr)
@@ -172,7 +178,7 @@ def turns(names: list[str], rounds: int) -> Iterator[str]:
 
 def in_turns(arguments: argparse.Namespace, folder: str,
              measure: Callable[[int, argparse.Namespace], dict[Stage, Sample]]) -> tuple[Samples, dict[str, str]]:
-    """The samples of all rounds, and the versions of the systems."""
+    """Returns the samples of all rounds, and the versions of the systems."""
     samples: Samples = {name: {} for name in arguments.systems}
     versions = {}
     for name in turns(arguments.systems, arguments.rounds):
@@ -185,7 +191,7 @@ def in_turns(arguments: argparse.Namespace, folder: str,
 
 
 def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
-    """The exit status."""
+    """Runs the suite, prints its results, and returns the exit status."""
     samples, versions = in_turns(arguments, folder, measure_strings)
     return report(samples, ratios_of(samples), versions, arguments, probe_us, {})
 

@@ -1,4 +1,7 @@
-"""The suite "kinds" of scripts/measure/compare: databases and caches, together and spread, beside the peers."""
+"""The suite "kinds" of scripts/measure/compare: Henge's databases and caches, compared with other stores.
+
+Each is measured with all its keys in one partition ("together"), and spread over the cluster.
+"""
 
 import argparse
 import contextlib
@@ -28,7 +31,11 @@ def is_cache(name: str) -> bool:
 
 
 def port_of_cache(cluster: HengeRedisCluster, forwarded: bool) -> int:
-    """`henge explain` refuses caches. But only the sequencer of a key counts its miss."""
+    """Returns the Redis port of the node that runs the cache's commands, or of the next node if `forwarded`.
+
+    `henge explain` refuses caches. So this function reads a missing key, and looks for the node that has counted the
+    miss.
+    """
     redis_cli(cluster.redis_ports[0], "GET", "any")
     for i, port in enumerate(cluster.redis_ports):
         if "keyspace_misses:1" in redis_cli(port, "INFO", "stats").split():
@@ -38,7 +45,7 @@ def port_of_cache(cluster: HengeRedisCluster, forwarded: bool) -> int:
 
 @contextlib.contextmanager
 def started(name: str, folder: str, arguments: argparse.Namespace) -> Iterator[tuple[Store, int]]:
-    """The running store, and the port that its clients talk to."""
+    """Starts the store `name`. Yields the store, and the port that its clients connect to."""
     if name in BUCKETS:
         with HengeRedisCluster(folder, arguments.build) as henge:
             henge.run(["bucket", "create", "redis-0", "--redis-db", "0", *BUCKETS[name]], COMMAND_S)
@@ -55,7 +62,10 @@ def started(name: str, folder: str, arguments: argparse.Namespace) -> Iterator[t
 
 
 def ratios_of(samples: Samples) -> Ratios:
-    """A database is compared with the peers that sync, and a cache with the one that doesn't."""
+    """Returns the ratios of Henge's rates to those of the other stores.
+
+    A database is compared with the stores that sync writes to disk, and a cache with the store that doesn't.
+    """
     return [(f"{peer}, as {name.removeprefix('henge ')}", stage,
              median_rate(samples[name][stage]) / median_rate(samples[peer][stage]), None)
             for name in samples if name in BUCKETS
@@ -64,7 +74,7 @@ def ratios_of(samples: Samples) -> Ratios:
 
 
 def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
-    """The exit status."""
+    """Runs the suite, prints its results, and returns the exit status."""
     variants = {"henge": list(BUCKETS), "valkey": ["valkey", VALKEY_WAITING, VALKEY_CACHE]}
     names = [name for system in arguments.systems for name in variants.get(system, [system])]
     samples: Samples = {name: {stage: [] for stage in STAGES} for name in names}

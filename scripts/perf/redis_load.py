@@ -1,6 +1,6 @@
 """A closed loop of SET or GET, for the loads that redis-benchmark can't make.
 
-That program can't end a pipeline with WAITAOF, and as a cluster client it needs hash tags in its keys. Here all
+redis-benchmark can't end a pipeline with WAITAOF, and as a cluster client it needs hash tags in its keys. Here all
 pipelines and their replies are made beforehand, so that Python adds little to the cost of the system calls.
 """
 
@@ -23,13 +23,13 @@ SLOTS = 16384
 SLOT_RANGE = re.compile(rb":(\d+)\r\n:(\d+)\r\n\*\d+\r\n\$\d+\r\n[^\r]*\r\n:(\d+)\r\n")
 OK = b"+OK\r\n"
 WAIT = b"*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$1\r\n1\r\n$1\r\n0\r\n"
-WAIT_REPLIES = (b"*2\r\n:1\r\n:1\r\n", b"*2\r\n:1\r\n:2\r\n")  # The second replica may have synced too.
+WAIT_REPLIES = (b"*2\r\n:1\r\n:1\r\n", b"*2\r\n:1\r\n:2\r\n")  # WAITAOF asks for one replica, but two may have synced.
 KEYS_OF_ONE_FILL = 500
 READ_BYTES = 1 << 16
 
-Routes = dict[int, list[bytes]]  # The clients of each port use these keys.
-Exchange = tuple[bytes, tuple[bytes, ...]]  # A pipeline must get one of these replies.
-Span = tuple[float, float]  # A pipeline was sent and answered so many seconds after the start.
+Routes = dict[int, list[bytes]]  # For each port, the keys that its clients use.
+Exchange = tuple[bytes, tuple[bytes, ...]]  # The bytes of a pipeline, and the replies that count as correct for it.
+Span = tuple[float, float]  # When a pipeline was sent and when it was answered, in seconds after the start.
 
 
 def at_one_node(port: int, keys: int) -> Routes:
@@ -37,7 +37,7 @@ def at_one_node(port: int, keys: int) -> Routes:
 
 
 def by_slot(port: int, keys: int) -> Routes:
-    """Each key goes to the node that CLUSTER SLOTS names, as with a cluster client."""
+    """Assigns each key to the port that CLUSTER SLOTS names for it, as a cluster client does."""
     with Connection(port) as connection:
         ranges = SLOT_RANGE.findall(connection.call("CLUSTER", "SLOTS"))
     nodes = {slot: int(node) for first, last, node in ranges for slot in range(int(first), int(last) + 1)}
@@ -67,7 +67,10 @@ class _Client:
         self.link.sendall(pipeline)
 
     def receive(self) -> bool:
-        """Returns whether the reply is whole. A wrong one fails, since errors and misses would count as speed."""
+        """Reads from the socket, and returns whether the reply is complete.
+
+        Raises for a wrong reply, since quick errors and misses would inflate the measured rate.
+        """
         part = self.link.recv(READ_BYTES)
         if not part:
             raise processes.Failure("the server has closed a connection")
@@ -81,7 +84,7 @@ class _Client:
 
 
 class Load:
-    """The connections are divided evenly among the ports. With `waits`, each pipeline of writes ends with WAITAOF."""
+    """A load whose connections are divided evenly among the ports. With `waits`, write pipelines end with WAITAOF."""
 
     def __init__(self, routes: Routes, connections: int, value_size: int, waits: bool = False) -> None:
         self._routes = routes
@@ -103,7 +106,8 @@ class Load:
         with contextlib.ExitStack() as stack:
             clients = []
             for port in self._ports:
-                # It has no time-out, for which Python would poll before each call.
+                # The socket has no timeout, because with a timeout Python would call poll() before each send and
+                # receive.
                 link = stack.enter_context(socket.create_connection(("127.0.0.1", port)))
                 link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 clients.append(_Client(link, self._exchanges_of(stage, port)))
@@ -129,9 +133,10 @@ class Load:
 
 
 def sample_of(spans: list[Span], seconds: float, depth: int) -> Sample:
-    """A pipeline that outlasts the load counts by the share of its time that lies within it.
+    """Returns the rate and the latencies of a load that has run for `seconds`.
 
-    Once the writes stop, Valkey takes up to a second for the last WAITAOF. That time must not lower its rate.
+    A pipeline that ends later counts only by the fraction of its time that lies within the load. Once the writes stop,
+    Valkey takes up to a second for the last WAITAOF. That time must not lower its rate.
     """
     pipelines = sum(min(1, (seconds - sent) / (answered - sent)) for sent, answered in spans if sent < seconds)
     within = [span for span in spans if span[1] <= seconds] or spans

@@ -13,7 +13,7 @@ from .redis_connection import Connection
 
 LINE_S = 60
 JOBS_OF_ONE_REQUEST = 1000
-# Memory and disk are those of the node that has the most.
+# The columns for memory and disk show the highest value of any node.
 COLUMNS = ("second", "jobs/s", "p50 ms", "p99 ms", "longest ms", "memory MiB", "disk MiB")
 
 
@@ -33,7 +33,7 @@ class Queue:
         return head + os.urandom(max(0, self._job_bytes - len(head)))
 
     def move(self, count: int) -> range:
-        """Pushes and pops so many jobs in one pipeline. Checks the popped ones, and returns their numbers."""
+        """Pushes and pops `count` jobs in one pipeline. Checks the popped jobs, and returns their numbers."""
         numbers = range(self.moved, self.moved + count)
         replies = self._connection.pipeline([command for number in numbers for command in (
             ("LPUSH", "jobs", self._job(self._backlog + number)), ("RPOP", "jobs"))])
@@ -45,7 +45,10 @@ class Queue:
 
 
 def lines_of(cluster: redis_compare.Store, queue: Queue, arguments: argparse.Namespace) -> Iterator[list[float]]:
-    """A latency counts from when the job was due, so a store that falls behind can't hide it."""
+    """Moves jobs at a fixed rate, and yields a row of COLUMNS every LINE_S seconds.
+
+    A latency counts from when the job was due, so it includes the delay of a store that falls behind.
+    """
     begun, now = time.monotonic(), 0.0
     for line in range(math.ceil(arguments.seconds / LINE_S)):
         since = now
@@ -61,11 +64,11 @@ def lines_of(cluster: redis_compare.Store, queue: Queue, arguments: argparse.Nam
                *(latencies_ms[int(share * (len(latencies_ms) - 1))] for share in (0.5, 0.99, 1)),
                max(map(proc.resident_bytes, cluster.pids)) / 2**20,
                max(map(cluster.disk_bytes, range(cluster.size))) / 2**20]
-        begun = time.monotonic() - now  # the time for this line is not the store's
+        begun = time.monotonic() - now  # Don't charge the store for the time spent on reporting this row.
 
 
 def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
-    """The exit status."""
+    """Runs the suite, prints its results, and returns the exit status."""
     lines = []
     for name in arguments.systems:
         with (redis_compare.new_store(name, folder, arguments) as cluster,

@@ -13,13 +13,13 @@ SHARES = ("readproportion", "updateproportion", "readmodifywriteproportion")
 WORKLOADS = {"YCSB A": (0.5, 0.5, 0), "YCSB B": (0.95, 0.05, 0), "YCSB C": (1, 0, 0), "YCSB F": (0.5, 0, 0.5)}
 STAGES: list[Stage] = [(name, 1) for name in WORKLOADS]
 FIELDS = 10
-# A record is one string: with hashes, go-ycsb counts a failed read as a good one.
+# Each record is stored as one Redis string, because with hashes go-ycsb counts a failed read as a success.
 PROPERTIES = {"workload": "core", "requestdistribution": "zipfian", "redis.datatype": "string", "fieldcount": FIELDS,
               "writeallfields": "true", "redis.max_retries": -1, "outputstyle": "json"}
 
 
 def sample_of(output: str) -> Sample:
-    """From what go-ycsb prints. It ends with status 0 although operations have failed."""
+    """Parses the output of go-ycsb. Raises if operations have failed, because go-ycsb exits with 0 even then."""
     reports = [line for line in output.splitlines() if line.startswith("[{")]
     if not reports:
         raise processes.Failure(f"go-ycsb printed no result:\n{output[-500:]}")
@@ -27,7 +27,7 @@ def sample_of(output: str) -> Sample:
     for name, row in rows.items():
         if name.endswith("_ERROR"):
             raise processes.Failure(f"go-ycsb: {row['Count']} times {name}")
-    # The total has both commands of a read with an update.
+    # TOTAL counts a read-modify-write as two commands, so the rate is scaled to count it once.
     total = rows["TOTAL"]
     share = 1 - int(rows.get("READ_MODIFY_WRITE", {"Count": 0})["Count"]) / int(total["Count"])
     return Sample(float(total["OPS"]) * share, int(total["50th(us)"]) / 1000, int(total["99th(us)"]) / 1000)
@@ -46,7 +46,7 @@ def measure(port: int, arguments: argparse.Namespace) -> dict[Stage, Sample]:
     records = max(1, arguments.keys // clients) * clients
     common: dict[str, object] = {"redis.addr": f"127.0.0.1:{port}", "threadcount": clients, "recordcount": records,
                                  "fieldlength": max(1, arguments.value_size // FIELDS)}
-    # Its Zipfian choice may name the record after the last one.
+    # Load a few extra records, because go-ycsb's Zipfian distribution may choose the record after the last one.
     run("load", common | {"recordcount": records + clients}, records)
     samples = {}
     for stage in STAGES:
@@ -57,7 +57,7 @@ def measure(port: int, arguments: argparse.Namespace) -> dict[Stage, Sample]:
 
 
 def compare(arguments: argparse.Namespace, folder: str, probe_us: float) -> int:
-    """The exit status."""
+    """Runs the suite, prints its results, and returns the exit status."""
     if shutil.which("go-ycsb") is None:
         raise processes.Failure("go-ycsb is missing: put it into PATH (docs/internals/TESTING.md, 'Benchmarks')")
     samples, versions = redis_compare.in_turns(arguments, folder, measure)

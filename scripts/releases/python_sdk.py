@@ -1,4 +1,4 @@
-"""Prints the interface of the Python SDK that PYTHONPATH leads to. A program of its own, since the SDK needs gRPC."""
+"""Prints the interface of the Python SDK on PYTHONPATH. It is a separate program, because the SDK needs gRPC."""
 
 import inspect
 import typing
@@ -11,7 +11,7 @@ PROTOCOLS = {"__init__", "__enter__", "__aenter__", "__iter__", "__aiter__", "__
 
 
 def parameters(name: str, function: Callable[..., object]) -> Iterator[str]:
-    """A line for each way to pass an argument, or to leave it out."""
+    """Yields a line for each way in which a caller can pass an argument of `function`, or leave it out."""
     for place, parameter in enumerate(inspect.signature(function).parameters.values()):
         if parameter.kind == parameter.VAR_KEYWORD:
             for options in typing.get_args(parameter.annotation):
@@ -26,7 +26,10 @@ def parameters(name: str, function: Callable[..., object]) -> Iterator[str]:
 
 
 def members(name: str, kind: type) -> Iterator[str]:
-    """Leaves out what is inherited from Python's own classes, which differs between its versions."""
+    """Yields lines for the members of a class.
+
+    Leaves out the members inherited from built-in classes, which differ between versions of Python.
+    """
     for base in kind.__mro__:
         if base is not kind and (base.__name__ in henge.__all__ or base.__module__ == "builtins"):
             yield f"{name} is a {base.__name__}"

@@ -1,6 +1,6 @@
-"""The Redis databases of a pinned release: the commands that fill them, and the reads that show all they hold.
+"""The Redis data that is kept from each release to test upgrades: the commands that write it, and the reads of it.
 
-The reads are stored with the replies of that release, so a later one may add to both.
+The reads are stored with the replies of that release, so a later release may add commands and reads here.
 """
 
 from collections.abc import Iterator
@@ -11,21 +11,21 @@ from .nodes import Nodes
 
 Command = tuple[object, ...]
 
-# Database 0 is made by its first use.
+# The arguments of `henge bucket create`. Database 0 is not listed, because its first use creates it.
 BUCKETS = ("stock --kind typed --mode strict --placement spread --tablets per-slot --redis-db 1",
            "control --kind linearizable --redis-db 2",
            "pages --kind cache --max-memory 1MiB --eviction allkeys-lfu --redis-db 3",
            "converted --kind typed --redis-db 4",
            "split --kind typed --tablets 1 --redis-db 5")
 TYPED, LINEARIZABLE, CONVERTED, SPLIT = (0, 1), 2, 4, 5
-SWAPPED = (6, 7)  # made by their first use, too
+SWAPPED = (6, 7)  # Like database 0, these databases are created by their first use.
 FILLED = (*TYPED, CONVERTED, SPLIT, *SWAPPED)
-SPLIT_TABLETS = 4  # at least
+SPLIT_TABLETS = 4  # The bucket "split" must end up with at least this many tablets.
 RENEWALS = 4
 LIBRARY = "#!lua name=pinned\nredis.register_function('read_key', function(keys) return redis.call('GET', keys[1]) end)"
-FAR_BIT = 100_000_000  # such a bitmap lies in pages
+FAR_BIT = 100_000_000  # A bitmap with this bit set is too large for one record, and is stored in pages.
 SIZES = {"small": 8, "paged": 150}
-PARTED_SIZE = 1100  # an export gives such a collection several lines
+PARTED_SIZE = 1100  # An export divides a collection of this size into several lines.
 EXPIRES_AT_MS = 4_300_000_000_000
 LIFETIME_S = 2_500_000_000
 READS: dict[bytes, list[Command]] = {
@@ -66,7 +66,7 @@ def collections(prefix: str, size: int) -> Iterator[Command]:
 
 
 def changes(prefix: str, size: int) -> Iterator[Command]:
-    """To the last members, which lie in a page if there is any."""
+    """Yields commands that change the last members of each collection. In a large collection, those lie in a page."""
     last, before = f"m{size - 1}", f"m{size - 2}"
     yield "HINCRBY", f"{prefix}:hash", last, 5
     yield "HDEL", f"{prefix}:hash", before
@@ -83,7 +83,10 @@ def changes(prefix: str, size: int) -> Iterator[Command]:
 
 
 def expiring_counters(key: str, fields: tuple[str, str] = ("m0", "m1")) -> Iterator[Command]:
-    """As a rate limiter counts: each increment renews its field. The second field has fractions."""
+    """Yields increments of two hash fields that renew the fields' expiry, as a rate limiter does.
+
+    The second field is incremented by fractions.
+    """
     for renewal in range(RENEWALS):
         yield "HINCRBY", key, fields[0], 3
         yield "HINCRBYFLOAT", key, fields[1], 0.25
@@ -94,7 +97,7 @@ def typed_keys(name: str) -> Iterator[Command]:
     yield from strings(name)
     yield "SETBIT", f"{name}:bitmap", 77, 1
     yield "PFADD", f"{name}:sparse", "a", "b"
-    # Both rounds count in the same fields. In between, m2 expires.
+    # Both rounds of writes ("early" and "late") increment the same fields. Between the rounds, the field m2 expires.
     for label, size in SIZES.items():
         key = f"limits:{label}"
         if name == "early":
@@ -104,7 +107,7 @@ def typed_keys(name: str) -> Iterator[Command]:
         yield "HPEXPIRE", key, 1 if name == "early" else 1000 * LIFETIME_S, "FIELDS", 1, "m2"
     for label, size in SIZES.items():
         yield from collections(f"{name}:{label}", size)
-        # In the second round another sequencer changes these keys.
+        # Both rounds change the keys of the early round. In the late round, after a restart, a new sequencer does so.
         yield from changes(f"early:{label}", size if name == "early" else size - 2)
     if name == "late":
         yield "PFADD", "dense", *range(3000)
@@ -113,7 +116,7 @@ def typed_keys(name: str) -> Iterator[Command]:
 
 
 def run(nodes: Nodes, commands: list[Command]) -> list[bytes]:
-    """The replies, of which none may be an error."""
+    """Runs the commands, and returns their replies. Raises if a reply is an error."""
     with nodes.redis() as connection:
         replies = connection.pipeline(commands)
     for command, reply in zip(commands, replies, strict=True):
@@ -129,7 +132,7 @@ def create_buckets(nodes: Nodes) -> None:
 
 
 def write_round(nodes: Nodes, name: str) -> None:
-    """`name` is "early", and after a restart "late"."""
+    """Writes one round of data. `name` is "early" for the first round, and "late" for the round after the restart."""
     for database in FILLED:
         bits = [("SETBIT", "far", FAR_BIT + len(name), 1), ("SETBIT", "far", len(name), 1)]
         run(nodes, [("SELECT", database), *typed_keys(name), *bits, ("APPEND", "numbers", database)])
@@ -143,7 +146,10 @@ def write_round(nodes: Nodes, name: str) -> None:
 
 
 def split_tablets(nodes: Nodes) -> None:
-    """Waits for the splits that further shards cause, and then stops them: other machines have yet other shards."""
+    """Waits until the added shards have made the tablets split, and then pauses splits.
+
+    Without the pause, the data would split again on a machine with another number of shards.
+    """
     def has_split() -> bool:
         return int(nodes.json("bucket", "show", "split")["tablets"]) >= SPLIT_TABLETS
     nodes.wait_until(has_split, "the splits")
@@ -152,12 +158,12 @@ def split_tablets(nodes: Nodes) -> None:
 
 
 def record(nodes: Nodes, reads: list[Command]) -> list[tuple[Command, str]]:
-    """Each read with its reply in Latin-1."""
+    """Runs the reads, and returns each with its reply, decoded as Latin-1."""
     return [(read, reply.decode("latin-1")) for read, reply in zip(reads, run(nodes, reads), strict=True)]
 
 
 def read_all(nodes: Nodes) -> list[tuple[Command, str]]:
-    """Reads of each key that was ever written, and their replies."""
+    """Reads each key that was ever written. Returns the read commands with their replies."""
     written = [*typed_keys("early"), *typed_keys("late")]
     keys = sorted({str(command[1]) for command in written if command[0] not in ("XGROUP", "XREADGROUP")})
     reads: list[Command] = []

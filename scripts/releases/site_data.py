@@ -1,6 +1,8 @@
-"""Two sites of a pinned release. Each has stopped with writes in its journal that the other one lacks.
+"""The data of two sites that is kept from each release to test upgrades.
 
-West has taken two homes by force. East knows that of the bucket `jobs`, and still takes itself for the home of `web`.
+Each site has stopped with writes in its journal that the other site lacks. West has forced itself to be the home (the
+site that takes the writes) of two buckets. East knows this for the bucket `jobs`, but still believes that it is the
+home of `web`.
 """
 
 import contextlib
@@ -14,12 +16,12 @@ from .nodes import Nodes
 from .redis_data import Command, expiring_counters, record, run
 
 NAMES = ("east", "west")
-WEB, JOBS, TABLETS = 0, 1, 2  # databases
+WEB, JOBS, TABLETS = 0, 1, 2  # The numbers of the Redis databases.
 
 
 @contextlib.contextmanager
 def two_sites(programs: str, folder: str, host: str = "127.0.0.1") -> Iterator[tuple[Nodes, Nodes]]:
-    """One node each, not started yet. They find each other whatever addresses their data knows."""
+    """Yields two sites of one node each, not yet started. Flags override the link addresses stored in their data."""
     links = [f"{host}:{port}" for port in processes.free_ports(2)]
     east, west = (Nodes(programs, os.path.join(folder, name), 1, host, token=name, all_ports=True) for name in NAMES)
     east.flags = [f"--site-listen={links[0]}", f"--site-dial=west={links[1]}"]
@@ -39,7 +41,8 @@ def write_at(site: Nodes, name: str) -> None:
 def share_buckets(east: Nodes, west: Nodes) -> None:
     east.henge("site", "init", "east", "--address", east.flags[0].removeprefix("--site-listen="))
     east.henge("site", "add", "west", "--at", west.endpoints)
-    # This works once the sites have told each other their release, and so use its formats.
+    # Creating this bucket succeeds only once the sites have told each other their release, and so use that release's
+    # formats.
     tablets = f"bucket create tablets --kind typed --tablets 3 --redis-db {TABLETS} --shared".split()
     east.wait_until(lambda: east.attempt(*tablets).returncode == 0, "the level of the sites")
     east.henge("bucket", "create", "web", "--kind", "typed", "--redis-db", str(WEB), "--shared")
@@ -48,7 +51,7 @@ def share_buckets(east: Nodes, west: Nodes) -> None:
 
 
 def fail_over(east: Nodes, west: Nodes) -> None:
-    """East is lost with writes to `jobs` that it has not shipped. West goes on as the home, and east returns."""
+    """Stops east with unshipped writes to `jobs`, forces west to be that bucket's home, and brings east back."""
     take = ("XREADGROUP", "GROUP", "workers", "ada", "COUNT", 1, "STREAMS", "events", ">")
     run(east, [("SELECT", JOBS), ("RPUSH", "waiting", *range(5)),
                ("XGROUP", "CREATE", "events", "workers", 0, "MKSTREAM"), ("XADD", "events", "1-1", "at", "both"),
@@ -67,7 +70,7 @@ def fail_over(east: Nodes, west: Nodes) -> None:
 
 
 def meet(*sites: Nodes) -> None:
-    """Waits until each has the writes of the other."""
+    """Waits until each site has the writes of the other site."""
     for site in sites:
         site.henge("site", "wait")
 
@@ -87,14 +90,18 @@ def write_sites(east: Nodes, west: Nodes) -> None:
     west.stop("n1")
     east.start()
     write_at(east, "east")
-    # The kill comes before the entry that would apply this batch, so the store holds it as a pending one.
+    # A replica applies a batch of writes only when the next batch arrives. The kill comes first, so the store keeps
+    # this batch as pending.
     with east.redis() as connection:
         connection.call("MSET", "pending:a", 1, "pending:b", 2)
         east.stop("n1", signal.SIGKILL)
 
 
 def read_after_meeting(east: Nodes, west: Nodes) -> list[tuple[Command, str]]:
-    """Starts the sites, which changes their stores. Returns reads, and the replies of both once they have met."""
+    """Starts the sites, which changes their stores, and waits until they have exchanged their writes.
+
+    Returns read commands with their replies, which must be equal at both sites.
+    """
     limits: list[Command] = [("HMGET", "limits", "m0", "m1"), ("HPEXPIRETIME", "limits", "FIELDS", 2, "m0", "m1")]
     reads: list[Command] = [
         ("SELECT", WEB), *limits, ("ZSCORE", "best", "ada"), ("LRANGE", "queue", 0, -1),

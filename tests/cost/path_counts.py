@@ -30,7 +30,7 @@ REQUESTS = 64_000
 SINGLE_PUTS = 2000
 ROUNDS = 3
 TABLETS = 6  # A new bucket has two tablets for each shard.
-JOBS = "henge_requests_total"  # A forwarded job counts at both nodes.
+JOBS = "henge_requests_total"  # A request that one node forwards to another counts at both nodes.
 
 
 @dataclasses.dataclass
@@ -70,7 +70,7 @@ class CountedNodes(HengeRedisCluster):
         return [struct.unpack("=Q", self._count_file(i).read_bytes())[0] for i in range(self.size)]
 
     def _record_reads(self) -> list[float]:
-        """Returns each node's record reads. A merge reads the record too, unless it is counted as unread."""
+        """Returns each node's number of record reads. Each merge counts as a read, except those in merges_unread."""
         metrics = (self._metric(f"henge_{name}_total") for name in ("replica_reads", "merges", "merges_unread"))
         return [reads + merges - unread for reads, merges, unread in zip(*metrics, strict=True)]
 
@@ -83,14 +83,17 @@ class CountedNodes(HengeRedisCluster):
         return Counts(*([(new - old) / requests for old, new in zip(*pair, strict=True)] for pair in pairs))
 
     def count(self, load: Callable[[], int]) -> Counts:
-        """Returns the median counts per request. `load` returns its number of requests, and first runs to load keys."""
+        """Returns the median counts per request. `load` returns its number of requests. Its first run is a warm-up."""
         load()
         rounds = [dataclasses.astuple(self._count_once(load)) for _ in range(ROUNDS)]
         return Counts(*([statistics.median(node) for node in zip(*kind, strict=True)]
                         for kind in zip(*rounds, strict=True)))
 
     def least(self, name: str, load: Callable[[], int], node: int | None = None) -> float:
-        """Returns a counter's least growth per request, at one node or at all. A busy machine only adds to it."""
+        """Returns the least growth of a counter per request over several runs, at `node` or summed over all nodes.
+
+        The minimum is the true cost, because a busy machine can only raise the count.
+        """
         def read() -> float:
             figures = [self.figure(i, name) for i in range(self.size) if node in (None, i)]
             if None in figures:
@@ -181,7 +184,8 @@ def of_cache_with_tablets(nodes: CountedNodes) -> Iterator[Finding]:
 
 def of_versioned_bucket(nodes: CountedNodes) -> Iterator[Finding]:
     yield Finding("allocations for a versioned put", sum(nodes.count(sdk_calls("put", nodes)).allocations), 70)
-    # A single client keeps the replicas equal at each put. Gossip and anti-entropy make the few other calls.
+    # With a single client, the replicas are equal before each put, so no put needs a second round. The bounds leave
+    # room for the few calls of gossip and anti-entropy.
     puts = sdk_calls("put", nodes, clients=1, calls=SINGLE_PUTS)
     yield Finding("requests of the client for a plain put", nodes.least(JOBS, puts), 1.01)
     yield Finding("peer calls for it, one for each other owner", nodes.least("henge_peer_calls_total", puts), 2.1)

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Counts the system calls of a lone SET and a lone GET, summed over three nodes of one shard, and judges them.
+"""Counts the system calls of an unpipelined SET and GET on three nodes of one shard, and checks their bounds.
 
-One connection talks to the sequencer of a default database. The counts hardly depend on the machine, if it is idle.
+One connection talks to the node that runs the commands of a default database. The counts hardly depend on the machine,
+if it is idle.
 """
 
 import argparse
@@ -49,7 +50,7 @@ def main() -> int:
     too_many = False
     with processes.scratch_folder("henge-calls") as folder, OneShardNodes(folder, build) as nodes:
         port = nodes.redis_ports[nodes.sequencer()]
-        calls_of_one("SET", port, nodes.pids)  # The first use of a key loads it.
+        calls_of_one("SET", port, nodes.pids)  # Warm up: the first use of a key loads it into memory.
         for command, most in CALLS_MAX.items():
             calls = statistics.median(calls_of_one(command, port, nodes.pids) for _ in range(ROUNDS))
             print(f"a lone {command}: {calls:.1f} system calls, {'within' if calls <= most else 'BEYOND'} {most}")

@@ -38,7 +38,10 @@ def fill(port: int) -> None:
 
 
 def pipelines(command: str, keys: dict[int, list[bytes]]) -> Callable[[], int]:
-    """Returns a pipelined load. All connections send before any reads, so a busy machine doesn't shrink the batches."""
+    """Returns a pipelined load.
+
+    All connections send before any of them reads a reply, so that a busy machine doesn't shrink the node's batches.
+    """
     form = {"SET": b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n" + VALUE, "GET": b"*2\r\n$3\r\nGET\r\n$%d\r\n%s\r\n"}[command]
     expected = (b"+OK\r\n" if command == "SET" else VALUE) * DEPTH
     ports = [port for port in keys for _ in range(CONNECTIONS // len(keys))]

@@ -66,7 +66,8 @@ def add(item: str) -> ResponseReturnValue:
     try:
         carts.update(user, lambda cart: union([*cart.values, added]), resolver=union)
     except (henge.Unavailable, henge.OutcomeUnknown):
-        carts.put(user, added, blind=True)  # A blind put needs no read. The next update merges the added item.
+        # A blind put needs no read: it adds a concurrent value, which the next update merges into the cart.
+        carts.put(user, added, blind=True)
     return {"added": item}
 
 

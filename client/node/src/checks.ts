@@ -37,7 +37,10 @@ export function big(given: unknown, name: string, least: bigint, most: bigint): 
   throw invalid(`${name} is the ${typeof given} ${String(given)}: give a bigint from ${least} to ${most}`);
 }
 
-/** Checks a time in milliseconds. Rounds fractions up, because 0 has a special meaning. */
+/**
+ * Checks a time in milliseconds. Rounds fractions up, so that a short time doesn't become 0, which can mean "forever"
+ * or "don't wait".
+ */
 export const milliseconds = (given: unknown, name: string, least = 1, most = TIMER_MAX_MS): number =>
   integer(typeof given === "number" && given > 0 ? Math.ceil(given) : given, name, least, most);
 

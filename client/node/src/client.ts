@@ -1,4 +1,4 @@
-// The client, whose methods check their arguments and hand the calls on.
+// The client. Its methods check their arguments, and leave the work to the other modules.
 import * as checks from "./checks.js";
 import type { Bytes } from "./checks.js";
 import { Cluster } from "./cluster.js";
@@ -63,8 +63,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads a key. The result for an absent key has no values, but it has a context. A resolver merges several values
-   * into one for this result, and writes nothing.
+   * Reads a key. The result for an absent key has no values, but it has a causal context for a later write. A resolver
+   * merges several values into one for this result, and writes nothing.
    */
   async get(key: Bytes, options?: o.GetOptions): Promise<Read> {
     const scope = narrowed(this.#scope, options, GET), raw = checks.key(key), resolver = options?.resolver;
@@ -173,7 +173,10 @@ export class Client implements AsyncDisposable {
       { bucket: scope.bucket, key: prefix ? checks.keyPart(key, "prefix") : checks.key(key), prefix });
   }
 
-  /** Takes a lock in a linearizable bucket. Rejects with ConditionFailedError if it is still held after `waitMs`. */
+  /**
+   * Takes a lock in a linearizable bucket. Rejects with ConditionFailedError if another client still holds the lock
+   * after `waitMs`.
+   */
   async lock(name: Bytes, options: o.LockOptions = {}): Promise<Lock> {
     const scope = narrowed(this.#scope, options, ["ttlMs", "waitMs", "value"]);
     return await new Lock(scope, checks.key(name), options.ttlMs).acquire(scope.signal, options);

@@ -160,8 +160,8 @@ export class Cluster {
   /** Returns the links to the owners in their order, followed by the links to the other nodes. */
   #candidates(owners: readonly string[], request?: Routed): Link[] {
     const others = [...this.#members.keys()].filter((address) => !owners.includes(address)).sort();
-    // An endpoint may be an owner under another address. So the conditional writes of a key always try the endpoints in
-    // the same order.
+    // An endpoint may be an owner under another address, which the client can't recognize. The conditional writes of a
+    // key should meet at one node, so they try the endpoints in an order that depends only on the key.
     const first = request?.ifUnchanged ? slotOf(request.key) % others.length :
       Math.floor(Math.random() * others.length);
     return [...owners, ...others.slice(first), ...others.slice(0, first)]

@@ -1,5 +1,5 @@
-// One Redis command, through Kv.Execute. The client can't tell reads from writes. So after an unanswered attempt it
-// marks the next attempt as a retry. A node runs a retry only if the command is a read.
+// One Redis command, through Kv.Execute. The client doesn't know which commands write. So after an unanswered attempt
+// it marks the next attempt as a retry. A node runs a retry only if the command is a read.
 import * as checks from "./checks.js";
 import { codeOf, CommandError, invalid, OutcomeUnknownError } from "./errors.js";
 import { type CommandValue, ExecuteReply, ExecuteRequest, Kind, Outcome } from "./messages.js";
@@ -43,7 +43,7 @@ export async function execute(scope: Scope, command: readonly Word[]): Promise<C
   let lost: Failure | undefined;
   for (;;) {
     attempts.throwIfEnded();
-    // Most commands name their key first. A wrong guess costs one hop.
+    // Most commands name their key first. A wrong guess only makes the node forward the command.
     const link = cluster.choose(cluster.ring.owners(routedBucket, words[1] ?? EMPTY), attempts.tried);
     const time = attempts.deadline - now();
     if (!link) {

@@ -2,7 +2,8 @@
 import { Op, type Request } from "./messages.js";
 import { now } from "./time.js";
 
-const WINDOW_MS = 400, WINDOW_ANSWERS_MIN = 2; // A window ends once it has lasted this long and has this many answers.
+// A measuring window ends once it has lasted this long and has this many answers.
+const WINDOW_MS = 400, WINDOW_ANSWERS_MIN = 2;
 const MARGIN_MS = 5;
 // An answer has a weight of 1/USUAL_PARTS in the moving average, and is capped at OUTLIER_FACTOR times that average.
 const USUAL_PARTS = 8, OUTLIER_FACTOR = 4;
@@ -16,8 +17,8 @@ export const SUSPECT_INTERVAL_MS = 1000;
 export const SUSPECT_PATIENCE_MS = 100;
 
 /**
- * Tracks a node's shortest answer time in the last one or two windows. So a slow key doesn't count against the node,
- * and one quick answer makes the node count as quick again.
+ * Tracks a node's shortest answer time in the last one or two time windows. With the minimum, one slow key doesn't make
+ * the node look slow, and one quick answer makes the node count as quick again.
  */
 export class Latency {
   /** The shortest recent answer time in milliseconds, or 0 until the first window has ended. */
@@ -55,7 +56,10 @@ export class Latency {
     return this.shortest > 2 * usual + MARGIN_MS;
   }
 
-  /** Counts a call that would avoid this node. Returns true if it should go here anyway, to measure the node again. */
+  /**
+   * Counts a call that would avoid this node for being slow. Returns true if it should go here anyway, to measure the
+   * node again.
+   */
   takeTrial(at: number): boolean {
     const pause = Math.min(LATENCIES_PER_TRIAL * this.shortest, TRIAL_PAUSE_MAX_MS);
     if (++this.#avoided < CALLS_PER_TRIAL || at - this.#triedAt < pause) return false;
@@ -69,7 +73,7 @@ export type Routed = Pick<Request, "op" | "key" | "ifUnchanged" | "sites">;
 export class Health {
   servedAt = -Infinity;
   avoidUntil = 0;
-  /** A suspect node gets only one trial call every SUSPECT_INTERVAL_MS. */
+  /** True if the node is suspected to be down. It then gets only one trial call every SUSPECT_INTERVAL_MS. */
   isSuspect = false;
   greetingTook = 0;
   readonly reads = new Latency();
@@ -78,12 +82,13 @@ export class Health {
   #usualReplace = 0;
 
   /**
-   * Returns the latency that routes the request, or undefined if it stays with its first owner however slow that is.
+   * Returns the latency (of reads or of writes) that decides whether the request skips this node as slow. Returns
+   * undefined if the request must go to the key's first owner, however slow that owner is.
    */
   latencyOf({ op, ifUnchanged, sites }: Routed): Latency | undefined {
     if (op === Op.GET) return this.reads;
-    // Conditional writes at two owners would compete for the key's lease. Lock requests and writes that wait for other
-    // sites take long at any node.
+    // These requests stay with the first owner. Conditional writes at two owners would compete for the key's lease.
+    // Lock requests and writes that wait for other sites are slow at any node, so another node would not help.
     return ifUnchanged || sites > 0 || op === Op.RENEW || op === Op.UNLOCK ? undefined : this.#writes;
   }
 
@@ -93,8 +98,8 @@ export class Health {
   }
 
   /**
-   * Returns the milliseconds within which the node must begin the first attempt of a replacing write. A retry may have
-   * to wait that long.
+   * Returns the milliseconds within which the node must begin the first attempt of a replacing write (a write that
+   * overwrites all values of its key). After a lost connection, the retry may have to wait that long.
    */
   replaceValidity(bytes: number, callsAhead: number): number {
     if (!this.#usualReplace) return VALID_MAX_MS;
@@ -116,7 +121,10 @@ export class Health {
     this.avoidUntil = Math.max(this.avoidUntil, now() + AVOID_MS);
   }
 
-  /** Counts a failed call. Only several make the node suspect, because one call may fail due to its own key. */
+  /**
+   * Counts a failed call. The node is suspected to be down only after several failures, because a single failure may be
+   * due to the call's key.
+   */
   noteFailure(patience: number): void {
     if (++this.#failures >= FAILURES_TO_SUSPECT) this.noteSilence(patience);
   }

@@ -1,5 +1,5 @@
-// Bounds the requests in flight. In a larger burst, their timers and retries would leave the event loop no time to send
-// them.
+// Limits the number of requests in flight. Without a limit, the timers and retries of a large burst would leave the
+// event loop no time to send the requests.
 import { now, onAbort } from "./time.js";
 
 export const IN_FLIGHT_MAX = 1024;

@@ -21,8 +21,8 @@ export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Re
   const coversNothing = context.length === 0 || context.equals(COVERS_NOTHING);
   if (options?.context !== undefined && coversNothing && op !== Op.PUT) throw invalid(COVERS_NO_VALUE);
   if (context.length > 0 || options?.blind) {
-    // A typed bucket keeps no siblings, so there the write is conditional. Otherwise it would overwrite a value that
-    // the context doesn't cover.
+    // A typed bucket keeps no siblings, so there the write succeeds only if the key is unchanged. An unconditional
+    // write would overwrite a value that the caller has not seen.
     if (!coversNothing) [fields.context, fields.ifUnchanged] = [context, kind === "typed"];
     return new Call(scope, op, key, fields).write();
   }
@@ -49,15 +49,15 @@ async function readAndReplace(scope: Scope, op: number, key: Buffer, fields: Par
       return await new Call(scope, op, key, { ...fields, context: seen?.context ?? EMPTY }, deadline).write();
     } catch (error) {
       if (!isPut || !isRefusal(error, "FAILED_PRECONDITION")) throw error;
-      // Others have filled the record with versions since the read.
+      // Other writers have added so many concurrent versions since the read that the key takes no more. Read it again.
       await rounds.retry(refused("UNAVAILABLE", error.message));
     }
   }
 }
 
 /**
- * Reads the key before a put or delete. Returns undefined if the read fails and the put should go on blind, because a
- * sloppy put is always accepted.
+ * Reads the key before a put or delete, to get its causal context. Returns undefined if the cluster can't serve the
+ * read and the write is a sloppy (not strict) put. Such a put must stay available, so it goes on without a context.
  */
 async function readBefore(scope: Scope, key: Buffer, deadline: number, mayBeBlind: boolean):
   Promise<Reply | undefined> {
@@ -97,8 +97,8 @@ export function mutateIf(scope: Scope, op: number, key: Buffer, fields: Partial<
 }
 
 /**
- * Makes a call for each item, BATCH_WINDOW at a time. Starts no further call after a failure, or each window would wait
- * for a whole timeout.
+ * Makes a call for each item, BATCH_WINDOW at a time. Starts no further call after a failure, because each further
+ * group of calls might wait for a whole timeout.
  */
 export async function batch<T, R>(items: T[], call: (item: T) => Promise<R>): Promise<R[]> {
   const results: PromiseSettledResult<R>[] = [], queue = items.entries();

@@ -76,13 +76,14 @@ export class Link {
     const call = this.#channel.makeServerStreamRequest<WatchRequest, WatchReply>("/henge.v1.Kv/Watch",
       encoder(WatchRequest), decoder(WatchReply), request, this.#metadata);
     this.#calls.add(call);
-    // The reader may have left, and an error without a listener would end the process.
+    // The reader of the stream may have left and removed its listeners. An "error" event without a listener would end
+    // the process.
     return call.on("error", () => undefined).on("status", () => this.#calls.delete(call));
   }
 
   /**
-   * Opens the request stream, and delivers its replies until it ends. Cancels the stream if the node's greeting doesn't
-   * come within `timeoutMs`.
+   * Opens the request stream, and delivers its replies until it ends. Cancels the stream if the node's greeting (the
+   * stream's header) doesn't come within `timeoutMs`.
    */
   serve(cluster: string, timeoutMs: number, onReady: () => void, onVersion: (version: number) => void):
     Promise<Failure> {
@@ -131,7 +132,10 @@ export class Link {
     this.#waiting.delete(id);
   }
 
-  /** Sends the next frame. gRPC gets one frame at a time, so that requests for a stalled node can be withdrawn. */
+  /**
+   * Sends the next frame. gRPC gets one frame at a time, so that the requests for a stalled node stay in this queue,
+   * from which they can be withdrawn.
+   */
   readonly #flush = (): void => {
     const requests = [];
     let bytes = 0;

@@ -10,10 +10,11 @@ import { now, sleep } from "./time.js";
 import { EMPTY, randomBits } from "./wire.js";
 
 const TTL_MS = 10_000;
-// The share of the TTL for which the holder trusts the lock. The rest allows for clock drift, and gives the holder time
-// to stop.
+// The fraction of the TTL for which the client considers the lock held. The rest allows for clock drift, and gives the
+// application time to stop.
 const TRUSTED_SHARE = 0.9;
-const ANSWER_MS = 1000; // The time that a node gets in addition to the wait, for an election and a write.
+// The time to answer, beyond the time that the node may wait for the lock. It covers an election and a write.
+const ANSWER_MS = 1000;
 const NODE_WAIT_MAX_MS = 5000, GRANT_MS = 200, LEAVE_MS = 1000, PAUSE_MS = 20, PAUSE_MAX_MS = 160;
 const LOCK = { name: "Kv/Lock", request: Request, reply: Reply };
 
@@ -69,7 +70,7 @@ export class Lock implements AsyncDisposable {
   /** @internal */
   async acquire(signal: AbortSignal | undefined, { waitMs = Infinity, value = EMPTY }: LockOptions): Promise<this> {
     const waitUntil = now() + (waitMs === Infinity ? waitMs : checks.milliseconds(waitMs, "waitMs", 0));
-    // Even a client that doesn't wait for the lock's holder waits up to its timeout for a node.
+    // Even a caller that takes only a free lock gets its whole timeout to reach a node.
     const attempts = new Attempts({ ...this.#scope, signal }, Math.max(now() + this.#scope.timeoutMs, waitUntil));
     const raw = checks.bytes(value, "value");
     try {
@@ -99,7 +100,8 @@ export class Lock implements AsyncDisposable {
     const link = cluster.choose(cluster.ring.owners(bucket, key), tried), wasListed = this.#mayBeListed;
     if (!link) return cluster.whyNone();
     const wait = Math.max(Math.min(left, ttlMs / 3, NODE_WAIT_MAX_MS), 0);
-    // The node stops waiting just before its budget ends. So the last request gets a budget close to the wait.
+    // The node waits for the lock until just before the request's timeout (its budget). So the last request gets a
+    // timeout only slightly above the remaining wait, or the node would wait longer than the caller asked.
     const budget = left > 0 && left <= wait ? Math.floor((wait + GRANT_MS) * 1000) :
       budgetUs(wait + ANSWER_MS, link.health.roundTrip);
     this.#mayBeListed = true;
@@ -150,10 +152,14 @@ export class Lock implements AsyncDisposable {
       isRefusal(error, "FAILED_PRECONDITION") ? error.message : undefined);
   }
 
-  /** Gives up the place in the queue, or a lock whose grant has not arrived. */
+  /**
+   * Gives up this client's place in the queue of waiters, or a lock that was granted although the reply has not
+   * arrived.
+   */
   async #leave(): Promise<void> {
     if (!this.#mayBeListed || await this.#unlock(LEAVE_MS) === undefined) return;
-    await sleep(GRANT_MS, this.#scope.cluster.closing); // The unlock may have overtaken the Lock call, so try again.
+    // The unlock may have reached the node before the Lock call did, so try again.
+    await sleep(GRANT_MS, this.#scope.cluster.closing);
     await this.#unlock(LEAVE_MS);
   }
 

@@ -10,7 +10,7 @@ export interface CallOptions {
   quorum?: number;
   /** If true, only owners of the key count towards the quorum. */
   strict?: boolean;
-  /** How many other sites a write waits for. `facts.sites` of its receipt tells how many have it. */
+  /** How many other sites a write waits for. `Receipt.facts.sites` tells how many sites have the write. */
   sites?: number;
   /** Aborts the call with the code CANCELLED. The outcome of a write that was already sent is then unknown. */
   signal?: AbortSignal;
@@ -46,7 +46,10 @@ export interface TtlOptions extends CallOptions {
 }
 
 export interface DeleteOptions extends CallOptions {
-  /** The context of a read or a receipt. The write replaces only the values that the context covers. */
+  /**
+   * The causal context that a read or an earlier write has returned. The write replaces only the values that this
+   * context covers, which are those that the caller has seen.
+   */
   context?: Uint8Array;
 }
 

@@ -49,14 +49,16 @@ export async function* range(scope: Scope, prefix: Buffer, options: RangeOptions
   }
 }
 
-/** Asks one node after another. With a `key`, it chooses them as a get of that key would. */
+/**
+ * Asks one node after another until one returns the page. With a `key`, chooses the nodes as a get of that key would.
+ */
 async function fetchPage<Q, R extends Page>(scope: Scope, method: Method<Q, R>, request: Partial<Q>, key?: Buffer):
   Promise<R> {
   const { cluster, bucket, quorum } = scope, attempts = new Attempts(scope, now() + scope.timeoutMs);
   const ask = async (link: Link): Promise<R | Failure> => {
     const { health } = link, sent = now(), asksOthers = cluster.hasOther(link);
     const roundTrip = attempts.roundTrip = health.roundTrip;
-    // The node returns what it has when its budget ends, so a short one loses no work.
+    // When its timeout ends, the node returns a partial page. So a short timeout loses no work.
     const patience = Math.min(2 * cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity);
     const time = Math.min(attempts.deadline - sent, asksOthers ? attempts.stretched(patience) : Infinity);
     const page = await link.ask(method, { ...request, bucket, quorum, asksOthers, budgetUs: budgetUs(time, roundTrip) },

@@ -1,4 +1,4 @@
-// One request for one key on the stream, through all its attempts.
+// Sends one request for one key on a node's request stream, and retries it.
 import { codeOf, ConditionFailedError, type HengeError, isTransient, NotAppliedError,
   OutcomeUnknownError } from "./errors.js";
 import { SUSPECT_PATIENCE_MS, VALID_MAX_MS } from "./health.js";
@@ -11,8 +11,8 @@ import { now, onAbort } from "./time.js";
 import { randomBits } from "./wire.js";
 
 /**
- * A receipt carries this context where the node has returned an empty one, which covers no version. A put with an empty
- * context would replace all values instead.
+ * Stands in for an empty causal context in the result of a write. A node's empty context covers no version, but if the
+ * caller passed an empty context to a put, that put would replace all values.
  */
 export const COVERS_NOTHING = Buffer.from([0]);
 
@@ -57,7 +57,8 @@ export class Call {
 
   async send(): Promise<Reply> {
     const { attempts, message } = this, { cluster, signal } = this.scope;
-    // The requests of a lock skip the queue, so that the lock can't expire behind other calls.
+    // The requests of a lock bypass the limit on calls in flight, so that the lock can't expire while its renewal waits
+    // behind other calls.
     const inFlight = message.holder ? undefined : cluster.inFlight, bytes = sizeOf(message);
     attempts.throwIfEnded();
     if (inFlight && !inFlight.enter(bytes) && !await inFlight.awaitTurn(bytes, attempts.deadline, signal)) {
@@ -133,13 +134,14 @@ export class Call {
       };
       const look = (): void => {
         if (!timer) return;
-        // Keep waiting while the node serves other calls: then this call is slow, not the node.
+        // Keep waiting while the node serves other calls: the node is then healthy, and only this call is slow.
         const next = Math.max(until, cluster.hasOther(link) ? link.health.servedAt + patience : now() + patience);
         const left = Math.min(next, this.attempts.deadline) - now();
         if (left > 0) timer = setTimeout(afterInput, Math.ceil(left));
         else finish();
       };
-      // After a busy turn of the event loop, timers fire before waiting replies are read. So check after the I/O phase.
+      // After a busy turn of the event loop, timers fire before waiting replies are read. So look for the reply only
+      // after the loop's I/O phase.
       const afterInput = (): void => { setImmediate(look); };
       timer = setTimeout(afterInput, Math.round(until - sent));
       link.send(this.message, finish);
@@ -170,20 +172,23 @@ export class Call {
     const { attempts, message } = this, { cluster } = this.scope, facts = factsOf(reply);
     const isNotApplied = reply.outcome === Outcome.NOT_APPLIED;
     let code = codeOf(reply.code);
-    // A sequencer's answer gives the outcome of all attempts. So does the answer that the key has changed.
+    // Two answers also hold for all earlier attempts, and so end the call: an answer of the sequencer (the node that
+    // orders the key's writes), and the answer that the key has changed.
     if ((this.#writes && facts.needed && (facts.linearizable || facts.typed)) || (code === "ABORTED" && isNotApplied)) {
       health.noteServed();
       throw verdict(reply);
     }
     if (this.givesWay && facts.withoutOwner) throw new NotAppliedError(code, reply.message);
-    // A retry for which the node sought no quorum counts as refused. Its outcome is unknown only because of the earlier
-    // attempt.
+    // If the node asked no replicas for a retry, this attempt did nothing and counts as refused. The node reports an
+    // unknown outcome only because an earlier attempt may have been applied.
     const isRefused = this.#writes ? isNotApplied || (message.retry && !facts.needed) : !facts.needed;
     if (isRefused) code = cluster.codeOfRefusal(code, facts.stateVersion);
     if (isRefused && reply.busyKey) {
-      attempts.tried = []; // Retry the same node, since another would wait for the same lease.
+      // Another write holds the key's lease. Retry the same node, since any other node would wait for that lease too.
+      attempts.tried = [];
     } else if (isRefused && isTransient(code)) {
-      // The first attempt of a replacing write has so little time that a healthy node may miss it.
+      // The first attempt of a write that replaces all values has so little time that a healthy node may miss the
+      // deadline. Such a refusal doesn't count against the node's health.
       if (!(message.replace && attempts.count === 1 && code === "DEADLINE_EXCEEDED")) health.noteRefusal();
     } else if (isTransient(code)) {
       health.noteFailure(cluster.failoverMs);

@@ -54,7 +54,7 @@ export class Read extends StoredEntry {
 
 /** A key of a scan or a range. */
 export class Item extends StoredEntry {
-  /** The Redis type, in a typed bucket. Only a string has a value. */
+  /** The key's Redis type, in a typed bucket. Keys of types other than string come without a value. */
   readonly type: string;
   /** The fields of a hash, unless `membersOmitted`. */
   readonly fields: { name: Buffer; value: Buffer }[];

@@ -2,7 +2,8 @@
 import { type Code, type HengeError, isTransient, NotAppliedError, OutcomeUnknownError } from "./errors.js";
 import { now, sleep } from "./time.js";
 
-export const ATTEMPT_MIN_MS = 20; // With less time, an attempt would only leave a write in doubt.
+// An attempt with less time would likely time out, and leave a write's outcome unknown.
+export const ATTEMPT_MIN_MS = 20;
 const BACKOFF_FIRST_MS = 25, BACKOFF_MAX_MS = 1000, UNSENT_BACKOFF_MAX_MS = 100, REFUSED_BACKOFF_MAX_MS = 250;
 const RETURN_MAX_MS = 50, BUSY_PAUSE_MS = 20, QUOTA_PAUSE_MS = 50;
 const REFUSALS_BEFORE_PAUSE = 3, FULL_DISKS_MAX = 3, DOUBLINGS_MAX = 10;
@@ -16,7 +17,7 @@ type Cause = "unsent" | "refused" | "failed" | "lost" | "silent";
 
 /** Why one attempt has failed. */
 export class Failure {
-  /** `validForMs` is how long the node may still begin the write, which could undo later writes. */
+  /** `validForMs` is how long the node may still begin the write, which could then overwrite later writes. */
   constructor(readonly cause: Cause, readonly code: Code, readonly message: string, readonly retryAfterMs = 0,
     readonly validForMs = 0) {}
 
@@ -25,11 +26,11 @@ export class Failure {
   }
 }
 
-/** Returns the failure for a refusal whose reply has no field retry_after_ms. */
+/** Returns the failure for a refusal whose type of reply can't ask for a pause (it has no field retry_after_ms). */
 export const refused = (code: Code, message: string): Failure =>
   new Failure("refused", code, message, code === "RESOURCE_EXHAUSTED" ? BUSY_PAUSE_MS : 0);
 
-/** Returns the node's share of the time left, in microseconds. The rest is for the network round trip. */
+/** Returns the timeout to give the node, in microseconds: the time left, less an allowance for the round trip. */
 export function budgetUs(leftMs: number, roundTripMs: number): number {
   const left = leftMs - Math.min(roundTripMs, leftMs / 2);
   return Math.max(Math.floor((left - Math.min(left / 10, RETURN_MAX_MS)) * 1000), 1);
@@ -102,7 +103,8 @@ export class Attempts {
     this.throwIfEnded();
     let deadline = this.deadline;
     if (failure.cause === "refused" || failure.cause === "failed") {
-      // Leave time for the next attempt's answer. Its timeout would only hide this error.
+      // Retry only if there is time for the next attempt's answer. Otherwise the caller would get a timeout in place of
+      // this more useful error.
       deadline -= 2 * this.roundTrip;
       this.#lastAnswer = failure.message;
     }

@@ -42,14 +42,18 @@ export function narrowed(scope: Scope, options: CallOptions | undefined, more?: 
 export const isStrict = (scope: Scope): boolean =>
   scope.strict || scope.cluster.ring.bucket(scope.bucket)?.mode === "strict";
 
-/** Rejects `sites` for a call without a receipt, whose caller could not see that too few sites have the write. */
+/**
+ * Rejects `sites` for a call that returns no Receipt. Without a Receipt, the caller could not see that too few sites
+ * have the write.
+ */
 export function refuseSites(scope: Scope, call: string): void {
   if (scope.sites) throw invalid(`${call} can't wait for other sites: give sites: 0, or use WAITSITES on a Redis port`);
 }
 
 /**
  * Turns NOT_FOUND for a bucket that the client knows into UNAVAILABLE, during the first attempts. This replaces
- * Cluster.codeOfRefusal for replies that don't tell whether their node's state is older.
+ * Cluster.codeOfRefusal for replies without a cluster state version, whose node may just not have heard of a new bucket
+ * yet.
  */
 export const codeWithoutVersion = (scope: Scope, code: Code, attempts: number): Code =>
   code === "NOT_FOUND" && scope.cluster.ring.bucket(scope.bucket) && attempts < NEW_BUCKET_ATTEMPTS ?

@@ -20,7 +20,7 @@ class Resolver implements experimental.Resolver {
 
   /**
    * Looks the host up only once, because after a failure grpc-js would ask again without a pause. One answer is enough,
-   * since each connection has a new channel.
+   * since each attempt to connect makes a new channel, which looks the host up again.
    */
   updateResolution(): void {
     if (this.#hasLooked) return;

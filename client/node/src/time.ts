@@ -1,4 +1,4 @@
-// The clock, and waits that a signal ends.
+// The clock, and waits that an AbortSignal can end early.
 import { performance } from "node:perf_hooks";
 import { TIMER_MAX_MS } from "./checks.js";
 

@@ -1,5 +1,5 @@
-// Reads, changes and writes a key. All SDKs follow the same rules, because the writers of a key settle their concurrent
-// versions by them. client/src/calls/update_plan.h explains the rules.
+// Reads, changes and writes a key. All SDKs follow the same rules, because the writers of a key rely on these rules to
+// agree on how to resolve concurrent versions. client/src/calls/update_plan.h explains the rules.
 import * as checks from "./checks.js";
 import { HengeError, NotAppliedError, OutcomeUnknownError } from "./errors.js";
 import { Op, type Reply, type Request } from "./messages.js";
@@ -12,7 +12,8 @@ import { now, sleep } from "./time.js";
 import { EMPTY } from "./wire.js";
 
 const RIVAL_WAIT_MS = 250; // How long the writer of the newer of two concurrent versions waits for the other writer.
-const BYSTANDER_WAIT_MS = 1000; // How long a third writer waits for those two writers to settle their versions.
+// How long a third writer waits for the writers of two concurrent versions to resolve them.
+const BYSTANDER_WAIT_MS = 1000;
 const ROUND_PAUSE_MAX_MS = 20;
 
 /** The function of an update returns this to delete the key. */
@@ -38,16 +39,19 @@ const unwritten = (read: Reply): Receipt =>
     written: false });
 
 /**
- * The decisions of an update, without I/O. A step returns a write to send, the receipt if the update is over, or
- * undefined if the key must be read again.
+ * The decisions of an update, without I/O. Each step (a method called after a read or write) returns a write to send,
+ * the receipt if the update is over, or undefined if the key must be read again.
  */
 export class UpdatePlan {
-  /** The op id that reads look for: that of `#written`, or of a refused write whose version may still appear. */
+  /**
+   * The operation id whose value reads look for: that of the write in `#written`, or of a refused write that may still
+   * show up.
+   */
   sought: OpId | undefined;
   /** The last applied write that had concurrent versions. */
   #written: Receipt | undefined;
   #lastContext = EMPTY;
-  /** The context of concurrent versions that their writers may still resolve. */
+  /** The context of the concurrent versions for which this update waits, since their writers may still resolve them. */
   #awaited: Buffer | undefined;
   #settledBy = 0;
   #leftOutAfter = 0;
@@ -58,7 +62,10 @@ export class UpdatePlan {
     private readonly resolver: Resolver | undefined,
     private readonly ttlMs: number | undefined, private readonly strict: boolean, private leased: boolean) {}
 
-  /** Whether the last write had a lease, although others may write the key without one. */
+  /**
+   * Whether the last write held the key's lease in sloppy (not strict) mode, in which others may still write the key
+   * without the lease.
+   */
   get #isSloppyLease(): boolean {
     return this.leased && !this.strict;
   }
@@ -76,7 +83,8 @@ export class UpdatePlan {
         "others have replaced the concurrent versions of the key, maybe without the change: read the key");
     }
     if (written && (isReplaced || !isConflict || (!resolver && own === 1 && this.#isSloppyLease))) {
-      // Return the read's context only if it covers no value that the function has never seen.
+      // Return the read's context only if the key has just this update's value. Otherwise a later write with that
+      // context would replace values that the caller has not seen.
       return { ...written, context: own === 1 && !isConflict ? read.context : written.context,
         siblings: values.length };
     }

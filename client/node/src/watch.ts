@@ -42,8 +42,8 @@ class Mirror {
 }
 
 /**
- * Yields the replies of one node, and finally the failure that has ended them. The time that the reader spends on a
- * reply does not count as the node's silence.
+ * Yields the replies of one node, and finally the failure that has ended the stream. The time that the reader spends on
+ * a reply does not count as the node's silence.
  */
 async function* repliesOf(link: Link, request: WatchRequest, patience: () => number,
   signal?: AbortSignal): AsyncGenerator<WatchReply | Failure> {
@@ -74,8 +74,8 @@ export async function* watch(scope: Scope, request: WatchRequest): AsyncGenerato
   const { cluster, signal, timeoutMs } = scope, mirror = new Mirror();
   const attempts = new Attempts({ cluster, signal: undefined }, Infinity);
   const isOver = (): boolean => cluster.closing.aborted || signal?.aborted === true;
-  // Until the first snapshot is complete, the timeout applies to each of its parts. One node gets half of the timeout,
-  // so that another node can still take over from a frozen one.
+  // Until the first snapshot is complete, the timeout applies to each message of the snapshot. A node gets only half of
+  // the timeout, so that there is time to ask another node if the first is frozen.
   let deadline = now() + timeoutMs, failures = 0;
   const patience = (): number => mirror.hasSnapshot ? SILENCE_MAX_MS :
     Math.max(Math.min(Math.max((deadline - now()) / 2, cluster.failoverMs), deadline - now(), SILENCE_MAX_MS), 1);

@@ -15,7 +15,10 @@ PROMISES = {"no-loss", "no-return", "no-phantom", "siblings", "agreement", "expi
 
 class DrillCase(ChaosCase):
     def drill(self, name, *options, status=0, seconds=10):
-        """Runs a drill, and returns the verdict on each promise. A check of the history alone must agree."""
+        """Runs a drill, and returns the verdict on each guarantee.
+
+        Asserts that `henge chaos check` gives the same verdict from the recorded history.
+        """
         verdict = self.document("run", name, "--seconds", str(seconds), "--rate", "300", "--history", "h.jsonl",
                                 "--logs", "logs", *options, status=status)
         self.assertEqual(self.document("check", "h.jsonl", status=status), verdict)
@@ -30,7 +33,7 @@ class DrillCase(ChaosCase):
 
 class DrillTest(DrillCase):
     def holds(self, name, node, event, *options, times=1, without=frozenset()):
-        """Asserts that the drill keeps all promises, and that the node's own log shows the fault."""
+        """Asserts that the drill violates no guarantee, and that the node's own log shows the fault."""
         self.assertEqual(set(self.drill(name, *options)), PROMISES - without)
         self.assertGreaterEqual(self.events(node, event), times)
 

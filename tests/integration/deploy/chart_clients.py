@@ -1,4 +1,7 @@
-"""Clients of the Helm release `henge` on machine.py. They know only its Service, password and certificate authority."""
+"""Clients of the Helm release `henge` in the Kubernetes of machine.py.
+
+They know only the release's Service, password and certificate authority.
+"""
 
 import contextlib
 import socket
@@ -124,8 +127,8 @@ class RedisWriter:
         while not self._stop.wait(0.1):
             try:
                 with self._connection() as ask:
-                    # A new connection tests where the Service leads. Keeping it tests what happens to connected
-                    # clients.
+                    # A new connection tests where the Service leads. Keeping the connection for several writes tests
+                    # what happens to connected clients.
                     for _ in range(20):
                         number += 1
                         ask(f"SET key{number} {number}")

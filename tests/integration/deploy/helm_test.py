@@ -290,7 +290,7 @@ class ReleaseTest(unittest.TestCase):
 
         self.upgrade(r"settings.store\.free_for_writes=1000000GiB")
         self.await_pods(3)
-        self.upgrade()  # The upgrade's hook must end although all disks count as full.
+        self.upgrade()  # The upgrade's hook must finish although the setting above makes all disks count as full.
         self.assertEqual(self.redis(0, self.login(), "SELECT 1", "DEL key0")[-1], ":1")
 
     def test_the_life_of_a_release(self):

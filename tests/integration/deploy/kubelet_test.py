@@ -62,7 +62,10 @@ class KubeletTest(unittest.TestCase):
         return {name: identity(pod) for name, pod in self.nodes().items()}
 
     def await_nodes(self, count, *, without=()):
-        """Waits until `count` pods are ready and own equal shares. The pods in `without` must have restarted."""
+        """Waits until `count` pods are ready and own equally many partitions.
+
+        Also waits until the pods in `without` have restarted or are gone.
+        """
         gone = [identity(pod) for pod in without]
 
         def are_ready():
@@ -188,8 +191,8 @@ class KubeletTest(unittest.TestCase):
         self.install()
         with self.step("Growing to five nodes", unnoticed=True):
             self.resize(5)
-        # The Redis client may notice this step. A member that has left closes its connections, but the Service still
-        # leads to it until its probe fails.
+        # Writes of the Redis client may fail in this step. A member that has left closes its connections, but the
+        # Service still leads to it until its probe fails.
         with self.step("Shrinking to three"):
             self.resize(3)
         with self.step("Upgrading to another tag of the image, with a volume for backups", unnoticed=True):
@@ -204,7 +207,7 @@ class KubeletTest(unittest.TestCase):
             self.signal("henge-0", "SIGKILL")
         with self.step("Freezing a node, until its liveness probe restarts it"):
             self.signal("henge-1", "SIGSTOP")
-        # The SDK's client rests in this step, because it exits at its first failed write. The Redis client keeps
+        # The SDK's client is paused in this step, because it exits at its first failed write. The Redis client keeps
         # writing.
         with self.step("Killing all pods, which return with other addresses"), self.sdk.resting():
             self.kill_all()

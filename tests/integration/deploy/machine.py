@@ -77,7 +77,8 @@ class Machine(ApiServer):
         self._start("kube-scheduler", *alone)
         self._start_containerd()
         self._start_kubelet()
-        # The limit of tracked connections belongs to the whole machine.
+        # --conntrack-max-per-core=0 keeps kube-proxy from changing the conntrack limit, which applies to the whole
+        # machine.
         self._start("kube-proxy", self._config, f"--cluster-cidr={PODS}", "--conntrack-max-per-core=0",
                     "--oom-score-adj=0", f"--hostname-override={NAME}")
         (self.folder / "Corefile").write_text(COREFILE.format(folder=self.folder, address=MACHINE))

@@ -27,7 +27,7 @@ class FaultTest(SdkTest):
         first = typed.owners("k")[0]
         key = next(str(i) for i in range(100, 1000) if self.client.owners(str(i))[0] == first)
         process = self.nodes.nodes[first.id - 1]
-        # The client learns of the freeze only from a read that it sends to this node.
+        # Wait until reads of the key go to this node, because the client learns of the freeze only from such a read.
         self.until("its link", lambda: self.client.get(key).facts.coordinator == first.id)
         self.nodes.freeze(first.id - 1)
         self.addCleanup(process.send_signal, signal.SIGCONT)

@@ -10,7 +10,7 @@ from henge.v1 import client_pb2 as pb
 
 class LeftClientTest(SdkTest):
     def caller(self, node):
-        """Returns a function that runs commands by plain gRPC, which sends no time limit for beginning a write."""
+        """Returns a function that runs commands by plain gRPC, without the SDK's time limit for beginning a write."""
         address = f"127.0.0.1:{self.nodes.client_ports[node]}"
         channel = self.enterContext(grpc.insecure_channel(address, [("grpc.enable_http_proxy", 0)]))
         execute = channel.unary_unary("/henge.v1.Kv/Execute", pb.ExecuteRequest.SerializeToString)

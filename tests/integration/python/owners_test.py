@@ -21,7 +21,8 @@ class OwnersTest(SdkTest):
     def kill(self, *nodes):
         for node in nodes:
             self.nodes.kill(node)
-        # Until the other nodes know that these are back, a sloppy write goes to fallbacks, and a read may miss it.
+        # Until the other nodes know that the restarted nodes are back, a sloppy write goes to stand-in nodes, and a
+        # read may miss it.
         self.addCleanup(self.nodes.run, ["--timeout=120s", "wait-converged"], 120)
         self.addCleanup(self.nodes.bring_back, *nodes)
 
@@ -83,7 +84,8 @@ class OwnersTest(SdkTest):
             self.assertEqual(read.value, b"1")
             self.assertEqual(self.client.put(key, b"2").siblings, 1)
             updated = self.client.update(key, count_up)
-            # A busy machine may make a live owner miss a call, so the facts are certain only with a single live owner.
+            # A busy machine may make a live owner miss a call, so the reply's `facts` are predictable only with a
+            # single live owner.
             if alive == 1:
                 self.assertEqual((read.facts.partial, updated.facts.leased), (True, False))
             self.assertEqual(self.client.get(key).value, b"3")

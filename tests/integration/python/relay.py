@@ -62,7 +62,7 @@ class Relay(grpc.GenericRpcHandler):
         if self._nodes.former and method.endswith("/GetRing"):
             reply += b"\x38\x00"  # Sets replacing_writes = false, since the last value of a field wins.
         if self._nodes.former and method.endswith("/GetClusterState"):
-            reply += b"\x20\x00"  # level = 0
+            reply += b"\x20\x00"  # Sets the cluster version (the field `level`) to 0.
         return context.abort(grpc.StatusCode.UNAVAILABLE, "by the relay") if fault == "lose" else reply
 
     def _watch(self, data, context):

@@ -50,7 +50,7 @@ class ServersTest(SdkTest):
         )
 
     def test_a_child_shares_no_epoll_set_with_its_siblings(self) -> None:
-        """Siblings that share a set take each other's events only now and then, so the test checks the cause."""
+        """Checks for the shared set itself, because its symptom (children that take each other's events) is rare."""
         self.assertEqual(
             self.printed("""
             with client:

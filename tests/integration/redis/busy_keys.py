@@ -54,7 +54,10 @@ def sliding(port, keys, size, pad_bytes):
 
 
 def torn(records, size):
-    """Returns the sections of an export of all TYPES that break the invariant, so are not from a single instant."""
+    """Returns the sections of an export of all TYPES that can't be from a single instant.
+
+    Such a section lacks `size` consecutive numbers, or has a consumer group that doesn't match its stream.
+    """
     def numbers(section, column):
         rows = [row for record in records for row in record.get(section, [])]
         return sorted(int((row if isinstance(row, str) else row[column]).removesuffix("-0")) for row in rows)

@@ -20,7 +20,7 @@ from perf.redis_clusters import conda_program  # isort: skip
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1 2 3").split()]
 ROUNDS = 50
 ROUNDS_OF_A_SPILL = 5
-# After a stall of this length, a command may go to a second sequencer. Its key events are then not promised
+# After a stall of this length, a command may fail over to another node. Its keyspace events are then not guaranteed
 # (docs/reference/redis-differences.md).
 FAILOVER_S = 0.3
 ATTEMPTS = 3
@@ -89,7 +89,9 @@ class Comparing(unittest.TestCase):
             commands = [command for _ in range(15) for command in chance.commands()]
             began = time.monotonic()
             self.compare(pair, [*spill, *commands], family)
-            self.compare(pair, [["GET", "mark"]])  # Sent alone, so that its event can't be lost with those of a write.
+            # The event of this GET ends the round's events. It is sent alone, so that its event can't be lost with
+            # those of a write.
+            self.compare(pair, [["GET", "mark"]])
             slowest_s = max(slowest_s, time.monotonic() - began)
             wanted, got = map(events_until_the_mark, subscribers)
             if got != wanted and slowest_s >= FAILOVER_S and attempts > 1:
@@ -102,7 +104,11 @@ class Comparing(unittest.TestCase):
 
 class DifferentialTest(Comparing):
     def compare_family(self, family, *categories):
-        """Compares a family. Each Redis command in `categories` must succeed once, on small and on spilled keys."""
+        """Compares Henge with Redis on the random commands of the module `family`.
+
+        Each Redis command in the ACL `categories` must succeed at least once, both on small collections and on
+        collections that are too large for one record ("spilled").
+        """
         redis = self.enterContext(Connection(self.redis_port))
         listed = b"".join(redis.call("ACL", "CAT", category) for category in categories).decode()
         wanted = {name for name in listed.split() if not re.search(r"^[*$]|\|help$|^pf(debug|selftest)$", name)}
@@ -134,7 +140,7 @@ class DifferentialTest(Comparing):
 
 
 class LargeFlushTest(Comparing):
-    """Each flush swaps the bucket, as one of a large database does."""
+    """Makes each flush replace the database's bucket with an empty one, as the flush of a large database does."""
 
     settings = ("--limits-flush-deletes=0",)
 

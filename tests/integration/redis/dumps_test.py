@@ -78,7 +78,10 @@ class DebianTest(unittest.TestCase):
         self.nodes.await_that("the rewrite", lambda: b"aof_rewrite_in_progress:0" in self.redis.call("INFO"), TIMEOUT_S)
 
     def reload(self) -> None:
-        """Makes the server replay its own log. A log loses some stream counters, so this state is the reference."""
+        """Makes the server replay its own log.
+
+        The log loses some stream counters, so an import is compared with the replayed state.
+        """
         self.assertEqual(self.redis.call("DEBUG", "LOADAOF"), b"+OK\r\n")
 
     def test_a_snapshot_from_a_file_or_a_pipe(self) -> None:
@@ -213,7 +216,7 @@ class LoadTest(unittest.TestCase):
         self.assertTrue(has_read_all())
 
     def test_skip_counts_the_parts_of_a_key_and_leaves_out_only_whole_keys(self) -> None:
-        items = 2500  # The list takes three parts, which follow the entry of the database.
+        items = 2500  # The import divides this list into three records, which follow the record of the database.
         dump = b"REDIS0011\xfe\0\1\1l\x80" + items.to_bytes(4) + b"\1i" * items + b"\0\1k\1v\xff" + bytes(8)
         for skip, written in ((2, 2), (4, 1)):
             done = subprocess.run(self.nodes.henge_command("-o", "json", "import", "--skip", str(skip)), input=dump,
@@ -233,7 +236,7 @@ class LoadTest(unittest.TestCase):
             self.nodes.freeze(i)
         for record in (part | {"part": 2, "items": ["b"]}, {"key": "text", "value": "v"}):
             print(json.dumps(record), file=importer.stdin)
-        time.sleep(1.5 * timeout_s)  # This is the stall.
+        time.sleep(1.5 * timeout_s)  # Keep the nodes frozen for longer than the import's timeout.
         for i in range(3):
             self.nodes.nodes[i].send_signal(signal.SIGCONT)
         self.assertIn("imported 2 records", importer.communicate()[1])

@@ -96,7 +96,8 @@ class ImportTest(unittest.TestCase):
         self.assertEqual(len(self.nodes.henge(*PATIENCE, "-b", "spread", "scan").splitlines()), KEYS + 8)
 
     def test_keys_that_change_are_copied_at_one_instant(self):
-        # A small key is read with one command. A large key is first tried in pages, if the user may run WATCH.
+        # The import reads a small key with one command. It first tries to read a large key in pages, if the user may
+        # run WATCH.
         for user, pad_bytes in (("default", 0), ("default", 4000), ("reader", 0)):
             bucket = f"{user}-{pad_bytes}"
             with self.subTest(bucket), redis_server("--user", "reader", "on", "nopass", "~*", "+@read") as port:

@@ -1,5 +1,4 @@
-"""BullMQ runs at the home site. That site is killed, the other is forced to be the home, and it runs the remaining
-jobs.
+"""BullMQ runs at the home site, which takes the writes. That site is killed, and the other runs the remaining jobs.
 
 The workers and producers of each site have a directory of their own, so their files tell where each job has run.
 """
@@ -136,7 +135,8 @@ class CatchUpTest(unittest.TestCase):
             sites.lose_east_after(passed_bytes)
             self.assertEqual(west.call("EVAL", self.MISPLACED, 0), b":0\r\n")
             print(f"journal {journal}, lost after {passed_bytes} bytes:", west.call("ZCARD", "bull:jobs:completed"))
-            # BullMQ takes a minute to hand out the jobs that the killed worker had begun.
+            # Don't wait for the jobs that the killed worker had begun, because BullMQ takes a minute to hand them out
+            # again.
             work_until(sites.west, west, self.CONFIRMED - int(west.call("LLEN", "bull:jobs:active")[1:]))
 
     def test_each_confirmed_job_has_one_place_whenever_the_home_is_lost(self):

@@ -1,7 +1,7 @@
 """RQ, Celery and BullMQ, unchanged, run 1,000 jobs each: undisturbed, and while the sequencer's node is killed.
 
 Each program in job_queues/ is a worker or a producer. A job appends its number to the file `ran`. The producer adds the
-jobs, and ends once the library has given it all their results. Their packages are kept in the folder of the build.
+jobs, and ends once the library has given it all their results. The libraries are kept in the folder of the build.
 """
 
 import shutil

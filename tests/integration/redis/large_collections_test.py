@@ -22,7 +22,8 @@ TYPES = os.environ.get("TYPES", "hash,set,zset,list,stream").split(",")
 STEP_S = 3 * TIMEOUT_S + MEMBERS * len(TYPES) // 2000
 CHUNK = 500
 ORIGINAL, RESTORED, IMPORTED = 0, 1, 2
-# The bytes that may remain after the deletion. A store frees no less than 1 MiB at once, and has metadata of its own.
+# The bytes that may remain after the deletion. A store reclaims space only in units of at least 1 MiB, and also holds
+# its own metadata.
 REST_BYTES = 4 << 20
 LENGTHS = {"hash": "HLEN", "set": "SCARD", "zset": "ZCARD", "list": "LLEN", "stream": "XLEN"}
 

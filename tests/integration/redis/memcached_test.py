@@ -79,7 +79,10 @@ def dialogue(port, commands):
 
 
 class SteadyMemcached(MemcachedServer):
-    """Memcached without its LRU threads. A counter loses its marks if one of them holds it during an increment."""
+    """Memcached without its LRU threads.
+
+    If such a thread holds a counter during an increment, the counter loses the item state that meta commands report.
+    """
 
     def _command(self, node: int) -> list[str]:
         return [*super()._command(node), "-o", "no_lru_maintainer,no_lru_crawler"]
@@ -125,7 +128,8 @@ class MemcachedTest(unittest.TestCase):
         for seed in os.environ.get("SEEDS", "1 2 3").split():
             draw = random.Random(seed)
             for server in servers:
-                ask(server, "ms a 0\r\n\r\nmd a\r\nmd b")  # From here on, no cas is 1.
+                # Use up the first cas, so that from here on no item has the cas 1.
+                ask(server, "ms a 0\r\n\r\nmd a\r\nmd b")
             commands = [random_meta_command(draw) for _ in range(2000)]
             with self.subTest(seed=seed):
                 for i, command in enumerate(commands):

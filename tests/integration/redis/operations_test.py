@@ -68,7 +68,8 @@ class OperationsTest(unittest.TestCase):
                                          capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
                 self.assertRegex(refused.stderr, "FAILED_PRECONDITION.*not typed.*is typed")
             with three_nodes("--backup-dir", backups) as nodes:
-                # A client reads before the restore. So the database exists, and its sequencer knows the keys as absent.
+                # A client reads before the restore. So the database exists, and the node that runs its commands has
+                # cached the keys as absent.
                 self.assertEqual(contents(nodes, TOGETHER)[0], b":0\r\n")
                 henge(nodes, "backup restore monday")
                 for database in (TOGETHER, SPREAD, STRICT):

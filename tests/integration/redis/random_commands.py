@@ -4,8 +4,8 @@ import random
 import re
 
 GREATEST = 2**63 - 1
-# In a form, a lower-case word stands for one of its values in this table. A word that ends in "?" may be missing, and a
-# word that ends in "*" comes up to three times.
+# In a command template (see FORMS), a lower-case word stands for one of its values in this table. A word that ends in
+# "?" may be missing, and a word that ends in "*" comes up to three times.
 WORDS = {
     "key": ["s", "n", "b", "h", "g", b"odd \r\n\0\xff{x}", b""],
     "str": ["s", "s", "b", "n", "key"],
@@ -41,10 +41,11 @@ WORDS = {
     "glob": [b"*", b"f?", b"*[1-3]", b"f[^2]*", b"\\f1", b"f[1"],
     "scan": ["MATCH glob", "COUNT index"],
 }
-# A form with "!" comes only within a transaction, where it can't block. A form with "~" comes only outside transactions
-# and scripts, so that the family's comparable() sees its reply. Neither kind gets a junk word. Only the key "t" gets
-# relative expiries, which the two servers turn into different times. Only the hash "e" gets fields that expire, since
-# Redis moves such fields to the front.
+# The templates of the random commands. A template with "!" comes only within a transaction, where it can't block. A
+# template with "~" comes only outside transactions and scripts, so that the function comparable() of the template's
+# module can normalize its reply. Neither kind gets a random wrong argument. Only the key "t" gets relative expiries,
+# which the two servers turn into different times. Only the hash "e" gets fields that expire, since Redis moves such
+# fields to the front.
 FORMS = """
     GET key; SET str value; SET num int; SET key value option*; SETNX key value; GETSET key value; GETDEL key;
     GETEX key option?; MGET key key*; MSET pair*; MSETNX pair*; APPEND str value; STRLEN key; SETRANGE str index value;
@@ -108,7 +109,7 @@ class RandomCommands(random.Random):
         self._words = WORDS | family.WORDS
         forms = [form.strip() for form in family.FORMS.split(";")]
         self._alone = [form for form in forms if form[0] != "!"]
-        # Transactions are rare, so the forms that need one get more weight.
+        # Transactions are rare, so the command templates that need a transaction get more weight.
         self._queued = [form for form in forms if form[0] != "~"] + 4 * [form for form in forms if form[0] == "!"]
 
     def words(self, form):

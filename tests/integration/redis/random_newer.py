@@ -1,4 +1,4 @@
-"""Seeded commands that came after Redis 7.0, and strings that lie in pieces. See random_commands.py."""
+"""Seeded commands that came after Redis 7.0, and long strings that are stored in pieces. See random_commands.py."""
 
 import re
 

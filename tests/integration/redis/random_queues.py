@@ -4,7 +4,8 @@ import re
 
 TOP = 2**64 - 1
 WORDS = {
-    # WATCH uses only this key. Redis counts an LTRIM without effect as a change, but not the changes of a group.
+    # WATCH uses only this key, because the servers differ in what aborts a transaction. Redis counts an LTRIM without
+    # effect as a change of the key, but not a change of a consumer group.
     "key": ["w"],
     "any": ["l", "m", "x", "y", "s"],
     "list": ["l", "l", "l", "m", "m", "any"],
@@ -28,7 +29,7 @@ WORDS = {
     # An approximate trim ("~") removes nothing here, because what it removes depends on Redis's internal blocks.
     "trim": ["MAXLEN index", "MAXLEN = 90", "MINID id", b"NOMKSTREAM", "MAXLEN ~ 999 LIMIT few", "LIMIT bit"],
     "block": ["BLOCK wait"],
-    # The greatest id is left out, because Redis takes it for ">".
+    # The greatest id is left out, because Redis interprets it as ">".
     "from": [">", ">", ">", ">", 0, 0, "2-1", "3-2", "$", "1-"],
     "read": ["ENTRIESREAD 0", "ENTRIESREAD -1", "ENTRIESREAD -2"],
     "fact": ["ENTRIESADDED -1", "MAXDELETEDID id"],

@@ -1,8 +1,8 @@
-"""The forms of sets, sorted sets, geo, SORT and HyperLogLog, for random_commands.py."""
+"""The command templates of sets, sorted sets, geo, SORT and HyperLogLog, for random_commands.py."""
 
 import random
 
-# Some keys have only one use, because Redis would otherwise leave the result open: "lex" has one score, "one" has one
+# Some keys have only one use, because Redis's result would otherwise be unspecified: "lex" has one score, "one" has one
 # member, and the places in "geo" have different distances. PFCOUNT stays out of scripts, because only Henge lets
 # EVAL_RO call it.
 WORDS = {

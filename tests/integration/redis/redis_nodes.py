@@ -43,7 +43,10 @@ class RedisNodes(clusters.HengeCluster):
             self.kill(i)
 
     def freeze(self, i):
-        """Stops node `i`, and waits until all its threads have stopped. On a busy machine some outlast the signal."""
+        """Stops node `i`, and waits until all its threads have stopped.
+
+        On a busy machine, some threads run on for a moment after SIGSTOP.
+        """
         self.nodes[i].send_signal(signal.SIGSTOP)
         os.waitid(os.P_PID, self.nodes[i].pid, os.WSTOPPED)
 
@@ -121,7 +124,7 @@ def redis_server(*settings, program=None):
 
 
 def sequencer_of(nodes):
-    """Returns the node that has run the most commands, which is taken for the sequencer."""
+    """Returns the node that has run the most commands, which is assumed to be the database's sequencer."""
     return max(range(nodes.size), key=lambda i: nodes.figure(i, "henge_typed_replies_total"))
 
 

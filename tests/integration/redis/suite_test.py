@@ -16,13 +16,15 @@ from pathlib import Path
 
 from redis_nodes import processes, three_nodes
 
-# Each file empties all databases, so each lane of files runs on a cluster of its own. No file before pubsub in its lane
-# may let a key expire, because the sweep for key events would report that key.
+# Each tuple is a sequence of Redis's test files. The sequences run in parallel, each on its own cluster, because each
+# file empties all databases. No file that runs before pubsub in its sequence may let a key expire, because pubsub would
+# then get an unexpected expiry event.
 LANES = (("type/string", "type/incr"), ("type/hash", "bitfield"),
          ("bitops", "expire", "keyspace", "scan", "multi", "protocol", "auth"),
          ("type/set", "hyperloglog", "sort"), ("type/zset", "geo", "pubsub"),
          ("type/list", "type/list-2", "type/list-3"), ("type/stream", "type/stream-cgroups"))
-# Some scripts come near the work limit. While the lanes run, they would get too little CPU to end in time.
+# These files run after all others. Some of their scripts come near the limit on a script's work, and would get too
+# little CPU to end in time beside the parallel tests of LANES.
 AFTER_LANES = ("scripting",)
 SLOW_TEST_MS = 5000
 # A stress test waits for many thousand syncs, one after the other.
@@ -109,7 +111,7 @@ class SuiteTest(unittest.TestCase):
 
     def run_lane(self, units, nodes, own_port):
         tests = self.copy(tempfile.mkdtemp(dir=self.folder))
-        # Enables the block of tests without a password.
+        # Enables Redis's block of tests for a server without a password.
         edit(tests, "unit/auth.tcl", '"auth external:skip"}}', "auth}}")
         return {unit: self.run_unit(tests, unit, nodes.resp_port(i % nodes.size), own_port)
                 for i, unit in enumerate(units) if not ONLY or unit in ONLY}

@@ -59,7 +59,7 @@ class TwoSites(contextlib.ExitStack):
     def lose_east_after(self, passed_bytes):
         """Heals the link, and kills east once `passed_bytes` have crossed it or the backlog is empty.
 
-        Then forces west to be the home of the jobs.
+        Then forces west to be the home of the job database, that is, the site that takes its writes.
         """
         goal = self.to_west.passed_bytes() + passed_bytes
         self.set_cut(False)

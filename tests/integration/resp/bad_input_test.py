@@ -82,7 +82,7 @@ class BadInputTest(PortTest):
         client, value = self.connect(), "v" * 100_000
         client.send(encode("ECHO", value) * 200)
         self.assertTrue(all(client.read() == value for _ in range(200)))
-        # These replies are four times the node's bound.
+        # Together these replies are four times as large as what the node buffers for a client.
         client.send(encode("SET", "large", value) + encode("GET", "large") * 640)
         self.assertEqual(client.read(), "+OK")
         self.assertTrue(all(client.read() == value for _ in range(640)))

@@ -19,9 +19,9 @@ def fill(client):
 
 
 class MissedCopyTest(LinkTest):
-    """An owner that has missed copied records must not serve without them (T49).
+    """An owner that has missed the records that a conversion or restore has copied must not serve without them (T49).
 
-    Another bucket keeps the terms of the same partitions alive.
+    Another bucket uses the same partitions, so that their sequencers' terms don't end during the test.
     """
 
     @classmethod
@@ -91,7 +91,7 @@ class SplitStreamTest(LinkTest):
 
 
 class CutTest(LinkTest):
-    """Copies made at different times must form a consistent cut (T52).
+    """A backup must show a state that has existed, although the nodes make their copies at different times (T52).
 
     The last node has a bad link, and gets the operator's requests late.
     """

@@ -1,4 +1,4 @@
-"""Long jobs in a cache, and large collections that outlast restarts and a conversion."""
+"""Long-running commands in a cache, and large collections that outlast restarts and a conversion."""
 
 import unittest
 
@@ -33,7 +33,7 @@ class CacheCollectionsTest(PortTest):
         for words in ("HSET", "h", *pairs), ("ZADD", "z", *pairs), ("RPUSH", "l", *MEMBERS), ("SADD", "s", *MEMBERS):
             self.assertEqual(self.client(*words), len(MEMBERS))
         self.client.lines(*(f"XADD x * f {member}" for member in MEMBERS), "HEXPIRE h 1000 FIELDS 1 7")
-        # A value of this size moves to another page.
+        # A large hash is stored in pages. A value of this size makes its field move to another page.
         self.client("HSET", "h", 9, "v" * 100_000)
         for node in range(3):
             self.connect().lines(f"HSET h new{node} v", f"HDEL h {node}", "LMOVE l l LEFT RIGHT", "ZPOPMIN z", "SPOP s",

@@ -26,7 +26,10 @@ class CacheTest(PortTest):
                               timeout=TIMEOUT_S)
 
     def fill(self, keys, options=""):
-        """Sets the keys in short pipelines, because the tablets run their parts of a pipeline in any order."""
+        """Sets the keys roughly in order.
+
+        The pipelines are short, because the tablets run their parts of a pipeline in any order.
+        """
         lines = [f"SET {key} {VALUE} {options}" for key in keys]
         return [reply for first in range(0, len(lines), 32) for reply in self.client.lines(*lines[first:first + 32])]
 

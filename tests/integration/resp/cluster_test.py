@@ -1,4 +1,4 @@
-"""The commands that the port answers itself, pub/sub and the drain, on three nodes."""
+"""The commands that the Redis port answers itself, pub/sub, and the draining of a node, on three nodes."""
 
 import contextlib
 import hashlib

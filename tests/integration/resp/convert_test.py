@@ -36,7 +36,10 @@ class ConvertTest(PortTest):
                               text=True, check=False)
 
     def count_up(self, number, node, stop):
-        """Increments a counter until `stop`. Returns the counts acknowledged and in doubt, and the longest wait."""
+        """Increments a counter until `stop` is set.
+
+        Returns the number of acknowledged increments, the number with an unknown outcome, and the longest wait.
+        """
         acknowledged = in_doubt = longest_s = 0
         with contextlib.closing(Client(self.nodes.resp_port(node))) as client:
             client("SELECT", number)

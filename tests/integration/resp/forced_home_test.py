@@ -1,4 +1,7 @@
-"""What Redis clients see after the home of a bucket was forced, and after a site has started from old disks."""
+"""What Redis clients see after a site was forced to be a bucket's home (the site that takes its writes).
+
+Also what they see after a site has started from old disks.
+"""
 
 import shutil
 import time
@@ -30,14 +33,16 @@ class ForcedHomeTest(SitesCase):
     def test_a_group_gets_the_entries_of_both_homes(self):
         self.cut_after("XGROUP CREATE orders g 0 MKSTREAM")
         self.sites.west.order("bucket home jobs west --force")
-        # Both homes add entries in the same millisecond, as busy producers would.
+        # Both sites believe that they take the bucket's writes. They add entries in the same millisecond, as busy
+        # producers would.
         for name, client in ("east", self.east), ("west", self.west):
             client.lines(*[f"XADD orders 5-* {name}{number} 1" for number in range(30)])
         got = delivered(self.west, "g")
         self.sites.settle()
         self.assertEqual(self.west("XLEN", "orders"), 60)
         self.assertEqual(len(set(got + delivered(self.west, "g"))), 60)
-        # Each home can add further entries in that millisecond, although one of them has the lower ids.
+        # Each site, once it is the bucket's home again, can add further entries in that millisecond. This holds even
+        # for the site whose entries have the lower ids.
         for name, client in ("west", self.west), ("east", self.east):
             self.sites.west.order(f"bucket home jobs {name}")
             self.sites.settle()

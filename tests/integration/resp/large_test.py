@@ -1,4 +1,4 @@
-"""Large values, long jobs, and the flush of many keys. SCALE=20 gives the sizes of docs/reference/limits.md."""
+"""Large values, long-running commands, and large flushes. SCALE=20 gives the sizes of docs/reference/limits.md."""
 
 import concurrent.futures
 import os

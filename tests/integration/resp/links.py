@@ -14,7 +14,7 @@ HUNDRED_MEGABITS = 12_500_000
 
 
 class Link:
-    """A port that passes its connections on to another one."""
+    """A TCP proxy that can be made slow or broken."""
 
     def __init__(self, target, bytes_per_second=0):
         self._target, self._rate = target, bytes_per_second
@@ -111,7 +111,10 @@ class LinkTest(PortTest):
         cls.nodes.run(["wait-converged", "--timeout=60s"], TIMEOUT_S)
 
     def owners_and_others(self, bucket):
-        """Returns the owners and the other nodes of a together bucket, which lies in the partition of its name."""
+        """Returns the owners and the other nodes of a bucket with the placement "together".
+
+        All keys of such a bucket lie in the partition that the bucket's name hashes to.
+        """
         shown = self.nodes.run_at(0, ["ring", bucket, "--output=json"])
         owners = [int(name[1:]) - 1 for name in json.loads(shown)["owners"]]
         return owners, [node for node in range(self.nodes.size) if node not in owners]

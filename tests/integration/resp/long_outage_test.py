@@ -63,7 +63,8 @@ class LongOutageTest(OutageCase):
 
     def test_an_increment_in_doubt_gets_an_error_that_nobody_retries(self):
         self.begin()
-        # KEYS ends once the write is applied, so the increment waits neither for a load nor behind an entry.
+        # KEYS returns only once the SET is applied. So the INCR below starts at once: it waits neither for the key to
+        # be loaded nor for the replication of the SET.
         self.assertEqual(self.connect().lines("SET n 0", "KEYS *"), ["+OK", ["n"]])
         for i, node in enumerate(self.nodes.nodes[1:], 1):
             self.nodes.freeze(i)
@@ -85,7 +86,8 @@ class LongOutageTest(OutageCase):
         self.assertIsNone(client("GET", "other"))
         client.send(b"LPOP large\r\n")
         self.assert_silent([client], 0.1)
-        # The pause makes the load outlast the command on any machine.
+        # Freezing the node makes the loading of the large key outlast the command's timeout, however fast the machine
+        # is.
         self.nodes.freeze(0)
         self.assert_silent([client], 5)
         self.nodes.nodes[0].send_signal(signal.SIGCONT)

@@ -1,4 +1,4 @@
-"""The Memcached port, by plain sockets: one winner for each expiry, bad input, and the request gate."""
+"""The Memcached port, by plain sockets: only one client recomputes an expired item, bad input, and access checks."""
 
 import collections
 import contextlib

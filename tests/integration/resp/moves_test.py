@@ -1,4 +1,4 @@
-"""Moves and rebuilds by tables, on real nodes that are killed meanwhile. KEYS is the size of each database."""
+"""Moves and rebuilds that transfer whole table files, while nodes are killed. KEYS is the size of each database."""
 
 import os
 import subprocess

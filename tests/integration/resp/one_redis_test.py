@@ -32,7 +32,8 @@ class OneRedisTest(PortTest):
         cache = self.select(2)
 
         def all_count_them() -> bool:
-            # A cache's keys are counted from its copies. A missing copy is restored only when its key is used.
+            # A cache's key count is derived from the keys on all replicas. A key that a replica lacks is restored only
+            # when the key is used, so write all keys again.
             cache.lines(*(f"SET key:{i} v" for i in range(57)))
             return all([info.get(f"db{number}") for number in (1, 2, 3, 4)] == wanted
                        for info in (client.info("keyspace") for client in clients))
@@ -74,7 +75,7 @@ class OneRedisTest(PortTest):
         number, _ = listener.lines("CLIENT ID", "SUBSCRIBE __redis__:invalidate")
         self.assertEqual(reader("CLIENT", "TRACKING", "ON", "REDIRECT", number), "+OK")
 
-        # A member that joins the tracking late invalidates all keys instead of this one, so the test retries.
+        # A node that learns of the CLIENT TRACKING late invalidates all keys instead of this one, so the test retries.
         def names_the_key() -> bool:
             reader("GET", "kept")
             reader("SET", "kept", 1)

@@ -112,7 +112,8 @@ class OperatorTest(PortTest):
                        ("SE.Redis", "SENTINEL replicas", "INFO replication"),
                        ("ioredis", "sentinel slaves", "info", "info")):
             self.assertEqual(self.slaves(*direct), set(), direct)
-        # This comes last, since it changes the answer to ROLE for all nameless clients of this host.
+        # This check comes last, since it changes the answer to ROLE for all clients of this host that give no library
+        # name.
         self.until("the roles for Predis", lambda: self.slaves("", "SENTINEL slaves", "ROLE") == replicas)
 
     def test_sentinels_name_one_living_node_and_announce_the_next(self):

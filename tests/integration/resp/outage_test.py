@@ -15,7 +15,8 @@ class OutageCase(PortTest):
     def sending(self, *lines):
         """Sends the lines from a new client of the first node, and returns that client.
 
-        It uses the saved port, because the node's ready file goes away with the majority.
+        It uses the saved port, because the node removes its ready file, which names its ports, when it loses the
+        majority.
         """
         client = self.enterContext(contextlib.closing(Client(self.port)))
         client.send("".join(f"{line}\r\n" for line in lines).encode())

@@ -132,7 +132,8 @@ class LinkTest(SitesCase):
     def test_senders_leave_a_node_that_has_left_its_cluster(self):
         sites = self.enterContext(TwoSites(sizes=(1, 4), direct=True))
         east, _ = self.clients(sites, WEB)
-        # Each restart makes the senders fail over to the next node, so that they end up at the first.
+        # Each restart makes east's replication fail over to the next node of west, so that it ends up at west's first
+        # node.
         for node in 1, 2, 3:
             sites.west.stop(node)
             self.assertEqual(east.lines("SET key value", "WAITSITES 1 30000"), ["+OK", 1])

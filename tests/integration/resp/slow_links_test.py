@@ -1,4 +1,4 @@
-"""Large work over slow links completes, and causes no takeover (T50)."""
+"""Large work over slow links completes, and causes no failover to another sequencer (T50)."""
 
 import concurrent.futures
 import contextlib
@@ -17,7 +17,7 @@ class LargeWorkCase(LinkTest):
 
     @contextlib.contextmanager
     def in_one_term(self, database):
-        """Sends each node ten reads a second during the with block, which must stay within one term."""
+        """Sends each node ten reads a second during the with block, and asserts that no new sequencer's term begins."""
         stop = threading.Event()
 
         def read(client):

@@ -16,7 +16,10 @@ KEYS = list(VALUES)
 
 
 def write_rounds(client: Client, name: str, stop: threading.Event) -> int:
-    """Writes until `stop`, and returns the rounds. Each reply shows that all earlier writes have run exactly once."""
+    """Writes until `stop`, and returns the number of rounds.
+
+    Each reply shows that all earlier writes have run exactly once.
+    """
     rounds = 0
     while not stop.wait(0.005):
         rounds += 1
@@ -67,7 +70,8 @@ class SplitsTest(PortTest):
                 self.until("the writers", lambda: client("EXISTS", "set:0", "set:1", "set:2") == 3)
                 self.run_henge("cluster resume --splits")
                 self.await_tablets("db0", 2)
-                # The backup also flushes the copies into tables, where their size counts.
+                # The backup also flushes the split's copied records to table files, where they count towards the size
+                # on disk.
                 self.run_henge("backup create amid")
                 self.await_tablets("db0", 3)
             finally:
@@ -135,7 +139,7 @@ class SplitsTest(PortTest):
         self.nodes.change_bucket("create pages --kind cache --max-memory 32MiB --tablets 1 --redis-db 0")
         self.run_henge("cluster pause --splits")
         self.nodes.join()
-        # A small share keeps the moves short.
+        # A small weight gives n4 few partitions, which keeps the moves short.
         self.run_henge("cluster weight n4 1")
         self.run_henge(f"cluster commit {self.run_henge('cluster plan')['plan']} --wait")
         self.fill(self.connect(), KEYS[:500])

@@ -50,7 +50,7 @@ class SwapDbTest(PortTest):
         client, present, absent, tracking = (self.select(5, node % 3) for node in range(4))
         client.lines("MULTI", "SET k five", "SELECT 6", "SET k six", "EXEC")
         self.assertEqual(tracking.lines("HELLO 3", "CLIENT TRACKING ON")[1], "+OK")
-        # A member that joins the tracking late invalidates all keys, so a push may come first.
+        # A node that learns of the CLIENT TRACKING late invalidates all keys, so a push may come before the reply.
         tracking.send(encode("GET", "none"))
         self.until("the reply", lambda: tracking.read() is None)
         self.assertEqual([present("WATCH", "k"), absent("WATCH", "none"), client("SWAPDB", 5, 6)], ["+OK"] * 3)

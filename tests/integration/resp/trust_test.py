@@ -23,7 +23,7 @@ redis.register_function('fail', function(keys, words) error(words[1], 0) end)"""
 
 
 class GuardedNodes(FixedPortNodes, Nodes):
-    """Nodes that keep their ports through restarts, and start without a write that the access file must allow."""
+    """Nodes that keep their ports through restarts, and skip the test write that the access file would refuse."""
 
 
 class TrustTest(PortTest):
@@ -71,7 +71,8 @@ class TrustTest(PortTest):
                 replies += [client("MULTI"), client(*words), client("EXEC")][2]
                 for reply in replies:
                     self.assertRegex(str(reply), "^-NOPERM only the nodes publish on the channel", words)
-        # A refused message that had got through would arrive before these messages, which take the same routes.
+        # If a refused message had been delivered anyway, it would arrive before these messages, which take the same
+        # routes.
         writer = self.login("writer")
         for way in (), ("EVAL", CALL, 0):
             self.assertEqual(writer(*way, "PUBLISH", "__Booksleeve_MasterChanged", "*"), 0)
@@ -111,7 +112,8 @@ class TrustTest(PortTest):
         before = master(0)
         dead = self.nodes.resp_ports.index(before)
         witness = (dead + 1) % 3
-        # The events come in the order of the names, so the last one shows that no other follows.
+        # The +switch-master events come in the order of these names. So once the event for "other" has come, no further
+        # event can follow.
         for name in *(FALSE_NEWS.replace(" ", space) for space in (" ", "\t", "\r\n", "\xc2\xa0", "\0")), "other":
             self.assertEqual(master(witness, name), before)
         guest = self.connect(witness)

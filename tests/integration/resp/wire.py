@@ -81,7 +81,10 @@ class Nodes(RedisNodes):
         return all(Path(self._ready_file(i)).exists() for i in range(self.size))
 
     def await_links(self):
-        """Waits until each node reaches all others. A majority makes a node ready, but some commands ask all."""
+        """Waits until each node reaches all others.
+
+        A node is ready once it reaches a majority, but some commands need all nodes.
+        """
         def reaches_all(i):
             with contextlib.closing(Client(self.resp_port(i))) as client:
                 return (f"cluster_known_nodes:{self.size}" in client("CLUSTER", "INFO")

@@ -69,7 +69,7 @@ class BackupsTest(BackupCase):
         self.store.fault = lambda method, key, query: refusal if "delete" in query else None
         self.assertIn("AccessDenied", self.henge(nodes, "backup delete first --yes", fails=True))
         self.store.fault = lambda *_: None
-        # The delete copies this manifest, which makes an empty upload.
+        # Deleting a backup first copies its manifest. With an empty manifest, that copy tests an empty upload.
         self.store.objects[f"{PREFIX}/first/n1/manifest"] = b""
         self.henge(nodes, "backup delete first --yes")
         self.assertEqual(list(self.store.objects.values()), [b"photo"])

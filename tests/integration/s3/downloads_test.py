@@ -29,7 +29,7 @@ class DownloadsTest(BackupCase):
         size = self.henge(self.nodes, "backup create first")["bytes"]
         self.nodes.__exit__()
         self.assertGreater(sum(key.endswith(".blob") for key in self.store.objects), 100)
-        # Refuse requests beyond the bound, because a reader that exceeds it might go on for hours.
+        # Refuse requests once twice the backup's size is downloaded, because a faulty reader might go on for hours.
         self.store.fault = lambda *_: (403, "") if self.store.downloaded > 2 * size else None
         other = self.start(self.store.endpoint)
         for command in "verify", "restore":

@@ -1,4 +1,4 @@
-"""A bucket in memory with pages of two entries, and with the faults that a real store shows only now and then."""
+"""An S3 bucket in memory. It lists two entries per page, and injects the faults that a real store shows only rarely."""
 
 import base64
 import hashlib

@@ -60,7 +60,7 @@ class MinioTest(BackupCase):
         self.assertEqual(self.names(nodes), {"first": ""})
 
     def test_an_empty_object_is_uploaded(self) -> None:
-        # A delete first copies the manifest.
+        # Deleting a backup first copies its manifest, so this tests the upload of an empty object.
         self.assertTrue(self.put("/p/cut/n1/manifest", *EMPTY))
         nodes = self.start_at("p")
         self.henge(nodes, "backup delete cut --yes")

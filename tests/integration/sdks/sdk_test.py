@@ -1,4 +1,4 @@
-"""Checks the SDK of one language against behaviours.toml, its page, and the cluster's promises under faults.
+"""Checks the SDK of one language against behaviours.toml, its manual, and the cluster's guarantees under faults.
 
 Usage: sdk_test.py LANGUAGE [TEST...]     SDK_DIRECTORY=DIRECTORY keeps the installation for further runs.
 """

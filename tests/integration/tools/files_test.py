@@ -79,7 +79,7 @@ class ClusterTest(unittest.TestCase):
             listed = [backup["name"] for backup in self.nodes.json("backup", "list") if backup["name"] in names]
             self.assertEqual(listed, made)
             self.assertTrue(made, errors)
-            if len(made) == 1:  # With two backups, one has ended before the other began.
+            if len(made) == 1:  # If both commands succeeded, they did not overlap, and there is no refusal to check.
                 self.assertIn(f"busy with backup {made[0]}", "".join(errors))
 
 

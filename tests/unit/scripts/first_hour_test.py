@@ -1,4 +1,4 @@
-"""What the two commands of README say and choose: the system, the progress, the targets and the skipped tests."""
+"""Tests the scripts behind the README's first commands: system checks, progress, build targets and skipped tests."""
 
 import contextlib
 import io

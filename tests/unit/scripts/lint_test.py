@@ -1,4 +1,4 @@
-"""scripts/dev/lint finds what is planted in a new file, and leaves the older files alone."""
+"""scripts/dev/lint finds the faults planted in a new file, and skips the files that older_files.txt names."""
 
 import contextlib
 import importlib.machinery
@@ -83,7 +83,7 @@ class LintTest(unittest.TestCase):
         self.assertIn("there is no scripts/moved.py", said.getvalue())
 
     def tidy(self, *sources, with_tests=True):
-        """The status and the output, for a build that compiles `sources` as one unit."""
+        """Runs the clang-tidy check for a build that compiles `sources` as one unit. Returns its status and output."""
         unit = self.write("build/unity_0_cxx.cxx", "".join(f'#include "{self.top}/{path}"\n' for path in sources))
         self.write("build/compile_commands.json", json.dumps(
             [{"directory": self.top, "file": unit, "command": f"c++ -std=c++20 -I{self.top} -c {unit}"}]))

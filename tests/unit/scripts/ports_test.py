@@ -11,7 +11,7 @@ from support import SCRIPTS
 sys.path.insert(0, SCRIPTS)
 from perf import ports, processes
 
-# With this process's id, it begins its search where this process did.
+# A child program that takes ports. It poses with this process's id, so it starts searching at the same block of ports.
 NEIGHBOUR = "import os; os.getpid = os.getppid; from perf import processes; print(*processes.free_ports(120))"
 
 
@@ -28,7 +28,8 @@ class FreePortsTest(unittest.TestCase):
         pool = ports.PortPool()
         taken = pool.take(1)[0] + 1
         with socket.socket() as server:
-            with contextlib.suppress(OSError):  # A real program may have it already.
+            # Another program may have bound this port already, which serves the test as well.
+            with contextlib.suppress(OSError):
                 server.bind(("127.0.0.1", taken))
             self.assertNotIn(taken, pool.take(3))
 

@@ -1,4 +1,4 @@
-"""The load of the measurements counts only commands that got their right reply."""
+"""The benchmark load of scripts/perf/redis_load.py counts only the commands that got the correct reply."""
 
 import contextlib
 import socket
@@ -15,7 +15,10 @@ from perf import processes, redis_load
 
 @contextlib.contextmanager
 def server(commands: int, reply: bytes) -> Iterator[tuple[int, list[list[bytes]]]]:
-    """It reads so many commands, replies, and closes the connection. Yields its port and those commands."""
+    """Runs a fake server that reads `commands` commands, sends `reply`, and closes the connection.
+
+    Yields the server's port and the list of the commands that it has read.
+    """
     seen: list[list[bytes]] = []
 
     def serve() -> None:

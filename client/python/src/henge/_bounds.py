@@ -8,7 +8,7 @@ from ._steps import Slot, Steps
 
 RETRY_TOKENS = 500
 RETRY_COST = 14
-TOKENS_PER_S = 250  # Tokens also refill with time, so that retries never stop for good.
+TOKENS_PER_S = 250  # The retry quota also refills with time, so that retries never stop for good.
 
 
 class RetryQuota:

@@ -72,7 +72,7 @@ def _request(action: pb.BucketAction, name: str, given: BucketSettings) -> pb.Ch
 
 
 def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = False) -> Steps[None]:
-    """Sends a bucket change. Repeats an attempt that may have been applied only with `exist_ok`, where that is safe."""
+    """Sends a bucket change. An attempt with an unknown outcome is repeated only if `exist_ok` makes that safe."""
     cluster = scope.cluster
     attempts = Attempts(max((yield from scope.begin()), monotonic() + CHANGE_S), cluster.quota)
     while True:

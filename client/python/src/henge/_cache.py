@@ -42,7 +42,8 @@ def _whole_seconds(given: Seconds, name: str, least: int = 0) -> int:
 class _Found:
     key: bytes
     value: bytes | None = None
-    claim: bytes | None = None  # Set if this caller must compute the value: the CAS flag for storing it.
+    # Set if this caller has won the right to compute the value. It is the CAS flag with which to store the value.
+    claim: bytes | None = None
 
 
 class _Cached:
@@ -91,10 +92,10 @@ class _Cached:
             pause = min(2 * pause, PAUSE_MAX_S)
 
     def _renew(self, found: _Found, computed: Slot[bool]) -> Steps[None]:
-        """Renews the claim until the value is computed.
+        """Renews this caller's exclusive right to compute the value (`found.claim`), until the value is computed.
 
-        Shortly before the waiting callers would time out, it extends only the key's lifetime (flag p). One of them may
-        then take the claim over, and the first value to arrive is stored.
+        Shortly before the waiting callers would time out, the renewals extend only the key's lifetime (flag p), and no
+        longer that right. A waiting caller may then compute the value too, and the first value to arrive is stored.
         """
         yields_at = monotonic() + self._wait - 2 * self._claim_s
         while found.claim:
@@ -116,7 +117,7 @@ class _Cached:
         return value if self._codec is None else self._codec.loads(value)
 
     def _settle(self, found: _Found, result: bytes | BaseException) -> Steps[Any]:
-        """Stores and returns the result, or releases the claim so that the next caller can compute the value.
+        """Stores and returns the result, or passes the right to compute the value on to the next caller.
 
         If `result` is an exception, returns the earlier value, or raises the exception if there is no such value.
         """
@@ -129,7 +130,7 @@ class _Cached:
             except Error as error:
                 logging.getLogger("henge").warning("%r is not cached: %s", found.key, error)
         if found.claim and found.value is None:
-            with contextlib.suppress(Error):  # If the delete fails, the claim expires by itself.
+            with contextlib.suppress(Error):  # If the delete fails, the right to compute the value expires by itself.
                 yield from execute(self._scope, "META.DELETE", found.key, found.claim)
         if isinstance(result, bytes):
             return self._decode(result)
@@ -146,8 +147,8 @@ class Cached(_Cached):
     TTL. In the last `refresh_before` seconds of a value's life, one caller computes the next value. `codec` converts
     results that are not bytes.
 
-    Another caller takes over `compute_timeout` after the computing caller has died, or shortly before its own `wait`
-    ends. If the cache is unreachable, each caller computes the result for itself.
+    If the computing caller dies, a waiting caller takes over after `compute_timeout`. A waiting caller also takes over
+    shortly before its own `wait` ends. If the cache is unreachable, each caller computes the result for itself.
     """
 
     def __call__(self, function: Callable[P, T]) -> Callable[P, T]:

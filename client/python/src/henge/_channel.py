@@ -57,7 +57,10 @@ def _token(text: str, where: object) -> str:
 
 
 class Dialer:
-    """Opens gRPC channels. Reads the TLS and token files for each one, and keeps their last contents if that fails."""
+    """Opens gRPC channels.
+
+    Reads the TLS and token files for each channel, and uses their last contents if they can't be read.
+    """
 
     def __init__(self, tls: Tls | None, token: str | None, token_file: File | None, use_proxy: bool) -> None:
         if tls is not None and not isinstance(tls, Tls):

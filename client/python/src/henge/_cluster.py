@@ -47,7 +47,9 @@ class Cluster:
         self.ring = Ring(admin_pb2.RingReply(cluster=settings.cluster))
         self.newest_version = 0  # The highest cluster state version that any node has reported.
         self.closed = False
-        self.random = random.Random()  # os.urandom() would release the GIL, and frames would then leave half full.
+        # Draws the operation ids. os.urandom() would release the GIL at each request, so the sending thread would send
+        # frames before they are full.
+        self.random = random.Random()
         self.quota = RetryQuota()
         self.in_flight = InFlight(settings.in_flight_max, settings.in_flight_bytes_max)
         self._dialer = dialer
@@ -96,7 +98,8 @@ class Cluster:
     def _start(self) -> None:
         self.check_process()
         fit_to_green_threads()
-        # gevent may have patched the process since the client was made, as under gunicorn --preload.
+        # gevent may have patched the process since the client was made, as under gunicorn --preload. The lock and the
+        # queue must then be replaced by gevent's versions.
         if self._pid == 0 and not isinstance(self._to_ask, queue.SimpleQueue):
             self._lock, self._to_ask = threading.Lock(), queue.SimpleQueue()
         with self._lock:
@@ -190,8 +193,8 @@ class Cluster:
         nodes = self._nodes
         places = {owner.address: place for place, owner in enumerate(owners)}
         turns = {address: turn for turn, address in enumerate(tried)}
-        # An endpoint may be an owner under another address. So the conditional writes of a key always try the endpoints
-        # in the same order.
+        # An endpoint may be an owner under another address, which the client can't recognize. The conditional writes of
+        # a key should meet at one node, so they try the endpoints in an order that depends only on the key.
         first = zlib.crc32(request.key) if request and request.if_unchanged else self.random.getrandbits(32)
         for place, address in enumerate(sorted(nodes)):
             places.setdefault(address, len(owners) + (first + place) % len(nodes))

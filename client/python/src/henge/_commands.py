@@ -1,7 +1,7 @@
 """Redis commands, through Kv.Execute.
 
-The client can't tell reads from writes. So after an unanswered attempt it marks the next attempt as a retry. A node
-runs a retry only if the command is a read.
+The client doesn't know which commands write. So after an unanswered attempt it marks the next attempt as a retry. A
+node runs a retry only if the command is a read.
 """
 
 import contextlib
@@ -99,7 +99,7 @@ class _Round:
     def __init__(self, scope: Scope, request: pb.ExecuteRequest, calls: contextlib.ExitStack) -> None:
         self._scope, self._cluster, self._request, self._calls = scope, scope.cluster, request, calls
         words, ring = request.commands[0].words, scope.cluster.ring
-        # Most commands name their key first. A wrong guess costs one hop.
+        # Most commands name their key first. A wrong guess only makes the node forward the command.
         self._owners = ring.owners(scope.bucket or ring.databases.get(scope.redis_db, ""), b"".join(words[1:2]))
         self._wait = 0 if request.transaction else wait_of(words)
         self._attempts = Attempts(monotonic() + scope.timeout, scope.cluster.quota)
@@ -110,7 +110,8 @@ class _Round:
 
     def run(self) -> Steps[pb.ExecuteReply]:
         try:
-            # A blocking command takes no place in flight, because the push that it waits for must get through.
+            # A blocking command doesn't count towards the limit on calls in flight. Otherwise blocked commands could
+            # keep out the push that they wait for.
             if not self._wait:
                 yield from self._cluster.in_flight.enter(self, self._request.ByteSize(), self._attempts.deadline)
             return (yield from self._attempt())
@@ -130,7 +131,8 @@ class _Round:
         for slot, node in self._open.items():
             while slot.value is None and (left := until - monotonic()) > 0 and (link := node.link):
                 answer = yield from link.ask("Kv/Execute", end, pb.ExecuteReply, left)
-                # NOT_FOUND means that this call has overtaken the command. Nodes before release 0.4 refuse the call.
+                # NOT_FOUND means that this call has reached the node before the blocking command did, so the loop asks
+                # again. Nodes before release 0.4 refuse the call.
                 if isinstance(answer, Failure) or answer.code not in (Code.OK, Code.NOT_FOUND):
                     break
                 yield any_of([slot]), monotonic() + LEAVE_PAUSE_S if answer.code else until
@@ -159,7 +161,10 @@ class _Round:
                 yield from self._attempts.retry(answer)
 
     def _choose(self) -> Steps[tuple[Node, Link] | None]:
-        """Chooses a node. Probes a suspect node first, because a write that it doesn't answer stays in doubt."""
+        """Chooses a node.
+
+        A node that is suspected to be down is probed first, because an unanswered write has an unknown outcome.
+        """
         probed: list[Node] = []
         while True:
             choice = self._cluster.choose(self._owners, self._attempts.tried)

@@ -1,4 +1,4 @@
-"""The changes of watched keys, across reconnections. One reader at a time; any thread may close it."""
+"""The changes of watched keys, across reconnections. A feed has one reader at a time; any thread may close the feed."""
 
 import collections
 import weakref
@@ -45,9 +45,10 @@ class Feed:
         self.scope = scope
         self.present: dict[bytes, Change] = {}
         self.changes: collections.deque[Change] = collections.deque()
-        self.error: Error | None = None  # Why the feed is out of date, or None if it is current.
+        self.error: Error | None = None  # Why the copy of the watched keys is out of date, or None if it is current.
         self._request = pb.WatchRequest(bucket=scope.bucket, key=_checks.key(watched, key is None), prefix=key is None)
-        self._unnamed: set[bytes] = set()  # The known keys that the incoming snapshot has not listed yet.
+        # The known keys that the incoming snapshot has not listed yet. Those left at its end were deleted.
+        self._unnamed: set[bytes] = set()
         self._has_snapshot = False
         self._stream: _Stream | None = None
         self._tried: list[str] = []

@@ -28,7 +28,7 @@ class Handle:
                  failover_timeout: Seconds = 0.5, cluster: str | None = None, endpoints_only: bool = False,
                  use_proxy: bool = False, in_flight_max: int = 65_536, in_flight_bytes_max: int = 256 << 20,
                  **options: Unpack[Options]) -> None:
-        """Makes a client. The first call connects.
+        """Makes a client, which connects at its first call.
 
         `endpoints`: host:port of any nodes, separated by commas.
         `failover_timeout`: a call goes to another node once its node has served no call for this long.
@@ -73,7 +73,7 @@ def describe(method: Callable[..., object], like: Callable[..., object]) -> None
 
 
 def factory(kind: Callable[Concatenate[Scope, P], T]) -> Callable[Concatenate[Handle, P], T]:
-    """Returns a method that constructs a `kind` with the client's scope."""
+    """Returns a client method that calls `kind` with the client's Scope (its cluster and options) as first argument."""
 
     def method(self: Handle, /, *arguments: P.args, **keywords: P.kwargs) -> T:
         return kind(self._scope, *arguments, **keywords)

@@ -1,4 +1,4 @@
-"""The calls on single keys, and their batches. Both clients offer them as methods."""
+"""The calls on single keys, and their batches. Client and AsyncClient offer them as methods."""
 
 import dataclasses
 from collections.abc import Iterable, Mapping
@@ -21,7 +21,7 @@ COVERS_NO_VALUE = "this context covers no value: read the key, and pass that con
 
 
 def get(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Read]:
-    """Reads a key. The result for an absent key has no values, but it has a context."""
+    """Reads a key. The result for an absent key has no values, but it has a causal context for a later write."""
     scope, raw = scope.using(options), _checks.key(key)
     deadline = yield from scope.begin()
     return read_of(raw, (yield from Request(scope, deadline, pb.OP_GET, raw).send()))
@@ -69,7 +69,8 @@ def _mutate(scope: Scope, op: pb.Op, key: bytes, context: Bytes | None, blind: b
         except NotApplied as error:
             if error.code != Code.FAILED_PRECONDITION or op != pb.OP_PUT:
                 raise
-            # Other writers have filled the record with versions since the read.
+            # Other writers have added so many concurrent versions since the read that the key takes no more. Read it
+            # again.
             yield from rounds.retry(refused(Code.UNAVAILABLE, str(error)))
         else:
             receipt.blind = seen is None
@@ -81,7 +82,8 @@ def _mutate(scope: Scope, op: pb.Op, key: bytes, context: Bytes | None, blind: b
 def _read_before(scope: Scope, deadline: float, key: bytes, may_be_blind: bool) -> Steps[pb.Reply | None]:
     """Reads the key before a put or delete that has no context.
 
-    Returns None if the read fails and the put should go on blind, because a sloppy put is always accepted (P14).
+    Returns None if the cluster can't serve the read and the write is a sloppy (not strict) put. Such a put must stay
+    available, so it goes on without a causal context (P14).
     """
     sloppy = not scope.is_strict()
     may_be_blind &= sloppy
@@ -163,7 +165,7 @@ def _batch(scope: Scope, calls: dict[K, Steps[T]]) -> Steps[dict[K, T]]:
     failures: list[Error] = []
 
     def unless_failed(call: Steps[T]) -> Steps[T]:
-        if failures:  # Stop after a failure, or each window of the batch would wait for a whole timeout.
+        if failures:  # Stop after a failure, because each further group of calls might wait for a whole timeout.
             raise Unavailable(f"not sent, because an earlier key of the batch has failed: {failures[0]}")
         try:
             return (yield from call)

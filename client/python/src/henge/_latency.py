@@ -3,7 +3,7 @@
 The rules are those of RecentLatency in the C++ SDK. This module does no I/O and reads no clock.
 """
 
-WINDOW_S, WINDOW_ANSWERS_MIN = 0.4, 2  # A window ends once it has lasted this long and has this many answers.
+WINDOW_S, WINDOW_ANSWERS_MIN = 0.4, 2  # A measuring window ends once it has lasted this long and has this many answers.
 MARGIN_S = 0.005
 # An answer has a weight of 1/USUAL_PARTS in the moving average, and is capped at OUTLIER_FACTOR times that average.
 USUAL_PARTS, OUTLIER_FACTOR = 8, 4
@@ -12,10 +12,10 @@ CALLS_PER_TRIAL, LATENCIES_PER_TRIAL, TRIAL_PAUSE_MAX_S = 32, 10, 2.0
 
 
 class RecentLatency:
-    """Tracks the shortest answer time of the last one or two windows.
+    """Tracks the shortest answer time of a node in the last one or two time windows.
 
-    So a slow key doesn't count against a node, and one quick answer makes the node count as quick again. Threads share
-    this object without a lock: a lost update only sends a call to another node.
+    With the minimum, one slow key doesn't make a node look slow, and one quick answer makes the node count as quick
+    again. Threads share this object without a lock: a lost update only sends a call to another node.
     """
 
     def __init__(self) -> None:
@@ -44,14 +44,18 @@ class RecentLatency:
     def is_much_slower_than(self, other: "RecentLatency", now: float) -> bool:
         """Returns whether this node's shortest time is more than twice the usual time of `other`, plus a margin.
 
-        The usual time counts for `other`, because the few trial calls to an avoided node seldom match the shortest time
-        of `other`. A node without recent answers counts as quick, so that calls go there and measure it.
+        The usual time is the moving average. The shortest time of `other` would be an unfair measure: an avoided node
+        gets only a few trial calls, which seldom match the best of many. A node without recent answers counts as quick,
+        so that calls go there and measure it.
         """
         usual = max(other._usual, other.latency)  # The average lags behind when all nodes become slow.
         return self.latency > 2 * (usual if now - other._answered_at < MEMORY_S else 0) + MARGIN_S
 
     def take_trial(self, now: float) -> bool:
-        """Counts a call that would avoid this node. Returns True if it should go here anyway, to measure the node."""
+        """Counts a call that would avoid this node for being slow.
+
+        Returns True if the call should go here anyway, to measure the node again.
+        """
         self._avoided += 1
         pause = min(LATENCIES_PER_TRIAL * self.latency, TRIAL_PAUSE_MAX_S)
         if self._avoided < CALLS_PER_TRIAL or now - self._tried_at < pause:

@@ -75,7 +75,7 @@ class Link:
         self._tasks.put(None)
 
     def _call(self, kind: str, method: str, reply: type[Message], start: Callable[[Any], Any]) -> Any:
-        """Starts a call by passing `start` the stub of a channel with spare capacity. Runs on the worker thread."""
+        """Picks a channel with room for another call, and calls `start` with its stub. Runs on the worker thread."""
         free = (channel for channel, calls in self._calls.items() if len(calls) < CALLS_PER_CHANNEL)
         channel = next(free, None) or self._dialer.dial(self.address)
         calls = self._calls.setdefault(channel, set())

@@ -43,7 +43,7 @@ class _Lock:
         return self._tenure
 
     def _end(self, failed: bool) -> Steps[None]:
-        """Releases the lock. If `failed`, raises nothing, so that the caller's exception is not replaced."""
+        """Releases the lock. Raises nothing if the with block has raised (`failed`), to keep that exception."""
         if self._in_use.locked():
             tenure = self._tenure
             self._in_use.release()

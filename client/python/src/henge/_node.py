@@ -30,22 +30,29 @@ class Health:
     def __init__(self, greeting_took: float = 0) -> None:
         self.served_at = float("-inf")
         self.avoid_until = 0.0
-        self.suspect = False  # A suspect node gets only one trial call every TRIAL_INTERVAL_S.
+        # True if the node is suspected to be down. It then gets only one trial call every TRIAL_INTERVAL_S.
+        self.suspect = False
         self.reads, self.writes = RecentLatency(), RecentLatency()
         self._greeting_took = greeting_took
         self._failures = 0
 
     def latency_of(self, request: pb.Request) -> RecentLatency | None:
-        """Returns the latency that routes the request, or None if it stays with its first owner however slow (P61)."""
+        """Returns the latency (of reads or of writes) that decides whether the request skips this node as slow (P61).
+
+        Returns None if the request must go to the key's first owner, however slow that owner is.
+        """
         if request.op == pb.OP_GET:
             return self.reads
-        # Conditional writes at two owners would compete for the key's lease. Lock requests and writes that wait for
-        # other sites take long at any node.
+        # These requests stay with the first owner. Conditional writes at two owners would compete for the key's lease.
+        # Lock requests and writes that wait for other sites are slow at any node, so another node would not help.
         keeps = request.if_unchanged or request.sites or request.op in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK)
         return None if keeps else self.writes
 
     def round_trip(self) -> float:
-        """Estimates the round trip from the node's quickest recent answers, or else from the time of its greeting."""
+        """Estimates the round trip from the node's quickest recent answers.
+
+        Without such answers, uses the time that the node took to accept the request stream.
+        """
         reads, writes = self.reads.latency, self.writes.latency
         return min(min(reads, writes) or reads or writes or self._greeting_took, ROUND_TRIP_MAX_S)
 
@@ -58,7 +65,10 @@ class Health:
         self.avoid_until = max(self.avoid_until, monotonic() + AVOID_S)
 
     def note_failure(self, timeout: float) -> None:
-        """Counts a failed call. Only several make the node suspect, because one call may fail due to its own key."""
+        """Counts a failed call.
+
+        The node is suspected to be down only after several failures, because one failure may be due to the call's key.
+        """
         self._failures += 1
         if self._failures >= FAILURES_TO_SUSPECT:
             self.note_silence(timeout)

@@ -18,7 +18,8 @@ END_POLL_S = 0.005
 CLOSES_EPOLL_SINCE = (1, 56)
 
 # An older gRPC keeps its epoll set after its last channel. Forked children would share that set, and take each other's
-# events. poll() keeps nothing in the kernel. gRPC reads the variable once, at its first use in the process.
+# events. So make gRPC use poll(), which keeps no state in the kernel. gRPC reads the environment variable once, at its
+# first use in the process.
 if tuple(map(int, grpc.__version__.split(".")[:2])) < CLOSES_EPOLL_SINCE:
     os.environ.setdefault("GRPC_POLL_STRATEGY", "poll")
 
@@ -63,7 +64,7 @@ class Forks:
         if before is None or self._connected:
             return
         if _native_threads() - before:
-            gc.collect()  # The frames of an exception may keep a channel alive.
+            gc.collect()  # The traceback of an exception may keep a channel alive.
         while _native_threads() - before and monotonic() < until:
             sleep(END_POLL_S)
         self._lingers, self._threads_before = monotonic() >= until, None

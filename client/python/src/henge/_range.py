@@ -1,4 +1,4 @@
-"""A range, page by page. An owner of its hash tag checks the request and gathers the page."""
+"""Reads a range of keys, page by page. An owner of the range's hash tag checks the request and gathers each page."""
 
 from typing import Unpack
 

@@ -1,4 +1,4 @@
-"""One request for one key, through all its attempts."""
+"""Sends one request for one key, and retries it."""
 
 import dataclasses
 import math
@@ -15,9 +15,9 @@ from ._steps import Steps
 from ._validity import LONGEST_S
 from .v1 import client_pb2 as pb
 
-TRIAL_S = 0.1  # How long a suspect node may take to answer, in addition to the round trip.
-# A receipt carries this context where the node has returned an empty one, which covers no version. A put with an empty
-# context would replace all values instead (P52).
+TRIAL_S = 0.1  # How long a node that is suspected to be down may take to answer, in addition to the round trip.
+# Stands in for an empty causal context in the result of a write. A node's empty context covers no version, but if the
+# caller passed an empty context to a put, that put would replace all values (P52).
 COVERS_NOTHING = b"\0"
 
 
@@ -47,7 +47,7 @@ class Request:
                                                 mode=int(scope.strict), **fields)
         if self._writes:
             self.message.op_id_high, self.message.op_id_low = divmod(scope.cluster.random.getrandbits(128), 1 << 64)
-            if scope.sites and op not in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK):  # A lock stays in one site.
+            if scope.sites and op not in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK):  # A lock never waits for other sites.
                 self.message.sites = scope.sites
 
     def write(self) -> Steps[Receipt]:
@@ -61,7 +61,8 @@ class Request:
     def send(self) -> Steps[pb.Reply]:
         in_flight = self._scope.cluster.in_flight
         try:
-            # These skip the queue, so that a lock can't expire behind other calls.
+            # Renewals and unlocks bypass the limit on calls in flight, so that a lock can't expire while its renewal
+            # waits behind other calls.
             if self.message.op not in (pb.OP_RENEW, pb.OP_UNLOCK):
                 yield from in_flight.enter(self, self._size, self.attempts.deadline)
             return (yield from self._attempt())
@@ -101,7 +102,8 @@ class Request:
             while slot.value is None and now < until:
                 yield slot, until
                 if slot.value is None and (now := monotonic()) >= until:
-                    # Keep waiting while the node serves other calls: then this call is slow, not the node.
+                    # Keep waiting while the node serves other calls: the node is then healthy, and only this call is
+                    # slow.
                     until = min((node.health.served_at if cluster.has_other(node) else now) + timeout, deadline)
         finally:
             link.forget(message.id)
@@ -151,20 +153,25 @@ class Request:
         cluster, facts = self._scope.cluster, reply.facts
         if self._writes and facts.needed and (facts.linearizable or facts.typed):
             node.health.note_served()
-            raise _verdict(reply)  # A sequencer's answer gives the outcome of all attempts.
+            # The node that orders the key's writes (the sequencer) has answered. Its answer also holds for all earlier
+            # attempts.
+            raise _verdict(reply)
         if code == Code.ABORTED and not_applied:
-            raise _verdict(reply)  # The key has changed, and this answer also gives the outcome of all attempts.
+            raise _verdict(reply)  # The key has changed. This answer also holds for all earlier attempts.
         if self.gives_way and facts.without_owner:
             raise refusal(code, reply.message)
-        # A retry for which the node sought no quorum counts as refused. Its outcome is unknown only because of the
-        # earlier attempt.
+        # If the node asked no replicas for a retry, this attempt did nothing and counts as refused. The node reports an
+        # unknown outcome only because an earlier attempt may have been applied.
         refused = (not_applied or (self.message.retry and not facts.needed)) if self._writes else not facts.needed
         if refused:
             code = cluster.code_of_refusal(code, facts.state_version)
         if refused and reply.busy_key:
-            self.attempts.tried.clear()  # Retry the same node, since another would wait for the same lease (P43).
+            # Another write holds the key's lease. Retry the same node, since any other node would wait for that lease
+            # too (P43).
+            self.attempts.tried.clear()
         elif refused and code in TRANSIENT:
-            # The first attempt of a replacing write has so little time that a healthy node may miss it.
+            # The first attempt of a write that replaces all values has so little time that a healthy node may miss the
+            # deadline. Such a refusal doesn't count against the node's health.
             if not (self.message.replace and self.attempts.count == 1 and code == Code.DEADLINE_EXCEEDED):
                 node.health.note_refusal()
         elif code in TRANSIENT:

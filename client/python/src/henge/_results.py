@@ -9,7 +9,7 @@ from .v1 import client_pb2 as pb
 
 @dataclass(slots=True)
 class Change:
-    """The state of a key. A Change is false in a condition if the key has no value."""
+    """The state of a key. bool() of a Change is False if the key has no value."""
 
     key: bytes
     values: list[bytes]  # Concurrent writes leave several values, the newest first.
@@ -56,7 +56,7 @@ class Read(Record):
 class Item(Record):
     """A key of a scan or a range."""
 
-    type: str  # The Redis type, in a typed bucket. There only a string has a value.
+    type: str  # The key's Redis type, in a typed bucket. Keys of types other than string come without a value.
     fields: dict[bytes, bytes]  # The fields, if the key is a hash.
     members_omitted: bool  # True if the collection's members are left out. Read them with execute().
     cursor: bytes = field(repr=False)  # A scan or range from this cursor repeats the page of this item.
@@ -85,7 +85,8 @@ class Receipt:
     version: int
     facts: pb.Facts = field(repr=False, compare=False)
     attempts: int = 1
-    blind: bool = False  # True if no owner was reachable, so that the write replaced only what fallbacks hold.
+    # True if no owner was reachable, so the write replaced only the values on the nodes that stand in for the owners.
+    blind: bool = False
     written: bool = True  # False if the function of an update has returned KEEP.
 
     @property
@@ -97,7 +98,9 @@ class Receipt:
 class Replies(list[Any]):
     """The results of Redis commands. The result of a failed command is a CommandError."""
 
-    exclusive = True  # False if a node has answered without a majority of the owners.
+    # False if a node has answered without a majority of the owners. The other side of a network split may then have
+    # given the same result.
+    exclusive = True
 
 
 @dataclass(frozen=True)
@@ -127,5 +130,6 @@ class Bucket:
     redis_db: int | None
     max_memory: int | None
     eviction: str | None
-    # The number of tablets of a spread bucket. None if the bucket has a partition for each slot.
+    # The number of tablets (ranges of hash slots) of a bucket that is spread over the cluster. None if the bucket has a
+    # partition for each slot.
     tablets: int | None = None

@@ -10,7 +10,8 @@ from ._errors import TRANSIENT, Code, Error, OutcomeUnknown, refusal
 from ._steps import Steps, sleep
 
 BACKOFF_FIRST_S = 0.025
-ATTEMPT_MIN_S = 0.02  # No attempt starts with less time than this, because it would only leave a write in doubt.
+# No attempt starts with less time than this, because it would likely time out and leave a write's outcome unknown.
+ATTEMPT_MIN_S = 0.02
 RETURN_MAX_S = 0.05
 BUSY_PAUSE_S = 0.02
 QUOTA_PAUSE_S = 0.05
@@ -35,7 +36,7 @@ class Failure:
     code: int
     message: str
     retry_after: float = 0
-    # For this many seconds the node may still begin the write, which could undo later writes (P8).
+    # For this many seconds the node may still begin the write, which could then overwrite later writes (P8).
     valid_for: float = 0
 
     @property
@@ -44,12 +45,12 @@ class Failure:
 
 
 def refused(code: int, message: str) -> Failure:
-    """Returns the failure for a refusal whose reply has no field retry_after_ms."""
+    """Returns the failure for a refusal whose type of reply can't ask for a pause (it has no field retry_after_ms)."""
     return Failure(Cause.REFUSED, code, message, BUSY_PAUSE_S if code == Code.RESOURCE_EXHAUSTED else 0)
 
 
 def budget_us(left: float, round_trip: float = 0) -> int:
-    """Returns the node's share of `left` seconds, in microseconds. The rest is for the network round trip."""
+    """Returns the timeout to give the node, in microseconds: `left` seconds, less an allowance for the round trip."""
     left -= min(round_trip, left / 2)
     return max(int((left - min(left / 10, RETURN_MAX_S)) * 1e6), 1)
 
@@ -89,10 +90,12 @@ class Attempts:
         """Pauses before the next attempt, or raises the error of the call."""
         deadline = self.deadline
         if failure.cause in (Cause.REFUSED, Cause.FAILED):
-            # Leave time for the next attempt's answer (see budget_us). Its timeout would only hide this error.
+            # Retry only if there is time for the next attempt's answer (see budget_us). Otherwise the caller would get
+            # a timeout in place of this more useful error.
             deadline -= 2 * self.round_trip
             self._answer = failure.message
-        # The application may have seeded the global generator, with the same seed in all its processes.
+        # The jitter comes from SystemRandom. The application may have given the global generator the same seed in all
+        # its processes, which would then retry in step.
         pause = pause_after(failure, self.count, deadline - monotonic(), random.SystemRandom().random())
         if pause is None:
             raise self.error(failure)

@@ -61,7 +61,7 @@ def _ask(scope: Scope, attempts: Attempts, method: str, request: pb.ScanPageRequ
     time = attempts.deadline - (sent := monotonic())
     attempts.round_trip = node.health.round_trip()
     request.asks_others = cluster.has_other(node)
-    if request.asks_others:  # A shorter timeout loses no work, because the node returns what it has by then.
+    if request.asks_others:  # A shorter timeout loses no work: the node then returns a partial page.
         patience = 2 * cluster.settings.failover_timeout
         if node.health.suspect:  # This request is a trial call, which finds out whether the node is back.
             patience = min(patience, TRIAL_S + attempts.round_trip)

@@ -24,7 +24,7 @@ class Options(TypedDict, total=False):
     quorum: int | None  # The number of replicas that must take part. None selects the bucket's quorum.
     strict: bool  # If true, only owners of the key count towards the quorum.
     redis_db: int  # The database for Redis commands that name no bucket.
-    sites: int  # The number of other sites that a write waits for. Receipt.sites tells how many have it.
+    sites: int  # The number of other sites that a write waits for. Receipt.sites tells how many sites have the write.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -59,7 +59,7 @@ class Scope:
         return deadline
 
     def refuse_sites(self, what: str) -> None:
-        """Rejects `sites` for a call without a Receipt, whose caller could not see that too few sites have it."""
+        """Rejects `sites` for a call that returns no Receipt. Only a Receipt shows how many sites have a write."""
         if self.sites:
             raise InvalidArgument(f"{what} can't wait for other sites: give sites=0, or use WAITSITES on a Redis port")
 
@@ -73,7 +73,8 @@ class Scope:
     def code_without_version(self, code: int, attempts: int) -> int:
         """Turns NOT_FOUND for a bucket that the client knows into UNAVAILABLE, during the first attempts.
 
-        This replaces Cluster.code_of_refusal() for replies that don't tell whether their node's state is older.
+        This replaces Cluster.code_of_refusal() for replies without a cluster state version, whose node may just not
+        have heard of a new bucket yet.
         """
         may_be_new = code == Code.NOT_FOUND and self.known_bucket() is not None
         return Code.UNAVAILABLE if may_be_new and attempts < NEW_BUCKET_ATTEMPTS else code

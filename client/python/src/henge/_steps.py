@@ -51,7 +51,10 @@ def sleep(seconds: float) -> Wait:
 
 
 def filled(slot: Slot[T]) -> Steps[T]:
-    """Waits until the slot is filled, and returns its value. Whoever fills the slot must have a deadline."""
+    """Waits until the slot is filled, and returns its value.
+
+    This wait has no deadline, so whoever fills the slot must have a deadline.
+    """
     while slot.value is None:
         yield slot, monotonic() + LOOK_S
     return slot.value

@@ -1,4 +1,4 @@
-"""One attempt to hold a lock: the wait, the renewals and the release. A thread of its own renews it."""
+"""One attempt to hold a lock: the wait, the renewals and the release. A dedicated thread renews the lock."""
 
 import contextlib
 import secrets
@@ -14,11 +14,12 @@ from ._scope import Scope
 from ._steps import Steps, run, sleep
 from .v1 import client_pb2 as pb
 
-# The share of the TTL for which the holder trusts the lock. The rest allows for clock drift, and gives the holder time
-# to stop.
+# The fraction of the TTL for which the client considers the lock held. The rest allows for clock drift, and gives the
+# application time to stop.
 TRUSTED_SHARE = 0.9
 NODE_WAIT_MAX_S = 5.0
-ANSWER_S = 1.0  # The time that a node gets in addition to the wait, for an election and a write.
+# The time to answer, beyond the time that the node may wait for the lock. It covers an election and a write.
+ANSWER_S = 1.0
 GRANT_S = 0.2
 LEAVE_S = 1.0
 PAUSE_S, PAUSE_MAX_S = 0.02, 0.16
@@ -57,7 +58,7 @@ class Tenure:
     def acquire(self) -> Steps[None]:
         """Waits for the lock and starts its renewals. If this method raises, the caller must call leave()."""
         wait_until = monotonic() + self._of.wait
-        # Even a client that doesn't wait for the lock's holder waits up to its timeout for a node.
+        # Even a caller that takes only a free lock gets its whole timeout to reach a node.
         deadline, pause = max((yield from self._of.scope.begin()), wait_until), 0.0
         while failure := (yield from self._ask(wait_until)):
             if failure.code == Code.ABORTED:
@@ -77,7 +78,8 @@ class Tenure:
             return cluster.why_none()
         node, link = choice
         wait = max(min(wait_until - asked, of.ttl / 3, NODE_WAIT_MAX_S), 0)
-        # The node stops waiting just before its budget ends. So the last request gets a budget close to the wait.
+        # The node waits for the lock until just before the request's timeout (its budget). So the last request gets a
+        # timeout only slightly above the remaining wait, or the node would wait longer than the caller asked.
         budget = (int((wait + GRANT_S) * 1e6) if 0 < wait_until - asked <= wait
                   else budget_us(wait + ANSWER_S, node.health.round_trip()))
         request = pb.Request(bucket=of.scope.bucket, key=of.key, value=of.value, wait=wait > 0, budget_us=budget,
@@ -123,7 +125,7 @@ class Tenure:
                        holder=self._fields["holder"]).send()
 
     def leave(self) -> Steps[None]:
-        """Gives up the lock or the place in its queue, with a short timeout. Ignores errors."""
+        """Gives up the lock or this client's place in the queue of waiters, with a short timeout. Ignores errors."""
         self._released.set()
         if not self._may_be_listed:
             return
@@ -131,7 +133,7 @@ class Tenure:
             try:
                 yield from self._unlock(LEAVE_S)
             except Error as error:
-                # The unlock may have overtaken the Lock call, so try once more.
+                # The unlock may have reached the node before the Lock call did, so try once more.
                 if error.code == Code.FAILED_PRECONDITION and not self.token:
                     yield sleep(GRANT_S)
                     yield from self._unlock(LEAVE_S)

@@ -1,4 +1,4 @@
-"""Carries out an UpdatePlan."""
+"""update(): sends the reads and writes that an UpdatePlan decides on."""
 
 from time import monotonic
 from typing import Unpack

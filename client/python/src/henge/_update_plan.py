@@ -1,7 +1,7 @@
 """The decisions of update(), without I/O.
 
-All SDKs follow the same rules, because the writers of a key settle their concurrent versions by them.
-client/src/calls/update_plan.h explains the rules.
+All SDKs follow the same rules, because the writers of a key rely on these rules to agree on how to resolve concurrent
+versions. client/src/calls/update_plan.h explains the rules.
 """
 
 import dataclasses
@@ -14,7 +14,7 @@ from ._errors import Code, Error, NotApplied, OutcomeUnknown
 from ._results import Read, Receipt
 
 RIVAL_WAIT_S = 0.25  # How long the writer of the newer of two concurrent versions waits for the other writer.
-BYSTANDER_WAIT_S = 1.0  # How long a third writer waits for those two writers to settle their versions.
+BYSTANDER_WAIT_S = 1.0  # How long a third writer waits for the writers of two concurrent versions to resolve them.
 
 
 class Action(enum.Enum):
@@ -54,15 +54,22 @@ class UpdatePlan:
                  leased: bool) -> None:
         self._function, self._resolver, self._ttl_ms = function, resolver, ttl_ms
         self._strict, self._leased = strict, leased
-        # The op id that reads look for: that of `_written`, or of a refused write whose version may still appear.
+        # The operation id whose value reads look for: that of the write in `_written`, or of a refused write that may
+        # still show up.
         self.sought = NO_OP
         self._written: Receipt | None = None  # The last applied write that had concurrent versions.
         self._context = b""  # The context that the last write was sent with.
-        self._awaited: bytes | None = None  # The context of concurrent versions that their writers may still resolve.
+        # The context of the concurrent versions for which this update waits, since their writers may still resolve
+        # them.
+        self._awaited: bytes | None = None
         self._settled_by = self._left_out_after = self._unseen_at = self._last_step_at = 0.0
 
     def on_read(self, read: Read, own: int, now: float) -> Write | Receipt | None:
-        """Decides what follows a read. `own` is the position of the sought write's value, from 1, or 0 if absent."""
+        """Decides what follows a read.
+
+        `own` is the position, counted from 1, of this update's own value (see `sought`) among the values read, or 0 if
+        that value is absent.
+        """
         if not own:
             self._unseen_at = self._last_step_at
         elif not self._written:
@@ -75,7 +82,8 @@ class UpdatePlan:
                                  "read the key", Code.ABORTED)
         is_newest = not self._resolver and own == 1 and self._is_sloppy_lease()
         if self._written and (replaced or is_newest or not conflict):
-            # Return the read's context only if it covers no value that the function has never seen.
+            # Return the read's context only if the key has just this update's value. Otherwise a later write with that
+            # context would replace values that the caller has not seen.
             context = read.context if own == 1 and not conflict else self._written.context
             return dataclasses.replace(self._written, context=context, siblings=len(read.values))
         if conflict and self._resolver:
@@ -94,7 +102,10 @@ class UpdatePlan:
         return self._decide(_only(read, 2 - own), has_change=False)
 
     def _is_sloppy_lease(self) -> bool:
-        """Returns whether the last write had a lease, although others may write the key without one."""
+        """Returns whether the last write held the key's lease in sloppy (not strict) mode.
+
+        In that mode, others may still write the key without the lease.
+        """
         return self._leased and not self._strict
 
     def _awaits(self, read: Read, own: int, now: float) -> bool:

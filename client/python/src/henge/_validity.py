@@ -1,8 +1,9 @@
 """The time within which a node must begin the first attempt of a replacing write (P51).
 
-After a lost connection the retry has to wait that long, so the time should be short. A node that would begin later
-refuses the write, which costs a retry. The figures follow client/src/calls/replace_validity.h, except that they allow
-for this SDK's longer time to send a call.
+A replacing write overwrites all values of its key, so a late attempt could undo newer writes. After a lost connection
+the retry has to wait until that time is over, so the time should be short. A node that would begin later refuses the
+write, which costs a retry. The figures follow client/src/calls/replace_validity.h, except that they allow for this
+SDK's longer time to send a call.
 """
 
 SMOOTHING = 8  # A new answer has a weight of 1/SMOOTHING in the moving average.
@@ -14,7 +15,10 @@ LONGEST_S = 0.5
 
 
 class ReplaceValidity:
-    """Estimates the validity of replacing writes on one connection. It needs no lock, since any estimate is safe."""
+    """Estimates, for one connection, how long a node may take to begin a write that overwrites all values of a key.
+
+    It needs no lock, since a wrong estimate costs only a retry or a longer wait.
+    """
 
     def __init__(self) -> None:
         self._usual = 0.0

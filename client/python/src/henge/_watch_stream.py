@@ -1,4 +1,4 @@
-"""The watches of one link, on a common stream. Any thread may open, read and close a watch."""
+"""The watches at one node, which share one gRPC stream. Any thread may open, read and close a watch."""
 
 import itertools
 import queue
@@ -17,7 +17,8 @@ from .v1 import client_pb2 as pb
 
 SILENCE_MAX_S = 6.0
 LOOK_S = 1.0
-ORDERS_MAX = 512  # The most orders in one message. Each order has a key of up to 4 KiB.
+# The most orders (requests to open, read or close a watch) in one message. Each order has a key of up to 4 KiB.
+ORDERS_MAX = 512
 
 Answer = Slot[pb.WatchReply | Failure]
 
@@ -60,7 +61,10 @@ class _Shared:
 
 
 class WatchStream:
-    """A Kv.WatchMany stream, which ends with its last watch. gRPC's thread runs orders(), and another receive()."""
+    """A Kv.WatchMany stream, which ends with its last watch.
+
+    A thread of gRPC runs orders(), and another thread runs receive().
+    """
 
     def __init__(self, address: str) -> None:
         self.is_unknown = False  # True if the node doesn't know WatchMany, because its release is before 0.4.

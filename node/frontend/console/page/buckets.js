@@ -21,8 +21,8 @@ function conflictsOf(bucket) {
   return { lww: 'last writer wins', none: 'none: linearizable' }[conflict] ?? conflict;
 }
 
-// Estimates a bucket's keys. Several members hold each key, so the sum of their counts is divided by the number of
-// copies of the ring that they own.
+// Estimates the number of keys in a bucket. Several members hold each key, so the sum of the members' counts is divided
+// by the average number of reporting members that own a partition.
 function keysOf(bucket, reports) {
   const copies = reports.reduce((sum, report) => sum + Number(report.owned_partitions), 0) / partitions;
   const held = reports.flatMap((report) => report.keys).filter((keys) => keys.bucket === bucket.id);

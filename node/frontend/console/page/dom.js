@@ -17,7 +17,8 @@ export const svg = (name, attributes = {}, ...children) =>
   fill(document.createElementNS(svgSpace, name), attributes, children);
 export const byId = (id) => document.getElementById(id);
 
-// Replaces the children of `node`, unless they are unchanged. So a text selection and a reader's position survive.
+// Replaces the children of `node`, unless they are unchanged. Leaving unchanged children in place keeps the user's text
+// selection and reading position.
 export function show(node, ...children) {
   const next = fill(node.cloneNode(false), {}, children);
   if (!next.isEqualNode(node)) node.replaceChildren(...next.childNodes);

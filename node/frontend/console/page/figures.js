@@ -28,8 +28,8 @@ function sampleOf(member) {
   };
 }
 
-// Returns the latency that `share` of the requests stay below. Like Prometheus, it assumes that requests are spread
-// evenly within a histogram bucket.
+// Returns the latency below which the fraction `share` of the requests lie. Like Prometheus, it assumes that requests
+// are spread evenly within a histogram bucket.
 export function quantile(buckets, share) {
   const total = buckets.reduce((sum, bucket) => sum + bucket.count, 0);
   if (total === 0) return null;
@@ -43,7 +43,8 @@ export function quantile(buckets, share) {
   return from;
 }
 
-// Adds histograms by the bounds of their buckets, because members of different releases have different bounds.
+// Sums histograms. Buckets are matched by their upper bounds and not by position, because members of different releases
+// have different bounds.
 function sumBuckets(lists) {
   const counts = new Map();
   for (const { upTo, count } of lists.flat()) counts.set(upTo, (counts.get(upTo) ?? 0) + count);

@@ -86,7 +86,7 @@ function ofMember({ name, report }) {
   return found;
 }
 
-// Returns a finding for each pair of members that both answer, although one does not see the other.
+// Returns a finding for each pair of members that both answer the console, although one of them can't reach the other.
 function brokenSights(members) {
   const speaking = members.filter((member) => member.report && !member.silent);
   return speaking.flatMap((one) =>

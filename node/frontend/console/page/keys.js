@@ -16,7 +16,7 @@ const dotOf = (v) => [v.dot_store, v.dot_lifetime, v.dot_epoch, v.dot_counter].j
 // Returns a version's wall-clock time in milliseconds, which is the upper 48 bits of its HLC.
 const writtenAt = (version) => Number(BigInt(version.hlc) >> 16n);
 
-// Returns the distinct versions of all holders, the newest first.
+// Returns the distinct versions that the key's replicas hold, the newest first.
 function versionsOf(holders) {
   const versions = new Map();
   for (const holder of holders) for (const version of holder.siblings) versions.set(dotOf(version), version);
@@ -38,8 +38,8 @@ function valueCell(version, values) {
   return el('span', {}, start, ' ', el('span', { class: 'soft' }, bytes(size)));
 }
 
-// How each type of collection shows a member, from its name and value. A list's names are only positions. Streams have
-// no view, because their members are encoded.
+// For each type of collection, a function that returns what to show of an element, given its name and value. In a list
+// the name is only a position, so it is left out. Streams have no entry, because their elements are encoded.
 const MEMBER_VIEWS = {
   hash: (name, value) => [name, ' ', value],
   set: (name) => [name],
@@ -66,8 +66,8 @@ function holderCell(holder, has) {
   return has(holder) ? el('span', { class: 'mark good' }, 'has it') : el('span', { class: 'mark warn' }, 'lacks it');
 }
 
-// Builds the table of a typed key. Its single versions mean nothing to a reader, so each row shows the merged value
-// that some replicas hold.
+// Builds the table for a key with a Redis type. The individual versions of such a key mean nothing to the user, so each
+// row shows one merged value, and which replicas hold it.
 function typedTable(typed, holders, now) {
   const rows = typed.map((value) => {
     const has = (holder) => holder.found && holder.digest === value.digest;

@@ -24,7 +24,8 @@ export function stateOf({ report, silent }) {
   return mark(...(states[report.state] ?? ['note', report.state]));
 }
 
-// Returns "down since 14:03:27", according to the peer that has missed the member longest. Empty if no peer misses it.
+// Returns "down since 14:03:27", with the earliest time at which a peer lost contact with the member. Returns an empty
+// text if no peer has lost contact.
 export function downSince({ member }, members) {
   const times = members
     .filter((one) => one.report && !one.silent)
@@ -99,7 +100,8 @@ export function membersTable(members, past, ring) {
   );
 }
 
-// Returns [level, text] for how a member sees a peer. In a large cluster, a report leaves out the healthy peers.
+// Returns [level, text] for how a member sees a peer. In a large cluster, a report leaves out the healthy peers, so a
+// missing `peer` is up.
 export function sightOf(peer) {
   if (!peer) return ['good', 'up'];
   if (peer.liveness === 'dead') return ['bad', 'dead'];

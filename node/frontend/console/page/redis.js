@@ -1,4 +1,5 @@
-// The Redis and Memcached figures of each member: its clients, and the recent events at its sequencers.
+// The Redis and Memcached metrics of each member: its clients, and the recent events at its sequencers (which order the
+// commands of a partition).
 
 import { table } from './dom.js';
 import { figure, lately } from './figures.js';

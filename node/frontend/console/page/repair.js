@@ -15,7 +15,8 @@ function ageText(least, most) {
 }
 const secondsOf = (ms) => (ms === undefined ? null : Number(ms) / 1000);
 
-// Returns one entry for each pair of members that share partitions, with the worse of the two members' findings.
+// Returns one entry for each pair of members that share partitions, with the anti-entropy result of the member that has
+// found more differences.
 function pairsOf(members) {
   const speaking = new Set(reports(members).map(({ member }) => member));
   const pairs = new Map();
@@ -62,7 +63,8 @@ export function oldestDifference(members) {
 export const comparesAll = (members) =>
   members.every((member) => !member.silent) && pairsOf(members).every((pair) => pair.state !== 'not reachable');
 
-// Lists only the pairs of members with a problem. Pairs that are just being written are common, and are left out.
+// Lists only the pairs of members with a problem. Pairs that differ only by writes in progress are common, and are left
+// out.
 export function entropyView(members) {
   if (members.length === 1) return [el('p', {}, 'There is no other copy to compare with.')];
   const pairs = pairsOf(members);
@@ -131,7 +133,7 @@ export function hintsView(members) {
 
 const movingOf = (moves) => (moves ? moves.planned + moves.copying + moves.ending : 0);
 
-// Returns the share of the copies that are done, from 0 to 1, or null if nothing moves.
+// Returns the fraction of the partition copies that the moves have finished, from 0 to 1, or null if nothing moves.
 export function movesShare(moves) {
   if (movingOf(moves) === 0) return null;
   return moves.copies_begun > moves.copies_left ? (moves.copies_begun - moves.copies_left) / moves.copies_begun : 0;
@@ -153,7 +155,7 @@ export function movesView(moves) {
   const estimate = seconds > 0 && moves.paused === 0 ? `, ${duration(seconds)} left at this pace` : '';
   const left = moves.copies_left === 0 ? ', finishing' : estimate;
   const done = `${Math.round(share * 100)} % of the copies are made`;
-  // A move that has reached its last step can't be turned back.
+  // `henge cluster abort` can undo only the moves that are still planned or copying.
   const turnsBack = moves.planned + moves.copying > 0;
   const advice = (wait) =>
     wait.reason === 'no-room' && turnsBack ? ', or turn the moves back with henge cluster abort' : '';

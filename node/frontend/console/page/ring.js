@@ -29,7 +29,7 @@ function piece(inner, outer, from, to) {
 
 export class Ring {
   #arcs = []; // Each arc is {partitions, owners, moving}.
-  #chosen = null; // The member whose share is highlighted, or null.
+  #chosen = null; // The member whose partitions are highlighted, or null.
   #members = [];
 
   constructor(container) {
@@ -81,7 +81,7 @@ export class Ring {
     const paths = new Map();
     for (let band = 0; band < bands; band += 1) {
       const add = (owner, from, to) => {
-        // An owner may be missing, because the lists differ in length while the number of copies changes.
+        // An owner may be missing, because the preference lists differ in length while the number of copies changes.
         if (owner === undefined) return;
         const outer = outside - band * step;
         const name = `${band}/${owner}`;
@@ -156,7 +156,7 @@ export class Ring {
     this.#mark();
   }
 
-  // Draws silent members hollow. If a member is chosen, draws all others faint.
+  // Draws the members that don't answer as hollow. If a member is chosen, draws all others faint.
   #mark() {
     const silent = new Set(this.#members.filter((member) => member.silent).map(({ member }) => member));
     for (const path of this.picture.querySelectorAll('path')) {

@@ -39,7 +39,7 @@ function sitesView({ site: self, sites, buckets }) {
   ];
 }
 
-// Shows the panel of the sites, or hides it if this cluster is not a site.
+// Shows the panel of the sites, or hides it if this cluster is not set up as a site for replication between clusters.
 export async function showSites() {
   try {
     const report = await read('/api/v1/sites');

@@ -38,8 +38,8 @@ func step(state, input, _ any) (bool, any) {
 	return call.Type == "info", state
 }
 
-// withoutUnseen drops each write with an unknown outcome whose value nobody saw. Such a write stays open forever, and
-// doubles the search.
+// withoutUnseen drops each write with an unknown outcome whose value nobody saw. Such a write may take effect at any
+// later time, so each one doubles Porcupine's search.
 func withoutUnseen(operations []porcupine.Operation) (kept []porcupine.Operation) {
 	seen := map[any]bool{}
 	written := make([]any, len(operations))

@@ -1,4 +1,4 @@
-"""pymemcache, Django and redis-py's local cache. Arguments: a Memcached port, and the Redis port of another node."""
+"""Checks pymemcache, Django and redis-py's local cache. Arguments: a Memcached port, and another node's Redis port."""
 
 import sys
 import time

@@ -44,7 +44,8 @@ public final class Caller {
       }
       caller.client.close();
     }
-    // Netty keeps the JVM alive for one more second, which each test case would pay. The examples need no such exit.
+    // Exit at once, because Netty would keep the JVM alive for one more second in each test case. An application needs
+    // no such call.
     System.exit(0);
   }
 

@@ -4,7 +4,8 @@ import { setImmediate, setTimeout } from "node:timers/promises";
 import { type CallOptions, type Client, connect, HengeError, NotAppliedError, OutcomeUnknownError } from "henge-client";
 
 const BENCH_CALLS = 64, BENCH_KEYS = 10_000, BENCH_BYTES = 256, POLL_MS = 10;
-// The caller's own resources: the standard streams, and its wait for the client's resources to end.
+// The handles that belong to this program and not to the SDK: the standard streams, and its wait for the SDK's handles
+// to end.
 const OWN_RESOURCES = /^(PipeWrap|TTYWrap|Immediate)$/;
 
 const union = (lists: (Buffer | string)[]): string =>

@@ -67,7 +67,7 @@ export class Proxy {
       });
     }
     far.pipe(near);
-    let passed = Promise.resolve(); // The chain keeps the order when the delay changes.
+    let passed = Promise.resolve(); // This chain of promises keeps the bytes in order when the delay changes.
     near.on("data", (data) => {
       this.bytesFromClients += data.length;
       if (this.isStalled) return;

@@ -1,4 +1,4 @@
-"""redis-py, Django's cache and limits. Arguments: plain or cluster, and the ports of three nodes."""
+"""Checks redis-py, Django's cache and the library `limits`. Arguments: plain or cluster, and three nodes' ports."""
 
 import sys
 import unittest

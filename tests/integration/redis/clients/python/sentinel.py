@@ -1,4 +1,4 @@
-"""redis-py finds a node by the sentinels at the given ports, and goes on once its parent has killed that node."""
+"""Checks that redis-py finds a node through the sentinels at the given ports, and survives the kill of that node."""
 
 import sys
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** One request through all its attempts, on the I/O thread. docs/reference/other-languages.md has the rules. */
+/** Sends one request and retries it, on the I/O thread. docs/reference/other-languages.md has the rules for retries. */
 abstract class Attempts<T> {
   static final double ATTEMPT_MIN_S = 0.02;
   private static final double BACKOFF_FIRST_S = 0.025;
@@ -70,7 +70,10 @@ abstract class Attempts<T> {
     }
   }
 
-  /** Returns the node's share of {@code time} seconds, in microseconds. The rest is for the network round trip. */
+  /**
+   * Returns the timeout to give the node, in microseconds: {@code time} seconds, less an allowance for the network
+   * round trip.
+   */
   final long budgetUs(double time) {
     double left = time - Math.min(roundTrip, time / 2);
     return Math.max((long) ((left - Math.min(left / 10, RETURN_MAX_S)) * 1e6), 1);
@@ -89,7 +92,8 @@ abstract class Attempts<T> {
   final void retry(Failure failure) {
     boolean answered = failure.cause() == Cause.REFUSED || failure.cause() == Cause.FAILED;
     lastAnswer = answered ? failure.message() : lastAnswer;
-    // Leave time for the next attempt's answer. Its timeout would only hide this error.
+    // Retry only if there is time for the next attempt's answer. Otherwise the caller would get a timeout in place of
+    // this more useful error.
     double left = call.left() - (answered ? 2 * roundTrip : 0);
     double longest = switch (failure.cause()) {
       case UNSENT -> BACKOFF_UNSENT_MAX_S;

@@ -49,7 +49,7 @@ final class Batch<K, T> {
         results.put(ended, result);
       }
       inFlight -= ended == null ? 0 : 1;
-      // Nothing more is sent after a failure, or each window would wait for a whole timeout.
+      // Nothing more is sent after a failure, because each further group of calls might wait for a whole timeout.
       while (inFlight < window && unsent.hasNext() && failures.isEmpty() && !future.isDone()) {
         K key = unsent.next();
         inFlight++;

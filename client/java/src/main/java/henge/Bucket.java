@@ -56,8 +56,8 @@ public final class Bucket {
   }
 
   /**
-   * Returns a view whose writes wait for this many other sites. At its timeout a write succeeds with fewer sites, so
-   * check the facts of its receipt.
+   * Returns a view whose writes wait for this many other sites. If the timeout comes first, a write still succeeds with
+   * fewer sites, so check the number in {@link Receipt#facts}.
    */
   public Bucket withSites(int sites) {
     Checks.between(sites, 0, OTHER_SITES_MAX, "the number of sites");
@@ -74,7 +74,7 @@ public final class Bucket {
     return new Bucket(cluster, new Options(of.bucket(), timeout, quorum, strict, ttlMs, sites, of.resolver()));
   }
 
-  /** Reads a key. The result for an absent key has no values, but it has a context. */
+  /** Reads a key. The result for an absent key has no values, but it has a causal context for a later write. */
   public CompletableFuture<Read> get(ByteString key) {
     return run(call -> {
       var read = call.send(call.request(Op.OP_GET, key)).thenApply(reply -> Read.of(key, reply));
@@ -100,7 +100,10 @@ public final class Bucket {
     return put(utf8(key), utf8(value));
   }
 
-  /** Replaces only the values that the context covers. With an empty context, the value becomes a sibling. */
+  /**
+   * Replaces only the values that the causal context covers: those that the read which returned the context has seen.
+   * An empty context replaces nothing, so the value becomes a sibling.
+   */
   public CompletableFuture<Receipt> put(ByteString key, ByteString value, ByteString context) {
     return write(call -> Writes.over(call, call.expiring(Op.OP_PUT, key).setValue(value), context));
   }
@@ -128,7 +131,9 @@ public final class Bucket {
     return delete(utf8(key));
   }
 
-  /** Deletes only the values that the context covers. */
+  /**
+   * Deletes only the values that the causal context covers: those that the read which returned the context has seen.
+   */
   public CompletableFuture<Receipt> delete(ByteString key, ByteString context) {
     return write(call -> Writes.over(call, call.request(Op.OP_DELETE, key), covering(context)));
   }
@@ -245,7 +250,10 @@ public final class Bucket {
     return lock(utf8(key), ByteString.EMPTY, ttl, wait);
   }
 
-  /** Watches a key. The future completes once the listener has seen its present state, if it has a value. */
+  /**
+   * Watches a key. The future completes once the watch has begun. If the key has a value, the listener has received
+   * that value by then.
+   */
   public CompletableFuture<Watch> watch(ByteString key, Consumer<Watch.Change> listener) {
     return run(call -> new Watch(call, key, false, listener).open());
   }

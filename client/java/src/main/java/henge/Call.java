@@ -85,13 +85,17 @@ record Call(Cluster cluster, Options options, double deadline, CompletableFuture
 
   /**
    * Turns NOT_FOUND for a bucket that the client knows into UNAVAILABLE, during the first attempts. This replaces
-   * {@link Cluster#codeOfRefusal} for replies that don't tell whether their node's state is older.
+   * {@link Cluster#codeOfRefusal} for replies without a cluster state version, whose node may just not have heard of a
+   * new bucket yet.
    */
   Code codeWithoutVersion(Code code, int attempts) {
     return code == Code.NOT_FOUND && bucket() != null && attempts < NEW_BUCKET_ATTEMPTS ? Code.UNAVAILABLE : code;
   }
 
-  /** Rejects withSites() for a call without a receipt, whose caller could not see that too few sites have the write. */
+  /**
+   * Rejects withSites() for a call that returns no Receipt. Without a Receipt, the caller could not see that too few
+   * sites have the write.
+   */
   void refuseSites(String what) {
     if (options.sites() > 0) {
       throw Checks.invalid(what + " can't wait for other sites: use withSites(0), or WAITSITES on a Redis port");

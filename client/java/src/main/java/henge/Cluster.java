@@ -121,7 +121,8 @@ final class Cluster {
     if (connected.isDone() || ready.size() + failures.size() < nodes.size()) {
       return;
     }
-    // If no cluster id is set, endpoints of two clusters are an error. Chance would decide which one gets the writes.
+    // If no cluster id is set, endpoints of two clusters are an error. Otherwise chance would decide which cluster gets
+    // the writes.
     Failure foreign = settings.endpoints().stream().map(address -> nodes.get(address).failure)
         .filter(failure -> failure != null && failure.code() == Code.FAILED_PRECONDITION).findAny().orElse(null);
     if (foreign != null && settings.cluster().isEmpty()) {
@@ -135,7 +136,10 @@ final class Cluster {
     }
   }
 
-  /** Adopts the ring if it is a newer one of the client's cluster, and returns the id of that cluster. */
+  /**
+   * Adopts the ring if it belongs to the client's cluster and is newer than the current ring, and returns the id of
+   * that cluster.
+   */
   String install(RingReply reply) {
     String ours = ring.reply.getCluster();
     if ((ours.isEmpty() || ours.equals(reply.getCluster())) && reply.getVersion() > ring.reply.getVersion()) {

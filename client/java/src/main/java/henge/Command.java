@@ -12,13 +12,16 @@ import io.grpc.Status.Code;
 import java.util.List;
 
 /**
- * One Redis command. A command has no op id, so after a lost reply the next attempt is marked as a retry. A node runs a
- * retry only if the command is a read.
+ * One Redis command. A command has no operation id by which a node could detect a duplicate. So after a lost reply the
+ * next attempt is marked as a retry. A node runs a retry only if the command is a read.
  */
 final class Command extends Attempts<CommandValue> {
   private final ExecuteRequest.Builder request;
 
-  /** Routes the command by its first argument. Most commands name their key there, and a wrong guess costs one hop. */
+  /**
+   * Routes the command by its first argument. Most commands name their key there, and a wrong guess only makes the node
+   * forward the command.
+   */
   Command(Call call, List<ByteString> words) {
     super(call, words.size() > 1 ? words.get(1) : null, Pace.FIXED);
     call.refuseSites("a Redis command");

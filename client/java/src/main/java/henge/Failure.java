@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * Why one attempt has failed.
  *
  * @param retryAfter the pause that the node asks for, in seconds
- * @param validFor for how many seconds the node may still begin the write, which could undo later writes
+ * @param validFor for how many seconds the node may still begin the write, which could then overwrite later writes
  */
 record Failure(Cause cause, Code code, String message, double retryAfter, double validFor) {
   /**
@@ -32,7 +32,7 @@ record Failure(Cause cause, Code code, String message, double retryAfter, double
     this(cause, code, message, 0, 0);
   }
 
-  /** Returns the failure for a refusal whose reply has no field retry_after_ms. */
+  /** Returns the failure for a refusal whose type of reply can't ask for a pause (it has no field retry_after_ms). */
   static Failure refused(Code code, String message) {
     return new Failure(Cause.REFUSED, code, message, code == Code.RESOURCE_EXHAUSTED ? BUSY_PAUSE_S : 0, 0);
   }

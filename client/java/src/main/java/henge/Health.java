@@ -2,7 +2,10 @@ package henge;
 
 /** What the calls on one connection have learned about its node. */
 final class Health {
-  /** Selects the latency by which a call may skip a slow node. A FIXED call stays with the first owner. */
+  /**
+   * Selects which of a node's latencies, that of reads or of writes, decides whether a call skips the node as slow. A
+   * FIXED call never skips the key's first owner for being slow.
+   */
   enum Pace { READ, WRITE, FIXED }
 
   static final double TRIAL_INTERVAL_S = 1;
@@ -33,7 +36,10 @@ final class Health {
     return Math.min(known > 0 ? known : greetingTook, ROUND_TRIP_MAX_S);
   }
 
-  /** Returns the timeout of an attempt. A suspect node gets little time, since the call only tests if it is back. */
+  /**
+   * Returns the timeout of an attempt. A node that is suspected to be down gets little time, since the call only tests
+   * whether the node is back.
+   */
   double patience(double usual) {
     return suspect ? Math.min(usual, TRIAL_S + roundTrip()) : usual;
   }
@@ -49,7 +55,10 @@ final class Health {
     avoidUntil = Math.max(avoidUntil, Loop.now() + AVOID_S);
   }
 
-  /** Counts a failed call. Only several make the node suspect, because one call may fail due to its own key. */
+  /**
+   * Counts a failed call. The node is suspected to be down only after several failures, because a single failure may be
+   * due to the call's key.
+   */
   void noteFailure(double timeout) {
     if (++failures >= FAILURES_TO_SUSPECT) {
       noteSilence(timeout);

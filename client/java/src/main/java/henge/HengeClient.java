@@ -44,7 +44,7 @@ public final class HengeClient implements AutoCloseable {
     return builder(endpoints).connect();
   }
 
-  /** Returns the calls on the bucket with this name. Each cluster has the bucket "default". */
+  /** Returns a handle for calls on the bucket with this name. Each cluster has the bucket "default". */
   public Bucket bucket(String name) {
     if (!BUCKET.matcher(name).matches()) {
       throw Checks.invalid("'" + name + "' can't name a bucket: give 1 to 64 letters, digits, '-', '_' and '.'");

@@ -56,8 +56,8 @@ final class KeyRequest extends Attempts<Reply> {
       request.setOpIdHigh(PROCESS_ID ^ random.nextLong()).setOpIdLow(random.nextLong())
           .setSites(ofLock ? 0 : call.options().sites());
     }
-    // An endpoint may be an owner under another address. So the conditional writes of a key always try the endpoints in
-    // the same order.
+    // An endpoint may be an owner under another address, which the client can't recognize. The conditional writes of a
+    // key should meet at one node, so they try the endpoints in an order that depends only on the key.
     spread = request.getIfUnchanged() ? request.getKey().hashCode() : spread;
   }
 
@@ -86,8 +86,8 @@ final class KeyRequest extends Attempts<Reply> {
   }
 
   /**
-   * Returns the seconds within which the node must begin a replacing write. A retry after a lost connection waits that
-   * long.
+   * Returns the seconds within which the node must begin a replacing write (a write that overwrites all values of its
+   * key). After a lost connection, the retry waits that long, so that the lost attempt can no longer begin.
    */
   private double validity() {
     if (count > 1 || link.usualReplace == 0) {
@@ -99,7 +99,7 @@ final class KeyRequest extends Attempts<Reply> {
 
   private void onTimer() {
     double now = Loop.now();
-    // Keep waiting while the node serves other calls: then this call is slow, not the node.
+    // Keep waiting while the node serves other calls: the node is then healthy, and only this call is slow.
     double until = Math.min((cluster.hasOther(link) ? link.health.servedAt : now) + patience, call.deadline());
     if (until > now) {
       timer = cluster.loop.schedule(until - now, this::onTimer);
@@ -141,14 +141,15 @@ final class KeyRequest extends Attempts<Reply> {
       succeed(reply);
     } else if ((writes && facts.getNeeded() > 0 && (facts.getLinearizable() || facts.getTyped()))
         || (code == Code.ABORTED && notApplied)) {
-      // A sequencer's answer gives the outcome of all attempts. So does the answer that the key has changed.
+      // Two answers also hold for all earlier attempts, and so end the call: an answer of the sequencer (the node that
+      // orders the key's writes), and the answer that the key has changed.
       link.health.noteServed();
       result.completeExceptionally(verdict(reply));
     } else if (givesWay && facts.getWithoutOwner()) {
       giveUp(Failure.refused(code, reply.getMessage()));
     } else {
-      // A retry for which the node sought no quorum counts as refused. Its outcome is unknown only because of the
-      // earlier attempt.
+      // If the node asked no replicas for a retry, this attempt did nothing and counts as refused. The node reports an
+      // unknown outcome only because an earlier attempt may have been applied.
       judge(reply, writes ? notApplied || (request.getRetry() && facts.getNeeded() == 0) : facts.getNeeded() == 0);
     }
   }
@@ -165,10 +166,12 @@ final class KeyRequest extends Attempts<Reply> {
   private void judge(Reply reply, boolean refused) {
     Code code = Failure.code(reply.getCode());
     code = refused ? cluster.codeOfRefusal(code, reply.getFacts().getStateVersion()) : code;
-    // The first attempt of a replacing write has so little time that a healthy node may miss it.
+    // The first attempt of a write that replaces all values has so little time that a healthy node may miss the
+    // deadline. Such a refusal doesn't count against the node's health.
     boolean hurried = request.getReplace() && count == 1 && code == Code.DEADLINE_EXCEEDED;
     if (refused && reply.getBusyKey()) {
-      tried.clear(); // Retry the same node, since another would wait for the same lease.
+      // Another write holds the key's lease. Retry the same node, since any other node would wait for that lease too.
+      tried.clear();
     } else if (refused && Failure.isTransient(code) && !hurried) {
       link.health.noteRefusal();
     } else if (!refused && Failure.isTransient(code)) {

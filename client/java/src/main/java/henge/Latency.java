@@ -2,8 +2,8 @@ package henge;
 
 /**
  * The recent latency of one kind of call at one node, by the rules that all SDKs share. The latency is the shortest
- * answer time of the last one or two windows. So a slow key doesn't count against a node, and one quick answer makes
- * the node count as quick again.
+ * answer time in the last one or two time windows. With the minimum, one slow key doesn't make a node look slow, and
+ * one quick answer makes the node count as quick again.
  */
 final class Latency {
   private static final double WINDOW_S = 0.4;
@@ -54,7 +54,10 @@ final class Latency {
     return shortest > 2 * (now - other.answeredAt < MEMORY_S ? Math.max(other.usual, other.shortest) : 0) + MARGIN_S;
   }
 
-  /** Counts a call that would avoid this node. Returns true if it should go here anyway, to measure the node again. */
+  /**
+   * Counts a call that would avoid this node for being slow. Returns true if it should go here anyway, to measure the
+   * node again.
+   */
   boolean takeTrial(double now) {
     if (++avoided < CALLS_PER_TRIAL || now - triedAt < Math.min(LATENCIES_PER_TRIAL * shortest, TRIAL_PAUSE_MAX_S)) {
       return false;

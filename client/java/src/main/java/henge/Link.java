@@ -125,8 +125,8 @@ final class Link extends ClientCall.Listener<ServerFrame> {
   }
 
   /**
-   * Gives the request an id, and queues it. The frame leaves after the I/O tasks that are already queued, so that their
-   * requests share it.
+   * Gives the request an id, and queues it. The frame leaves after the I/O tasks that are already queued, so that the
+   * requests of those tasks go into the same frame.
    */
   void send(Request.Builder request, KeyRequest waiter) {
     Long id = ++lastId;
@@ -155,8 +155,8 @@ final class Link extends ClientCall.Listener<ServerFrame> {
   }
 
   /**
-   * Sends the queued requests while the stream is ready. The others stay queued, where their timeouts can still remove
-   * them.
+   * Sends the queued requests while the stream is ready. The other requests stay in the queue, from which a request
+   * that times out can still be removed.
    */
   @Override
   public void onReady() {

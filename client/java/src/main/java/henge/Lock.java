@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class Lock implements AutoCloseable {
   /**
-   * The share of the TTL for which the holder trusts the lock. The rest allows for clock drift, and gives the holder
-   * time to stop.
+   * The fraction of the TTL for which the client considers the lock held. The rest allows for clock drift, and gives
+   * the application time to stop.
    */
   private static final double TRUSTED_SHARE = 0.9;
   private static final double NODE_WAIT_MAX_S = 5;
@@ -29,7 +29,9 @@ public final class Lock implements AutoCloseable {
   private static final double GRANT_S = 0.2;
   private static final SecureRandom HOLDERS = new SecureRandom();
 
-  /** The call for the renewals and the release, which go on after the application's call has ended. */
+  /**
+   * The Call under which the renewals and the release run. They go on after the application's lock() call has ended.
+   */
   private final Call own;
   private final ByteString key;
   private final long holder = HOLDERS.nextLong() | 1;
@@ -50,7 +52,7 @@ public final class Lock implements AutoCloseable {
   static CompletableFuture<Lock> acquire(Call call, ByteString key, ByteString value, double ttl, double wait) {
     Checks.sizes(key, value);
     var lock = new Lock(call, key, ttl);
-    // Even a client that doesn't wait for the lock's holder waits up to its timeout for a node.
+    // Even a caller that takes only a free lock gets its whole timeout to reach a node.
     var queue = lock.new Queue(call.within(wait + call.left()), value, Loop.now() + wait);
     call.future().whenComplete((granted, error) -> {
       if (granted != lock) {
@@ -162,7 +164,8 @@ public final class Lock implements AutoCloseable {
     void ask(Link link) {
       double asked = Loop.now();
       double wait = Math.max(Math.min(waitUntil - asked, Math.min(ttl / 3, NODE_WAIT_MAX_S)), 0);
-      // The node stops waiting just before its budget ends. So the last request gets a budget close to the wait.
+      // The node waits for the lock until just before the request's timeout (its budget). So the last request gets a
+      // timeout only slightly above the remaining wait, or the node would wait longer than the caller asked.
       long budget = wait > 0 && waitUntil - asked <= wait ? (long) ((wait + GRANT_S) * 1e6) : budgetUs(wait + ANSWER_S);
       boolean wasListed = mayBeListed;
       mayBeListed = true;
@@ -194,7 +197,8 @@ public final class Lock implements AutoCloseable {
         token = reply.getVersion();
         confirmed = asked;
         renewAt(asked + ttl / 3);
-        // Check before succeed() completes the future. Until then, a done future means that the application gave up.
+        // The application may have given up meanwhile, which shows as a future that is already done. So check that
+        // before succeed() completes the future.
         if (call.future().isDone()) {
           leave();
         }
@@ -211,12 +215,15 @@ public final class Lock implements AutoCloseable {
       }
     }
 
-    /** Gives up the lock or the place in its queue, with a short timeout. If that fails, both expire with the TTL. */
+    /**
+     * Gives up the lock, or this client's place in the queue of waiters, with a short timeout. If that fails, both
+     * expire with the TTL.
+     */
     CompletableFuture<Reply> leave() {
       if (released.getAndSet(true) || !mayBeListed) {
         return CompletableFuture.completedFuture(null);
       }
-      // The unlock may overtake the Lock call, so a refused unlock is repeated once.
+      // The unlock may reach the node before the Lock call does, so a refused unlock is repeated once.
       return unlock(ANSWER_S).exceptionallyCompose(error -> Call.refusal(error) != Code.FAILED_PRECONDITION
           ? CompletableFuture.completedFuture(null)
           : cluster.loop.sleep(GRANT_S).thenCompose(woken -> unlock(ANSWER_S))).exceptionally(error -> null);

@@ -82,8 +82,9 @@ final class Loop {
   }
 
   /**
-   * Starts a callback thread, unless one is already starting. While callbacks are queued, a thread is always starting.
-   * So no callback waits for another to end, and most need no wake-up of their own.
+   * Starts a callback thread, unless one is already starting. A thread that takes a callback calls this method again if
+   * more are queued. So a callback that blocks never holds up another, and a burst of callbacks needs few thread
+   * wake-ups.
    */
   private void summon() {
     if (!callbacks.isEmpty() && summoned.compareAndSet(false, true)) {

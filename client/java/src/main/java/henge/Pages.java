@@ -12,7 +12,10 @@ import io.grpc.Status.Code;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The request for one page of a scan or a range. Both only read, so any failure may go to the next node. */
+/**
+ * The request for one page of a scan or a range. Both only read, so the request may be repeated at the next node after
+ * any failure.
+ */
 final class Pages extends Attempts<Page> {
   private final ScanPageRequest.Builder scan;
   private final RangeRequest.Builder range;
@@ -39,7 +42,7 @@ final class Pages extends Attempts<Page> {
   void ask(Link link) {
     boolean others = cluster.hasOther(link);
     double sent = Loop.now();
-    // The node returns what it has by the end of its budget, so a short one loses no work.
+    // When its timeout ends, the node returns a partial page. So a short timeout loses no work.
     double time = !others ? call.left()
         : Math.min(call.left(), stretched(link.health.patience(2 * cluster.settings.failoverTimeout())));
     Consumer<Failure> onFailure = failure -> {

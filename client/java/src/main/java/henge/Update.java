@@ -13,7 +13,8 @@ import java.util.function.Function;
 
 /**
  * Reads, changes and writes a key. client/src/calls/update_plan.h explains the rules, which all SDKs share: the writers
- * of one key settle their concurrent versions by them. The steps run one after another, and never on the I/O thread.
+ * of one key rely on these rules to agree on how to resolve concurrent versions. The steps run one after another, and
+ * never on the I/O thread.
  */
 final class Update {
   private static final double RIVAL_WAIT_S = 0.25;
@@ -29,13 +30,13 @@ final class Update {
   private final boolean strict;
   private boolean leased;
   /**
-   * The write that reads look for: an applied one that had concurrent versions, or a refused one whose version may
-   * still appear.
+   * The write whose value each read looks for: an applied write that had concurrent versions, or a refused write that
+   * may still show up.
    */
   private Request.Builder sought;
   private Receipt written;
   private ByteString lastContext = ByteString.EMPTY;
-  /** The context of concurrent versions that their writers may still resolve. */
+  /** The context of the concurrent versions for which this update waits, since their writers may still resolve them. */
   private ByteString awaited;
   private double settledBy;
   private double leftOutAfter;
@@ -98,7 +99,10 @@ final class Update {
     }
   }
 
-  /** Decides what follows a read. {@code own} is the position of the sought write's value, from 1, or 0 if absent. */
+  /**
+   * Decides what follows a read. {@code own} is the position, counted from 1, of this update's own value (see {@code
+   * sought}) among the values read, or 0 if that value is absent.
+   */
   private void onRead(Read read, int own, double now) {
     if (own == 0) {
       unseenAt = lastStepAt;
@@ -114,7 +118,8 @@ final class Update {
     }
     boolean isNewest = resolver == null && own == 1 && leased && !strict;
     if (written != null && (replaced || isNewest || count < 2)) {
-      // Return the read's context only if it covers no value that the function has never seen.
+      // Return the read's context only if the key has just this update's value. Otherwise a later write with that
+      // context would replace values that the caller has not seen.
       result.complete(new Receipt(own == 1 && count < 2 ? read.context() : written.context(), count, written.version(),
           written.facts(), true));
     } else if (count > 1 && resolver != null) {

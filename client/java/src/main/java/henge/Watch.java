@@ -27,7 +27,9 @@ public final class Watch implements AutoCloseable {
   /** The present state of a key, which has no values once it is deleted. States in between may be left out. */
   public record Change(ByteString key, List<ByteString> values, long version) {}
 
-  /** A node takes 1,024 calls on one connection, and scans and locks need some of them. */
+  /**
+   * A node takes 1,024 calls on one connection. Each watch uses one call, and some must be left for scans and locks.
+   */
   private static final int WATCHES_MAX = 900;
   private static final double SILENCE_MAX_S = 6;
   private static final double PAUSE_S = 0.05;
@@ -116,7 +118,10 @@ public final class Watch implements AutoCloseable {
     }
   }
 
-  /** Passes on only the changes that the listener doesn't know, because each reconnection repeats a snapshot. */
+  /**
+   * Passes on only the changes that the listener doesn't know, because each new connection starts with a snapshot of
+   * all watched keys.
+   */
   private void deliver(WatchReply reply) {
     unnamed = reply.getBeginsSnapshot() ? new HashSet<>(present.keySet()) : unnamed;
     reply.getChangesList().forEach(one -> apply(new Change(one.getKey(), one.getValuesList(), one.getVersion())));

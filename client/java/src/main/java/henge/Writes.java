@@ -24,8 +24,8 @@ final class Writes {
   }
 
   /**
-   * Replaces the values that the context covers. A typed bucket keeps no siblings, so there the write is conditional.
-   * Otherwise it would overwrite a value that the context doesn't cover.
+   * Replaces the values that the context covers. A typed bucket keeps no siblings, so there the write succeeds only if
+   * the key is unchanged. An unconditional write would overwrite a value that the caller has not seen.
    */
   static CompletableFuture<Reply> over(Call call, Request.Builder write, ByteString context) {
     RingBucket bucket = call.bucket();
@@ -50,7 +50,7 @@ final class Writes {
             "no owner of the key answers, and their values would come back after a delete: try again");
       }
       return call.send(write.clone().setContext(seen.getContext())).exceptionallyCompose(error -> {
-        // Other writers may have filled the record with versions since the read.
+        // Since the read, other writers may have added so many concurrent versions that the key takes no more.
         boolean again = puts && Call.refusal(error) == Code.FAILED_PRECONDITION && call.left() > 2 * REREAD_PAUSE_MAX_S;
         return !again ? CompletableFuture.failedFuture(error)
             : call.cluster().loop.sleep(Math.random() * REREAD_PAUSE_MAX_S)
@@ -61,7 +61,8 @@ final class Writes {
 
   /**
    * Reads the key before a write: with the bucket's quorum first, and then with a quorum of 1 if {@code oneMayFollow}.
-   * If the key is unreachable, a sloppy put gets an empty reply and goes on blind.
+   * If the key is unreachable and the write is a sloppy (not strict) put, returns an empty reply, so that the put goes
+   * on without a causal context.
    */
   private static CompletableFuture<Reply> read(Call call, Request.Builder write, boolean oneMayFollow) {
     boolean mayBeBlind = write.getOp() == Op.OP_PUT && !call.isStrict();

@@ -147,7 +147,8 @@ class CoordinationTest extends Nodes {
 
   @Test
   void readsPassOverASlowNodeAndComeBack() throws IOException {
-    // Behind relays neither node is known as an owner, so only their speed tells them apart.
+    // The client sees only the relays' addresses, so it recognizes neither node as an owner, and chooses by speed
+    // alone.
     try (var relay = new Relay(FIRST); var other = new Relay(ENDPOINTS.split(",")[1]);
         var far = through(relay.address() + "," + other.address())) {
       Bucket bucket = far.bucket("default");
@@ -170,7 +171,10 @@ class CoordinationTest extends Nodes {
     }
   }
 
-  /** Returns the nodes that serve 30 reads. If neither of two nodes is preferred, one serves all once in 2^29 runs. */
+  /**
+   * Returns the nodes that serve 30 reads. If neither of two nodes is preferred, the chance that one node serves all
+   * reads is 1 in 2^29.
+   */
   private Set<Integer> coordinators(Bucket bucket) {
     return new HashSet<>(IntStream.range(0, 30).mapToObj(at -> bucket.get(key).join().facts().getCoordinator())
         .toList());

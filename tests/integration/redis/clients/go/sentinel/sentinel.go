@@ -1,4 +1,5 @@
-// go-redis finds a node by the sentinels at the given ports, and goes on once its parent has killed that node.
+// Checks that go-redis finds a node through the sentinels at the given ports, and keeps working after the test has
+// killed that node.
 package main
 
 import (
