@@ -7,7 +7,8 @@
 
 namespace henge {
 
-// The most comparisons that one Glob may make, in addition to a few for each byte that it is given to match.
+// The maximum number of comparisons that one Glob may make, in addition to a few for each byte that it is given to
+// match.
 inline constexpr int64_t kGlobStepsMax = 10'000'000;
 inline constexpr std::string_view kGlobTooCostly = "ERR the pattern needs too many comparisons: use a simpler one";
 

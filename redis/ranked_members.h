@@ -23,7 +23,8 @@ bool WriteRankedMember(CommandCall& call, std::string_view key, KeyType type, st
                        std::string_view value, Keyspace::Winner winner = Keyspace::Winner::kNewest);
 bool EraseRankedMember(CommandCall& call, std::string_view key, std::string_view name);
 
-// The most members that are removed one by one. Removing more would use up most of a command's work budget.
+// The maximum number of members that are removed one by one. Removing more would use up most of a command's work
+// budget.
 inline constexpr size_t kSinglyErasedMembersMax = 200'000;
 
 // Removes the members in `spans`, which must ascend. If that is more than kSinglyErasedMembersMax members and more than

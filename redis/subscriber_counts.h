@@ -23,7 +23,7 @@ namespace henge {
 enum class ChannelKind : uint8_t { kPlain = 0, kPattern = 1, kSharded = 2 };
 inline constexpr size_t kChannelKinds = 3;
 
-// The most steps for matching one message's channel against all patterns.
+// The maximum number of steps for matching one message's channel against all patterns.
 inline constexpr int64_t kChannelMatchStepsMax = 1'000'000;
 
 struct ChannelCount {

@@ -29,7 +29,7 @@ struct OperationPlace {
 // with OUT_OF_RANGE for an expiry in the past.
 absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const OperationPlace& place);
 
-// Fills in `reply` from the `replies` to the job of JobOfOperation(). Keeps `reply->facts`.
+// Fills in `reply`, except for `reply->facts`. `replies` are the results of the job that JobOfOperation() returned.
 void AnswerOperation(const ClientRequest& request, const OperationPlace& place, const std::vector<std::string>& replies,
                      ClientReply* reply);
 

@@ -35,8 +35,8 @@ class ClientWait : public std::enable_shared_from_this<ClientWait> {
     std::function<bool()> is_ending;
   };
 
-  // `waits` runs once the blocking command has joined the queue of clients waiting for its key. It then runs about each
-  // second, and never after the reply.
+  // The callback `waits` is first called when the blocking command joins the queue of clients waiting for its key. It
+  // is then called about each second, and never after the reply.
   explicit ClientWait(Closure waits = nullptr, std::optional<Connection> connection = std::nullopt)
       : connection_(std::move(connection)), waits_(std::move(waits)) {}
 

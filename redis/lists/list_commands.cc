@@ -66,8 +66,8 @@ struct ItemSearch {
   std::string_view item;
   bool backwards = false;
   uint64_t skipped = 0;   // How many matches to skip first.
-  uint64_t matches = 1;   // The most matches to return; 0 = all.
-  uint64_t compared = 0;  // The most items to compare; 0 = all.
+  uint64_t matches = 1;   // The maximum number of matches to return; 0 = all.
+  uint64_t compared = 0;  // The maximum number of items to compare; 0 = all.
 };
 
 struct FoundItem {

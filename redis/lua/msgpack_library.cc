@@ -13,7 +13,8 @@ namespace {
 constexpr int kPackDepthMax = 16;
 constexpr int kUnpackDepthMax = 1000;
 
-// The first byte of each kind of value. A type's wider forms have the next tags, each with twice as many bytes.
+// The first byte of each kind of value. The tags of a type's wider forms follow its first tag, and each form is twice
+// as wide as the one before.
 enum MsgpackTag : uint8_t {
   kTagFixMap = 0x80,
   kTagFixArray = 0x90,

@@ -8,8 +8,8 @@
 namespace henge {
 namespace {
 
-// The most marks (per-entry delivery notes, see stream_marks.h) that are processed at once. A long outage leaves more
-// marks than one command could change.
+// The maximum number of marks (per-entry delivery notes, see stream_marks.h) that are processed at once. A long outage
+// leaves more marks than one command could change.
 constexpr size_t kSettledStraysMax = 1024;
 
 // A kGiven member normally records that an entry was delivered. With this value it records no delivery, but only the
@@ -118,8 +118,8 @@ bool HasTakenOrOwed(const ConsumerGroup& group, StreamId id) {
   return EntryMarks(group, StreamMember::kTaken).Has(id) || EntryMarks(group, StreamMember::kOwed).Has(id);
 }
 
-// Appends the ids of the range that the group has missed (see CountMissed) to `missed`, until that vector has `most`
-// ids. Bisects the range, and so skips the other entries quickly.
+// Finds the entries in `range` that the group has missed (see CountMissed), and appends their ids to `missed` until
+// that vector has `most` ids. Bisects the range, and so skips the other entries quickly.
 void FindMissed(const ConsumerGroup& group, StreamIdRange range, size_t most, std::vector<StreamId>* missed) {
   if (missed->size() >= most || CountMissed(group, range) == 0) return;
   const std::string prefix = StreamPrefix(StreamMember::kEntry);

@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kEntriesAfterWaitMax = 1000;
 
 struct StreamRead {
-  size_t most = SIZE_MAX;  // The most entries to read from each stream.
+  size_t most = SIZE_MAX;  // The maximum number of entries to read from each stream.
   std::optional<int64_t> timeout_ms;
   std::optional<std::string_view> group;
   std::string_view consumer;

@@ -13,7 +13,7 @@ namespace henge {
 
 class ReapBacklog {
  public:
-  static constexpr size_t kRecordsMax = 131'072;  // The most records in one round.
+  static constexpr size_t kRecordsMax = 131'072;  // The maximum number of records in one round.
   static constexpr size_t kKeyBytesMax = size_t{4} << 20;
 
   // Counts a deleted or expiring record that has been stored in the partition.

@@ -15,7 +15,7 @@ namespace henge {
 class ReapSlots {
  public:
   static constexpr Duration kSlotTime = std::chrono::milliseconds(4);
-  // The most records in one time slice. They occupy the loop for several milliseconds.
+  // The maximum number of records in one time slice. They occupy the loop for several milliseconds.
   static constexpr size_t kSlotRecordsMax = 2048;
   // All waiting records are released within this many seconds, however low this node's usual rate is, because other
   // nodes may lead their rounds at a higher rate.

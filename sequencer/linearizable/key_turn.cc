@@ -14,8 +14,8 @@
 namespace henge {
 namespace {
 
-// The most bytes of records that all running KeyTurns of a shard may hold, and the most bytes of replies of one
-// KeyTurn.
+// The maximum number of bytes of records that all running KeyTurns of a shard may hold, and the most bytes of replies
+// of one KeyTurn.
 constexpr size_t kHeldBytesMax = size_t{32} << 20;
 constexpr size_t kTurnReplyBytesMax = size_t{4} << 20;
 

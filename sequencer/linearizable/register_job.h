@@ -11,7 +11,8 @@
 
 namespace henge {
 
-// Applies a job to `state`, like RunCommand(). Appends the `messages` to publish once a quorum has the new state.
+// Applies a job to `state`, like RunCommand(). Adds the job's pub/sub messages to `messages`. The caller publishes them
+// after a quorum has stored the new state.
 CommandResult RunRegisterJob(const SequencedRequest& request, const CommandContext& context, CommandRunner& runner,
                              SubscriberCountsPtr subscribers, KeyState* state, std::vector<ChannelMessage>* messages);
 

@@ -18,7 +18,7 @@
 
 namespace henge {
 
-// The most keys that one kLoad request may ask a holder for.
+// The maximum number of keys that one kLoad request may ask a holder for.
 inline constexpr size_t kLoadKeysMax = 128;
 
 // The records that a sequencer replicates together. This is the body of a kBatch or kAlone request, or of an Entry.

@@ -8,8 +8,8 @@
 namespace henge {
 namespace {
 
-// The most unsent lists that are searched for one with a deadline close to a new item's. After an outage each job may
-// have its own deadline, and so its own list.
+// The maximum number of unsent lists that are searched for one with a deadline close to a new item's. After an outage
+// each job may have its own deadline, and so its own list.
 constexpr size_t kListsSearchedMax = 64;
 constexpr size_t kListItemsUsual = 32;
 

@@ -40,8 +40,8 @@ class WithdrawnJobs {
 
  private:
   static constexpr std::string_view kPrefix = "left";
-  // The most withdrawn jobs that are remembered. This exceeds the number of large jobs that the queues of several
-  // members can hold.
+  // The maximum number of withdrawn jobs that are remembered. This exceeds the number of large jobs that the queues of
+  // several members can hold.
   static constexpr size_t kJobsMax = 4096;
 
   std::deque<OpId> jobs_;

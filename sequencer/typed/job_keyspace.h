@@ -27,14 +27,14 @@
 
 namespace henge {
 
-// The most keys that one command, transaction or script may use, in a normal and in a long run.
+// The maximum number of keys that one command, transaction or script may use, in a normal and in a long run.
 inline constexpr size_t kJobKeysMax = 131'072;
 inline constexpr size_t kLongJobKeysMax = 400'000;
 // For the limits on a job's keys, a long key name counts as one more key per this many bytes, because each name is in
 // memory several times.
 inline constexpr size_t kNameBytesOfKey = 512;
-// The most keys in a short run, which never yields to the loop. A command that needs more is run again as a long job,
-// which does yield.
+// The maximum number of keys in a short run, which never yields to the loop. A command that needs more is run again as
+// a long job, which does yield.
 inline constexpr size_t kShortJobKeysMax = 16'384;
 
 class JobKeyspace final : public Keyspace {

@@ -1,4 +1,5 @@
-// The part of a job's keyspace that keeps the rules of shared buckets (docs/internals/design/0090-sites.md).
+// The part of a job's keyspace that enforces the rules for buckets that sites share
+// (docs/internals/design/0090-sites.md).
 #include <algorithm>
 
 #include "redis/model/types/decimal.h"

@@ -132,8 +132,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   StatusCompletion AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age);
   // Completes once this node has applied all records from other sites that any other replica may have applied by now.
   StatusCompletion AwaitArrivals();
-  // The buckets to which a snapshot from another site (a cut) is being applied in parts, so that they have only some of
-  // its records.
+  // The buckets that are incomplete, because only some parts of a snapshot from another site (a cut) have been applied.
   std::vector<BucketId> half_filled;
 
   // Returns INTERNAL if the pipeline and the batches contradict each other. Call it between turns of the loop.

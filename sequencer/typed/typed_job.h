@@ -42,7 +42,7 @@ struct TypedJob {
   Stage stage = Stage::kNew;
   Effect effect = Effect::kNone;
   std::optional<StatusCompletion> awaited = {};
-  size_t commands_max = SIZE_MAX;  // The most commands that one run may begin.
+  size_t commands_max = SIZE_MAX;  // The maximum number of commands that one run may begin.
   int cold_runs = 0;               // Counts the runs that have met keys that were not loaded.
   size_t keys_of_cold_runs = 0;
   // The time and the seed are the same in every run, so that a script asks for the same keys again.

@@ -26,7 +26,8 @@ constexpr Duration kJobSlice = std::chrono::milliseconds(5);
 // kColdRunsMax such runs, or after a few such runs with over kKeysOfColdRunsMax keys in all.
 constexpr int kColdRunsMax = 32;
 constexpr size_t kKeysOfColdRunsMax = 8192;
-// The most pages that SweepSubtotals() rewrites for one job. KeyUpkeep rewrites the rest in the background.
+// The maximum number of pages that SweepSubtotals() rewrites for one job. KeyUpkeep rewrites the rest in the
+// background.
 constexpr size_t kSubtotalPagesMax = 1024;
 
 absl::Status OwnersLate() { return absl::DeadlineExceededError("the owners did not answer in time"); }

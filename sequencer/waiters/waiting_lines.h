@@ -31,7 +31,8 @@
 
 namespace henge {
 
-// The most blocked commands on one shard. The connection between two nodes has capacity for twice as many calls.
+// The maximum number of blocked commands on one shard. The connection between two nodes has capacity for twice as many
+// calls.
 inline constexpr size_t kWaitersMax = 32'768;
 inline constexpr size_t kWaiterBytesMax = size_t{64} << 20;
 inline constexpr Duration kListenTime = std::chrono::seconds(1);

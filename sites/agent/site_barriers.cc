@@ -134,9 +134,9 @@ Task<void> SiteBarriers::Open(Attempt* attempt) {
 
 Task<void> SiteBarriers::Poll(std::shared_ptr<Attempt> attempt, MemberId member) {
   const StateVersion version = attempt->ring->version();
-  // A barrier by all members precedes this site's removal or the handover of a home. It also waits for the writes of
-  // third sites that this site passes on, because this site may be the last one that has the writes of a lost site
-  // (S13).
+  // A barrier by all members runs before this site is removed, or stops being a bucket's home site. Such a barrier also
+  // waits until this site has relayed the writes that it got from other sites. One of those sites may be lost, and then
+  // only this site has its writes (S13).
   BarrierCall call{attempt->site, attempt->by_all ? MarkKind::kRelay : MarkKind::kOwn};
   BarrierTally& tally = attempt->tally;
   while (!attempt->end.is_set()) {

@@ -140,7 +140,7 @@ struct CutPart {
 
   SiteId site;
   MemberId sender;
-  uint64_t cut = 0;  // The cut's random id.
+  uint64_t cut = 0;  // The random id of the cut (the snapshot) that this part belongs to.
   // If nonzero, the id of an earlier cut that must be applied first, because this cut omits its records.
   uint64_t after = 0;
   uint32_t index = 0;

@@ -9,7 +9,7 @@
 
 namespace henge {
 
-// The most keys in one page of a range.
+// The maximum number of keys in one page of a range.
 inline constexpr uint32_t kRangeKeysMax = 10'000;
 
 // The keys of one bucket in [start, end). Keys compare as unsigned bytes.

@@ -49,7 +49,7 @@ enum class VoteKind : uint8_t {
   kFetchPages = 16,
 };
 
-// The most commands that a sequencer runs on one linearizable key in one turn.
+// The maximum number of commands that a sequencer runs on one linearizable key in one turn.
 inline constexpr size_t kTurnCommandsMax = 256;
 
 struct VoteRequest {

@@ -10,7 +10,7 @@ namespace henge {
 namespace {
 
 constexpr size_t kDigestBytes = 40;
-// The most scripts that a node requests from the other members in one message.
+// The maximum number of scripts that a node requests from the other members in one message.
 constexpr size_t kDigestsAskedMax = 256;
 
 void AskAboutScripts(RespSession& session, ChannelCall::Op op, std::vector<std::string> names, SessionStep then) {

@@ -13,8 +13,8 @@ namespace {
 // How long a cached slot map stays fresh. After a node dies, the keyspace notifications of the slots that it reported
 // may be lost for this long.
 constexpr Duration kSlotMapLife = std::chrono::milliseconds(250);
-// The most times that one refresh of the slot map rewrites the SlotRoster. Without a limit, nodes that reach different
-// members could undo each other's changes forever.
+// The maximum number of times that one refresh of the slot map rewrites the SlotRoster. Without a limit, nodes that
+// reach different members could undo each other's changes forever.
 constexpr int kRosterWritesMax = 3;
 constexpr char kSlotRosterNote[] = "slot-roster";
 

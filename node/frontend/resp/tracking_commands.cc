@@ -91,8 +91,8 @@ std::string ReadTracking(const CommandWords& words, const std::optional<ClientTr
   return "";
 }
 
-// Turns tracking on. It first runs TIME at a sequencer, which creates the database if it doesn't exist yet. Creating
-// the database later would invalidate all keys that the client has cached.
+// Turns tracking on. It first runs TIME at a sequencer, because that command creates the database if it doesn't exist
+// yet. Creating the database later would invalidate all keys that the client has cached.
 void BeginTracking(RespSession& session, ClientTracking wanted) {
   const auto begin = [wanted = std::move(wanted)](RespSession& caller, const CommandReply&) {
     std::optional<ClientTracking>& tracking = caller.state().tracking;

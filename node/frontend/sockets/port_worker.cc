@@ -7,8 +7,8 @@ namespace henge {
 namespace {
 
 constexpr size_t kReadBytes = size_t{128} << 10;
-// The most reads of one socket in one round of the loop. They suffice for a whole large value, so that few commands sit
-// half read in memory.
+// The maximum number of reads of one socket in one round of the loop. They suffice for a whole large value, so that few
+// commands sit half read in memory.
 constexpr int kReadsOfTurnMax = 10;
 // The interval of the worker's timer. A late tick reveals that the loop has stalled.
 constexpr Duration kPortTickInterval = std::chrono::milliseconds(200);

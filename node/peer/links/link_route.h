@@ -2,8 +2,8 @@
 //
 // TCP and gRPC are slow to notice that a network partition has healed, because their backoff grows while it lasts. So
 // while calls get no reply, the route dials again at short intervals, and the first connection that answers takes over.
-// Silence alone fails no call, because a large message on a slow link looks the same. A route without calls doesn't
-// dial.
+// A call doesn't fail just because no reply comes, since a large message on a slow link looks the same. A route without
+// calls doesn't dial.
 //
 // The LinkCaller owns it, and it runs on the LinkThread. It may be destroyed once it is idle().
 #pragma once

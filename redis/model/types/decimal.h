@@ -11,7 +11,8 @@
 
 namespace henge {
 
-// The most digits of a result that is stored as an exact increment. A longer result is stored as a plain value.
+// The maximum number of digits of a result that is stored as an exact increment. A longer result is stored as a plain
+// value.
 inline constexpr size_t kExactDigitsMax = 96;
 
 class Decimal {

@@ -25,7 +25,7 @@ constexpr std::string_view NameOf(KeyType type) { return kKeyTypeNames[static_ca
 
 constexpr bool IsCollection(KeyType type) { return type >= KeyType::kHash; }
 
-// The most pages that a collection may have in addition to its main record.
+// The maximum number of pages that a collection may have in addition to its main record.
 inline constexpr uint32_t kPagesMax = (uint32_t{1} << 24) - 1;
 
 struct TypedValue {

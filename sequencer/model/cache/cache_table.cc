@@ -24,8 +24,8 @@ constexpr size_t kCacheSlackBytes = size_t{4} << 20;
 // are evicted. That keeps the holders' LRU order close to the sequencer's.
 constexpr CacheTick kTouchesOfLife = 8;
 constexpr CacheTick kTouchPauseMax = 30 * kCacheTicksPerSecond;
-// The most bytes of a large collection that are loaded or copied in one step. Such a step holds up the event loop for a
-// few milliseconds. A small cache uses smaller steps, at most 1/kStepsOfCacheMin of its memory limit.
+// The maximum number of bytes of a large collection that are loaded or copied in one step. Such a step holds up the
+// event loop for a few milliseconds. A small cache uses smaller steps, at most 1/kStepsOfCacheMin of its memory limit.
 constexpr size_t kCacheStepBytesMax = size_t{128} << 10;
 constexpr size_t kStepsOfCacheMin = 16;
 
@@ -281,8 +281,8 @@ bool CacheTable::Tidy(CacheTime now) {
   return steps == kCacheTidySteps;
 }
 
-// A shard that uses less than its equal share of the node's memory limit leaves eviction to the other shards. The
-// exception is a policy that spares keys without an expiry, because the other shards may then have nothing to evict.
+// A shard that uses less than its equal share of the node's memory limit leaves eviction to the other shards. It evicts
+// all the same if the policy only evicts expiring keys, because the other shards may have none of those.
 bool CacheTable::MustEvict(size_t more) const {
   return usage_->bytes() + more > settings_.bytes_max &&
          (bytes_ + more > settings_.bytes_max / shards_ || !MayEvict(/*expires=*/false));

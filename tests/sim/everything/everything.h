@@ -36,7 +36,7 @@ struct EverythingPlan {
   // The tablet count for the second conversion of the bucket "bank". The bucket goes from a single partition to
   // `tablets` tablets, then to this many, and back to a single partition.
   size_t other_tablets = 0;
-  uint64_t tablet_splits = 0;  // The most tablet splits that an operator orders.
+  uint64_t tablet_splits = 0;  // The maximum number of tablet splits that an operator orders.
 
   struct ReplicaChange {
     uint32_t replicas = 0;

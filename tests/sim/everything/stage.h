@@ -21,7 +21,7 @@ namespace henge::sim {
 
 // The buckets of a run. A "together" bucket keeps all keys in one partition, which is the same for all such buckets
 // here. Every key of the other buckets has one of the hash tags in Stage::tags.
-inline constexpr char kBankBucket[] = "bank";        // strict and together, until it is converted
+inline constexpr char kBankBucket[] = "bank";        // strict and together at first; a run may convert it
 inline constexpr char kWideBucket[] = "wide";        // strict and spread
 inline constexpr char kJobsBucket[] = "jobs";        // sloppy and together
 inline constexpr char kScratchBucket[] = "scratch";  // strict and together; it is flushed

@@ -23,7 +23,7 @@
 namespace henge::sim {
 namespace {
 
-constexpr int kViolationsShown = 3;  // The most violations that are printed for each invariant.
+constexpr int kViolationsShown = 3;  // The maximum number of violations that are printed for each invariant.
 
 struct Sweep {
   uint64_t first = 0;

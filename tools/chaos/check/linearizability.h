@@ -9,8 +9,8 @@
 
 namespace henge::chaos {
 
-// The most operations of one key that may overlap in time. A write with an unknown outcome counts as running until its
-// value is first read. If the value is never read, the write doesn't count.
+// The maximum number of operations of one key that may overlap in time. A write with an unknown outcome counts as
+// running until its value is first read. If the value is never read, the write doesn't count.
 inline constexpr int kOverlappingMax = 64;
 
 // Counts the search steps that are left for one history. Each operation adds kStepsPerOperation to the budget.

@@ -23,7 +23,7 @@ namespace henge::chaos {
 struct LoadOptions {
   std::vector<Workload> workloads;
   int clients = 5;  // The number of clients for each workload.
-  int rate = 0;     // The most steps per second for all clients together. 0 means no limit.
+  int rate = 0;     // The maximum number of steps per second for all clients together. 0 means no limit.
   Millis pause{0};  // How long a client waits after each step.
   uint64_t seed = 1;
   Millis patience = RetryPolicy().patience;

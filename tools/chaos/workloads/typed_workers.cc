@@ -7,8 +7,8 @@
 namespace henge::chaos {
 namespace {
 
-// The most members that one client keeps in the sets, so that the sets don't grow without end in a long run. All
-// clients together still add enough members that a set is stored in several records.
+// The maximum number of members that one client keeps in the sets, so that the sets don't grow without end in a long
+// run. All clients together still add enough members that a set is stored in several records.
 constexpr size_t kOwnMembersMax = 400;
 
 class CounterWorker final : public Worker {

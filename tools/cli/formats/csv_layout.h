@@ -19,7 +19,8 @@ struct CsvLayout {
   std::vector<std::string> header;  // empty if there is none
   size_t key = 0;
   size_t value = 1;
-  size_t width = 2;  // The most cells that a row may have. A longer row probably lacks quotes around a cell.
+  // The maximum number of cells that a row may have. A longer row probably lacks quotes around a cell.
+  size_t width = 2;
   std::vector<std::string> notes;  // Messages for the user about what was guessed or left out.
 };
 

@@ -13,8 +13,8 @@ namespace {
 constexpr size_t kKeysAheadMax = 32;
 constexpr size_t kCommandsOfKeyAhead = 4;
 constexpr int kExportAttemptsMax = 3;
-// The most timeouts that are tolerated for one key. The node that serves a collection must first load it into memory,
-// which takes seconds for each million members.
+// The maximum number of timeouts that are tolerated for one key. The node that serves a collection must first load it
+// into memory, which takes seconds for each million members.
 constexpr int kTimeoutsOfLoadMax = 12;
 
 // Converts a reply to PEXPIRETIME to Unix milliseconds, where 0 means never.
