@@ -32,7 +32,7 @@
 // Typed buckets
 //
 //   A key has one of the types of Redis. Execute runs Redis commands on it. The calls for one key, except those for
-//   locks, work on strings.
+//   locks, work on strings. A Put or a Delete compares its context only with `if_unchanged`.
 //
 // How to hold a lock, or win an election
 //
