@@ -38,8 +38,8 @@ std::string EdnFields(const Operation& operation, bool ends) {
   const Signature& names = *SignatureOf(operation);
   const bool empty_pop = operation.verb == Verb::kPop && operation.values.empty();
   const char* const ending = operation.ending == Ending::kUnknown ? "info"
-                             : operation.ok() && !empty_pop           ? "ok"
-                                                                      : "fail";
+                             : operation.ok() && !empty_pop       ? "ok"
+                                                                  : "fail";
   std::string fields =
       absl::StrFormat(":type :%s, :f :%s, :value [%s %s], :model :%s", ends ? ending : "invoke", names.jepsen,
                       EdnText(operation.key), EdnValue(operation, ends && operation.ok()), NameOf(operation.model));
