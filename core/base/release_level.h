@@ -42,6 +42,8 @@ inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(6)};
 // refuse nodes of earlier releases, which would not. It is the lowest level at which the release before this one may
 // take part in a rolling upgrade.
 inline constexpr ReleaseLevel kOldestSpokenLevel{4};
+// The first release whose nodes refuse those of earlier releases below kOldestSpokenLevel.
+inline constexpr ReleaseLevel kFirstRefusingRelease{6};
 
 // ---- Gates up to kOldestSpokenLevel. None of them only chooses a message between members.
 

@@ -88,6 +88,15 @@ absl::Status Refused(const std::string& seed, const absl::Status& why) {
     return absl::FailedPreconditionError(
         absl::StrCat(seed, " takes no new members: give a member's peer port, which is 7401 by default"));
   }
+  // Members of 0.2 to 0.5 advise installing the release of the cluster version, which they may not run themselves.
+  for (ReleaseLevel level = kLevelFirst; level < kOldestSpokenLevel; level = LevelAfter(level)) {
+    if (!absl::StartsWith(why.message(), absl::StrCat("the cluster version is ", ReleaseOf(level), ","))) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the cluster refuses this node: its members run an earlier release, which can't work with this one at cluster "
+        "version ",
+        ReleaseOf(level), ". Install the members' release on this node. Or stop all members, and start them all with ",
+        ReleaseOf(kKnownLevels.newest)));
+  }
   return absl::Status(why.code(), absl::StrCat("the cluster refuses this node: ", why.message()));
 }
 

@@ -39,6 +39,13 @@ std::string TextOf(const GateView::Hold& hold, ReleaseLevel next, const ClusterS
     case GateHold::kOldRelease:
       return absl::StrCat(name, " runs another release: install henged ", ReleaseOf(next), " there");
     case GateHold::kSilent:
+      // The member may be alive, and only unable to work with this release.
+      if (state.level < kOldestSpokenLevel) {
+        return absl::StrCat(name, " doesn't answer. If it runs a release before ", ReleaseOf(kFirstRefusingRelease),
+                            ", stop all nodes, and start them all with ", ReleaseOf(kKnownLevels.newest),
+                            ". If it is down, start it again. Only if it is lost for good, use 'henge cluster replace ",
+                            name, " NEW --force' or 'henge cluster remove ", name, " --force'");
+      }
       return absl::StrCat(name, " doesn't answer: start it again or, if it is lost for good, 'henge cluster replace ",
                           name, " NEW --force' or 'henge cluster remove ", name, " --force'");
     case GateHold::kOperator:

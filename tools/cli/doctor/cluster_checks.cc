@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/base/release_level.h"
 #include "tools/cli/cluster/cluster_health.h"
 #include "tools/cli/cluster/member_problems.h"
 #include "tools/cli/doctor/member_checks.h"
@@ -163,6 +164,21 @@ std::vector<int> NumbersOf(const std::string& version) {
   return numbers;
 }
 
+// Returns the finding for member `name`, whose program has an earlier `version` than the `newest` one in the cluster.
+Finding EarlierRelease(const std::string& name, const std::string& version, const std::string& newest,
+                       ReleaseLevel level) {
+  const std::string what = absl::StrCat("it runs henged ", version, ", and others run ", newest);
+  const std::vector<int> refusing = NumbersOf(ReleaseOf(kFirstRefusingRelease));
+  if (level < kOldestSpokenLevel && NumbersOf(version) < refusing && NumbersOf(newest) >= refusing) {
+    return {Urgency::kCritical, name,
+            absl::StrCat(what, ": they can't work together at cluster version ", ReleaseOf(level)),
+            absl::StrCat("stop all nodes, install the package henge-server ", newest, " on each, and start them all")};
+  }
+  return {Urgency::kWarning, name, absl::StrCat(what, ": some features wait until all have that release"),
+          absl::StrCat("finish the upgrade; on ", name, ": install the package henge-server ", newest,
+                       ", then systemctl restart henged")};
+}
+
 void CheckVersions(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
   std::string newest;
   uint64_t newest_state = cluster.ring.version().value();
@@ -175,11 +191,7 @@ void CheckVersions(const ExaminedCluster& cluster, std::vector<Finding>* finding
     if (!answer.status.ok()) continue;
     const std::string& name = answer.member->name;
     if (NumbersOf(answer.status->version) < NumbersOf(newest)) {
-      findings->push_back({Urgency::kWarning, name,
-                           absl::StrCat("it runs henged ", answer.status->version, ", and others run ", newest,
-                                        ": some features wait until all have that release"),
-                           absl::StrCat("finish the upgrade; on ", name, ": install the package henge-server ", newest,
-                                        ", then systemctl restart henged")});
+      findings->push_back(EarlierRelease(name, answer.status->version, newest, cluster.ring.state().level));
     }
     if (answer.status->state_version != newest_state) {
       findings->push_back(

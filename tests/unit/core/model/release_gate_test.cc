@@ -79,6 +79,15 @@ TEST(ReleaseGateTest, EachMemberThatIsNotReadyHoldsIt) {
               AllOf(HasSubstr("cluster replace n3 NEW --force"), HasSubstr("cluster remove n3 --force")));
 }
 
+TEST(ReleaseGateTest, ASilentMemberMayOnlyRunARefusedRelease) {
+  ClusterState state = Sample();
+  const GateView::Hold silent{MemberId(3), GateHold::kSilent};
+  state.level = ReleaseLevel(3);
+  EXPECT_THAT(TextOf(silent, ReleaseLevel(4), state), HasSubstr("stop all nodes"));
+  state.level = kOldestSpokenLevel;
+  EXPECT_THAT(TextOf(silent, ReleaseLevel(5), state), ::testing::Not(HasSubstr("stop all nodes")));
+}
+
 // It runs the former release for good, and the others list it until it has read that it was removed.
 TEST(ReleaseGateTest, ARemovedMemberHoldsItUntilTheOthersForgetIt) {
   ClusterState state = Sample();

@@ -64,6 +64,21 @@ TEST_F(ClusterChecksTest, AMemberThatHasLeftIsNotMissed) {
   EXPECT_THAT(CheckCluster({ring, answers_, diagnoses_, now_}), IsEmpty());
 }
 
+TEST_F(ClusterChecksTest, ARollingUpgradeIsOnlyAdvisedWhereTheReleasesWorkTogether) {
+  answers_[0].status->version = "0.6.0";
+  answers_[1].status->version = "0.6.0";
+  answers_[2].status->version = "0.5.0";
+  const auto check_at = [this](ReleaseLevel level) {
+    ClusterState state = ring_.state();
+    state.level = level;
+    const Ring ring(std::move(state));
+    return CheckCluster({ring, answers_, diagnoses_, now_});
+  };
+  EXPECT_THAT(check_at(ReleaseLevel(3)),
+              ElementsAre(Finds(Urgency::kCritical, "n3", "can't work together at cluster version 0.3", "stop all")));
+  EXPECT_THAT(check_at(ReleaseLevel(4)), ElementsAre(Finds(Urgency::kWarning, "n3", "some features wait", "on n3")));
+}
+
 TEST_F(ClusterChecksTest, TheFirstUpgradedMemberIsNotTheOneToUpgrade) {
   answers_[0].status->version = "0.9.0";
   answers_[1].status->version = "0.9.0";
