@@ -180,6 +180,8 @@ Finding EarlierRelease(const std::string& name, const std::string& version, cons
 }
 
 void CheckVersions(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
+  // The state that a node of an earlier release sends lacks the level.
+  const ReleaseLevel level = WithClusterVersion(cluster.ring.state(), cluster.answers).level;
   std::string newest;
   uint64_t newest_state = cluster.ring.version().value();
   for (const MemberAnswer& answer : cluster.answers) {
@@ -191,7 +193,7 @@ void CheckVersions(const ExaminedCluster& cluster, std::vector<Finding>* finding
     if (!answer.status.ok()) continue;
     const std::string& name = answer.member->name;
     if (NumbersOf(answer.status->version) < NumbersOf(newest)) {
-      findings->push_back(EarlierRelease(name, answer.status->version, newest, cluster.ring.state().level));
+      findings->push_back(EarlierRelease(name, answer.status->version, newest, level));
     }
     if (answer.status->state_version != newest_state) {
       findings->push_back(

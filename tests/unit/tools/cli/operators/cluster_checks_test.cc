@@ -68,15 +68,13 @@ TEST_F(ClusterChecksTest, ARollingUpgradeIsOnlyAdvisedWhereTheReleasesWorkTogeth
   answers_[0].status->version = "0.6.0";
   answers_[1].status->version = "0.6.0";
   answers_[2].status->version = "0.5.0";
-  const auto check_at = [this](ReleaseLevel level) {
-    ClusterState state = ring_.state();
-    state.level = level;
-    const Ring ring(std::move(state));
-    return CheckCluster({ring, answers_, diagnoses_, now_});
+  const auto check_at = [this](const std::string& cluster_version) {
+    for (MemberAnswer& answer : answers_) answer.status->upgrade.release = cluster_version;
+    return Check();
   };
-  EXPECT_THAT(check_at(ReleaseLevel(3)),
+  EXPECT_THAT(check_at("0.3"),
               ElementsAre(Finds(Urgency::kCritical, "n3", "can't work together at cluster version 0.3", "stop all")));
-  EXPECT_THAT(check_at(ReleaseLevel(4)), ElementsAre(Finds(Urgency::kWarning, "n3", "some features wait", "on n3")));
+  EXPECT_THAT(check_at("0.4"), ElementsAre(Finds(Urgency::kWarning, "n3", "some features wait", "on n3")));
 }
 
 TEST_F(ClusterChecksTest, TheFirstUpgradedMemberIsNotTheOneToUpgrade) {
