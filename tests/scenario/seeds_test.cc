@@ -253,7 +253,7 @@ TEST(PlantedBugTest, I14AMoveThatWaitsForNobodyIsFound) {
 
 // P28: a former holder deletes what it has not sent.
 TEST(PlantedBugTest, P28RecordsThatGoBeforeTheOwnersHaveThemAreFound) {
-  EXPECT_NE(FirstSeed(PlantedBug::kDropUnsent, "P28", 30, 60, Profile::kChurn), 0u);
+  EXPECT_NE(FirstSeed(PlantedBug::kDropUnsent, "P28", 100, 0, Profile::kChurn), 0u);
 }
 
 TEST(PlantedBugTest, P45ATableThatReplacesRecordsIsFound) {
