@@ -33,8 +33,12 @@ Task<absl::Status> TenureEntries::Open(EntryReports reports) {
     co_return tenure_.Check();
   }
   // Normally a new term first replicates the newest entry again, to overrule entries that it hasn't seen. That is
-  // unnecessary if nothing is pending and all owners have reported their entries.
-  if (adopted.IsAtRest() && core.ring->MoveOf(partition) == nullptr &&
+  // unnecessary if nothing is pending and all owners have reported their entries. A majority must have the newest
+  // entry, too: a replica that gets the next one takes it as committed, but a later term could still reuse its index.
+  const auto has_adopted = [&adopted](const EntryWindow& window) { return window.newest().ballot == adopted.ballot; };
+  const bool is_committed =
+      std::cmp_greater_equal(std::ranges::count_if(reports.windows, has_adopted), QuorumOf(*core.ring, partition));
+  if (adopted.IsAtRest() && is_committed && core.ring->MoveOf(partition) == nullptr &&
       reports.members.size() == core.ring->Owners(partition).size()) {
     last_ = adopted;
     co_return absl::OkStatus();
