@@ -114,6 +114,8 @@ inline constexpr ReleaseLevel kLevelOfCacheGaps{6};
 inline constexpr ReleaseLevel kLevelOfDetailedCounts{6};
 // From this level on, a stream's consumer records both when it last polled and when it last got an entry.
 inline constexpr ReleaseLevel kLevelOfConsumerTimes{6};
+// From this level on, a replica's report of its entries claims no time that its log of jobs has forgotten (T30).
+inline constexpr ReleaseLevel kLevelOfBoundedReports{6};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -50,6 +50,9 @@ void Voter::UpdateRing(RingPtr ring) {
     const std::vector<MemberId> former = HoldersOf(*before, partition);
     const bool all_stay = std::ranges::all_of(former, [&](MemberId one) { return ring_->Holds(partition, one); });
     if (skipped || !all_stay || former.size() == 1) partitions_[partition].witness_left = env_.clock.Now();
+    if (skipped || (!all_stay && !EndsMoveAsPlanned(*before, *ring_, partition))) {
+      partitions_[partition].witness_lost = env_.clock.Now();
+    }
   }
 }
 

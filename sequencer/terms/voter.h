@@ -66,6 +66,9 @@ class Voter {
     // When a replica may last have left the partition. The remaining replicas may not know of all batches before this
     // time (T8).
     MonotonicTime witness_left;
+    // When a replica may last have left other than at the planned end of a move. It may have taken the newest entries
+    // with it, so no replica can tell that it has missed none from before this time (T30).
+    MonotonicTime witness_lost;
   };
   struct Vote {
     MemberId from;

@@ -153,7 +153,10 @@ void Voter::Recall(Vote&& vote) {
     const PartitionId partition = vote.request.key.partition;
     reply.root = place_.batches.Root(partition);
     if (vote.request.kind == VoteKind::kRecall) return AnswerWith(std::move(vote), reply.Encode());
-    AnswerWith(std::move(vote), entries_.Report(partition, reply.Encode()).Encode());
+    EntryReport report = entries_.Report(partition, reply.Encode());
+    const MonotonicTime known_since = std::max(batches_.complete_since(), partitions_[partition].witness_lost);
+    report.unbroken_for = std::min(report.unbroken_for, env_.clock.Now() - known_since);
+    AnswerWith(std::move(vote), report.Encode());
   };
   place_.batches.ReadAll(place, std::move(last), std::move(answer));
 }

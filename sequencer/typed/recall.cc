@@ -37,7 +37,11 @@ absl::StatusOr<RecallReply> ReadRecallAnswer(const Tenure& tenure, const Votes::
   if (!tenure.uses_entries()) return RecallReply::Decode(answer.reply.object, tenure.partition());
   HENGE_ASSIGN_OR_RETURN(const EntryReport report, EntryReport::Decode(answer.reply.object));
   if (report.unbroken_until >= last_index) {
-    recalled->witnessed_for = std::max(recalled->witnessed_for, std::min(report.unbroken_for, answer.reply.remembers));
+    // A replica of an earlier release may claim a time that it has forgotten. `remembers` excludes that time, but also
+    // the time before any replica has left, which this replica may well know.
+    const bool is_bounded = tenure.core.ring->state().level >= kLevelOfBoundedReports;
+    const Duration witnessed = is_bounded ? report.unbroken_for : std::min(report.unbroken_for, answer.reply.remembers);
+    recalled->witnessed_for = std::max(recalled->witnessed_for, witnessed);
   }
   EntryReports* const entries = &recalled->entries;
   entries->members.push_back(answer.member);

@@ -61,6 +61,16 @@ std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition) {
   return holders;
 }
 
+bool EndsMoveAsPlanned(const Ring& before, const Ring& now, PartitionId partition) {
+  const auto is_at = [partition](const Ring& ring, MoveStep step) {
+    const PartitionMove* const move = ring.MoveOf(partition);
+    return move != nullptr && move->step == step;
+  };
+  const auto is_member = [&now](MemberId holder) { return now.state().FindMember(holder) != nullptr; };
+  return is_at(before, MoveStep::kSwitched) && is_at(now, MoveStep::kClosing) &&
+         std::ranges::all_of(HoldersOf(before, partition), is_member);
+}
+
 size_t QuorumOf(const Ring& ring, PartitionId partition) {
   return QuorumOfList(ring.Owners(partition), ring.state().ReplicasOf(partition));
 }

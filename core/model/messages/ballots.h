@@ -35,6 +35,11 @@ RecordKey PromiseKey(PartitionId partition);
 // Returns the owners, followed by the other members that hold the partition while it moves.
 std::vector<MemberId> HoldersOf(const Ring& ring, PartitionId partition);
 
+// Returns whether the former owners stop holding the partition between two consecutive states because their move has
+// come to its end. The new owners have then copied all that the former ones had (P26, P58). That is not so if a holder
+// is removed by force.
+bool EndsMoveAsPlanned(const Ring& before, const Ring& now, PartitionId partition);
+
 // Returns how many owners form a quorum: a majority of the partition's replica count N, even if owners were removed by
 // force. If fewer owners than that majority are left, all of them are needed (T10, P59).
 size_t QuorumOf(const Ring& ring, PartitionId partition);

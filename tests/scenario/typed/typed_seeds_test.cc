@@ -52,6 +52,15 @@ bool SomeSeedOfEverythingShows(PlantedBug bug, const std::string& invariant) {
   return false;
 }
 
+// In these seeds a write is retried just after replicas have left its partition: by a fall of N to 2, by a move, and by
+// a fall of N to 1. The replicas that stay have missed no entry, so they can tell that the write has not run.
+TEST(EverythingSeedsTest, T30ARetryIsServedAfterAReplicaHasLeft) {
+  for (const uint64_t seed : {154, 312, 571}) {
+    const RunResult result = RunEverything(EverythingPlan::FromSeed(seed, PlantedBug::kNone));
+    for (const Violation& v : result.violations) ADD_FAILURE() << seed << ": " << v.invariant << ": " << v.what;
+  }
+}
+
 TEST(EverythingSeedsTest, T49UnfencedCopiesAreFound) {
   EXPECT_TRUE(SomeSeedOfEverythingShows(PlantedBug::kUnfencedCopies, "I31"));
 }

@@ -216,6 +216,23 @@ TEST(ReplicaChangeTest, P59AQuorumFromBeforeTheSwitchFitsTheNewOwners) {
   EXPECT_EQ(one.QuorumOfRound(kFirst, 2), 1);
 }
 
+TEST(ReplicaChangeTest, T30OnlyTheStepToClosingEndsAMoveAsPlanned) {
+  ClusterState state = Sent(Committed(Staged(Upgraded(5), 2)));
+  int planned_ends = 0;
+  while (state.moves.contains(kFirst)) {
+    const Ring before(state);
+    const std::string holder = state.FindMember(HoldersOf(before, kFirst).back())->name;
+    EXPECT_FALSE(EndsMoveAsPlanned(before, Ring(Sent(After(state, RemoveLost(holder)))), kFirst));
+
+    state = Stepped(state, /*steps=*/1);
+    const Ring now(state);
+    const bool holders_leave = HoldersOf(now, kFirst).size() < HoldersOf(before, kFirst).size();
+    EXPECT_EQ(EndsMoveAsPlanned(before, now, kFirst), holders_leave);
+    planned_ends += holders_leave ? 1 : 0;
+  }
+  EXPECT_EQ(planned_ends, 1);
+}
+
 TEST(ReplicaChangeTest, AStateWhoseListsDoNotFitTheirNumbersIsRefused) {
   const ClusterState mixed = Stepped(Sent(Committed(Staged(Upgraded(5), 5))), /*steps=*/5, /*end=*/100);
   for (const uint8_t replicas : {0, 3, 6}) {
