@@ -24,6 +24,9 @@ MEMCACHED_COMMANDS = (*(f"{verb} k 0 0 1\r\n1" for verb in ("set", "add", "repla
                       "flush_all", "stats", "version", "verbosity 1")
 # Only this interpreter has Debian's packages.
 PYTHON = "/usr/bin/python3"
+# Each of these SDKs has a file of its own, because only the stage `sdks` has the tools to describe it.
+LANGUAGES = ("go", "java", "node")
+SDK_TESTS = os.path.join(os.path.dirname(__file__), "../../tests/integration/sdks")
 
 
 def output_of(*command: str) -> str:
@@ -74,6 +77,11 @@ def of_python_sdk(tree: str) -> Iterator[str]:
     text = output_of("env", f"PYTHONPATH={tree}/client/python/src", PYTHON, "-B",
                      os.path.join(os.path.dirname(__file__), "python_sdk.py"))
     yield from (f"python {line}" for line in text.splitlines())
+
+
+def of_sdk(tree: str, language: str) -> set[str]:
+    command = [os.path.join(SDK_TESTS, language, "sdk"), "interface", tree]
+    return set(subprocess.check_output(command, text=True).splitlines())
 
 
 def of_redis_commands(programs: str) -> Iterator[str]:

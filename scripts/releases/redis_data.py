@@ -3,6 +3,8 @@
 The reads are stored with the replies of that release, so a later release may add commands and reads here.
 """
 
+import binascii
+import re
 from collections.abc import Iterator
 
 from perf import processes
@@ -21,6 +23,8 @@ TYPED, LINEARIZABLE, CONVERTED, SPLIT = (0, 1), 2, 4, 5
 SWAPPED = (6, 7)  # Like database 0, these databases are created by their first use.
 FILLED = (*TYPED, CONVERTED, SPLIT, *SWAPPED)
 SPLIT_TABLETS = 4  # The bucket "split" must end up with at least this many tablets.
+# These keys lie in the lowest slots of the bucket "split", and together exceed a tablet of 1 MiB.
+CROWDED = [key for i in range(1000) if binascii.crc_hqx((key := f"crowded:{i}").encode(), 0) % 16384 < 1000]
 RENEWALS = 4
 LIBRARY = "#!lua name=pinned\nredis.register_function('read_key', function(keys) return redis.call('GET', keys[1]) end)"
 FAR_BIT = 100_000_000  # A bitmap with this bit set is too large for one record, and is stored in pages.
@@ -93,6 +97,15 @@ def expiring_counters(key: str, fields: tuple[str, str] = ("m0", "m1")) -> Itera
         yield "HEXPIRE", key, LIFETIME_S + renewal, "FIELDS", 2, *fields
 
 
+def polls(name: str) -> Iterator[Command]:
+    """Yields a poll by each of two consumers. Only "ada" ever gets an entry, and only in the early round."""
+    if name == "early":
+        yield "XADD", "polled", "1-1", "job", "only"
+        yield "XGROUP", "CREATE", "polled", "workers", 0
+    for consumer in ("ada", "bob"):
+        yield "XREADGROUP", "GROUP", "workers", consumer, "STREAMS", "polled", ">"
+
+
 def typed_keys(name: str) -> Iterator[Command]:
     yield from strings(name)
     yield "SETBIT", f"{name}:bitmap", 77, 1
@@ -136,8 +149,10 @@ def write_round(nodes: Nodes, name: str) -> None:
     for database in FILLED:
         bits = [("SETBIT", "far", FAR_BIT + len(name), 1), ("SETBIT", "far", len(name), 1)]
         run(nodes, [("SELECT", database), *typed_keys(name), *bits, ("APPEND", "numbers", database)])
+    run(nodes, list(polls(name)))
     if name == "early":
         run(nodes, [("FUNCTION", "LOAD", LIBRARY)])
+        run(nodes, [("SELECT", SPLIT), *(("SET", key, "01234567" * 3000) for key in CROWDED)])
         nodes.henge("bucket", "convert", "converted", "--placement", "spread")
         run(nodes, [("SWAPDB", *SWAPPED)])
     run(nodes, [("SELECT", LINEARIZABLE), *strings(name)])
@@ -145,13 +160,19 @@ def write_round(nodes: Nodes, name: str) -> None:
     nodes.henge("put", "-b", "control", f"{name}:schema", "v2", "--if-value", "v1")
 
 
+def has_uneven_tablets(nodes: Nodes) -> bool:
+    """Returns whether a tablet of the bucket "split" has a number of slots that no halving gives."""
+    tablets = re.findall(r"(?m)^(\d+)-(\d+) ", nodes.henge("ring", "-b", "split"))
+    return any((int(last) - int(first) + 1).bit_count() > 1 for first, last in tablets)
+
+
 def split_tablets(nodes: Nodes) -> None:
-    """Waits until the added shards have made the tablets split, and then pauses splits.
+    """Waits until the added shards and the size limit have made the tablets split, and then pauses splits.
 
     Without the pause, the data would split again on a machine with another number of shards.
     """
     def has_split() -> bool:
-        return int(nodes.json("bucket", "show", "split")["tablets"]) >= SPLIT_TABLETS
+        return int(nodes.json("bucket", "show", "split")["tablets"]) >= SPLIT_TABLETS and has_uneven_tablets(nodes)
     nodes.wait_until(has_split, "the splits")
     nodes.henge("cluster", "pause", "--splits")
     nodes.converge()
@@ -175,6 +196,7 @@ def read_all(nodes: Nodes) -> list[tuple[Command, str]]:
             reads += [(verb, key, *rest) for verb, *rest in [("TYPE",), ("PEXPIRETIME",), *READS[kind]]]
             if kind == b"+stream\r\n":
                 reads.append(("XINFO", "GROUPS", key))
+    reads += [("SELECT", SPLIT), *(("STRLEN", key) for key in CROWDED)]
     reads.append(("SELECT", LINEARIZABLE))
     for name in ("early", "late"):
         reads += [("GET", f"{name}:schema"), *(("GET", command[1]) for command in strings(name))]

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import tarfile
 import tempfile
@@ -17,6 +18,7 @@ VERSIONED = ("default", "carts", "ledger")
 WITHOUT_REDIS = ("0.1", "0.2")
 WITHOUT_SITES = (*WITHOUT_REDIS, "0.3")
 WITHOUT_TABLETS = (*WITHOUT_SITES, "0.4")
+WITHOUT_RANGES = (*WITHOUT_TABLETS, "0.5")
 
 
 def contents(export):
@@ -49,6 +51,7 @@ class StoredTest(unittest.TestCase):
                     archive.extractall(folder)
                 self.has_redis = release not in WITHOUT_REDIS
                 self.has_tablets = release not in WITHOUT_TABLETS
+                self.has_ranges = release not in WITHOUT_RANGES
                 check(folder)
 
     def assert_whole(self, nodes):
@@ -62,6 +65,9 @@ class StoredTest(unittest.TestCase):
             self.assertEqual(kept, content, name)
         if self.has_redis:
             self.assert_same_replies(nodes)
+        if self.has_ranges:
+            listed = nodes.henge("range", "-b", "orders", "-c", "all", "{ada}:")
+            self.assertEqual(re.findall(r"{\w+}:([\w:]+)", listed), ["early:1", "early:2", "late:1", "late:2"])
 
     def assert_same_replies(self, nodes):
         commands, replies = zip(*json.loads(read(nodes.folder, "replies.json")), strict=True)
@@ -96,6 +102,14 @@ class StoredTest(unittest.TestCase):
                 counted = [("SELECT", database), *redis_data.expiring_counters(key), ("HMGET", key, "m0", "m1", "m2")]
                 self.assertEqual(redis_data.run(nodes, counted)[-1].split()[2::2], [b"36", b"3", b"4"], (database, key))
 
+    def assert_copies_and_consumer_times_are_kept(self, nodes):
+        # The cluster was founded with two copies.
+        self.assertIn("3 replicas each", nodes.henge("ring"))
+        stream = redis_data.run(nodes, [("XINFO", "STREAM", "polled", "FULL")])[0]
+        ada, bob = re.findall(rb"seen-time\r\n:(\d+)\r\n\$11\r\nactive-time\r\n:(-?\d+)", stream)
+        self.assertTrue(0 < int(ada[1]) < int(ada[0]), ada)
+        self.assertEqual(int(bob[1]), -1)
+
     def test_a_stopped_cluster_starts(self):
         def check(folder):
             with Nodes(PROGRAMS, folder, 4, all_ports=True) as nodes:
@@ -114,6 +128,9 @@ class StoredTest(unittest.TestCase):
                     self.assert_redis_keys_go_on(nodes)
                 if self.has_tablets:
                     self.assert_split_and_swapped_databases_go_on(nodes)
+                if self.has_ranges:
+                    self.assert_copies_and_consumer_times_are_kept(nodes)
+                    self.assertTrue(redis_data.has_uneven_tablets(nodes))
         self.each_release(check)
 
     def test_an_incremental_backup_is_restored(self):
