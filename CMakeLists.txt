@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(henge VERSION 0.6.0 LANGUAGES CXX)
+project(henge VERSION 0.7.0 LANGUAGES CXX)
 
 # Binaries land in build/bin. scripts/setup installs what is looked up here.
 include(cmake/HengeOptions.cmake)

@@ -29,13 +29,14 @@ Task<absl::StatusOr<ReadReply>> ReadHere(CorePtr core, RecordKey key, MonotonicT
   co_return co_await read;
 }
 
-// Returns true if this node's own record has a version that `seen` doesn't cover. The write can then be refused without
-// asking another owner.
-Task<bool> HasChangedHere(CorePtr core, RecordKey key, VersionVector seen, MonotonicTime deadline) {
+// Returns true if this node's own record shows a change since `seen`. The write can then be refused without asking
+// another owner. A record that is behind the client proves nothing: what it holds may have been replaced long ago.
+Task<bool> HasChangedHere(CorePtr core, RecordKey key, Context seen, MonotonicTime deadline) {
   const absl::StatusOr<ReadReply> record = co_await ReadHere(core, std::move(key), deadline);
   if (!record.ok() || !record->found) co_return false;
   const absl::StatusOr<Object> object = Object::Decode(record->object);
-  co_return object.ok() && HasUnseen(*object, seen);
+  const int64_t now_ms = core->env.clock.WallNow().time_since_epoch().count();
+  co_return object.ok() && object->vv().Covers(seen.vv) && HasChanged(*object, seen, now_ms);
 }
 
 // Sends this node's record of the key to W nodes (the write quorum). For each unreachable owner, a fallback node keeps
@@ -107,14 +108,15 @@ Task<ClientReply> RunUnderLease(CorePtr core, ClientRequest request, CheckedRequ
 
 Task<ClientReply> RunInTurn(CorePtr core, ClientRequest request, CheckedRequest checked) {
   const bool checks_locally = !request.retry && !ReplacesAll(request) && !checked.as_fallback;
-  if (checks_locally && co_await HasChangedHere(core, checked.key, checked.context.vv, checked.apply_by)) {
-    co_return ChangedReply(*core, checked, /*in_doubt=*/false);
+  if (checks_locally && co_await HasChangedHere(core, checked.key, checked.context, checked.apply_by)) {
+    co_return ChangedReply(*core, checked);
   }
   const absl::StatusOr<std::optional<KeyLease>> lease = co_await TakeLease(core, checked);
   if (!lease.ok()) co_return MakeReply(*core, lease.status(), MutationOutcome::kNotApplied);
   if (const std::optional<KeyLease>& taken = *lease; taken.has_value()) {
     co_return co_await RunUnderLease(core, std::move(request), std::move(checked), *taken);
   }
+  if (checked.wants_majority) co_return MakeReply(*core, CutOffError(), MutationOutcome::kNotApplied);
   ++core->figures.unleased_writes;
   core->env.tracer.Event(Severity::kDebug, "WriteWithoutLease",
                          {{"partition", uint64_t{checked.key.partition.value()}}});

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/bounded_read.h"
 #include "coordinator/coordinator_core.h"
+#include "coordinator/fallbacks.h"
 #include "coordinator/forward_round.h"
 #include "coordinator/get_operation.h"
 #include "coordinator/mutation_operation.h"
@@ -117,6 +118,9 @@ Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicT
   if (LacksTimeLimit(*core, request, checked->key, via)) {
     return AtOnce(MakeReply(*core, absl::UnavailableError("the sender has not heard this node's clock yet: retry"),
                             MutationOutcome::kNotApplied));
+  }
+  if (LeavesToOtherOwners(*core, request, *checked, now)) {
+    return AtOnce(MakeReply(*core, CutOffError(), MutationOutcome::kNotApplied));
   }
   if (!IsMutation(request.op)) checked->outlet = outlet;
   const bool owner = core->ring->IsOwner(checked->key.partition, core->options.self);

@@ -31,4 +31,15 @@ MemberId MissingOwner(const CoordinatorCore& core, PartitionId partition) {
                            [&](MemberId a, MemberId b) { return core.StandingOf(a) < core.StandingOf(b); });
 }
 
+bool LeavesToOtherOwners(const CoordinatorCore& core, const ClientRequest& request, const CheckedRequest& checked,
+                         MonotonicTime now) {
+  // The other owners may hang. An SDK needs this long to give up two of them and to come back.
+  constexpr Duration kTimeToAskOthers = std::chrono::seconds(2);
+  if (!checked.wants_majority || checked.strict || core.AllWell()) return false;
+  if (!request.if_unchanged && checked.deadline - now < kTimeToAskOthers) return false;
+  const auto is_in_reach = [&core](MemberId owner) { return core.StandingOf(owner) < Standing::kSilent; };
+  const int needed = request.if_unchanged ? checked.majority : std::min(checked.majority, checked.quorum);
+  return std::ranges::count_if(core.ring->Owners(checked.key.partition), is_in_reach) < needed;
+}
+
 }  // namespace henge

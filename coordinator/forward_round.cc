@@ -8,6 +8,7 @@
 #include "coordinator/probe.h"
 #include "coordinator/replies.h"
 #include "core/base/backoff.h"
+#include "core/model/versions/read_edge.h"
 #include "core/runtime/client_presence.h"
 
 namespace henge {
@@ -21,6 +22,9 @@ absl::StatusOr<ForwardReply> AsForwardReply(absl::StatusOr<PeerReply> reply) {
   if (auto* forward = std::get_if<ForwardReply>(&*reply)) return std::move(*forward);
   return absl::InternalError("the peer answered a forwarded request with another kind of reply");
 }
+
+// Whether a call failed for lack of room, as in the queue to its peer (P39). No node has begun it then.
+bool FoundNoRoom(const absl::Status& failure) { return absl::IsResourceExhausted(failure); }
 
 // An owner that refused before it asked any replica: another one may serve the request. A full disk is such a refusal
 // (P37), a queue of requests that is full is not: more load elsewhere doesn't help.
@@ -39,6 +43,8 @@ ForwardRound::ForwardRound(CorePtr core, ClientRequest request, RecordKey key, b
   const size_t owners = core_->ring->Owners(key_.partition).size();
   needs_most_ = request_.consistency.has_quorum && request_.consistency.quorum > owners / 2 + 1;
   blames_late_ = !patient_ && !needs_most_;
+  const bool mints = request_.op == ClientOp::kPut || request_.op == ClientOp::kDelete;
+  numbers_attempts_ = mints && core_->ring->state().level >= kLevelOfAttempts;
 }
 
 std::shared_ptr<ForwardRound> ForwardRound::Start(CorePtr core, ClientRequest request, RecordKey key, bool strict,
@@ -81,16 +87,22 @@ MonotonicTime ForwardRound::LateAt(MemberId member, MonotonicTime now) const {
   return now + BackoffAfter(times_too_late_, patience, kDoublingsMax);
 }
 
-ClientRequest ForwardRound::RequestHere() const {
+ClientRequest ForwardRound::RequestOf(uint32_t attempt) const {
   ClientRequest request = request_;
   request.budget = std::max(Duration{1}, deadline_ - core_->env.clock.Now());
-  if (may_have_run_ && IsMutation(request_.op)) request.retry = true;
+  if (!IsMutation(request_.op) || !attempts_.AnyOtherInDoubt(attempt)) return request;
+  request.retry = true;
+  if (!numbers_attempts_) return request;
+  request.forwarded_before = attempt;
+  // A client that numbers no attempts still tells which one is its first.
+  if (!request_.retry) request.attempt = std::max(request.attempt, 1U);
   return request;
 }
 
 void ForwardRound::Ask(size_t index) {
   const MonotonicTime now = core_->env.clock.Now();
   const MemberId member = book_[index].member;
+  const uint32_t attempt = attempts_.Begin();
   if (member == core_->options.self) {
     CancelTimer();
     book_.Ask(index, now, AttemptBook::kNever);
@@ -100,32 +112,30 @@ void ForwardRound::Ask(size_t index) {
   }
   const MonotonicTime late_at = LateAt(member, now);
   book_.Ask(index, now, late_at);
-  ForwardRequest forward{.request = RequestHere(), .as_fallback = !book_[index].IsOwner()};
+  ForwardRequest forward{.request = RequestOf(attempt), .as_fallback = !book_[index].IsOwner()};
   // An owner that runs out of time says why: its answer is to be here before this node's time ends, too.
   forward.request.budget -= std::min(forward.request.budget / 10, kReplyTime);
   // P8: then another node may be asked, and the client may have its answer and write again. A delete, a touch or a
   // last-writer-wins put that hung here until then would undo that write.
   if (IsMutation(request_.op)) forward.request.valid_until = std::min(late_at, ValidUntil());
-  const bool connected = core_->env.transport.IsConnected(member);
-  const bool waits_if_lost = connected && MayUndoLaterWrites();
-  core_->env.transport.Call(
-      member, std::move(forward), deadline_,
-      [round = shared_from_this(), index, connected, waits_if_lost](absl::StatusOr<PeerReply> reply) {
-        if (waits_if_lost && absl::IsUnavailable(reply.status())) {
-          round->OnLost(index, reply.status());
-        } else {
-          round->OnPeer(index, std::move(reply), connected);
-        }
-      });
+  const Asked asked{.index = index, .attempt = attempt, .connected = core_->env.transport.IsConnected(member)};
+  const bool waits_if_lost = asked.connected && MayUndoLaterWrites();
+  core_->env.transport.Call(member, std::move(forward), deadline_,
+                            [round = shared_from_this(), asked, waits_if_lost](absl::StatusOr<PeerReply> reply) {
+                              if (waits_if_lost && absl::IsUnavailable(reply.status())) {
+                                round->OnLost(asked, reply.status());
+                              } else {
+                                round->OnPeer(asked, std::move(reply));
+                              }
+                            });
   SetTimer(shared_from_this(), NextWake());
 }
 
 // P8: the node may live although the connection broke, and begin the mutation as long as it is valid.
-void ForwardRound::OnLost(size_t index, const absl::Status& why) {
+void ForwardRound::OnLost(Asked asked, const absl::Status& why) {
   if (core_->stopped() || finished_) return;
-  core_->env.executor.RunAt(std::min(book_[index].due, ValidUntil()), [round = shared_from_this(), index, why] {
-    round->OnPeer(index, why, /*connected=*/true);
-  });
+  core_->env.executor.RunAt(std::min(book_[asked.index].due, ValidUntil()),
+                            [round = shared_from_this(), asked, why] { round->OnPeer(asked, why); });
 }
 
 void ForwardRound::GoOn(bool free) {
@@ -133,7 +143,9 @@ void ForwardRound::GoOn(bool free) {
   if (ReplacesAll(request_) && IsAbandoned(request_, core_->env.clock.Now())) {
     return Finish(MakeReply(*core_, AbandonedError(), MutationOutcome::kNotApplied));
   }
-  const bool waits = std::any_of(book_.begin(), book_.end(), [](const Attempt& a) { return a.HoldsPlace(); });
+  // An attempt that has been answered while the round goes on is a success that was set aside.
+  const auto is_awaited = [](const Attempt& attempt) { return attempt.HoldsPlace() && attempt.IsOpen(); };
+  const bool waits = std::ranges::any_of(book_, is_awaited);
   const std::optional<size_t> next = waits ? std::nullopt : Next();
   if (next.has_value() && (free || core_->retry_budget.TryTake())) {
     Ask(*next);
@@ -177,6 +189,8 @@ void ForwardRound::BeginAnew() {
 
 std::optional<ClientReply> ForwardRound::EndHere(ClientReply reply) {
   const size_t index = *std::exchange(here_, std::nullopt);
+  NoteOutcome(attempts_.count() - 1, &reply);
+  if (std::optional<ClientReply> earlier = TakeEarlierSuccess()) reply = *std::move(earlier);
   if (!Undone(book_[index], reply)) {
     finished_ = true;
     CeaseToRepeat();
@@ -202,27 +216,37 @@ void ForwardRound::OnDue() {
   if (anew_at_.has_value() && now >= *anew_at_) return BeginAnew();
   bool joined = false;
   while (const std::optional<AttemptBook::Late> late = book_.NextLate(now)) {
-    may_have_run_ = true;
     const std::optional<size_t> next = Next();
     joined |= MayJoin(*late, next.has_value() ? book_[*next].member : MemberId{}, core_->retry_budget);
   }
   GoOn(/*free=*/joined);
 }
 
-void ForwardRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply, bool connected) {
+void ForwardRound::OnPeer(Asked asked, absl::StatusOr<PeerReply> peer_reply) {
   if (core_->stopped()) return;
+  const size_t index = asked.index;
   core_->OnReply(book_[index].member, peer_reply.status());
   if (finished_) return;
   absl::StatusOr<ForwardReply> reply = AsForwardReply(std::move(peer_reply));
-  if (here_.has_value()) {
+  if (reply.ok()) {
+    NoteOutcome(asked.attempt, &reply->reply);
+  } else if (!asked.connected || FoundNoRoom(reply.status())) {
+    attempts_.NoteNotApplied(asked.attempt);
+  }
+  const bool succeeded = reply.ok() && reply->reply.status.ok();
+  if (succeeded && numbers_attempts_ && attempts_.AnyLaterInDoubt(asked.attempt)) {
+    SetSuccessAside(asked, std::move(reply->reply));
+  } else if (here_.has_value()) {
     book_.Fail(index);
+  } else if (std::optional<ClientReply> earlier = succeeded ? std::nullopt : TakeEarlierSuccess()) {
+    book_.Fail(index);
+    Finish(*std::move(earlier));
   } else if (held_reply_.has_value()) {
     book_.Answer(index);
     ClientReply held = *std::exchange(held_reply_, std::nullopt);
-    const bool did_better = !held.status.ok() && reply.ok() && reply->reply.status.ok();
-    FinishOrHold(did_better ? std::move(reply->reply) : std::move(held));
+    FinishOrHold(!held.status.ok() && succeeded ? std::move(reply->reply) : std::move(held));
   } else if (!reply.ok()) {
-    OnFailure(index, reply.status(), connected);
+    OnFailure(index, reply.status());
   } else if (Undone(book_[index], reply->reply)) {
     const bool no_room = !book_[index].IsOwner() && absl::IsResourceExhausted(reply->reply.status);
     OnUndone(index, std::move(reply->reply), /*free=*/no_room);
@@ -230,6 +254,33 @@ void ForwardRound::OnPeer(size_t index, absl::StatusOr<PeerReply> peer_reply, bo
     book_.Answer(index);
     FinishOrHold(std::move(reply->reply));
   }
+}
+
+void ForwardRound::NoteOutcome(uint32_t attempt, ClientReply* reply) {
+  const bool is_doubtful_refusal = absl::IsAborted(reply->status) && reply->outcome == MutationOutcome::kUnknown;
+  if (is_doubtful_refusal && !request_.retry && !attempts_.AnyOtherInDoubt(attempt)) {
+    reply->status = ChangedError();
+    reply->outcome = MutationOutcome::kNotApplied;
+    reply->may_redo = false;
+  }
+  if (reply->outcome == MutationOutcome::kNotApplied) attempts_.NoteNotApplied(attempt);
+}
+
+// P64: the later attempt may have minted on a node that reaches nobody. If the client had its answer and deleted the
+// key, that version would still turn up.
+void ForwardRound::SetSuccessAside(Asked asked, ClientReply reply) {
+  if (!earlier_success_.has_value() || earlier_success_->attempt < asked.attempt) {
+    earlier_success_ = {.attempt = asked.attempt, .reply = std::move(reply)};
+  }
+  ++times_too_late_;
+  book_.Answer(asked.index);
+  book_.Add(book_[asked.index].member, book_[asked.index].target);
+  if (!here_.has_value() && !held_reply_.has_value()) GoOn(/*free=*/true);
+}
+
+std::optional<ClientReply> ForwardRound::TakeEarlierSuccess() {
+  if (!earlier_success_.has_value() || attempts_.AnyLaterInDoubt(earlier_success_->attempt)) return std::nullopt;
+  return std::exchange(earlier_success_, std::nullopt)->reply;
 }
 
 bool ForwardRound::MayUndoLaterWrites() const {
@@ -258,15 +309,14 @@ bool ForwardRound::Undone(const Attempt& attempt, const ClientReply& reply) cons
   return !attempt.IsOwner() && no_room && reply.outcome == MutationOutcome::kNotApplied;
 }
 
-void ForwardRound::OnFailure(size_t index, const absl::Status& status, bool connected) {
+void ForwardRound::OnFailure(size_t index, const absl::Status& status) {
   const Attempt& attempt = book_[index];
-  const bool not_sent = absl::IsResourceExhausted(status);  // the queue to this peer is full (P39)
-  if (connected && !not_sent) may_have_run_ = true;
   if (!absl::IsDeadlineExceeded(status) && !attempt.WasLate()) core_->OnStrike(key_, attempt.member, attempt.sent_at);
   const std::string text =
       absl::StrCat("forwarding to ", core_->NameOf(attempt.member), attempt.IsOwner() ? ", an owner" : ", a fallback",
                    " of the key, failed: ", status.ToString());
-  OnUndone(index, MakeReply(*core_, absl::UnavailableError(text), MutationOutcome::kNotApplied), /*free=*/not_sent);
+  OnUndone(index, MakeReply(*core_, absl::UnavailableError(text), MutationOutcome::kNotApplied),
+           /*free=*/FoundNoRoom(status));
 }
 
 void ForwardRound::OnUndone(size_t index, ClientReply error, bool free) {
@@ -278,7 +328,7 @@ void ForwardRound::OnUndone(size_t index, ClientReply error, bool free) {
 
 // Another node may have done what the one that answered refused.
 ClientReply ForwardRound::Judged(ClientReply reply) const {
-  if (IsMutation(request_.op) && may_have_run_) NoteEarlierAttempt(&reply);
+  if (IsMutation(request_.op) && attempts_.AnyInDoubt()) NoteEarlierAttempt(&reply);
   return reply;
 }
 

@@ -40,7 +40,7 @@ ClientReply GetReply(const CoordinatorCore& core, const CheckedRequest& request,
   reply.expires_at_ms = ExpiriesOf(visible);
   if (!reply.expires_at_ms.empty()) reply.now_ms = now_ms;
   reply.siblings = static_cast<uint32_t>(visible.size());
-  Context context = ReadContext(round.merged());
+  Context context = ContextOfReply(round.merged(), now_ms);
   context.without_owner = round.without_owner();
   reply.context = SealForClient(core, round.key(), std::move(context));
   return reply;

@@ -15,6 +15,7 @@
 #include "core/base/release_level.h"
 #include "core/base/status_macros.h"
 #include "core/model/versions/context.h"
+#include "core/model/versions/object_builder.h"
 #include "core/model/versions/read_edge.h"
 #include "core/model/versions/touch.h"
 #include "core/runtime/client_presence.h"
@@ -56,10 +57,13 @@ WritePlan PlanOf(const CheckedRequest& checked) {
 }
 
 // P52: the context of a reply covers the new version, and no value that the client has not seen.
-Context ReceiptContext(const WriteRound& round, const ReplyFacts& facts) {
+Context ReceiptContext(const WriteRound& round, const OpId& op_id, AttemptNumber attempt, bool deletes,
+                       const ReplyFacts& facts) {
   const MintResult& minted = round.minted();
   Context context =
       minted.next_context.has_value() ? *minted.next_context : ContextWithOwn(round.context(), minted.dot);
+  context.retried.Raise(op_id, attempt);
+  context.shown = ShownVersions{.writes = {op_id}, .has_value = !deletes};
   // P53: the client has learned nothing of what the owners hold.
   if (facts.without_owner) context.without_owner = true;
   return context;
@@ -91,6 +95,7 @@ Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan pla
   const bool conditional = command.if_unchanged;
   const OpId op_id = command.mutation.op_id;
   const uint64_t request_hash = command.mutation.request_hash;
+  const AttemptNumber attempt = command.attempt;
   // P43: after the end of the lease, somebody may have written without having seen the version.
   const MonotonicTime settled_by = command.stamp == 0 ? MonotonicTime::max() : command.deadline;
   for (int mints = 1;; ++mints) {
@@ -123,7 +128,8 @@ Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan pla
     if (minted.found) ++core->figures.op_id_hits;
     if (blind && !minted.found) ++core->figures.blind_writes;
     AddFacts(seen, deletes, &reply);
-    if (reply.status.ok()) reply.context = SealForClient(*core, key, ReceiptContext(*round, reply.facts));
+    if (!reply.status.ok()) co_return reply;
+    reply.context = SealForClient(*core, key, ReceiptContext(*round, op_id, attempt, deletes, reply.facts));
     co_return reply;
   }
 }
@@ -164,7 +170,8 @@ Task<ClientReply> WriteAgain(CorePtr core, CheckedRequest checked, FoundOp found
                       .deadline = checked.apply_by,
                       .if_unchanged = true,
                       .again = true,
-                      .stamp = std::max(stamp, seen.hlc_max + 1)};
+                      .stamp = stamp == 0 ? 0 : std::max(stamp, seen.hlc_max + 1),
+                      .attempt = checked.attempt};
   ClientReply reply = co_await MintAndSpread(core, std::move(command), PlanOf(checked), checked.deadline);
   if (!reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
   // The version that was found is a later one of another writer.
@@ -173,9 +180,47 @@ Task<ClientReply> WriteAgain(CorePtr core, CheckedRequest checked, FoundOp found
   co_return reply;
 }
 
-// P8: acknowledges the version of an earlier attempt. `stamp` is as in RunOnce.
+// P63: the version `own` of a conditional mutation stands beside versions of others. The new one keeps its stamp, since
+// readers take the newest version for the one that has all acknowledged changes (P43).
+Task<ClientReply> WriteAgainBesideOthers(CorePtr core, CheckedRequest checked, FoundOp found, Sibling own) {
+  // The writer must see the other versions in its next read, or it would take its change for the only one.
+  const ClientReply spread = co_await Spread(core, checked, std::move(found));
+  if (!spread.status.ok()) co_return spread;
+  MintCommand command{.key = checked.key,
+                      .context = checked.context,
+                      .mutation = MutationOf(own),
+                      .deadline = checked.apply_by,
+                      .stamp = own.hlc,
+                      .attempt = checked.attempt};
+  ClientReply reply = co_await MintAndSpread(core, std::move(command), PlanOf(checked), checked.deadline);
+  if (!reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
+  reply.siblings = std::max(reply.siblings, spread.siblings);
+  co_return reply;
+}
+
+// P63: acknowledges a conditional mutation that an earlier attempt has applied, and overrules all those attempts. It
+// replaces no version of others, so it still counts once. `stamp` is as in RunOnce.
+Task<ClientReply> ConfirmFound(CorePtr core, CheckedRequest checked, FoundOp found, uint64_t stamp) {
+  absl::StatusOr<Object> object = Object::Decode(*found.object);
+  if (!object.ok()) co_return MakeReply(*core, object.status(), MutationOutcome::kUnknown);
+  const Sibling* const own = object->FindOp(checked.op_id);
+  if (own == nullptr) {
+    // A later write has built on the version. An attempt that nobody sees has replaced nothing that is left, so it can
+    // be overruled without a mint.
+    ObjectBuilder::Overrule(*object, checked.op_id, checked.attempt);
+    found.object = std::make_shared<const std::string>(object->Encode());
+    found.holders.clear();
+    co_return co_await Spread(core, std::move(checked), std::move(found));
+  }
+  if (object->siblings().size() > 1) {
+    co_return co_await WriteAgainBesideOthers(core, std::move(checked), std::move(found), *own);
+  }
+  co_return co_await WriteAgain(core, std::move(checked), std::move(found), *std::move(object), stamp);
+}
+
+// P8: acknowledges the version of an earlier attempt, where records can't list retried writes yet. `stamp` is as in
+// RunOnce.
 Task<ClientReply> AckFound(CorePtr core, CheckedRequest checked, FoundOp found, uint64_t stamp, OwnersSeen seen) {
-  ++core->figures.op_id_hits;
   absl::StatusOr<Object> object = Object::Decode(*found.object);
   if (stamp != 0 && object.ok() && object->siblings().size() == 1) {
     co_return co_await WriteAgain(core, std::move(checked), std::move(found), *std::move(object), stamp);
@@ -211,6 +256,39 @@ std::optional<LookupQuery> LookupOf(const CoordinatorCore& core, const ClientReq
   return std::nullopt;
 }
 
+// Returns the refusal of a conditional mutation whose key has changed. P13: an earlier attempt may have made a version
+// on a node that the read has missed, so the outcome of a retry is unknown.
+ClientReply RefuseChanged(const CoordinatorCore& core, const ClientRequest& request, const CheckedRequest& checked,
+                          const Lookup& lookup) {
+  ClientReply reply = ChangedReply(core, checked);
+  if (!request.retry) return reply;
+  NoteEarlierAttempt(&reply);
+  reply.may_redo = lookup.none_built_on;
+  return reply;
+}
+
+// Returns the context that a mutation is minted with, after the read that came before it.
+Context ContextOfMint(const ClientRequest& request, Context context, const Lookup& lookup) {
+  if (ReplacesAll(request)) return lookup.context;
+  if (lookup.own_is_gone) context.own.reset();
+  if (request.if_unchanged) {
+    // P65: the read has shown no change, so nothing that it knows may count as one in this node's own record.
+    context.vv.Join(lookup.context.vv);
+    context.retried.Join(lookup.context.retried);
+  }
+  return context;
+}
+
+// Checks that the new value will be read. A retry that has found the version of an earlier attempt keeps its expiry
+// instead, even if that has passed: the put was applied in time.
+absl::Status SettleExpiry(std::optional<int64_t> found_expiry, int64_t now_ms, Mutation* mutation) {
+  auto* const value = std::get_if<NewValue>(&mutation->version);
+  if (value == nullptr) return absl::OkStatus();
+  if (!found_expiry.has_value()) return CheckLives(value->expires_at_ms, now_ms);
+  value->expires_at_ms = *found_expiry;
+  return absl::OkStatus();
+}
+
 // Gives the new expiry to the values that the read shows, or says why it can't.
 absl::StatusOr<FoundOp> Touched(const CoordinatorCore& core, const ClientRequest& request,
                                 const CheckedRequest& checked, const ReadRound& round) {
@@ -220,8 +298,8 @@ absl::StatusOr<FoundOp> Touched(const CoordinatorCore& core, const ClientRequest
   // Another node may have made the touch. Later writes and touches must then stay.
   if (core.env.clock.Now() >= checked.apply_by) return TooLateError();
   if (IsAbandoned(request, core.env.clock.Now())) return AbandonedError();
-  if (request.if_unchanged && HasUnseen(round.merged(), checked.context.vv)) return ChangedError();
   const int64_t now_ms = WallMs(core);
+  if (request.if_unchanged && HasChanged(round.merged(), checked.context, now_ms)) return ChangedError();
   const int64_t expires_at_ms = request.op == ClientOp::kPersist ? 0 : ExpiryOf(request, checked, core);
   HENGE_RETURN_IF_ERROR(CheckLives(expires_at_ms, now_ms));
   Object object = round.merged();
@@ -263,7 +341,7 @@ Task<ClientReply> RunTouch(CorePtr core, ClientRequest request, CheckedRequest c
   }
   ClientReply reply = co_await Spread(core, std::move(checked), *std::move(touched));
   // A delete with a context that covers nothing would succeed, and leave the values.
-  if (request.context.empty()) reply.context.clear();
+  if (request.context.empty() && reply.status.ok()) reply.context = ContextOfNothing(core->ring->state().level);
   reply.facts.without_owner = round->without_owner();
   reply.facts.partial = round->partial();
   co_return reply;
@@ -271,9 +349,8 @@ Task<ClientReply> RunTouch(CorePtr core, ClientRequest request, CheckedRequest c
 
 }  // namespace
 
-ClientReply ChangedReply(const CoordinatorCore& core, const CheckedRequest& checked, bool in_doubt) {
-  const MutationOutcome outcome = in_doubt ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied;
-  ClientReply changed = MakeReply(core, ChangedError(), outcome);
+ClientReply ChangedReply(const CoordinatorCore& core, const CheckedRequest& checked) {
+  ClientReply changed = MakeReply(core, ChangedError(), MutationOutcome::kNotApplied);
   changed.facts.needed = static_cast<uint32_t>(checked.quorum);  // replicas were asked
   return changed;
 }
@@ -299,29 +376,33 @@ Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest ch
   const bool by_acks = ReplacesByAcks(*core, request, checked);
   OwnersSeen seen{.wanted = replaces ? checked.read_quorum : 0};
   bool may_have_missed = false;
+  std::optional<int64_t> found_expiry;
   if (const auto query = LookupOf(*core, request, checked, mutation.request_hash); query.has_value()) {
     absl::StatusOr<Lookup> lookup = co_await LookUp(core, checked, *query);
     if (!lookup.ok()) co_return NoRoomReply(*core, lookup.status());
     seen.count = lookup->owners;
     may_have_missed = checked.counts_new_copies && lookup->has_new_copy;
-    // P50: the earlier attempt may have ended before its second round.
-    const bool unfinished = by_acks && (lookup->has_others || seen.count < seen.wanted);
-    if (lookup->found.has_value() && !unfinished) {
-      co_return co_await AckFound(core, std::move(checked), *std::move(lookup->found), stamp, seen);
+    if (checked.overrules) checked.attempt = NumberOfAttempt(request, lookup->context.retried.AttemptOf(request.op_id));
+    if (std::optional<FoundOp>& found = lookup->found; found.has_value()) {
+      ++core->figures.op_id_hits;
+      if (checked.overrules && request.if_unchanged) {
+        co_return co_await ConfirmFound(core, std::move(checked), *std::move(found), stamp);
+      }
+      // P50: the earlier attempt may have ended before its second round.
+      const bool unfinished = by_acks && (lookup->has_others || seen.count < seen.wanted);
+      if (!checked.overrules && !unfinished) {
+        co_return co_await AckFound(core, std::move(checked), *std::move(found), stamp, seen);
+      }
+      found_expiry = found->expires_at_ms;
     }
-    if (request.if_unchanged && lookup->unseen && !replaces) {
-      co_return ChangedReply(*core, checked, /*in_doubt=*/request.retry && !lookup->ruled_out);
-    }
-    if (replaces) checked.context = lookup->context;
-    if (lookup->own_is_gone) checked.context.own.reset();
+    if (request.if_unchanged && lookup->changed && !replaces) co_return RefuseChanged(*core, request, checked, *lookup);
+    checked.context = ContextOfMint(request, std::move(checked.context), *lookup);
     if (!checked.as_fallback && !core->ring->IsOwner(checked.key.partition, core->options.self)) {
       co_return MakeReply(*core, absl::UnavailableError("this node ceased to own the key: retry"),
                           MutationOutcome::kNotApplied);
     }
   }
-  // Not sooner: a retry of a put that was applied in time is no error.
-  const auto* value = std::get_if<NewValue>(&mutation.version);
-  if (absl::Status lives = CheckLives(value == nullptr ? 0 : value->expires_at_ms, WallMs(*core)); !lives.ok()) {
+  if (absl::Status lives = SettleExpiry(found_expiry, WallMs(*core), &mutation); !lives.ok()) {
     co_return MakeReply(*core, std::move(lives), MutationOutcome::kNotApplied);
   }
   if (stamp != 0 && replaces) stamp = std::max(stamp, checked.context.hlc_max + 1);
@@ -333,13 +414,14 @@ Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest ch
                       .again = by_acks && request.retry,
                       .stamp = stamp,
                       .replace = replaces && !request.if_unchanged,
-                      .client = replaces ? std::move(request.client) : nullptr};
+                      .client = replaces ? std::move(request.client) : nullptr,
+                      .attempt = checked.attempt,
+                      .supersedes = checked.overrules ? request.supersedes : OpId()};
   WritePlan plan = PlanOf(checked);
   if (by_acks && seen.count < seen.wanted) plan.reads = seen.wanted;
   ClientReply reply = co_await MintAndSpread(core, std::move(command), plan, checked.deadline, seen);
   // A version came between the look and the mint. It may have replaced what an earlier attempt wrote.
-  const bool in_doubt = request.retry && absl::IsAborted(reply.status) && reply.outcome == MutationOutcome::kNotApplied;
-  if (in_doubt) reply.outcome = MutationOutcome::kUnknown;
+  if (request.retry && absl::IsAborted(reply.status)) NoteEarlierAttempt(&reply);
   if (may_have_missed) reply.facts.partial = true;
   co_return reply;
 }

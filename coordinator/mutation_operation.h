@@ -24,7 +24,7 @@ Task<ClientReply> RunConditional(CorePtr core, ClientRequest request, CheckedReq
 Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest checked, uint64_t stamp);
 // Brings a record that was read to W nodes before the ack.
 Task<ClientReply> Spread(CorePtr core, CheckedRequest checked, FoundOp found);
-// Returns the refusal of a conditional mutation. `in_doubt`: an earlier attempt may have been applied.
-ClientReply ChangedReply(const CoordinatorCore& core, const CheckedRequest& checked, bool in_doubt);
+// Returns the refusal of a conditional mutation.
+ClientReply ChangedReply(const CoordinatorCore& core, const CheckedRequest& checked);
 
 }  // namespace henge

@@ -47,8 +47,9 @@ Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, Lookup
   lookup.context = ReadContext(merged);
   // A round of reaping erases deleted keys, and drops entries of the vector that told of replaced versions (P40).
   const bool reaped_since = core->EraOf(request.key.partition) > request.context.era;
-  const bool erased = reaped_since && merged.empty() && !request.context.vv.empty();
-  lookup.unseen = erased || HasUnseen(merged, request.context.vv);
+  const bool erased = reaped_since && merged.empty() && HasLostValue(request.context);
+  const int64_t now_ms = core->env.clock.WallNow().time_since_epoch().count();
+  lookup.changed = erased || HasChanged(merged, request.context, now_ms);
   lookup.owners = round->owners();
   lookup.partial = round->partial();
   lookup.has_new_copy = round->has_new_copy();
@@ -62,12 +63,11 @@ Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, Lookup
   if (sibling == nullptr) {
     using Fate = VersionWriters::Fate;
     const Fate fate = core->writers.FateOf(query.op_id, query.request_hash, merged, request.context.vv);
-    lookup.ruled_out = !reaped_since && !lookup.partial && fate == Fate::kNotApplied;
+    lookup.none_built_on = !reaped_since && !lookup.partial && fate == Fate::kNotApplied;
     if (!query.if_unchanged || fate != Fate::kReplaced) co_return lookup;
   } else if (sibling->request_hash != query.request_hash) {
     co_return OpIdReuseError();
   }
-  const int64_t now_ms = core->env.clock.WallNow().time_since_epoch().count();
   FoundOp found;
   found.object = std::make_shared<const std::string>(round->merged_bytes());
   found.room = read.TakeRoom();
@@ -75,6 +75,7 @@ Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, Lookup
   found.holders = round->Holders();
   found.siblings_live = static_cast<uint32_t>(VisibleAt(merged, now_ms).size());
   if (sibling != nullptr) {
+    found.expires_at_ms = sibling->expires_at_ms;
     found.next_context =
         WriteContext(merged, request.context, sibling->dot).value_or(ContextWithOwn(request.context, sibling->dot));
     lookup.has_others = OtherVersions(merged, query.op_id, core->ring->ConflictOf(request.key.bucket)).has_value();

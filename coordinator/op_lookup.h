@@ -31,6 +31,7 @@ struct FoundOp {
   Era era;                                   // of `object`, as in MergeRequest
   absl::InlinedVector<MemberId, 4> holders;  // have it durably
   uint32_t siblings_live = 0;
+  int64_t expires_at_ms = 0;  // of the mutation's version
   std::optional<Context> next_context;
   std::shared_ptr<void> room;  // the share of a large `object` in the memory for reads
 };
@@ -38,7 +39,7 @@ struct FoundOp {
 struct Lookup {
   std::optional<FoundOp> found;
   Context context;            // of all that was read
-  bool unseen = false;        // the key has changed since the request's context
+  bool changed = false;       // the key has changed since the request's context
   int owners = 0;             // that have answered
   bool partial = false;       // they are fewer than the read wanted (P54)
   bool has_new_copy = false;  // one of them has a new disk, and may lack acknowledged writes (P15)
@@ -46,7 +47,7 @@ struct Lookup {
   bool own_is_gone = false;   // the version that the context names alone may have been reaped (P52)
   // If `found` is none: whether other mutations made all versions since the request's context. An owner that didn't
   // answer may still have this mutation, beside the other versions.
-  bool ruled_out = true;
+  bool none_built_on = true;
 };
 
 // Reads a majority of owners, or R of them for a context. A sloppy request settles for as many nodes as its write

@@ -25,12 +25,23 @@ std::string SealForClient(const CoordinatorCore& core, const RecordKey& key, Con
     if (context.own.has_value()) return {};
     context.without_owner = false;
   }
-  return SealContext(context, core.ring->cluster(), key.bucket, key.key);
+  if (core.ring->state().level < kLevelOfWholeContexts) context.shown.reset();
+  std::string sealed = SealContext(context, core.ring->cluster(), key.bucket, key.key);
+  return sealed.empty() ? ContextOfNothing(core.ring->state().level) : sealed;
+}
+
+std::string ContextOfNothing(ReleaseLevel level) {
+  return std::string(level >= kLevelOfWholeContexts ? kCoversNothing : std::string_view());
+}
+
+absl::Status CutOffError() {
+  return absl::UnavailableError("this node is cut off from most owners of the key: ask another owner");
 }
 
 void NoteEarlierAttempt(ClientReply* reply) {
-  const bool by_sequencer = (reply->facts.linearizable || reply->facts.typed) && reply->facts.needed > 0;
-  const bool speaks_for_all = absl::IsInvalidArgument(reply->status) || absl::IsAborted(reply->status) || by_sequencer;
+  const bool is_sequenced = reply->facts.linearizable || reply->facts.typed;
+  const bool by_sequencer = is_sequenced && (reply->facts.needed > 0 || absl::IsAborted(reply->status));
+  const bool speaks_for_all = absl::IsInvalidArgument(reply->status) || by_sequencer;
   if (reply->outcome != MutationOutcome::kNotApplied || speaks_for_all) return;
   reply->outcome = MutationOutcome::kUnknown;
   reply->status = absl::Status(

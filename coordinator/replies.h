@@ -17,9 +17,15 @@ ClientReply MakeReply(const CoordinatorCore& core, absl::Status status, Mutation
 // The bytes of `context` for the client, with the partition's present era.
 std::string SealForClient(const CoordinatorCore& core, const RecordKey& key, Context context);
 
+// The context for a client that has seen nothing of the key. Nodes of release 0.6 know only the empty one for that.
+std::string ContextOfNothing(ReleaseLevel level);
+
+// For a sloppy request whose client can ask an owner that may reach the majority (P66).
+absl::Status CutOffError();
+
 // Changes the reply to a refused mutation if an earlier attempt may have been applied. The outcome is then unknown, and
-// the text says so (P13). Errors of the request itself stay, because the earlier attempts had them too. ABORTED also
-// stays, because it comes after a search for the earlier attempts, as does each verdict of a sequencer.
+// the text says so (P13). Errors of the request itself stay, because the earlier attempts had them too. The verdict
+// of a sequencer also stays, because it comes after a search that finds each earlier attempt.
 void NoteEarlierAttempt(ClientReply* reply);
 
 // After a quorum was not met: UNAVAILABLE if it is out of reach, DEADLINE_EXCEEDED if time ran out first. `needed` is

@@ -110,16 +110,28 @@ absl::StatusOr<CheckedRequest> CheckRequest(const ClientRequest& request, const 
   checked.read_quorum = DefaultQuorum(bucket->read_quorum, checked.owners);
   checked.strict = request.consistency.mode == QuorumMode::kStrict || bucket->mode == BucketMode::kStrict;
   checked.patient = request.patient;
+  checked.wants_majority = request.wants_majority;
+  checked.overrules = (bucket->shared() ? ring.state().sites.level : ring.state().level) >= kLevelOfAttempts;
   HENGE_ASSIGN_OR_RETURN(checked.quorum, CheckQuorum(request, *bucket, checked.owners));
   const uint32_t named = IsMutation(request.op) ? bucket->write_quorum : bucket->read_quorum;
   checked.by_default = !request.consistency.has_quorum && named == 0;
   HENGE_ASSIGN_OR_RETURN(checked.context,
                          OpenContext(request.context, ring.cluster(), checked.key.bucket, request.key));
+  if (!checked.overrules) checked.context.retried = {};
   HENGE_ASSIGN_OR_RETURN(checked.deadline, DeadlineOf(request, options, now));
   checked.apply_by = std::min(checked.deadline, request.valid_until.value_or(checked.deadline));
   if (IsMutation(request.op) && checked.apply_by <= now) return TooLateError();
   if (!IsJobOp(request.op) && IsAbandoned(request, now)) return AbandonedError();
   return checked;
+}
+
+AttemptNumber NumberOfAttempt(const ClientRequest& request, AttemptNumber known) {
+  // No earlier attempt has made a version.
+  if (!request.retry) return {};
+  const AttemptNumber told{request.attempt, request.forwarded_before};
+  if (told > AttemptNumber()) return told;
+  // The client numbers no attempts, so this one comes after all that are known.
+  return {known.of_client == UINT32_MAX ? UINT32_MAX : known.of_client + 1, request.forwarded_before};
 }
 
 uint64_t RequestHash(const ClientRequest& request) {

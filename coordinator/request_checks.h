@@ -32,12 +32,18 @@ struct CheckedRequest {
   OpId op_id;                      // the request's
   uint64_t ttl_ms = 0;  // of the request or else of the bucket, unless the request has expires_at_ms; 0 = never
   ReplyOutlet* outlet = nullptr;  // of the reply, if it may have to wait for room; set by the coordinator
+  bool overrules = false;         // the bucket's records may list retried writes (P62)
+  bool wants_majority = false;    // the client has another owner left to ask (P66)
+  AttemptNumber attempt;          // of a mutation; the first one until its search for earlier attempts has ended
 };
 
 // INVALID_ARGUMENT for an empty or too long key, a too long value, or a bad quorum, expiry or context. NOT_FOUND for an
 // unknown bucket. DEADLINE_EXCEEDED if no time is left.
 absl::StatusOr<CheckedRequest> CheckRequest(const ClientRequest& request, const Ring& ring,
                                             const CoordinatorOptions& options, MonotonicTime now);
+
+// Returns the number of the attempt `request` (P62). `known` is the latest attempt that its search has found.
+AttemptNumber NumberOfAttempt(const ClientRequest& request, AttemptNumber known);
 
 // Tells a retry of a mutation from a reuse of its op_id for another one (P8).
 uint64_t RequestHash(const ClientRequest& request);

@@ -29,7 +29,7 @@ absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request) 
   }
   request->consistency = {};
   const bool replaces = std::exchange(request->replace, false);
-  if (request->op == ClientOp::kPut && request->context.empty() && !replaces) {
+  if (request->op == ClientOp::kPut && request->context.empty() && !replaces && !request->keeps_unseen) {
     return absl::InvalidArgumentError(absl::StrCat("a blind put would leave a sibling, and the linearizable bucket '",
                                                    request->bucket,
                                                    "' keeps none: put without 'blind', or use the operation Set"));
@@ -41,14 +41,19 @@ absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request) 
   if (by_context) {
     request->op = request->op == ClientOp::kPut ? ClientOp::kSet : ClientOp::kDeleteIf;
     request->version = checked.context.hlc_max;
-    const bool compares = !request->context.empty() || request->if_unchanged;
+    const bool compares = !request->context.empty() || request->if_unchanged || request->keeps_unseen;
     if (compares) request->condition = request->version == 0 ? KeyCondition::kAbsent : KeyCondition::kVersion;
   }
   request->context.clear();
+  request->keeps_unseen = false;
+  request->supersedes = {};
   return CheckCommand(*request);
 }
 
 Task<ClientReply> RunSequenced(CorePtr core, ClientRequest request, CheckedRequest checked, Via via) {
+  // A touch shows no value, so its reply must cover none that the client has not seen (P52).
+  const bool is_touch = request.op == ClientOp::kTouch || request.op == ClientOp::kPersist;
+  const std::string known = is_touch ? request.context : std::string();
   if (absl::Status made = MakeCommand(checked, &request); !made.ok()) {
     co_return MakeReply(*core, std::move(made), MutationOutcome::kNotApplied);
   }
@@ -62,10 +67,16 @@ Task<ClientReply> RunSequenced(CorePtr core, ClientRequest request, CheckedReque
   ClientReply reply = std::move(static_cast<ClientReply&>(call->reply));
   reply.facts.state_version = core->ring->version();
   reply.facts.linearizable = true;
-  if (via != Via::kClient || reply.facts.needed == 0 || IsLockOp(op)) co_return reply;
+  if (via != Via::kClient || reply.facts.needed == 0) co_return reply;
+  const ReleaseLevel level = core->ring->state().level;
+  if (IsLockOp(op)) {
+    reply.context = ContextOfNothing(level);
+    co_return reply;
+  }
   const uint64_t version = op == ClientOp::kDeleteIf && reply.status.ok() ? 0 : reply.version;
   reply.siblings = version == 0 ? 0 : 1;
   reply.context = SealContext({.hlc_max = version}, core->ring->cluster(), checked.key.bucket, checked.key.key);
+  if (is_touch && level >= kLevelOfWholeContexts) reply.context = known.empty() ? ContextOfNothing(level) : known;
   co_return reply;
 }
 

@@ -47,6 +47,7 @@ std::shared_ptr<WriteRound> WriteRound::Mint(CorePtr core, MintCommand command, 
   auto round = std::make_shared<WriteRound>(std::move(core), command.key, plan, deadline);
   round->context_ = command.context;
   round->stamp_ = command.stamp;
+  round->attempt_ = command.attempt;
   round->replaces_all_ = command.replace;
   if (plan.reads > 0) {
     round->replacing_ = command.mutation.op_id;
@@ -255,6 +256,7 @@ void WriteRound::NoteVersionsAt(const Attempt& attempt, const std::optional<Cont
   if (!others.has_value()) return;
   if (!others_.has_value()) others_.emplace();
   others_->vv.Join(others->vv);
+  others_->retried.Join(others->retried);
   others_->hlc_max = std::max(others_->hlc_max, others->hlc_max);
 }
 
@@ -358,7 +360,8 @@ absl::StatusOr<MintCommand> WriteRound::CommandFrom(const std::string& bytes) co
                        .mutation = MutationOf(sibling),
                        .deadline = deadline_,
                        .again = true,
-                       .stamp = stamp_};
+                       .stamp = stamp_,
+                       .attempt = attempt_};
   }
   return absl::NotFoundError("the record doesn't hold the version any more");
 }

@@ -142,6 +142,7 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   std::optional<Actor> minter_;  // for the belt
   Context context_;              // the client's, for a mint
   uint64_t stamp_ = 0;           // of the version, if it was made under a lease (P43)
+  AttemptNumber attempt_;        // that has made the version (P62)
   bool replaces_all_ = false;
   bool sending_ = false;  // there is a record: a later failure is "unknown", not "not applied"
   bool amnesia_ = false;

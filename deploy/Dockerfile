@@ -23,7 +23,7 @@ COPY build/image /src/build/image
 FROM ${PROGRAMS} AS programs
 
 FROM ${BASE}
-ARG VERSION=0.6.0
+ARG VERSION=0.7.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Henge" \
       org.opencontainers.image.description="A key-value store that takes writes during node failures and network partitions" \

@@ -28,9 +28,13 @@ uint64_t StampOfMint(const MintCommand& command, const Object& base, ConflictPol
   return command.stamp;
 }
 
-// P52: the vector of `base` covers the version, so the other replicas drop it too.
-void DropOwnVersion(const Dot& own, Object* base) {
-  std::erase_if(ObjectBuilder::Siblings(*base), [&own](const Sibling& sibling) { return sibling.dot == own; });
+// Drops the versions that the context names although its vector doesn't cover them: the writer's own (P52), and those
+// that a write which the client has seen has minted again (P65). The vector of `base` covers them, so the other
+// replicas drop them too.
+void DropNamedVersions(const Context& context, Object* base) {
+  std::erase_if(ObjectBuilder::Siblings(*base), [&context](const Sibling& sibling) {
+    return context.own == sibling.dot || (context.shown.has_value() && context.shown->Has(sibling.op_id));
+  });
 }
 
 }  // namespace
@@ -44,7 +48,10 @@ void DrawLifetime(Random& random, Minter* minter) {
 }
 
 const Sibling* FindFormerMint(const MintCommand& command, const Object& base) {
-  return command.again ? nullptr : base.FindOp(command.mutation.op_id);
+  const OpId& op_id = command.mutation.op_id;
+  // P63: each retry mints, because it can overrule the versions that nobody sees only with a version of its own.
+  if (command.again || command.attempt > base.retried().AttemptOf(op_id)) return nullptr;
+  return base.FindOp(op_id);
 }
 
 const VersionVector& ReplacedBy(const MintCommand& command, const Object& base) {
@@ -53,9 +60,13 @@ const VersionVector& ReplacedBy(const MintCommand& command, const Object& base) 
 
 absl::Status CheckMutation(const MintCommand& command, const Object& base, ConflictPolicy conflict,
                            const StampSource& stamps, int64_t wall_ms) {
-  const Sibling* same_op = FindFormerMint(command, base);
-  if (same_op != nullptr) {
-    return same_op->request_hash == command.mutation.request_hash ? absl::OkStatus() : OpIdReuseError();
+  const OpId& op_id = command.mutation.op_id;
+  const Sibling* const same_op = base.FindOp(op_id);
+  if (same_op != nullptr && same_op->request_hash != command.mutation.request_hash) return OpIdReuseError();
+  if (FindFormerMint(command, base) != nullptr) return absl::OkStatus();
+  // P62: the client has gone on without this attempt, and may have written the key since.
+  if (command.attempt < std::max(base.retried().AttemptOf(op_id), command.context.retried.AttemptOf(op_id))) {
+    return TooLateError();
   }
   if (command.client != nullptr && command.client->HasLeft(Duration::max())) return AbandonedError();
   const std::optional<Dot>& own = command.context.own;
@@ -63,7 +74,7 @@ absl::Status CheckMutation(const MintCommand& command, const Object& base, Confl
     return absl::UnavailableError(
         "no node in reach has the value that the context names, so it would come back after the delete: try again");
   }
-  if (command.if_unchanged && HasUnseen(base, command.context.vv)) return ChangedError();
+  if (command.if_unchanged && HasChanged(base, command.context, wall_ms, op_id)) return ChangedError();
   if (conflict == ConflictPolicy::kLastWriterWins) {
     absl::Status stamp = CheckStamp(stamps, command.context.hlc_max, base.MaxHlc(), wall_ms);
     if (!stamp.ok()) return stamp;
@@ -74,14 +85,17 @@ absl::Status CheckMutation(const MintCommand& command, const Object& base, Confl
 MintedVersion MintOver(Object base, const std::optional<Mark>& mark, ConflictPolicy conflict, int64_t wall_ms,
                        MintCommand* command, StampSource* stamps, Minter* minter) {
   HENGE_CHECK(minter->lifetime != Lifetime{});  // P3: a lifetime is drawn before the first mint
-  // P8: a version that a retry finds is not minted again.
+  // P8: a version that the same attempt has made is not minted again.
   HENGE_CHECK(FindFormerMint(*command, base) == nullptr);
   if (command->replace) {
     command->context.vv.Join(base.vv());
     command->context.hlc_max = std::max(command->context.hlc_max, base.MaxHlc());
   }
-  if (command->context.own.has_value()) DropOwnVersion(*command->context.own, &base);
   const uint64_t stamp = StampOfMint(*command, base, conflict, wall_ms, stamps);
+  DropNamedVersions(command->context, &base);
+  ObjectBuilder::Overrule(base, command->context.retried);
+  ObjectBuilder::Overrule(base, command->supersedes, kAfterAllAttempts);
+  ObjectBuilder::Overrule(base, command->mutation.op_id, command->attempt);
   MintedVersion out;
   out.version =
       MintVersion(std::move(base), mark, command->context.vv, std::move(command->mutation), stamp, minter, conflict);

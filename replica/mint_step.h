@@ -19,16 +19,16 @@ namespace henge {
 // Draws a lifetime that differs from the present one (P3).
 void DrawLifetime(Random& random, Minter* minter);
 
-// The version that an earlier attempt minted with the command's op_id. Null if there is none, or if the command asks
-// for a second mint.
+// The version with the command's op_id that makes a mint needless. Null if there is none, if the command is of a later
+// attempt, or if it asks for a second mint.
 const Sibling* FindFormerMint(const MintCommand& command, const Object& base);
 
 // Returns the vector that covers the versions of `base` which the command replaces.
 const VersionVector& ReplacedBy(const MintCommand& command, const Object& base);
 
-// Checks the command against its base before the mint. It fails if the op_id belongs to another mutation (P8), or the
-// key has versions that the client has not seen. It also fails if there is no valid stamp (P9), or the record would be
-// too large (P38), or if its client has left (P51).
+// Checks the command against its base before the mint. It fails if the op_id belongs to another mutation (P8), a later
+// attempt has minted (P62), or the condition doesn't hold. It also fails if there is no valid stamp (P9), or the record
+// would be too large (P38), or if its client has left (P51).
 absl::Status CheckMutation(const MintCommand& command, const Object& base, ConflictPolicy conflict,
                            const StampSource& stamps, int64_t wall_ms);
 

@@ -17,7 +17,8 @@ absl::Status CheckCaps(const Object& base, const VersionVector& context, const M
   size_t siblings = 1;
   size_t bytes = mutation.value_bytes() + kSiblingOverheadBytes;
   for (const Sibling& sibling : base.siblings()) {
-    if (context.Covers(sibling.dot)) continue;
+    // A retry takes the place of the version of its earlier attempt (P62).
+    if (context.Covers(sibling.dot) || (!mutation.op_id.IsNone() && sibling.op_id == mutation.op_id)) continue;
     ++siblings;
     bytes += sibling.value.size() + kSiblingOverheadBytes;
   }

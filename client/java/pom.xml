@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>henge</groupId>
   <artifactId>henge-client</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <description>The Java SDK of Henge, a Dynamo-style key-value cluster.</description>
 
   <properties>

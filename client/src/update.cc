@@ -105,9 +105,12 @@ class Client::Impl::UpdateRun : public std::enable_shared_from_this<UpdateRun> {
     if (!deletes) call->value = plan_.change().value;
     call->context = plan_.context();
     call->if_unchanged = true;
+    call->supersedes = plan_.superseded();
+    may_redo_ = false;
+    call->may_redo = &may_redo_;
     call->write_done = [self = shared_from_this(), op = call->op_id](WriteResult result) {
       self->run_([self, op, result = std::move(result)]() mutable {
-        self->Go(self->plan_.OnWritten(op, std::move(result), SteadyClock::now()));
+        self->Go(self->plan_.OnWritten(op, std::move(result), SteadyClock::now(), self->may_redo_));
       });
     };
     impl.dispatcher().Continue(std::move(call));
@@ -121,6 +124,7 @@ class Client::Impl::UpdateRun : public std::enable_shared_from_this<UpdateRun> {
   const std::function<void(Step)> run_;
   const sdk::WriteDone done_;
   uint32_t own_ = 0;
+  bool may_redo_ = false;
 };
 
 void Client::UpdateAsync(std::string_view key, UpdateFunction fn, Resolver resolver, CallOptions options,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/replies.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/messages/key_commands.h"
@@ -18,14 +19,30 @@ namespace {
 
 bool SetsString(ClientOp op) { return op == ClientOp::kPut || op == ClientOp::kSet; }
 bool DeletesKey(ClientOp op) { return op == ClientOp::kDelete || op == ClientOp::kDeleteIf; }
-bool IsWatched(const ClientRequest& request) {
-  return IsMutation(request.op) && request.if_unchanged && !request.context.empty();
+bool IsTouch(ClientOp op) { return op == ClientOp::kTouch || op == ClientOp::kPersist; }
+
+// A key has no siblings here, so a write can keep a value that its client has not seen only by failing.
+bool ComparesContext(const ClientRequest& request) {
+  return IsMutation(request.op) && (request.if_unchanged || request.keeps_unseen);
 }
 
-// Returns the condition under which the request's write applies. With `if_unchanged`, an empty causal context means
+bool IsWatched(const ClientRequest& request) { return ComparesContext(request) && !request.context.empty(); }
+
+// Returns whether the job of a mutation ends with a WATCH, whose version becomes the context of the reply (P52). A
+// touch shows no value, so that version is the client's only if it has compared the one before.
+bool AsksForVersion(const ClientRequest& request, const OperationPlace& place) {
+  return IsMutation(request.op) && place.level >= kLevelOfWholeContexts && (!IsTouch(request.op) || IsWatched(request));
+}
+
+std::string ContextOfVersion(int64_t version, const ClientRequest& request, const OperationPlace& place) {
+  return SealContext({.hlc_max = static_cast<uint64_t>(version)}, place.cluster, place.bucket.lasting_id(),
+                     request.key);
+}
+
+// Returns the condition under which the request's write applies. If it compares its context, an empty one means
 // that the client has seen no value, so the key must be absent.
 KeyCondition ConditionOfOperation(const ClientRequest& request) {
-  const bool expects_none = IsMutation(request.op) && request.if_unchanged && request.context.empty();
+  const bool expects_none = ComparesContext(request) && request.context.empty();
   return request.condition == KeyCondition::kNone && expects_none ? KeyCondition::kAbsent : request.condition;
 }
 
@@ -137,8 +154,7 @@ absl::Status StatusOfErrorReply(const std::string& error) {
 void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, std::vector<RespValue> values,
                     ClientReply* reply) {
   HENGE_CHECK(values.size() == 3);
-  const Context context{.hlc_max = static_cast<uint64_t>(values[0].integer)};
-  reply->context = SealContext(context, place.cluster, place.bucket.lasting_id(), request.key);
+  reply->context = ContextOfVersion(values[0].integer, request, place);
   if (values[2].kind == RespValue::Kind::kNull) {
     reply->status = absl::NotFoundError("no value under this key");
     return;
@@ -151,7 +167,8 @@ void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, s
 }
 
 // Fills in `reply` from the sequencer's reply to a mutation. Returns an error only if nothing was written.
-absl::Status AnswerTypedMutation(const ClientRequest& request, RespValue value, ClientReply* reply) {
+absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPlace& place, RespValue value,
+                                 ClientReply* reply) {
   if (IsWatched(request) && value.kind == RespValue::Kind::kNull) {
     return absl::AbortedError("the key has changed since it was read, so nothing was written: read it again");
   }
@@ -166,9 +183,15 @@ absl::Status AnswerTypedMutation(const ClientRequest& request, RespValue value, 
                                            condition == KeyCondition::kAbsent ? "a value already" : "another value",
                                            ": nothing was changed"));
   }
-  if (request.op == ClientOp::kTouch || request.op == ClientOp::kPersist) {
-    if (first.integer == 0) return absl::NotFoundError("no value under this key");
-    reply->context = request.context;
+  if (IsTouch(request.op) && first.integer == 0) return absl::NotFoundError("no value under this key");
+  // A retry gets the replies of its first attempt, whose node may not have asked for the version. At worst the context
+  // then has a number that is no version of the key, and a condition with it fails.
+  const bool has_version = AsksForVersion(request, place) && value.elements.size() > 1 &&
+                           value.elements.back().kind == RespValue::Kind::kInteger;
+  if (has_version) {
+    reply->context = ContextOfVersion(value.elements.back().integer, request, place);
+  } else {
+    reply->context = IsTouch(request.op) && !request.context.empty() ? request.context : ContextOfNothing(place.level);
   }
   if (request.op == ClientOp::kIncrement) reply->number = ParseRedisInteger(first.text).value_or(first.integer);
   reply->siblings = DeletesKey(request.op) ? 0 : 1;
@@ -186,6 +209,7 @@ absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const Op
   const bool mutates = IsMutation(request.op);
   CommandJob job{.databases = {{number, bucket.id, mutates ? Role::kWrite : Role::kRead, bucket.key_events}},
                  .commands = CommandsOfOperation(request, bucket)};
+  if (AsksForVersion(request, place)) job.commands.push_back({"watch", request.key});
   if (IsWatched(request)) job.watched.push_back({number, request.key, static_cast<int64_t>(context.hlc_max)});
   job.transaction = IsWatched(request) || (mutates && job.commands.size() > 1);
   return job;
@@ -202,7 +226,7 @@ void AnswerOperation(const ClientRequest& request, const OperationPlace& place, 
     reply->status = absl::DataLossError("the sequencer's replies don't fit the request");
     reply->outcome = MutationOutcome::kUnknown;
   } else if (IsMutation(request.op)) {
-    reply->status = AnswerTypedMutation(request, std::move(values.front()), reply);
+    reply->status = AnswerTypedMutation(request, place, std::move(values.front()), reply);
     if (!reply->status.ok()) reply->outcome = MutationOutcome::kNotApplied;
   } else if (values.back().kind == RespValue::Kind::kError) {
     reply->status = StatusOfErrorReply(values.back().text);

@@ -2,8 +2,8 @@
 // job's replies into a ClientReply. The functions have no side effects.
 //
 // Each write becomes a single command or transaction, so that the sequencer runs it only once however often it is
-// retried (T8). The context that a get returns holds the key's version, as WATCH reports it. Only a write with
-// `if_unchanged` checks that version.
+// retried (T8). The context of a reply holds the key's version, as WATCH reports it. Only a write with
+// `if_unchanged` or `keeps_unseen` checks that version.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/base/release_level.h"
 #include "core/model/messages/command_message.h"
 #include "core/model/messages/messages.h"
 #include "core/model/ring/bucket.h"
@@ -23,6 +24,7 @@ struct OperationPlace {
   ClusterId cluster;
   int64_t now_ms = 0;
   uint32_t owners = kReplicasDefault;
+  ReleaseLevel level = kLevelFirst;  // of the cluster
 };
 
 // Returns the job for `request`. Fails with INVALID_ARGUMENT for an operation that typed buckets don't support, and

@@ -9,8 +9,8 @@ namespace henge {
 namespace {
 
 constexpr uint32_t kMinorsOfMajor = 100;
-constexpr ReleaseLevel kAllLevels[] = {ReleaseLevel(1), ReleaseLevel(2), ReleaseLevel(3),
-                                       ReleaseLevel(4), ReleaseLevel(5), ReleaseLevel(6)};
+constexpr ReleaseLevel kAllLevels[] = {ReleaseLevel(1), ReleaseLevel(2), ReleaseLevel(3), ReleaseLevel(4),
+                                       ReleaseLevel(5), ReleaseLevel(6), ReleaseLevel(7)};
 
 static_assert(kKnownLevels.oldest == kLevelFirst, "a stopped store of any release opens in every later one");
 static_assert(kOldestSpokenLevel < kKnownLevels.newest, "a rolling upgrade needs the messages of the release before");

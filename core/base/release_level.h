@@ -36,7 +36,7 @@ struct LevelRange {
 };
 
 // Those of this release. docs/guide/upgrade.md says what it brings.
-inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(6)};
+inline constexpr LevelRange kKnownLevels{ReleaseLevel(1), ReleaseLevel(7)};
 
 // The oldest level whose messages the members speak. In a cluster at a lower level they use these messages too, and
 // refuse nodes of earlier releases, which would not. It is the lowest level at which the release before this one may
@@ -116,6 +116,17 @@ inline constexpr ReleaseLevel kLevelOfDetailedCounts{6};
 inline constexpr ReleaseLevel kLevelOfConsumerTimes{6};
 // From this level on, a replica's report of its entries claims no time that its log of jobs has forgotten (T30).
 inline constexpr ReleaseLevel kLevelOfBoundedReports{6};
+// From this level on, a retry overrules the earlier attempts of its write (P62). A shared bucket waits until all sites
+// have the level.
+inline constexpr ReleaseLevel kLevelOfAttempts{7};
+// From this level on, no context is empty, and that of a versioned key says what its client was shown (P65).
+inline constexpr ReleaseLevel kLevelOfWholeContexts{7};
+
+// From this level on, a replica reads only the records of one bucket for a client's scan.
+inline constexpr ReleaseLevel kLevelOfBucketScans{7};
+
+// From this level on, members tell each other the sizes of their largest partitions.
+inline constexpr ReleaseLevel kLevelOfTagSizes{7};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

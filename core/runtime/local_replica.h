@@ -29,6 +29,8 @@ struct MintCommand {
   uint64_t stamp = 0;         // of the new version, under a lease (P43); 0: the replica's clock makes one
   bool replace = false;       // mints over all versions in the newest local record, too (P50)
   std::shared_ptr<const ClientPresence> client = {};  // nothing is minted once it has left (P51); null: not known
+  AttemptNumber attempt = {};                         // the new version overrules those of earlier attempts (P62)
+  OpId supersedes = {};                               // another write, all of whose attempts it overrules; else none
 };
 
 struct MintResult {

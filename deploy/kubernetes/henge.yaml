@@ -85,7 +85,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: henge}
       containers:
         - name: henged
-          image: henge:0.6.0
+          image: henge:0.7.0
           # The image listens on all addresses, so a pod starts before DNS knows its name or its new address.
           env:
             - name: HENGE_NAME

@@ -35,8 +35,9 @@ struct BackupService::Sending {
     const absl::StatusOr<Object> theirs = Object::Decode(held.object);
     const absl::StatusOr<Object> ours = Object::Decode(object);
     return held.found && theirs.ok() && ours.ok() &&
-           std::all_of(ours->siblings().begin(), ours->siblings().end(),
-                       [&theirs](const Sibling& version) { return theirs->vv().Covers(version.dot); });
+           std::all_of(ours->siblings().begin(), ours->siblings().end(), [&](const Sibling& version) {
+             return theirs->vv().Covers(version.dot) || ours->IsOverruled(version, theirs->retried());
+           });
   }
 };
 

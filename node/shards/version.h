@@ -3,6 +3,6 @@
 
 namespace henge {
 
-inline constexpr char kHengeVersion[] = "0.6.0";
+inline constexpr char kHengeVersion[] = "0.7.0";
 
 }  // namespace henge

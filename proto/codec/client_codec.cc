@@ -8,6 +8,7 @@
 #include "core/base/remote_clock.h"
 #include "core/base/status_macros.h"
 #include "core/base/text.h"
+#include "core/model/versions/context.h"
 #include "proto/codec/wire_util.h"
 
 namespace henge {
@@ -23,6 +24,31 @@ absl::StatusOr<ClientOp> OpFromWire(int op) {
   return absl::InvalidArgumentError(absl::StrCat("unknown operation ", op, ": use one of henge.v1.Op"));
 }
 
+// Checks the fields that say which values a write replaces.
+absl::Status CheckWhatIsReplaced(ClientOp op, const v1::Request& in) {
+  const OpId supersedes{in.supersedes_high(), in.supersedes_low()};
+  if (op != ClientOp::kPut && op != ClientOp::kDelete) {
+    if (in.replace()) return absl::InvalidArgumentError("only a put or a delete takes `replace`: leave it out");
+    if (in.keeps_unseen() || !supersedes.IsNone()) {
+      return absl::InvalidArgumentError("only a put or a delete takes `keeps_unseen` or `supersedes`: leave it out");
+    }
+  }
+  if (in.replace() && (!in.context().empty() || in.if_unchanged() || in.keeps_unseen())) {
+    return absl::InvalidArgumentError(
+        "`replace` replaces all values of the key, so it takes no context and no `if_unchanged` or `keeps_unseen`: "
+        "leave one side out");
+  }
+  if (!supersedes.IsNone() && supersedes == OpId{in.op_id_high(), in.op_id_low()}) {
+    return absl::InvalidArgumentError("the write supersedes itself: give it a new op id");
+  }
+  const bool is_marked = in.context() == kCoversNothing;
+  const bool covers_nothing = is_marked || (in.keeps_unseen() && in.context().empty());
+  if ((op == ClientOp::kDelete && covers_nothing) || (is_marked && in.if_unchanged())) {
+    return absl::InvalidArgumentError("the context covers no value: read the key, and pass the context of that read");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckRequest(ClientOp op, const v1::Request& in) {
   HENGE_RETURN_IF_ERROR(CheckKey(in.key()));
   HENGE_RETURN_IF_ERROR(CheckValue(in.value()));
@@ -35,13 +61,7 @@ absl::Status CheckRequest(ClientOp op, const v1::Request& in) {
   if (!TraitsOf(op).has_value && !in.value().empty()) {
     return absl::InvalidArgumentError(absl::StrCat("a ", AbslText(TraitsOf(op).name), " has no value"));
   }
-  if (in.replace() && op != ClientOp::kPut && op != ClientOp::kDelete) {
-    return absl::InvalidArgumentError("only a put or a delete takes `replace`: leave it out");
-  }
-  if (in.replace() && (!in.context().empty() || in.if_unchanged())) {
-    return absl::InvalidArgumentError(
-        "`replace` replaces all values of the key, so it takes no context and no `if_unchanged`: leave one side out");
-  }
+  HENGE_RETURN_IF_ERROR(CheckWhatIsReplaced(op, in));
   if (in.mode() != v1::QUORUM_MODE_SLOPPY && in.mode() != v1::QUORUM_MODE_STRICT) {
     return absl::InvalidArgumentError(absl::StrCat("unknown quorum mode ", static_cast<int>(in.mode())));
   }
@@ -117,6 +137,11 @@ void ClientRequestToProto(ClientRequest request, v1::Request* out) {
   out->set_wait(request.wait);
   out->set_sites(request.sites);
   out->set_replace(request.replace);
+  out->set_attempt(request.attempt);
+  out->set_supersedes_high(request.supersedes.high);
+  out->set_supersedes_low(request.supersedes.low);
+  out->set_keeps_unseen(request.keeps_unseen);
+  out->set_wants_majority(request.wants_majority);
   out->set_retry_age_us(static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(request.retry_age).count()));
 }
 
@@ -147,6 +172,14 @@ absl::StatusOr<ClientRequest> ClientRequestFromProto(v1::Request* in) {
   request.wait = in->wait();
   request.sites = in->sites();
   request.replace = in->replace();
+  request.attempt = in->attempt();
+  request.supersedes = {in->supersedes_high(), in->supersedes_low()};
+  request.keeps_unseen = in->keeps_unseen();
+  request.wants_majority = in->wants_majority();
+  if (request.context == kCoversNothing) {
+    request.context.clear();
+    request.keeps_unseen = request.op == ClientOp::kPut;
+  }
   request.retry_age = TimeFromWire(in->retry_age_us()).time_since_epoch();
   return request;
 }
@@ -167,6 +200,7 @@ void ClientReplyToProto(ClientReply reply, v1::Reply* out) {
   out->set_busy_key(reply.busy_key);
   out->set_version(reply.version);
   out->set_number(reply.number);
+  out->set_may_redo(reply.may_redo);
   FactsToProto(reply.facts, out->mutable_facts());
 }
 
@@ -202,6 +236,7 @@ absl::StatusOr<ClientReply> ClientReplyFromProto(v1::Reply* in) {
   reply.busy_key = in->busy_key();
   reply.version = in->version();
   reply.number = in->number();
+  reply.may_redo = in->may_redo();
   reply.facts = FactsFromProto(in->facts());
   return reply;
 }

@@ -25,6 +25,7 @@ void AckToProto(const Ack& ack, Answer* answer) {
   if (!ack.others.has_value()) return;
   EncodeVv(ack.others->vv, answer->mutable_others()->mutable_vector());
   answer->mutable_others()->set_stamp(ack.others->hlc_max);
+  if (!ack.others->retried.empty()) ack.others->retried.EncodeTo(answer->mutable_others()->mutable_retried());
 }
 
 template <class Ack, class Answer>
@@ -34,6 +35,10 @@ absl::StatusOr<PeerReply> AckFromProto(Ack ack, const Answer& answer) {
   ByteReader in(answer.others().vector());
   ack.others = Context{.vv = DecodeVv(&in), .hlc_max = answer.others().stamp()};
   if (!in.AtEnd()) return absl::InternalError("the ack of a peer has a broken version vector");
+  if (answer.others().retried().empty()) return ack;
+  ByteReader retried(answer.others().retried());
+  ack.others->retried = RetriedWrites::Decode(&retried);
+  if (!retried.AtEnd()) return absl::InternalError("the ack of a peer has a broken list of retried writes");
   return ack;
 }
 

@@ -134,6 +134,7 @@ void ToProto(VoteRequest request, v1::PeerCall* out) {
 
 void ToProto(ForwardRequest request, v1::PeerCall* out) {
   v1::ForwardCall* call = out->mutable_forward();
+  call->set_forwarded_before(request.request.forwarded_before);
   ClientRequestToProto(std::move(request.request), call->mutable_request());
   call->set_as_fallback(request.as_fallback);
 }
@@ -242,6 +243,7 @@ absl::StatusOr<PeerRequest> FromProto(v1::VoteCall* in) {
 absl::StatusOr<PeerRequest> FromProto(v1::ForwardCall* in) {
   ForwardRequest request;
   HENGE_ASSIGN_OR_RETURN(request.request, ClientRequestFromProto(in->mutable_request()));
+  request.request.forwarded_before = in->forwarded_before();
   request.as_fallback = in->as_fallback();
   return request;
 }

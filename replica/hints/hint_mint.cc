@@ -14,7 +14,8 @@
 namespace henge {
 namespace {
 
-// Upper bounds of what a mint adds to a record besides its value: the fields of the version, and entries of the vector.
+// Upper bounds of what a mint adds to a record besides its value: the fields of the version, and entries of the vector
+// and of the retried writes. Beyond those of the context, it adds one entry to the vector and two retried writes.
 constexpr size_t kVersionBytesMax = 96;
 constexpr size_t kEntryBytesMax = 40;
 
@@ -56,7 +57,7 @@ absl::Status HintKeeper::CheckMint(const MintCommand& command, MemberId target, 
   if (absl::Status disk = CheckDisk(shelf_.disk_class(), write); !disk.ok()) return disk;
   const HintKey key{target, command.key};
   const size_t object_bytes = base.EncodedSize() + command.mutation.value_bytes() + kVersionBytesMax +
-                              (command.context.vv.size() + 1) * kEntryBytesMax;
+                              (command.context.vv.size() + command.context.retried.size() + 3) * kEntryBytesMax;
   auto kept = targets.find(target);
   const uint64_t before = kept == targets.end() ? 0 : kept->second.bytes;
   return CheckRoom(static_cast<int64_t>(HintBytes(key, {}) + object_bytes) - static_cast<int64_t>(before));
@@ -92,7 +93,7 @@ void HintKeeper::MintNow(MintCommand command, MemberId target, uint32_t needed, 
   const HintKey key{target, command.key};
   const Era era = OldestEra(command.key.partition, targets);
   if (const Sibling* former = FindFormerMint(command, base); former != nullptr) {
-    // A retry mints nothing, but the version that it finds is kept for this target too (P8).
+    // The request mints nothing, but the version that it finds is kept for this target too (P8).
     std::string encoded = base.Encode();
     MintResult result = MintResultOf(base, former->dot, command.context, encoded, WallMs());
     result.found = true;

@@ -10,7 +10,8 @@ namespace henge {
 std::optional<int64_t> ReapPlaces::DueOf(const Object& object) {
   const std::vector<Sibling>& siblings = object.siblings();
   int64_t due_ms = 0;
-  if (object.vv().size() >= siblings.size() + kFoldEntriesMin) return due_ms;
+  const bool has_many_entries = object.vv().size() + object.retried().size() > kFoldEntriesMin;
+  if (has_many_entries && FoldableEntries(object) >= kFoldEntriesMin) return due_ms;
   for (const Sibling& sibling : siblings) {
     if (sibling.tombstone) continue;
     if (sibling.expires_at_ms == 0) return std::nullopt;

@@ -21,6 +21,12 @@ VersionVector EntriesWithSibling(const Object& object, Keep keep) {
   return kept;
 }
 
+// A version must keep its entry, which tells the attempt that made it (P62).
+RetriedWrites RetriedWithSibling(RetriedWrites retried, const Object& object) {
+  retried.KeepOnly([&object](const OpId& op_id) { return object.FindOp(op_id) != nullptr; });
+  return retried;
+}
+
 }  // namespace
 
 bool IsReapable(const Object& object, int64_t now_ms) {
@@ -31,11 +37,13 @@ bool IsReapable(const Object& object, int64_t now_ms) {
 }
 
 size_t FoldableEntries(const Object& object) {
-  return object.vv().size() - EntriesWithSibling(object, [](const Actor&) { return true; }).size();
+  const size_t actors = object.vv().size() - EntriesWithSibling(object, [](const Actor&) { return true; }).size();
+  return actors + object.retried().size() - RetriedWithSibling(object.retried(), object).size();
 }
 
 void Fold(Object* object) {
   ObjectBuilder::Vv(*object) = EntriesWithSibling(*object, [](const Actor&) { return true; });
+  ObjectBuilder::Retried(*object) = RetriedWithSibling(object->retried(), *object);
 }
 
 Object OwnPart(const Object& object, StoreId store, std::span<const Lifetime> lifetimes) {
@@ -51,6 +59,7 @@ Object OwnPart(const Object& object, StoreId store, std::span<const Lifetime> li
     if (own(sibling.dot.actor)) ObjectBuilder::Add(part, sibling);
   }
   ObjectBuilder::Vv(part) = EntriesWithSibling(object, own);
+  ObjectBuilder::Retried(part) = RetriedWithSibling(object.retried(), part);
   return part;
 }
 

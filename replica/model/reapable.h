@@ -19,7 +19,7 @@ inline constexpr int64_t kExpiryMarginMs = 60'000;
 // Whether no client can read anything of the record any more: each sibling is a tombstone, or has expired.
 bool IsReapable(const Object& object, int64_t now_ms);
 
-// The number of entries of the vector whose actors have no sibling.
+// The number of entries of the vector whose actors have no sibling, and of retried writes that have none.
 size_t FoldableEntries(const Object& object);
 // Drops those entries. Only within a round of reaping: to older copies, the versions that the entries stood for would
 // look new.

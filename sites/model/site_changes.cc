@@ -269,16 +269,17 @@ absl::Status ShareBucket(const SiteOrder& order, ShareId id, ClusterState* state
   // Raising the sites' release level keeps clusters of release 0.4 from joining, since they couldn't read a map with
   // tablets.
   if (share.tablets.is_ranged()) state->sites.level = std::max(state->sites.level, kLevelOfTablets);
-  // The level is also raised for a typed bucket that already has data. A site of release 0.5 couldn't read the records
+  // The level is also raised for a bucket that already has data. A site of an earlier release couldn't read the records
   // that were written to it since this cluster's upgrade.
-  if (share.typed && share.had_data && state->level >= kLevelOfLives && state->sites.level < kLevelOfLives) {
+  const ReleaseLevel of_records = share.typed ? kLevelOfLives : kLevelOfAttempts;
+  if (share.had_data && state->level >= of_records && state->sites.level < of_records) {
     if (!state->sites.Others().empty()) {
       return absl::FailedPreconditionError(absl::StrCat(
-          "the bucket \"", share.name, "\" may have records of release ", ReleaseOf(kLevelOfLives),
+          "the bucket \"", share.name, "\" may have records of release ", ReleaseOf(of_records),
           ", and not all sites are known to have that release: upgrade the others and finalize that, or if a site "
           "has only just joined, try again in a moment"));
     }
-    state->sites.level = kLevelOfLives;
+    state->sites.level = of_records;
   }
   Bucket& bucket = *std::ranges::find(state->buckets, order.bucket, &Bucket::name);
   bucket.share = id;

@@ -86,6 +86,7 @@ std::string WaysAroundMerge(const std::string& bucket) {
 Object WithOtherStores(const Object& object, ClusterId cluster, BucketId bucket) {
   const uint64_t seed = (kStoreSeed | bucket.value()) ^ cluster.value();
   Object renamed;
+  ObjectBuilder::Retried(renamed) = object.retried();
   for (const VersionVector::Entry& entry : object.vv().entries()) {
     ObjectBuilder::Vv(renamed).Raise(InOtherStore(entry.actor, seed), entry.counter);
   }

@@ -9,6 +9,7 @@
 #include "core/model/messages/key_state.h"
 #include "core/model/ring/cluster_state.h"
 #include "core/model/ring/slot.h"
+#include "core/model/versions/object_builder.h"
 #include "membership/model/agreement/paxos_acceptor.h"
 #include "membership/state/state_store.h"
 #include "node/shards/first_start.h"
@@ -41,6 +42,13 @@ Object SampleObject() {
   value.touched = value.hlc + 1;
   Sibling deleted{.dot = DotOf(2, 4), .tombstone = true, .hlc = value.hlc + 2};
   return ObjectOf({DotOf(1, 3), DotOf(2, 9)}, {value, deleted});
+}
+
+std::string SampleRetriedObject() {
+  Object object = SampleObject();
+  ObjectBuilder::Retried(object).Raise({5, 6}, {.of_client = 300, .of_forwarder = 1});
+  ObjectBuilder::Retried(object).Raise({1, 2}, kAfterAllAttempts);
+  return object.Encode();
 }
 
 // ---- records
@@ -369,6 +377,7 @@ absl::StatusOr<std::string> PlacesAgain(const std::string& bytes) {
 
 constexpr GoldenFormat kFormats[] = {
     {"object", [] { return SampleObject().Encode(); }, DecodeAndEncode<Object>},
+    {"retried-object", SampleRetriedObject, DecodeAndEncode<Object>},
     {"stored-record", SampleRecord, RecordAgain},
     {"storage-key", SampleStorageKey, StorageKeyAgain},
     {"record-hash", SampleRecordHash,

@@ -289,6 +289,11 @@ std::string SampleContextOfReceipt() {
   const Context context{.vv = VvOf({DotOf(1, 3)}), .hlc_max = 5, .own = DotOf(2, 9), .without_owner = true};
   return SealContext(context, ClusterId(9), BucketId(3), "key");
 }
+std::string SampleContextOfRetry() {
+  Context context{.vv = VvOf({DotOf(1, 3)}), .hlc_max = 5, .shown = ShownVersions{{{5, 6}, {7, 8}}, true}};
+  context.retried.Raise({5, 6}, {.of_client = 2});
+  return SealContext(context, ClusterId(9), BucketId(3), "key");
+}
 absl::StatusOr<std::string> ContextAgain(const std::string& bytes) {
   HENGE_ASSIGN_OR_RETURN(const Context context, OpenContext(bytes, ClusterId(9), BucketId(3), "key"));
   return SealContext(context, ClusterId(9), BucketId(3), "key");
@@ -418,6 +423,7 @@ constexpr GoldenFormat kFormats[] = {
     {"client-request", [] { return EncodeClientRequest(SampleClientRequest()); }, ClientRequestAgain},
     {"client-reply", [] { return EncodeClientReply(SampleClientReply()); }, ClientReplyAgain},
     {"context", SampleContext, ContextAgain},
+    {"context-of-retry", SampleContextOfRetry, ContextAgain},
     {"context-of-era", SampleContextOfEra, ContextAgain},
     {"scan-cursor", SampleCursor, CursorAgain},
     {"vote-call", Call<VoteCall>, CallAgain},

@@ -181,6 +181,7 @@ void World::AddNode(SimNodeOptions n) {
     if (show_) show_(line);
   });
   if (options_.typed.upgrades) nodes_.back()->Install({kLevelFirst, kLevelOfTerms});
+  if (options_.bug == PlantedBug::kForgottenAttempts) nodes_.back()->Install({kLevelFirst, kLevelOfReplacingWrites});
   const Duration apart = options_.clocks_apart / 2;
   if (apart > Duration(0)) nodes_.back()->JumpClock(random_.Split("clock", nodes_.size()).Between(-apart, apart));
 }
@@ -402,7 +403,9 @@ RunResult World::Run() {
   }
   if (!result_.violations.empty()) return result_;
   scheduler_.RunFor(milliseconds(20));
-  if (options_.replaces.clients > 0) AwaitNewestRelease(scheduler_, watch_, &result_.violations);
+  if (options_.replaces.clients > 0) {
+    AwaitNewestRelease(scheduler_, watch_, &result_.violations, nodes_.front()->installed().newest);
+  }
   if (sequenced_ != nullptr) sequenced_->Start(options_.duration, &result_.violations);
   if (typed_ != nullptr) typed_->Start(options_.duration);
   for (Workload* workload : Workloads()) workload->Start();

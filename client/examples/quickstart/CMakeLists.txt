@@ -4,7 +4,7 @@ project(henge_quickstart LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 
-find_package(henge 0.6 REQUIRED)
+find_package(henge 0.7 REQUIRED)
 
 add_executable(quickstart quickstart.cc)
 target_link_libraries(quickstart PRIVATE henge::client)

@@ -143,7 +143,7 @@ struct WriteCondition {
   // From a read or a write of the key. A key without a value has version 0.
   static WriteCondition Version(uint64_t version) { return {version, std::nullopt}; }
   static WriteCondition Value(std::string value) { return {0, std::move(value)}; }
-  // Nobody has written the key since the read that returned `context`. The key may have had no value then.
+  // Nobody has written the key since the read or write that returned `context`. The key may have had no value then.
   static WriteCondition Unchanged(std::string context) { return {0, std::nullopt, std::move(context)}; }
 
   uint64_t version = 0;
@@ -279,7 +279,7 @@ class Client {
   // Replaces what `context` covers. Without a context it replaces what the key holds, which is all that a read would
   // show. If too few owners are in reach, a sloppy put is made all the same (Facts::partial). A put with a context
   // fails with FAILED_PRECONDITION if the key has too many other versions. In a linearizable bucket it is a
-  // compare-and-set.
+  // compare-and-set. A typed bucket ignores the context: use PutIf there.
   WriteResult Put(std::string_view key, std::string_view value, std::string_view context = {},
                   CallOptions options = {});
   // As Put. Without a context it needs an owner of the key: otherwise their values would come back.
@@ -292,9 +292,11 @@ class Client {
   // As Touch: the values never expire.
   WriteResult Persist(std::string_view key, CallOptions options = {});
 
-  // ABORTED if the condition doesn't hold; in a linearizable bucket WriteResult::present then shows the key. Each call
-  // takes effect at most once, however often the client retries it. In a sloppy bucket the condition is checked against
-  // a majority of the owners while one is in reach (Facts::leased), and otherwise against those that are.
+  // ABORTED if the condition doesn't hold; in a linearizable bucket WriteResult::present then shows the key. In a
+  // versioned bucket the outcome is then kUnknown if an earlier attempt got no answer, since its version may turn up.
+  // Each call takes effect at most once, however often the client retries it. In a sloppy bucket the condition is
+  // checked against a majority of the owners while one is in reach (Facts::leased), and otherwise against those that
+  // are.
   WriteResult PutIf(std::string_view key, std::string_view value, WriteCondition condition, CallOptions options = {});
   WriteResult DeleteIf(std::string_view key, WriteCondition condition, CallOptions options = {});
   // Adds to a value that is a decimal integer; see WriteResult::number. A key without a value counts as 0, and only
@@ -345,11 +347,10 @@ class Client {
   // - In a strict bucket exactly once, whatever fails. All writers of the key must use Update, with the
   //   default quorums or larger ones. The same holds for strict quorums, if all writers use them.
   // - In a sloppy bucket exactly once while a majority of the key's owners is in reach (Facts::leased). Clients that
-  // are
-  //   served by different sides of a failure write siblings. Each change is in one of them, and `resolver` has to keep
-  //   them all. Without a resolver, a change is lost if `fn` ignores the value that it is in.
-  //   After such a failure, `fn` may also get a value that has its change already. So make changes that count once even
-  //   if they are made twice: add an item with an id of its own, not 1 to a sum.
+  //   are served by different sides of a failure write siblings. Each change is in one of them, and `resolver` has to
+  //   keep them all. Without a resolver, a change is lost if `fn` ignores the value that it is in. After such a
+  //   failure, `fn` may also get a value that has its change already. So make changes that count once even if they are
+  //   made twice: add an item with an id of its own, not 1 to a sum.
   //
   // With Outcome::kUnknown the change is there once or not at all.
   WriteResult Update(std::string_view key, UpdateFunction fn, Resolver resolver = nullptr, CallOptions options = {});

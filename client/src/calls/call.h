@@ -16,16 +16,13 @@
 #include "client/src/calls/steady_time.h"
 #include "core/base/ids.h"
 #include "core/model/messages/client_op.h"
+#include "core/model/versions/context.h"
 #include "henge/client.h"
 
 namespace henge::sdk {
 
 using ReadDone = std::function<void(absl::StatusOr<ReadResult>)>;
 using WriteDone = std::function<void(WriteResult)>;
-
-// Stands in for a context that covers no version, where a node returns an empty one. A put would take that
-// for the wish to replace all values (P52).
-inline constexpr std::string_view kCoversNothing{"\0", 1};
 
 struct Lane;  // client/src/calls/lanes.h
 
@@ -43,11 +40,14 @@ struct Call {
   // Of the read before a put: end it if no owner is in reach and the stand-ins hold nothing. The put goes on blind
   // (P14).
   bool may_give_way = false;
-  bool if_unchanged = false;   // of a mutation: only if the context covers all versions
-  bool needs_context = false;  // the user's condition names one
-  bool replace = false;        // of a put or a delete: the node replaces all that the key holds (P50)
-  uint32_t sites = 0;          // of a mutation: other sites that the reply waits for
-  bool asks_others = false;    // another node is connected, and gets the next attempt
+  bool if_unchanged = false;    // of a mutation: only if the context covers all versions
+  bool needs_context = false;   // the user's condition names one
+  bool replace = false;         // of a put or a delete: the node replaces all that the key holds (P50)
+  uint32_t sites = 0;           // of a mutation: other sites that the reply waits for
+  bool asks_others = false;     // another node is connected, and gets the next attempt
+  bool wants_majority = false;  // another owner is left to ask, if this node is cut off (P66)
+  OpId supersedes;              // of an update's write: its earlier write whose outcome is unknown
+  bool* may_redo = nullptr;     // of an update's write: where to put v1::Reply::may_redo
 
   // For linearizable buckets, as in v1::Request.
   KeyCondition condition = KeyCondition::kNone;
@@ -62,6 +62,7 @@ struct Call {
   SteadyTime valid_until;      // of a mutation: from then on that node refuses to begin it (P8)
   int attempts = 0;            // counts those that found no connection, too
   int moves = 0;               // attempts that ended because their node needed too long
+  int passed_on = 0;           // attempts with `wants_majority` that a node has refused
   int tokens = 0;              // of the retry quota, that the last attempt took
   bool maybe_applied = false;  // an attempt's outcome is unknown: later ones are flagged as retries (P8)
   absl::Status doubt;          // the error of the last attempt whose outcome is unknown

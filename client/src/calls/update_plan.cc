@@ -65,6 +65,21 @@ UpdatePlan::Next UpdatePlan::Fail(absl::Status status, Outcome outcome) {
   return End(std::move(result));
 }
 
+UpdatePlan::Next UpdatePlan::EndWithoutChange(ReadResult read) {
+  if (written_.has_value()) return End(*std::move(written_));
+  if (!doubtful_op_.IsNone()) {
+    return Fail(absl::AbortedError("the function now leaves the key as it is, but no answer came to the write of its "
+                                   "earlier change, which may still turn up: read the key"),
+                Outcome::kUnknown);
+  }
+  WriteResult result;
+  result.outcome = Outcome::kNotApplied;
+  result.siblings = static_cast<uint32_t>(read.values.size());
+  result.context = std::move(read.context);
+  result.facts = read.facts;
+  return End(std::move(result));
+}
+
 absl::Status UpdatePlan::Resolve(ReadResult& read) const {
   absl::StatusOr<std::string> value = resolver_(read.values);
   if (!value.ok()) return value.status();
@@ -142,15 +157,7 @@ UpdatePlan::Next UpdatePlan::OnRead(absl::StatusOr<ReadResult> read, uint32_t ow
   }
   const bool merges_only = stays || (written_.has_value() && resolver_ != nullptr);
   change_ = merges_only ? Change::Write(read->values.front()) : function_(*read);
-  if (change_.kind == Change::Kind::kNothing) {
-    if (written_.has_value()) return End(*std::move(written_));
-    WriteResult result;
-    result.outcome = Outcome::kNotApplied;
-    result.siblings = static_cast<uint32_t>(read->values.size());
-    result.context = std::move(read->context);
-    result.facts = read->facts;
-    return End(std::move(result));
-  }
+  if (change_.kind == Change::Kind::kNothing) return EndWithoutChange(*std::move(read));
   write_begun_ = now;
   context_ = std::move(read->context);
   keeps_expiry_ = !change_.expires_at.has_value() && (merges_only || !chosen_.made());
@@ -164,11 +171,15 @@ UpdatePlan::Next UpdatePlan::OnRead(absl::StatusOr<ReadResult> read, uint32_t ow
   return Next::kWrite;
 }
 
-UpdatePlan::Next UpdatePlan::OnWritten(const OpId& op, WriteResult result, SteadyTime now) {
+UpdatePlan::Next UpdatePlan::OnWritten(const OpId& op, WriteResult result, SteadyTime now, bool may_redo) {
   ended_at_ = now;
-  if (absl::IsAborted(result.status) && result.outcome == Outcome::kNotApplied) {
+  const bool is_unwritten = !written_.has_value() && doubtful_op_.IsNone();
+  const bool redoes = may_redo && is_unwritten;
+  if (absl::IsAborted(result.status) && (result.outcome == Outcome::kNotApplied || redoes)) {
     ++collisions_;
-    if (!written_.has_value() && result.facts.attempts > 1) {
+    if (redoes) doubtful_op_ = op;
+    // Nodes before release 0.7 call a retry "not applied" although an earlier attempt may have made a version.
+    if (redoes || (is_unwritten && result.facts.attempts > 1)) {
       written_op_ = op;
       unseen_at_ = write_begun_;
     }

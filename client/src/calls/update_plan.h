@@ -15,7 +15,9 @@
 //   If that took long, somebody may have gone on with the newer version alone: then the outcome is unknown.
 //
 // A node may make a version, stall, and send it on only later. Another node has refused the write meanwhile. So the
-// plan goes on looking for that version. If it comes to light, the change is made, and is not made again.
+// plan goes on looking for that version. If it comes to light, the change is made, and is not made again. Otherwise the
+// next write supersedes it, so that it can't turn up after the update has ended (P62). A write supersedes only one
+// other, so a second refusal of this kind ends the update as unknown.
 //
 // Without a lease this is no consensus. If others build on a version before its writer knows that it has a rival, that
 // version may still be taken back with their changes. tests/unit/client/update_model_test.cc measures how often.
@@ -40,8 +42,8 @@ class UpdatePlan {
 
   // It begins with a read. `own` is the place, from 1, of the value that the mutation sought() has written; 0 = none.
   Next OnRead(absl::StatusOr<ReadResult> read, uint32_t own, SteadyTime now);
-  // `op` is the id of the write that has ended with `result`.
-  Next OnWritten(const OpId& op, WriteResult result, SteadyTime now);
+  // `op` is the id of the write that has ended with `result`. `may_redo` is that of the node's reply.
+  Next OnWritten(const OpId& op, WriteResult result, SteadyTime now, bool may_redo = false);
   // The deadline has passed before the next step.
   void OnTimeout();
 
@@ -53,6 +55,7 @@ class UpdatePlan {
   // For a write.
   const Change& change() const { return change_; }
   const std::string& context() const { return context_; }
+  const OpId& superseded() const { return doubtful_op_; }
   Expiry expires_at() const { return expiry_.expires_at; }
   std::optional<Millis> ttl() const { return expiry_.ttl; }
 
@@ -71,6 +74,8 @@ class UpdatePlan {
 
   Next End(WriteResult result);
   Next Fail(absl::Status status, Outcome outcome);
+  // The function has left the key as `read` shows it.
+  Next EndWithoutChange(ReadResult read);
   // Of a plan that fails now. A write that was refused may still come to light.
   Outcome OutcomeSoFar() const { return written_op_.IsNone() ? Outcome::kNotApplied : Outcome::kUnknown; }
   // Whether the last write had a lease, although others may write the key without one.
@@ -99,6 +104,7 @@ class UpdatePlan {
   // The last write of this plan that was applied and stood beside other versions.
   std::optional<WriteResult> written_;
   OpId written_op_;                       // its id, or that of a refused write that may still come to light
+  OpId doubtful_op_;                      // a refused write whose earlier attempt may have made a version
   SteadyTime left_out_after_;             // from then on others may have replaced the versions without this change
   std::optional<SteadyTime> settled_by_;  // until then others may resolve the versions that are there
   std::string awaited_;                   // the context of those versions

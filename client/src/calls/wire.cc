@@ -55,6 +55,7 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
   request->set_op(static_cast<v1::Op>(call.op));
   if (call.bucket != "default") request->set_bucket(call.bucket);
   request->set_key(call.key);
+  // Nodes before release 0.7 don't know the context that covers nothing.
   const bool is_blind = call.op == ClientOp::kPut && call.context == kCoversNothing;
   if (!call.context.empty() && !is_blind) request->set_context(call.context);
   request->set_op_id_high(call.op_id.high);
@@ -62,6 +63,9 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
   if (call.is_mutation()) {
     if (!call.value.empty()) request->set_value(call.value);
     request->set_retry(call.maybe_applied);
+    request->set_attempt(static_cast<uint32_t>(call.attempts));
+    request->set_supersedes_high(call.supersedes.high);
+    request->set_supersedes_low(call.supersedes.low);
     request->set_sites(call.sites);
     request->set_if_unchanged(call.if_unchanged);
     request->set_replace(call.replace);
@@ -78,6 +82,7 @@ void FillRequest(const Call& call, SteadyTime now, v1::Request* request) {
   if (call.quorum.replicas != 0) request->set_quorum(call.quorum.replicas);
   if (call.quorum.strict) request->set_mode(v1::QUORUM_MODE_STRICT);
   request->set_asks_others(call.asks_others);
+  request->set_wants_majority(call.wants_majority);
   auto budget = std::chrono::duration_cast<std::chrono::microseconds>(ServerBudget(call.deadline - now)).count();
   request->set_budget_us(static_cast<uint64_t>(std::max<int64_t>(budget, 1)));
 }

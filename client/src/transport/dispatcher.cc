@@ -14,6 +14,9 @@ namespace {
 // A call that finds no token in the retry quota asks again after about this long.
 constexpr SteadyDuration kQuotaPause = std::chrono::milliseconds(50);
 
+// So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches.
+constexpr int kPassedOnMax = 3;
+
 absl::Status Cancelled() { return absl::CancelledError("the client was closed while the call was in flight"); }
 
 void NoteTried(Call& call, const Connection* connection) {
@@ -25,6 +28,7 @@ void NoteTried(Call& call, const Connection* connection) {
 void ForgetTried(Call& call) {
   call.tried.fill(nullptr);
   call.tried_last = nullptr;
+  call.passed_on = 0;
 }
 
 // The error that the user sees: it tells the number of attempts.
@@ -72,6 +76,7 @@ bool MayUndoLaterWrites(const Call& call, const RingPtr& ring) {
 WriteResult ReceiptOf(const Call& call, v1::Reply& reply) {
   WriteResult result = TakeWriteResult(reply, call.attempts);
   result.blind = call.replace && result.facts.without_owner;
+  // Before cluster version 0.7 a context that covers nothing is empty. A put would take it for the wish to replace all.
   const bool is_versioned = !result.facts.linearizable && !result.facts.typed;
   if (is_versioned && result.context.empty()) result.context = kCoversNothing;
   return result;
@@ -198,6 +203,7 @@ Connection* Dispatcher::Attempt(IoLoop& loop, CallPtr call, const RingView& view
     if (connection == nullptr || closed_.load(std::memory_order_relaxed)) break;
     NoteTried(*call, connection);
     call->asks_others = view.HasOther(*connection);
+    call->wants_majority = call->passed_on < kPassedOnMax && view.HasUntriedOwner(*call, now);
     if (connection->Send(call, now, when)) return connection;
   }
   if (closed_.load()) {
@@ -253,8 +259,9 @@ void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
   if (!failure.read && !refused) call->facts = FactsOf(reply.facts(), call->attempts);
   // The node needed longer than the attempt had (Request.valid_until_us). It may call a refused retry "unknown".
   if (failure.code == absl::StatusCode::kDeadlineExceeded) ++call->moves;
-  // A node that finds the key changed speaks for the earlier attempts, too.
   if (failure.code == absl::StatusCode::kAborted && not_applied) ForgetDoubt(*call);
+  if (call->may_redo != nullptr) *call->may_redo = reply.may_redo();
+  if (call->wants_majority && failure.did_nothing && failure.code == absl::StatusCode::kUnavailable) ++call->passed_on;
   // A node with an older cluster state may refuse what another one serves, such as a call to a new bucket.
   const bool behind = reply.facts().state_version() != 0 && reply.facts().state_version() < topology_->known_version();
   if (failure.did_nothing && behind && IsRefusal(failure.code)) failure.code = absl::StatusCode::kUnavailable;

@@ -96,6 +96,20 @@ bool RingView::HasOther(const Connection& than) const {
                      [&than](const auto& connection) { return connection.get() != &than && connection->ready(); });
 }
 
+bool RingView::HasUntriedOwner(const Call& call, SteadyTime now) const {
+  if (ring_ == nullptr) return false;
+  const auto is_left = [&](const Connection* connection) {
+    return connection->Serves(now) && !WasTried(call, connection);
+  };
+  bool has_all_owners = true;
+  for (MemberId owner : ring_->Owners(PartitionOfCall(call))) {
+    const Connection* const connection = FindMember(owner);
+    if (connection != nullptr && is_left(connection)) return true;
+    has_all_owners = has_all_owners && connection != nullptr;
+  }
+  return !has_all_owners && std::ranges::any_of(all_, [&](const auto& other) { return is_left(other.get()); });
+}
+
 std::vector<std::string> RingView::OwnersNotConnected(const Call& call) const {
   std::vector<std::string> names;
   if (ring_ == nullptr) return names;

@@ -52,7 +52,7 @@ struct ClientRequest {
   // Mutations: none = the node makes one (no retry protection). kGet: the mutation whose value the reply marks.
   OpId op_id;
   bool retry = false;         // the client has sent this op_id before (P8)
-  bool if_unchanged = false;  // mutations: refuse with ABORTED if the key has a version that `context` doesn't cover
+  bool if_unchanged = false;  // mutations: refuse with ABORTED if the key has changed since `context` (P65)
   // kPut, kTouch: when the value expires. At most one of the two is given; with neither the bucket's TTL holds.
   int64_t expires_at_ms = 0;       // Unix time; 0 = not given
   std::optional<uint64_t> ttl_ms;  // from the mint on, by the coordinator's clock; 0 = never
@@ -83,6 +83,13 @@ struct ClientRequest {
   MonotonicTime ready_at = {};
   // A put or a delete without a context replaces all that the key holds (P50). Such a delete does so in any case.
   bool replace = false;
+  // As in henge.v1.Request.
+  uint32_t attempt = 0;
+  OpId supersedes = {};
+  bool keeps_unseen = false;
+  bool wants_majority = false;
+  // Of a forwarded retry: how many nodes the forwarding node has asked before (P62).
+  uint32_t forwarded_before = 0;
 };
 
 // Whether the request replaces versions that its client has not named.
@@ -133,6 +140,7 @@ struct ClientReply {
   ReplyFacts facts;
   uint64_t version = 0;  // linearizable buckets, as in henge.v1.Reply
   int64_t number = 0;
+  bool may_redo = false;  // as in henge.v1.Reply
 };
 
 // ---- Peer requests

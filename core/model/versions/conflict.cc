@@ -20,11 +20,23 @@ bool WrittenBefore(const Sibling& a, const Sibling& b) {
   return order(a) < order(b);
 }
 
+// P62: whether the version of `loser` gives way whatever its stamp is, because `winner` knows a later attempt of its
+// write. It doesn't give way to a version that it has beaten before, which a write in between may have replaced.
+bool Overrules(const Object& winner, const Object& loser) {
+  if (winner.siblings().size() != 1 || loser.siblings().size() != 1) return false;
+  return loser.IsOverruled(loser.siblings()[0], winner.retried()) && !loser.vv().Covers(winner.siblings()[0].dot);
+}
+
 // The version vector discards nothing here: it may cover the very version that must win.
 bool MergeLastWriter(Object* into, Object from) {
   if (RecordIncludes(ConflictPolicy::kLastWriterWins, *into, from)) return false;
+  const bool into_wins = Overrules(*into, from);
+  const bool from_wins = Overrules(from, *into);
+  // If each overrules the other, the stamps decide, so that a version is left.
+  if (into_wins != from_wins) ObjectBuilder::Siblings(into_wins ? from : *into).clear();
   std::vector<Sibling>& siblings = ObjectBuilder::Siblings(*into);
   for (Sibling& sibling : ObjectBuilder::Siblings(from)) siblings.push_back(std::move(sibling));
+  ObjectBuilder::Retried(*into).Join(from.retried());
   ObjectBuilder::Vv(*into).Join(from.vv());
   Resolve(ConflictPolicy::kLastWriterWins, into);
   return true;
@@ -45,7 +57,9 @@ bool Resolve(ConflictPolicy policy, Object* object) {
 bool RecordIncludes(ConflictPolicy policy, const Object& object, const Object& other) {
   if (policy == ConflictPolicy::kSiblings) return object.Includes(other);
   if (object.siblings().size() > 1 || !object.vv().Covers(other.vv())) return false;
+  if (!object.retried().Covers(other.retried())) return false;
   if (object.siblings().empty()) return other.siblings().empty();
+  if (Overrules(object, other)) return true;
   const Sibling& kept = object.siblings()[0];
   return std::none_of(other.siblings().begin(), other.siblings().end(),
                       [&kept](const Sibling& sibling) { return WrittenBefore(kept, sibling); });

@@ -18,7 +18,9 @@ enum class ConflictPolicy : uint8_t {
 };
 
 // Joins `from` into `into`; returns whether `into` changed. Under each policy this is commutative, associative,
-// idempotent and canonical, and a record with a version never becomes one without (P1, P9).
+// idempotent and canonical, and a record with a version never becomes one without (P1, P9). The one
+// exception is a last writer's version that a retry overrules (P62). The order of merges then decides whether the
+// concurrent versions that it has beaten count, but the replicas still agree in the end.
 bool MergeRecord(ConflictPolicy policy, Object* into, Object from);
 
 // Whether MergeRecord(policy, &object, other) would change nothing.

@@ -9,11 +9,27 @@
 #include <string>
 #include <string_view>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
+#include "core/model/versions/retried_writes.h"
 #include "core/model/versions/version_vector.h"
 
 namespace henge {
+
+// The context that covers no version, whatever the key is. A client gets it where it has seen nothing of the key, since
+// an empty one would read as the wish to replace all values (P52). It is never opened: a request with it has none.
+inline constexpr std::string_view kCoversNothing{"\0", 1};
+
+// What the key held when a client got its context (P65).
+struct ShownVersions {
+  // The writes that made the versions, also deleted and expired ones. They ascend, and none stands twice.
+  absl::InlinedVector<OpId, 1> writes;
+  bool has_value = false;  // one of the versions was live
+
+  bool Has(const OpId& op_id) const;
+  bool operator==(const ShownVersions&) const = default;
+};
 
 struct Context {
   VersionVector vv;
@@ -25,11 +41,13 @@ struct Context {
   std::optional<Dot> own = {};
   // No owner has shown the client what the key holds. A delete with this context must then reach one (P53).
   bool without_owner = false;
+  RetriedWrites retried = {};               // as the record listed them (P62)
+  std::optional<ShownVersions> shown = {};  // none in the contexts of cluster versions before 0.7
 
   bool operator==(const Context&) const = default;
 };
 
-// OpenContext takes the result back. A vector that is too long for that gives the empty context.
+// OpenContext takes the result back. A vector that is too long for that gives the empty string.
 std::string SealContext(const Context& context, ClusterId cluster, BucketId bucket, std::string_view key);
 
 // INVALID_ARGUMENT, saying which of these it was: too long, truncated or corrupt, of another cluster, of another key.

@@ -41,7 +41,7 @@ bool HasOlderExpiry(const Sibling& a, const Sibling& b) {
 }
 
 bool Object::Includes(const Object& other) const {
-  if (!vv_.Covers(other.vv_)) return false;
+  if (!vv_.Covers(other.vv_) || !retried_.Covers(other.retried_)) return false;
   // Every sibling of `other` must be here, or be superseded by what this knows.
   auto mine = siblings_.begin();
   for (const Sibling& sibling : other.siblings_) {
@@ -77,10 +77,14 @@ void Object::MergeSiblings(Object& other) {
   const auto theirs_end = other.siblings_.end();
   while (mine != mine_end || theirs != theirs_end) {
     if (theirs == theirs_end || (mine != mine_end && mine->dot < theirs->dot)) {
-      if (!covered_by_other.Covers(mine->dot)) merged.push_back(std::move(*mine));
+      if (!covered_by_other.Covers(mine->dot) && !IsOverruled(*mine, other.retried_)) {
+        merged.push_back(std::move(*mine));
+      }
       ++mine;
     } else if (mine == mine_end || theirs->dot < mine->dot) {
-      if (!covered_by_this.Covers(theirs->dot)) merged.push_back(std::move(*theirs));
+      if (!covered_by_this.Covers(theirs->dot) && !other.IsOverruled(*theirs, retried_)) {
+        merged.push_back(std::move(*theirs));
+      }
       ++theirs;
     } else {
       const Dot dot = mine->dot;
@@ -104,12 +108,13 @@ void Object::MergeSiblings(Object& other) {
 
 bool Object::Merge(Object other) {
   if (Includes(other)) return false;
-  if (vv_.empty()) {
+  if (vv_.empty() && retried_.empty()) {
     *this = std::move(other);
     return true;
   }
   MergeSiblings(other);
   vv_.Join(other.vv_);
+  retried_.Join(other.retried_);
   return true;
 }
 
@@ -146,6 +151,18 @@ void ObjectBuilder::Supersede(Object& object, const VersionVector& vv) {
   CoverCursor covered(vv);
   std::erase_if(object.siblings_, [&covered](const Sibling& sibling) { return covered.Covers(sibling.dot); });
   object.vv_.Join(vv);
+}
+
+void ObjectBuilder::Overrule(Object& object, const RetriedWrites& known) {
+  if (known.empty()) return;
+  std::erase_if(object.siblings_, [&](const Sibling& sibling) { return object.IsOverruled(sibling, known); });
+  object.retried_.Join(known);
+}
+
+void ObjectBuilder::Overrule(Object& object, const OpId& op_id, AttemptNumber attempt) {
+  if (op_id.IsNone() || attempt <= object.retried_.AttemptOf(op_id)) return;
+  std::erase_if(object.siblings_, [&op_id](const Sibling& sibling) { return sibling.op_id == op_id; });
+  object.retried_.Raise(op_id, attempt);
 }
 
 }  // namespace henge

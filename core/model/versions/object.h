@@ -6,7 +6,8 @@
 // Invariants of every Object that left Decode, Merge or MintVersion:
 //   1. the context (version vector) covers every sibling's dot;
 //   2. siblings are sorted by (dot, payload); no two are the same version;
-//   3. two siblings under one dot exist only after a dot collision, which is counted and alarmed, never resolved.
+//   3. two siblings under one dot exist only after a dot collision, which is counted and alarmed, never resolved;
+//   4. no sibling belongs to an earlier attempt of its write than the one that `retried` lists (P62).
 //
 // The expiry of a version is a last-writer register inside it: Merge keeps the one that was set last (P41).
 #pragma once
@@ -20,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/model/versions/dot.h"
+#include "core/model/versions/retried_writes.h"
 #include "core/model/versions/version_vector.h"
 
 namespace henge {
@@ -68,6 +70,7 @@ class Object {
   bool Includes(const Object& other) const;
 
   const VersionVector& vv() const { return vv_; }
+  const RetriedWrites& retried() const { return retried_; }
   const std::vector<Sibling>& siblings() const { return siblings_; }
   bool empty() const { return vv_.empty(); }
 
@@ -77,6 +80,10 @@ class Object {
   bool HasLiveValue(int64_t now_ms) const;
   // The sibling that mutation `op_id` made, or null.
   const Sibling* FindOp(const OpId& op_id) const;
+  // Whether `known` lists a later attempt of the write that made `sibling`, a version of this object (P62).
+  bool IsOverruled(const Sibling& sibling, const RetriedWrites& known) const {
+    return !known.empty() && known.AttemptOf(sibling.op_id) > retried_.AttemptOf(sibling.op_id);
+  }
   // The greatest hybrid clock stamp among the siblings; 0 if none.
   uint64_t MaxHlc() const;
 
@@ -88,6 +95,7 @@ class Object {
   void MergeSiblings(Object& other);  // moves them out of `other`
 
   VersionVector vv_;
+  RetriedWrites retried_;
   std::vector<Sibling> siblings_;
 };
 

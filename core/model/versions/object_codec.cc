@@ -13,6 +13,8 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kObjectVersion = 1;
+// Also lists retried writes. An object without any keeps the first format.
+constexpr uint8_t kObjectVersionWithRetries = 2;
 
 constexpr uint8_t kTombstone = 1;
 constexpr uint8_t kExpires = 2;
@@ -99,6 +101,7 @@ absl::Status NotAnObject(const char* why) {
 
 size_t Object::EncodedSize() const {
   size_t size = 1 + EncodedVvSize(vv_) + VarintSize(siblings_.size());
+  if (!retried_.empty()) size += retried_.EncodedSize();
   ActorCursor actors(vv_.entries());
   for (const Sibling& sibling : siblings_) {
     const uint8_t flags = FlagsOf(sibling);
@@ -113,8 +116,9 @@ size_t Object::EncodedSize() const {
 
 void Object::EncodeTo(std::string* out) const {
   out->reserve(out->size() + EncodedSize());
-  out->push_back(static_cast<char>(kObjectVersion));
+  out->push_back(static_cast<char>(retried_.empty() ? kObjectVersion : kObjectVersionWithRetries));
   EncodeVv(vv_, out);
+  if (!retried_.empty()) retried_.EncodeTo(out);
   char buffer[kSiblingHeaderBytesMax];
   out->append(buffer, PutVarint(buffer, siblings_.size()) - buffer);
   ActorCursor actors(vv_.entries());
@@ -132,10 +136,17 @@ std::string Object::Encode() const {
 
 absl::StatusOr<Object> Object::Decode(std::string_view bytes) {
   ByteReader in(bytes);
-  if (in.Byte() != kObjectVersion) return NotAnObject(bytes.empty() ? "empty" : "unknown format version");
+  const uint8_t version = in.Byte();
+  if (version != kObjectVersion && version != kObjectVersionWithRetries) {
+    return NotAnObject(bytes.empty() ? "empty" : "unknown format version");
+  }
   Object object;
   object.vv_ = DecodeVv(&in);
   if (!in.ok()) return NotAnObject("its version vector is truncated or not canonical");
+  if (version == kObjectVersionWithRetries) {
+    object.retried_ = RetriedWrites::Decode(&in);
+    if (object.retried_.empty()) return NotAnObject("its list of retried writes is truncated or not canonical");
+  }
   const size_t count = in.Count(kSiblingBytesMin);
   object.siblings_.reserve(count);
   for (size_t i = 0; i < count; ++i) {

@@ -34,11 +34,25 @@ std::vector<int64_t> ExpiriesOf(const VisibleSiblings& visible) {
   return expiries;
 }
 
-Context ReadContext(const Object& object) { return {object.vv(), object.MaxHlc()}; }
+Context ReadContext(const Object& object) {
+  return {.vv = object.vv(), .hlc_max = object.MaxHlc(), .retried = object.retried()};
+}
+
+Context ContextOfReply(const Object& object, int64_t now_ms) {
+  Context context = ReadContext(object);
+  ShownVersions& shown = context.shown.emplace();
+  shown.has_value = object.HasLiveValue(now_ms);
+  for (const Sibling& sibling : object.siblings()) {
+    if (sibling.op_id.IsNone() || shown.Has(sibling.op_id)) continue;
+    shown.writes.insert(std::ranges::lower_bound(shown.writes, sibling.op_id), sibling.op_id);
+  }
+  return context;
+}
 
 std::optional<Context> WriteContext(const Object& object, const Context& client, const Dot& dot) {
   Context next = client;
   next.own.reset();
+  next.shown.reset();
   next.vv.Raise(dot.actor, dot.counter);
   for (const Sibling& sibling : object.siblings()) {
     if (sibling.dot == dot) {
@@ -52,6 +66,7 @@ std::optional<Context> WriteContext(const Object& object, const Context& client,
 
 Context ContextWithOwn(Context client, const Dot& dot) {
   client.own = dot;
+  client.shown.reset();
   return client;
 }
 
@@ -68,10 +83,22 @@ std::optional<Context> OtherVersions(const Object& object, const OpId& op_id, Co
   return ReadContext(object);
 }
 
-bool HasUnseen(const Object& object, const VersionVector& seen) {
-  return std::any_of(object.siblings().begin(), object.siblings().end(),
-                     [&](const Sibling& sibling) { return !seen.Covers(sibling.dot); });
+bool HasChanged(const Object& object, const Context& seen, int64_t now_ms, const OpId& op_id) {
+  bool has_dead_news = false;
+  for (const Sibling& sibling : object.siblings()) {
+    if (seen.vv.Covers(sibling.dot) || seen.own == sibling.dot || object.IsOverruled(sibling, seen.retried)) continue;
+    if (!op_id.IsNone() && sibling.op_id == op_id) continue;
+    if (seen.shown.has_value() && seen.shown->Has(sibling.op_id)) continue;
+    if (sibling.IsLiveAt(now_ms)) return true;
+    has_dead_news = true;
+  }
+  if (!has_dead_news) return false;
+  if (!seen.shown.has_value() || seen.shown->writes.empty()) return true;
+  const auto is_gone = [&object](const OpId& shown) { return object.FindOp(shown) == nullptr; };
+  return std::ranges::any_of(seen.shown->writes, is_gone);
 }
+
+bool HasLostValue(const Context& seen) { return seen.shown.has_value() ? seen.shown->has_value : !seen.vv.empty(); }
 
 absl::Status ChangedError() {
   return absl::AbortedError(

@@ -26,8 +26,11 @@ VisibleSiblings VisibleAt(const Object& object, int64_t now_ms);
 // When each of `visible` expires, 0 = never. Empty if none does.
 std::vector<int64_t> ExpiriesOf(const VisibleSiblings& visible);
 
-// The context of a reply to a read: all that `object` knows.
+// The context that covers all that `object` knows.
 Context ReadContext(const Object& object);
+
+// The context of a reply to a read at `now_ms`: as ReadContext, and it says what the client was shown (P65).
+Context ContextOfReply(const Object& object, int64_t now_ms);
 
 // The context of a reply to a write: `client` joined with the new version `dot`. None if that would cover a value in
 // `object` that the client has not seen: its next write would remove that value.
@@ -40,8 +43,14 @@ Context ContextWithOwn(Context client, const Dot& dot);
 // to replace (P50). `object` must cover the version of that write.
 std::optional<Context> OtherVersions(const Object& object, const OpId& op_id, ConflictPolicy conflict);
 
-// Whether `object` has a version, deleted or not, that `seen` does not cover.
-bool HasUnseen(const Object& object, const VersionVector& seen);
+// Whether somebody has written the key since its client got the context `seen` (P65). A version that the context
+// doesn't cover is a change, with these exceptions:
+// - It was made by another attempt of a write that the client has seen, or of the client's own write `op_id`.
+// - It is deleted or expired, and all that the client has seen still stands beside it.
+bool HasChanged(const Object& object, const Context& seen, int64_t now_ms, const OpId& op_id = {});
+
+// Whether a key that has no record any more has changed since its client got the context `seen`.
+bool HasLostValue(const Context& seen);
 
 // ABORTED: a mutation was to be applied only if the key has no version that its client has not seen.
 absl::Status ChangedError();

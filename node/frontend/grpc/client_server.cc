@@ -14,6 +14,7 @@
 #include "henge/v1/client.grpc.pb.h"
 #include "node/frontend/common/shard_batch.h"
 #include "node/frontend/grpc/blocking_call.h"
+#include "node/frontend/grpc/call_clock.h"
 #include "node/frontend/grpc/client_commands.h"
 #include "node/frontend/grpc/client_range.h"
 #include "node/frontend/grpc/client_watch.h"
@@ -424,18 +425,21 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     message.set_budget_us(BudgetOf(*context, request->budget_us()));
     ClientIdentity client(ProofOf(*context), "unary");
     const Caller& caller = client.By(server_.node_.door());
-    const absl::StatusOr<Visit> visit = server_.Enter(*context, caller);
+    const absl::Status on_own_clock = clock_.Check(message);
+    const absl::StatusOr<Visit> visit = on_own_clock.ok() ? server_.Enter(*context, caller) : on_own_clock;
     absl::StatusOr<Pass<ClientRequest>> pass =
         visit.ok() ? DecodeAndAdmit(*visit, &message, reactor->presence()) : visit.status();
     if (!pass.ok()) {
       ++server_.figures_.refused;
       *reply = Refusal(message, pass.status());
+      clock_.Tell(server_.node_.shard(0).now(), reply);
       reactor->Finish(grpc::Status::OK);
       return reactor;
     }
-    auto finish = [context, reactor, reply, id](ClientReply answer) {
+    auto finish = [this, context, reactor, reply, id](ClientReply answer) {
       ClientReplyToProto(std::move(answer), reply);
       reply->set_id(id);
+      clock_.Tell(server_.node_.shard(0).now(), reply);
       SingleCall<v1::Request, v1::Reply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
     };
@@ -446,6 +450,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   }
 
   ClientServer& server_;
+  const CallClock clock_;
   NamedWaits waits_;
   const std::shared_ptr<StallGate> stalls_ = std::make_shared<StallGate>(server_.node_);
   SingleCallAllocator<v1::Request, v1::Reply> calls_;

@@ -59,6 +59,33 @@ TEST(SloppyLeaseTest, P55AnOwnerThatIsCutOffGoesOnWithoutALease) {
   }
 }
 
+TEST(SloppyLeaseTest, P66TheSmallSideLeavesAClientToTheOwnersThatItCanStillAsk) {
+  Scene s;
+  Begin(s);
+  const std::vector<int> owners = s.Owners("k"), others = s.Others("k");
+  for (const int small : {owners[0], others[0]}) {
+    for (const int large : {owners[1], owners[2], others[1]}) s.CutBoth(small, large);
+  }
+  const auto wanting = [&s](int node, ClientRequest request) {
+    request.wants_majority = true;
+    return Await(s, node, request);
+  };
+  EXPECT_TRUE(absl::IsUnavailable(wanting(owners[0], IfUnchanged(s, "k", "at once", {})).status));
+  s.Run(seconds(30));
+  for (const int small : {owners[0], others[0]}) {
+    for (const ClientRequest& request :
+         {IfUnchanged(s, "k", "v", {}), Replacing(s, "k", "v"), s.RequestOf(ClientOp::kGet, "k", "", {})}) {
+      const ClientReply refusal = wanting(small, request);
+      EXPECT_TRUE(absl::IsUnavailable(refusal.status)) << refusal.status;
+      EXPECT_EQ(refusal.outcome, MutationOutcome::kNotApplied);
+    }
+  }
+  EXPECT_TRUE(wanting(owners[1], IfUnchanged(s, "k", "leased", {})).facts.leased);
+  EXPECT_TRUE(wanting(owners[0], Replacing(s, "k", "one copy will do", {.quorum = 1})).status.ok());
+  EXPECT_TRUE(wanting(owners[0], Replacing(s, "k", "no time to ask others", {.patience = seconds(1)})).status.ok());
+  EXPECT_TRUE(Await(s, owners[0], Replacing(s, "k", "nobody else to ask")).status.ok());
+}
+
 TEST(SloppyLeaseTest, P55ADeadOwnerGetsAHint) {
   Scene s;
   Begin(s);

@@ -151,7 +151,9 @@ bool Monitor::IsDropped(const RecordKey& key) const {
 void Monitor::OnCommit(int node, const std::string& key, const Object& object) {
   NoteVersions(key, object);
   VersionVector& newest = newest_[{node, key}];
-  const bool folded = newest.size() >= object.vv().size() + kFoldEntriesMin;  // P40
+  const size_t entries = object.vv().size() + object.retried().size();
+  const size_t entries_before = newest.size() + std::exchange(retried_[{node, key}], object.retried().size());
+  const bool folded = entries_before >= entries + kFoldEntriesMin;  // P40
   if (folded || IsOwnPart(newest, object.vv())) reaped_at_.emplace(node, key);
   if (!object.vv().Covers(newest) && !reaped_at_.contains({node, key})) {
     violations_.push_back({"I6", absl::StrCat("the version vector of ", key, " on node ", node, " went back")});

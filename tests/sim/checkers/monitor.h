@@ -138,6 +138,7 @@ class Monitor {
   std::map<std::string, Object> reaped_;
   std::set<NodeKey> reaped_at_;  // I6 no longer holds there
   std::map<NodeKey, VersionVector> newest_;
+  std::map<NodeKey, size_t> retried_;  // how many retried writes the last committed record lists
   mutable std::map<std::string, BucketId> first_buckets_;
   RingPtr newest_ring_;
   std::map<std::pair<int, PartitionId>, std::set<RecordKey>> keys_;

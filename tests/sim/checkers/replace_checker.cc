@@ -12,7 +12,8 @@ bool WasAcked(const JudgedWrite& write) { return write.outcome == MutationOutcom
 
 bool MustReplace(const JudgedKey& key, const JudgedWrite& later, const JudgedWrite& earlier) {
   if (!WasAcked(later) || !WasAcked(earlier) || earlier.over > later.begun) return false;
-  if (earlier.minted_twice || key.disk_lost) return false;
+  if (key.disk_lost) return false;
+  if (later.saw.has_value()) return std::ranges::count(*later.saw, absl::StrCat(earlier.id)) > 0;
   if (!later.replaces_all) return later.deletes && later.follows == earlier.id;
   const uint32_t owners_seen = std::max<uint32_t>(later.facts.answered, later.deletes ? 1 : 0);
   return owners_seen + earlier.facts.primaries > key.owners;
@@ -33,9 +34,20 @@ std::string Story(const JudgedKey& key) {
                     write.begun.time_since_epoch() / kMicrosecond, " to ", write.over.time_since_epoch() / kMicrosecond,
                     " us, outcome ", static_cast<int>(write.outcome), ", by node ", write.facts.coordinator.value(),
                     ", saw ", write.facts.answered, " owners, is on ", write.facts.primaries,
-                    write.minted_twice ? ", minted twice" : "");
+                    write.minted_twice ? ", minted twice" : "",
+                    write.saw.has_value() ? absl::StrCat(", if still {", absl::StrJoin(*write.saw, ","), "}") : "");
   }
   return text;
+}
+
+// Returns what is wrong with a strict read that shows the value of `write`, or null.
+const char* FaultOfRead(const JudgedKey& key, const JudgedRead& read, const JudgedWrite& write) {
+  if (write.outcome == MutationOutcome::kNotApplied) return "was reported as not applied, and is read";
+  const auto has_replaced_it = [&](const JudgedWrite& later) {
+    const bool meets_the_read = later.facts.primaries + key.owners / 2 + 1 > key.owners;
+    return later.over < read.begun && meets_the_read && MustReplace(key, later, write);
+  };
+  return std::ranges::any_of(key.writes, has_replaced_it) ? "was replaced, and a strict read shows it" : nullptr;
 }
 
 }  // namespace
@@ -46,6 +58,10 @@ void CheckReplacingWrites(const JudgedKey& key, Violations* out) {
     const auto report = [&](const char* what) {
       out->push_back({"I53", absl::StrCat("value ", write.id, " of ", key.key, " ", what, Story(key))});
     };
+    for (const JudgedRead& read : key.strict_reads) {
+      if (std::ranges::count(read.values, absl::StrCat(write.id)) == 0) continue;
+      if (const char* const fault = FaultOfRead(key, read, write)) report(fault);
+    }
     const auto must = [&](const JudgedWrite& other) { return MustReplace(key, other, write); };
     const auto may = [&](const JudgedWrite& other) { return MayReplace(key, other, write); };
     if (std::ranges::count(key.values, absl::StrCat(write.id)) == 0) {

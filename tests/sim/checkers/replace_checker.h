@@ -1,15 +1,19 @@
-// Checks the final values of a key that clients have put and deleted without a context, that is, without naming the
-// versions to replace (I53, P50 to P53). Three rules apply.
+// Checks the strict reads and the final values of a key that clients have put and deleted, mostly without a context
+// (I53, P50 to P53, P62 to P64). Four rules apply, however often a write was retried.
 //
 // First, an acknowledged value stays, unless a write that may have come later has replaced it.
 //
 // Second, a value must be gone if a later acknowledged write has read from one of the owners that acknowledged the
-// value. An acknowledged delete always counts as having read from one owner.
+// value. An acknowledged delete always counts as having read from one owner. A conditional write replaces the values
+// that its client has read.
 //
 // Third, a write that passes the context from the reply to an earlier write replaces no value of another writer.
+//
+// Fourth, the value of a write that was reported as not applied never appears.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,8 +34,14 @@ struct JudgedWrite {
   SimTime over{};  // No attempt begins after this time: the time of the ack or, without an ack, the deadline.
   MutationOutcome outcome = MutationOutcome::kUnknown;
   ReplyFacts facts;
-  // True if two nodes each made a version for this write, so that the second version may appear late (P8).
-  bool minted_twice = false;
+  bool minted_twice = false;  // Two nodes each made a version for this write. It excuses nothing.
+  // Set for a conditional write: the values of the read that began at `begun`, and gave the write its context.
+  std::optional<std::vector<std::string>> saw = {};
+};
+
+struct JudgedRead {
+  SimTime begun{};
+  std::vector<std::string> values;
 };
 
 struct JudgedKey {
@@ -40,6 +50,7 @@ struct JudgedKey {
   uint32_t owners = 0;     // The greatest number of owners that the key ever had.
   bool disk_lost = false;  // If true, an owner may lack a write that it acknowledged.
   std::vector<JudgedWrite> writes;
+  std::vector<JudgedRead> strict_reads;
   std::vector<std::string> values;  // The values read from all owners after all faults have ended.
 };
 

@@ -90,6 +90,10 @@ enum class PlantedBug : uint8_t {
   kLateReplaces,         // a node begins a replacing write however late it comes (P51 absent)
   kOwnerlessDeletes,     // a delete that reaches no owner counts as a success (P53 absent)
   kEmptyReceipts,        // the reply to a put beside other values has no context (P52 absent)
+  kForgottenAttempts,    // nodes keep the rules of release 0.6, in which a retry overrules nothing (P62, P63 absent)
+  kUnnumberedRetries,    // each retry counts as the second attempt (P62 absent for all but the first)
+  kEarlierAcks,          // a forwarding node takes the success of any attempt (P64 absent); only a scenario shows it
+  kFalseRefusals,        // a refused retry is reported as not applied (P13 absent)
   kUncopiedItems,        // other holders drop what a split sends them (T62 absent); only a scenario shows it
 };
 

@@ -23,8 +23,8 @@ void CheckMarks(const std::vector<std::unique_ptr<SimNode>>& nodes, const Ring& 
   }
 }
 
-void AwaitNewestRelease(SimScheduler& scheduler, const StateWatch& watch, Violations* out) {
-  const auto raised = [&watch] { return watch.At(watch.newest())->state().level == kKnownLevels.newest; };
+void AwaitNewestRelease(SimScheduler& scheduler, const StateWatch& watch, Violations* out, ReleaseLevel newest) {
+  const auto raised = [&watch, newest] { return watch.At(watch.newest())->state().level == newest; };
   if (scheduler.RunUntilTrue(raised, scheduler.now() + kUpgradeMax)) return;
   out->push_back({"I24", "the cluster keeps the former release, although all nodes have the newest"});
 }

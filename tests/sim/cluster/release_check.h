@@ -23,6 +23,7 @@ void CheckMarks(const std::vector<std::unique_ptr<SimNode>>& nodes, const Ring& 
                 Violations* out);
 
 // To be called when all nodes have the newest release: the cluster soon works by it.
-void AwaitNewestRelease(SimScheduler& scheduler, const StateWatch& watch, Violations* out);
+void AwaitNewestRelease(SimScheduler& scheduler, const StateWatch& watch, Violations* out,
+                        ReleaseLevel newest = kKnownLevels.newest);
 
 }  // namespace henge::sim

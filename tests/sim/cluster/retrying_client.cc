@@ -16,6 +16,8 @@ namespace {
 constexpr Duration kAvoidedAfterRefusal = std::chrono::milliseconds(100);
 constexpr Duration kAvoidedAfterSilence = std::chrono::milliseconds(1000);
 constexpr int kFailuresToAvoid = 3;
+// As in client/src/transport/dispatcher.cc.
+constexpr int kPassedOnMax = 3;
 constexpr Duration kLastReadTime = std::chrono::seconds(120);
 // How long a node may take to greet a client before it counts as not connected.
 constexpr Duration kGreetingTime = std::chrono::milliseconds(100);
@@ -28,7 +30,9 @@ struct RetryingClient::Call {
   Done done;
   int attempts = 0;
   int moves = 0;                  // attempts that ended because their node needed too long
+  int passed_on = 0;              // attempts with `wants_majority` that a node has refused
   bool maybe_applied = false;     // an attempt's outcome is unknown
+  bool may_redo = false;          // as in the last reply
   std::set<MemberId> tried = {};  // in this round of attempts
   MemberId tried_last = {};
   MemberId sent_last = {};
@@ -87,6 +91,14 @@ MemberId RetryingClient::Choose(Call& call) {
   return other == nodes.end() ? nodes.front() : *other;
 }
 
+// As RingView::HasUntriedOwner.
+bool RetryingClient::HasUntriedOwner(const Call& call) {
+  const RingPtr ring = place_.ring();
+  return std::ranges::any_of(ring->Owners(PartitionOf(call.request.key)), [&](MemberId owner) {
+    return !call.tried.contains(owner) && health_[owner].avoid_until <= place_.scheduler.now();
+  });
+}
+
 void RetryingClient::Attempt(const CallPtr& call) {
   ++call->attempts;
   const MemberId node = Choose(*call);
@@ -107,6 +119,8 @@ void RetryingClient::Send(const CallPtr& call, MemberId node) {
   if (left <= Duration(0)) return End(call, absl::DeadlineExceededError("no time is left for the call"));
   ClientRequest& request = call->request;
   request.retry = call->maybe_applied;
+  request.attempt = IsMutation(request.op) ? static_cast<uint32_t>(call->attempts) : 0;
+  request.wants_majority = call->passed_on < kPassedOnMax && HasUntriedOwner(*call);
   request.budget = sdk::ServerBudget(left);
   if (request.retry && node != call->sent_last) {
     place_.tracer.Event(Severity::kInfo, "WriteSentElsewhere", {{"member", uint64_t{node.value()}}});
@@ -146,8 +160,10 @@ void RetryingClient::OnReply(const CallPtr& call, MemberId node, ClientReply rep
   failure.did_nothing = read ? refused : not_applied || (refused && call->maybe_applied);
   if (!read && !failure.did_nothing) call->maybe_applied = true;
   if (failure.code == absl::StatusCode::kDeadlineExceeded) ++call->moves;
-  // A node that finds the key changed speaks for the earlier attempts, too.
   if (failure.code == absl::StatusCode::kAborted && not_applied) call->maybe_applied = false;
+  call->may_redo = reply.may_redo;
+  const bool is_passed_on = failure.did_nothing && failure.code == absl::StatusCode::kUnavailable;
+  if (call->request.wants_majority && is_passed_on) ++call->passed_on;
   // A node with an older cluster state, such as one with a new disk, may not know the bucket.
   const bool behind =
       reply.facts.state_version != StateVersion() && reply.facts.state_version < place_.ring()->version();
@@ -155,6 +171,7 @@ void RetryingClient::OnReply(const CallPtr& call, MemberId node, ClientReply rep
   if (failure.did_nothing && reply.busy_key) {
     call->tried.clear();
     call->tried_last = {};
+    call->passed_on = 0;
   } else if (sdk::IsTransient(failure.code)) {
     if (failure.did_nothing) {
       Avoid(node, kAvoidedAfterRefusal);
@@ -192,6 +209,7 @@ void RetryingClient::End(const CallPtr& call, absl::Status status) {
   ClientReply reply;
   reply.status = std::move(status);
   reply.outcome = call->maybe_applied ? MutationOutcome::kUnknown : MutationOutcome::kNotApplied;
+  reply.may_redo = call->may_redo;
   call->done({std::move(reply), /*answered=*/false, call->attempts, call->via});
 }
 

@@ -65,6 +65,7 @@ class RetryingClient {
 
   void Attempt(const CallPtr& call);
   MemberId Choose(Call& call);
+  bool HasUntriedOwner(const Call& call);
   std::vector<MemberId> NodesFor(const std::string& key) const;  // owners first
   void Send(const CallPtr& call, MemberId node);
   void OnReply(const CallPtr& call, MemberId node, ClientReply reply);

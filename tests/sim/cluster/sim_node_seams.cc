@@ -1,5 +1,6 @@
 // The layer between a simulated node and its peers: planted bugs, and the behaviour of an earlier release. And its way
 // to the folder of the backups.
+#include <map>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -101,6 +102,13 @@ class PlainWriteHandler final : public PeerHandler {
   const PlantedBug bug_;
 };
 
+bool NamesOwnVersion(const ClientRequest& request, const Ring& ring) {
+  const Bucket* const bucket = ring.state().FindBucket(request.bucket);
+  if (bucket == nullptr) return false;
+  const absl::StatusOr<Context> context = OpenContext(request.context, ring.cluster(), bucket->id, request.key);
+  return context.ok() && context->own.has_value();
+}
+
 // Applies the bugs that change the reply to a put or a delete.
 ClientReply PlantInReply(PlantedBug bug, ClientReply reply) {
   if (bug == PlantedBug::kFallbackAsPrimary) reply.facts.primaries += std::exchange(reply.facts.fallbacks, 0);
@@ -108,8 +116,31 @@ ClientReply PlantInReply(PlantedBug bug, ClientReply reply) {
     reply.status = absl::OkStatus();
     reply.outcome = MutationOutcome::kApplied;
   }
+  if (bug == PlantedBug::kFalseRefusals && reply.may_redo) reply.outcome = MutationOutcome::kNotApplied;
   return reply;
 }
+
+// Passes the success of a forwarded mutation off as the reply to its latest attempt.
+class EarlierAckTransport final : public Transport {
+ public:
+  explicit EarlierAckTransport(Transport& inner) : inner_(inner) {}
+
+  void Call(MemberId to, PeerRequest request, MonotonicTime deadline, Callback done) override {
+    const auto* const forward = std::get_if<ForwardRequest>(&request);
+    if (forward == nullptr) return inner_.Call(to, std::move(request), deadline, std::move(done));
+    const OpId op_id = forward->request.op_id;
+    const auto own = latest_[op_id] = std::make_shared<Callback>(std::move(done));
+    inner_.Call(to, std::move(request), deadline, [this, op_id, own](absl::StatusOr<PeerReply> reply) {
+      const bool succeeded = reply.ok() && std::get<ForwardReply>(*reply).reply.status.ok();
+      Callback taker = std::exchange(succeeded ? *latest_[op_id] : *own, nullptr);
+      if (taker != nullptr) taker(std::move(reply));
+    });
+  }
+
+ private:
+  Transport& inner_;
+  std::map<OpId, std::shared_ptr<Callback>> latest_;
+};
 
 class ExtrasHandler final : public PeerHandler {
  public:
@@ -135,8 +166,9 @@ void SimNode::OnClientRequest(ClientRequest request, SimClientServer::ReplyFn re
     request.consistency.mode = QuorumMode::kSloppy;
   }
   if (options_.planted == PlantedBug::kLateReplaces) request.valid_until.reset();
-  // Only a context of the third format names a version by itself. Without that, an SDK would have sent none.
-  if (options_.planted == PlantedBug::kEmptyReceipts && request.context.starts_with('\3')) {
+  if (options_.planted == PlantedBug::kUnnumberedRetries) request.attempt = 0;
+  // Without a context that names a version by itself, an SDK would have sent none.
+  if (options_.planted == PlantedBug::kEmptyReceipts && NamesOwnVersion(request, *node_->ring())) {
     request.context.clear();
     request.replace = true;
   }
@@ -182,11 +214,14 @@ void SimNode::PlantTransports(NodeEnvironment* environment) {
   const bool drops = options_.planted == PlantedBug::kDropUnsent;
   const bool hasty = options_.planted == PlantedBug::kReapEarly;
   const bool terms = PlantedTermsTransport::Plants(options_.planted);
-  if (!eager && !drops && !hasty && !terms && !options_.forget_dead) return;
+  const bool earlier_acks = options_.planted == PlantedBug::kEarlierAcks;
+  if (!eager && !drops && !hasty && !terms && !earlier_acks && !options_.forget_dead) return;
   const std::vector<ShardEnvironment> plain = std::exchange(environment->shards, {});
   for (const ShardEnvironment& shard : plain) {
     if (eager) {
       transports_.push_back(std::make_unique<EagerTransport>(shard.transport, shard.executor));
+    } else if (earlier_acks) {
+      transports_.push_back(std::make_unique<EarlierAckTransport>(shard.transport));
     } else if (drops) {
       transports_.push_back(std::make_unique<DroppingTransport>(
           shard.transport, shard.executor, [this](PartitionId p) { return node_->ring()->Holds(p, options_.member); }));

@@ -110,6 +110,40 @@ void ReplaceWorkload::Write(RetryingClient& client) {
   ClientRequest request = Plan(*key, &write);
   --key->writes_left;
   ++key->writers;
+  const bool is_conditional = !key->by_receipts && !key->judged.writes.empty() && random_.OneIn(4);
+  if (is_conditional) return ReadThenWrite(client, key, write, std::move(request));
+  Send(client, key, write, std::move(request));
+}
+
+void ReplaceWorkload::ReadThenWrite(RetryingClient& client, Key* key, JudgedWrite write, ClientRequest request) {
+  const SimTime deadline = write.over;
+  auto done = [this, &client, key, write = std::move(write),
+               request = std::move(request)](RetryingClient::Result read) mutable {
+    if (!read.answered) {
+      --key->writers;
+      return Think(client);
+    }
+    write.saw = std::move(read.reply.values);
+    request.replace = false;
+    request.if_unchanged = true;
+    request.context = std::move(read.reply.context);
+    Send(client, key, write, std::move(request));
+  };
+  client.Start({.op = ClientOp::kGet, .bucket = key->bucket, .key = key->judged.key}, deadline, std::move(done));
+}
+
+void ReplaceWorkload::ReadStrictly(RetryingClient& client, Key* key) {
+  ClientRequest request{.op = ClientOp::kGet, .bucket = key->bucket, .key = key->judged.key};
+  request.consistency.mode = QuorumMode::kStrict;
+  const SimTime begun = place_.scheduler.now();
+  client.Start(std::move(request), begun + options_.timeout, [this, &client, key, begun](RetryingClient::Result read) {
+    if (read.answered) key->judged.strict_reads.push_back({begun, std::move(read.reply.values)});
+    NoteOwners(key);
+    Think(client);
+  });
+}
+
+void ReplaceWorkload::Send(RetryingClient& client, Key* key, const JudgedWrite& write, ClientRequest request) {
   NoteOwners(key);
   key->judged.writes.push_back(write);
   auto done = [this, &client, key, place = key->judged.writes.size() - 1](RetryingClient::Result result) {
@@ -123,6 +157,9 @@ void ReplaceWorkload::Write(RetryingClient& client) {
     }
     --key->writers;
     NoteOwners(key);
+    // The key was written a while ago, so a network partition may have ended since.
+    Key& earlier = keys_[random_.Below(static_cast<size_t>(key - keys_.data()) + 1)];
+    if (random_.OneIn(4)) return ReadStrictly(client, &earlier);
     Think(client);
   };
   client.Start(std::move(request), write.over, std::move(done));

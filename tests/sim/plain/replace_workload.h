@@ -1,6 +1,6 @@
 // Simulates clients that put and delete without a context, as most programs do, in a sloppy, a strict and a
 // last-writer-wins bucket (I53). Some clients instead pass the context from the reply to their previous write, and so
-// must leave another writer's value in place.
+// must leave another writer's value in place. Some writes are conditional, and some are followed by a strict read.
 //
 // Each key gets only a few writes, so that its final state still shows what each write did. A RetryingClient sends the
 // writes with the SDK's own retry decisions. Don't use the workload on a simulated network that duplicates requests: a
@@ -59,6 +59,9 @@ class ReplaceWorkload {
 
   void Think(RetryingClient& client);
   void Write(RetryingClient& client);
+  void ReadThenWrite(RetryingClient& client, Key* key, JudgedWrite write, ClientRequest request);
+  void Send(RetryingClient& client, Key* key, const JudgedWrite& write, ClientRequest request);
+  void ReadStrictly(RetryingClient& client, Key* key);
   Key* DrawKey();
   ClientRequest Plan(const Key& key, JudgedWrite* write);
   void NoteOwners(Key* key) const;

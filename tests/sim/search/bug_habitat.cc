@@ -1,8 +1,19 @@
 #include "tests/sim/search/bug_habitat.h"
 
+#include <algorithm>
+
 namespace henge::sim {
+namespace {
+
+constexpr PlantedBug kBugsOfPlainWrites[] = {PlantedBug::kOneRoundReplaces,  PlantedBug::kLateReplaces,
+                                             PlantedBug::kOwnerlessDeletes,  PlantedBug::kEmptyReceipts,
+                                             PlantedBug::kForgottenAttempts, PlantedBug::kUnnumberedRetries,
+                                             PlantedBug::kEarlierAcks,       PlantedBug::kFalseRefusals};
+
+}  // namespace
 
 Profile ProfileFor(PlantedBug bug) {
+  if (std::ranges::count(kBugsOfPlainWrites, bug) > 0) return Profile::kPlainWrites;
   using enum PlantedBug;
   switch (bug) {
     case kUnfencedCopies:
@@ -22,11 +33,6 @@ Profile ProfileFor(PlantedBug bug) {
     case kOverreachingRanges:
     case kLiveOnlyRanges:
       return Profile::kRanges;
-    case kOneRoundReplaces:
-    case kLateReplaces:
-    case kOwnerlessDeletes:
-    case kEmptyReceipts:
-      return Profile::kPlainWrites;
     case kUnaskedPromises:
     case kNoTakeover:
     case kNoRewrite:

@@ -111,6 +111,7 @@ class UpdateWorkload::Writer {
     request.context = plan_->context();
     const OpId op = request.op_id = load_.NextOpId();
     request.if_unchanged = true;
+    request.supersedes = plan_->superseded();
     if (plan_->ttl().has_value()) request.ttl_ms = static_cast<uint64_t>(plan_->ttl()->count());
     change_.number = CountIn({request.value});
     client_.Start(std::move(request), deadline_, [this, op](RetryingClient::Result result) {
@@ -122,7 +123,7 @@ class UpdateWorkload::Writer {
       write.siblings = result.reply.siblings;
       write.facts.attempts = result.attempts;
       write.facts.leased = result.reply.facts.leased;
-      Go(plan_->OnWritten(op, std::move(write), Now()));
+      Go(plan_->OnWritten(op, std::move(write), Now(), result.reply.may_redo));
     });
   }
 

@@ -275,7 +275,7 @@ int64_t Workload::DrawExpiry() {
 }
 
 void Workload::SendWrite(Write write) {
-  ++history_.Find(write.id)->attempts;
+  write.request.attempt = static_cast<uint32_t>(++history_.Find(write.id)->attempts);
   --write.attempts_left;
   const ClientRequest request = write.request;
   SimClient& client = *clients_[static_cast<size_t>(write.client)];

@@ -130,7 +130,7 @@ class Writer {
   void EndRead() {
     if (writes_) {  // the look around before the mint
       phase_ = Phase::kMint;
-      if (HasUnseen(seen_, world_.Context(plan_.context()))) Refuse();
+      if (HasChanged(seen_, {.vv = world_.Context(plan_.context())}, /*now_ms=*/0)) Refuse();
       return;
     }
     ReadResult read;
@@ -146,7 +146,7 @@ class Writer {
   void Mint() {
     Replica& replica = world_.replicas_[coordinator_];
     const VersionVector& context = world_.Context(plan_.context());
-    if (HasUnseen(replica.record, context)) return Refuse();
+    if (HasChanged(replica.record, {.vv = context}, /*now_ms=*/0)) return Refuse();
     const Mutation mutation{.version = NewValue{plan_.change().value}, .op_id = op_};
     const auto hlc = static_cast<uint64_t>(world_.now_.time_since_epoch().count()) + world_.Below(1'000'000);
     Minted minted = MintVersion(replica.record, replica.mark, context, mutation, hlc, &replica.minter);

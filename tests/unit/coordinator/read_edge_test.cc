@@ -60,10 +60,10 @@ TEST(ReadEdge, KnowsWhetherThereIsAVersionThatAClientHasNotSeen) {
   const Object object =
       MakeObject({{.store = 1, .counter = 2, .value = "a"}, {.store = 2, .counter = 1, .tombstone = true}});
   VersionVector seen;
-  EXPECT_TRUE(HasUnseen(object, seen));
+  EXPECT_TRUE(HasChanged(object, {.vv = seen}, /*now_ms=*/0));
   seen.Raise(MakeDot(1, 2).actor, 2);
-  EXPECT_TRUE(HasUnseen(object, seen)) << "a deletion is a version, too";
-  EXPECT_FALSE(HasUnseen(object, object.vv()));
+  EXPECT_TRUE(HasChanged(object, {.vv = seen}, /*now_ms=*/0)) << "a deletion is a version, too";
+  EXPECT_FALSE(HasChanged(object, ReadContext(object), /*now_ms=*/0));
 }
 
 TEST(ReadEdge, AWriteContextCoversTheNewVersionAndWhatTheClientHadSeen) {

@@ -73,7 +73,7 @@ TEST(StoreOpenTest, AStoreOfALaterReleaseIsRefusedAndLeftAsItWas) {
   store.options.levels = {kLevelFirst, kLevelFirst};
   EXPECT_THAT(
       ExpectRefusal(&store, absl::StatusCode::kFailedPrecondition),
-      AllOf(HasSubstr("is at cluster version 0.6"), HasSubstr("nothing was changed. Install henged 0.6 again")));
+      AllOf(HasSubstr("is at cluster version 0.7"), HasSubstr("nothing was changed. Install henged 0.7 again")));
   store.options.levels = kKnownLevels;
   ASSERT_TRUE(store.Open().ok());
   EXPECT_EQ(store.engine->level(), kKnownLevels.newest);

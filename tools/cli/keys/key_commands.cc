@@ -63,7 +63,9 @@ void AddSitesFlag(CLI::App& command, uint32_t& sites) {
 }
 
 // `sites`: the other sites that the write should have reached.
-ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult& result, uint32_t sites = 0) {
+// `conditional`: the write had a condition.
+ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult& result, uint32_t sites = 0,
+                     bool conditional = false) {
   if (context.output() == Output::kJson) {
     Json json = WriteJson(context.flags().bucket, key, result);
     if (sites > 0) json["facts"]["sites"] = result.facts.sites;
@@ -87,6 +89,11 @@ ExitCode ReportWrite(Context& context, const std::string& key, const WriteResult
     context.Say("no owner of the key answers: newer values than those in other nodes' hints are not touched");
   } else if (result.facts.partial) {
     context.Say("too few owners of the key answer: a value that only the others hold appears when they are back");
+  }
+  if (conditional && !result.facts.leased && !result.facts.linearizable && !result.facts.typed) {
+    context.Say(
+        "the write had no lease from a majority of the key's owners, so only those in reach checked its condition: "
+        "another write may have passed elsewhere, and the two become siblings");
   }
   if (result.siblings > 1) {
     context.Say(absl::StrCat("the key now has ", result.siblings,
@@ -142,7 +149,7 @@ ExitCode Put(Context& context, const PutFlags& flags) {
   return ReportWrite(context, flags.key,
                      condition.has_value() ? client->PutIf(flags.key, *value, *condition, options)
                                            : client->Put(flags.key, *value, *causal, options),
-                     flags.sites);
+                     flags.sites, condition.has_value());
 }
 
 ExitCode Delete(Context& context, const DeleteFlags& flags) {
@@ -156,7 +163,7 @@ ExitCode Delete(Context& context, const DeleteFlags& flags) {
   return ReportWrite(context, flags.key,
                      condition.has_value() ? client->DeleteIf(flags.key, *condition, options)
                                            : client->Delete(flags.key, *causal, options),
-                     flags.sites);
+                     flags.sites, condition.has_value());
 }
 
 ExitCode Touch(Context& context, const TouchFlags& flags) {

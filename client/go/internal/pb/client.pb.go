@@ -11,8 +11,20 @@
 //
 // How to repeat a mutation whose outcome is unknown
 //
-//   Send the same request once more, to any node, with the same op id and `retry` set. A node that finds the
-//   first attempt doesn't apply the second. In a linearizable or typed bucket, also set `retry_age_us`.
+//   Send the same request once more, to any node, with the same op id, with `retry` set, and with a greater `attempt`.
+//   The retry takes the place of the earlier attempts. From then on ignore their replies: only the success of the last
+//   attempt says that they are overruled. In a linearizable or typed bucket, also set `retry_age_us`.
+//
+// How to keep a late mutation from undoing newer ones
+//
+//   A network may deliver a request long after its client has given up. Neither `budget_us` nor the deadline of a call
+//   helps, because both count from the arrival. So give each mutation a `valid_until_us`. After a lost reply, wait for
+//   that time before you repeat the mutation or write the key again. The stream tells the node's clock in each frame.
+//   The reply to any single call tells it in `time_us` and `clock_id`; send that id back with the time.
+//
+//   Without `valid_until_us`, a node refuses a late attempt only in a versioned bucket, and only while the key's record
+//   lists a later attempt. That entry goes when the record is reaped. Any other late attempt takes effect when it
+//   arrives, and may replace what was written meanwhile.
 //
 // How to replace a value
 //
@@ -32,7 +44,7 @@
 // Typed buckets
 //
 //   A key has one of the types of Redis. Execute runs Redis commands on it. The calls for one key, except those for
-//   locks, work on strings. A Put or a Delete compares its context only with `if_unchanged`.
+//   locks, work on strings. A Put or a Delete compares its context only with `keeps_unseen` or `if_unchanged`.
 //
 // How to hold a lock, or win an election
 //
@@ -416,20 +428,38 @@ type Request struct {
 	// How long the client still waits, in microseconds. 0 = not given. A single call then ends shortly before its
 	// deadline, so that its reply still arrives. On the stream, or without a deadline, the node's default holds.
 	BudgetUs uint64 `protobuf:"varint,13,opt,name=budget_us,json=budgetUs,proto3" json:"budget_us,omitempty"`
-	// Of a mutation: refuse it with ABORTED if the key has a version, deleted or not, that `context` does not cover. Of
+	// Of a mutation: refuse it with ABORTED if somebody has written the key since the reply that had `context`. Of
 	// several such puts and deletes with one context, only one is applied, provided that their replies show Facts.leased.
 	IfUnchanged bool `protobuf:"varint,16,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
 	// Of a put or a delete without a context: replace all values that a read with the bucket's R would show. A node that
-	// began it late would replace later writes. So before you repeat it after a lost reply, wait until `valid_until_us`
-	// or its budget is over. It needs cluster version 0.6 (RingReply.replacing_writes); earlier nodes ignore it.
+	// began it late would replace later writes, so give it a `valid_until_us`. It needs cluster version 0.6
+	// (RingReply.replacing_writes); earlier nodes ignore it.
 	Replace bool `protobuf:"varint,27,opt,name=replace,proto3" json:"replace,omitempty"`
+	// Of a put or a delete: replace nothing but what `context` covers, in any kind of bucket. A bucket without siblings
+	// refuses the write with ABORTED if the key holds something else. Without a context, a put replaces nothing, and a
+	// delete is refused. Nodes before release 0.7 ignore it.
+	KeepsUnseen bool `protobuf:"varint,31,opt,name=keeps_unseen,json=keepsUnseen,proto3" json:"keeps_unseen,omitempty"`
+	// Of a mutation: a number that grows with each attempt, from 1. 0 = not told: a retry then counts as the second
+	// attempt, and can't overrule another retry whose version is out of reach.
+	Attempt uint32 `protobuf:"varint,28,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// Of a put or a delete in a versioned bucket: the op id of an earlier write that has ended with Reply.may_redo. This
+	// write also replaces the versions of that one, wherever they are.
+	SupersedesHigh uint64 `protobuf:"fixed64,29,opt,name=supersedes_high,json=supersedesHigh,proto3" json:"supersedes_high,omitempty"`
+	SupersedesLow  uint64 `protobuf:"fixed64,30,opt,name=supersedes_low,json=supersedesLow,proto3" json:"supersedes_low,omitempty"` // the other half
 	// The client asks another node if this one refuses: the node then refuses early where another one may do better.
 	// Without it, the node goes on trying until the budget ends.
 	AsksOthers bool `protobuf:"varint,17,opt,name=asks_others,json=asksOthers,proto3" json:"asks_others,omitempty"`
-	// Of a mutation on the stream: the node doesn't begin it from then on, but refuses it with code 4
-	// (DEADLINE_EXCEEDED). It is a time of the node's clock as ServerFrame.time_us shows it. The client sends the
-	// mutation to another node then, and one that comes late would undo later ones. 0 = no such time.
+	// The client has another owner of the key left to ask. If this node is cut off from most owners, it refuses a sloppy
+	// request with code 14 (UNAVAILABLE) instead of serving it without them. Except for a mutation with `if_unchanged`,
+	// it does so only if 2 seconds are left for asking the others.
+	WantsMajority bool `protobuf:"varint,32,opt,name=wants_majority,json=wantsMajority,proto3" json:"wants_majority,omitempty"`
+	// Of a mutation: the node doesn't begin it from then on, but refuses it with code 4 (DEADLINE_EXCEEDED). It is a time
+	// of the node's clock as ServerFrame.time_us or Reply.time_us shows it. The client sends the mutation to another node
+	// then, and one that comes late would undo later ones. 0 = no such time.
 	ValidUntilUs uint64 `protobuf:"varint,18,opt,name=valid_until_us,json=validUntilUs,proto3" json:"valid_until_us,omitempty"`
+	// Of a single call with `valid_until_us`: the Reply.clock_id of the clock that this time is on. Another node, or the
+	// same one after a restart, refuses the mutation with code 4, and its reply tells its own clock. 0 = not checked.
+	ClockId uint64 `protobuf:"fixed64,33,opt,name=clock_id,json=clockId,proto3" json:"clock_id,omitempty"`
 	// Of a mutation in a shared bucket: the reply waits until so many other sites have it, or until the budget ends. The
 	// code is 0 in both cases; Facts.sites tells which one it was.
 	Sites uint32 `protobuf:"varint,26,opt,name=sites,proto3" json:"sites,omitempty"`
@@ -595,6 +625,34 @@ func (x *Request) GetReplace() bool {
 	return false
 }
 
+func (x *Request) GetKeepsUnseen() bool {
+	if x != nil {
+		return x.KeepsUnseen
+	}
+	return false
+}
+
+func (x *Request) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *Request) GetSupersedesHigh() uint64 {
+	if x != nil {
+		return x.SupersedesHigh
+	}
+	return 0
+}
+
+func (x *Request) GetSupersedesLow() uint64 {
+	if x != nil {
+		return x.SupersedesLow
+	}
+	return 0
+}
+
 func (x *Request) GetAsksOthers() bool {
 	if x != nil {
 		return x.AsksOthers
@@ -602,9 +660,23 @@ func (x *Request) GetAsksOthers() bool {
 	return false
 }
 
+func (x *Request) GetWantsMajority() bool {
+	if x != nil {
+		return x.WantsMajority
+	}
+	return false
+}
+
 func (x *Request) GetValidUntilUs() uint64 {
 	if x != nil {
 		return x.ValidUntilUs
+	}
+	return 0
+}
+
+func (x *Request) GetClockId() uint64 {
+	if x != nil {
+		return x.ClockId
 	}
 	return 0
 }
@@ -854,7 +926,8 @@ type Reply struct {
 	// Of a get: one value, or several if writers were concurrent. The newest first.
 	Values [][]byte `protobuf:"bytes,5,rep,name=values,proto3" json:"values,omitempty"`
 	// For the next mutation of the key. Of a get: it covers `values`. Of a put or a delete: it covers what was written,
-	// and no value that the client has not seen. Of a touch: it covers what the request's context did.
+	// and no value that the client has not seen. Of a touch: it covers what the request's context did. From cluster
+	// version 0.7 on, it is never empty after a success.
 	Context []byte `protobuf:"bytes,6,opt,name=context,proto3" json:"context,omitempty"`
 	// How many values the key has now, as far as the coordinator knows. After a strict mutation with `if_unchanged`, a
 	// value that was held back doesn't count. It is older than those that the client had read, and came after them.
@@ -877,7 +950,15 @@ type Reply struct {
 	// greater one than all before it. Touches and renewals keep it. 0 = the key has no value.
 	Version uint64 `protobuf:"varint,14,opt,name=version,proto3" json:"version,omitempty"`
 	// Of an increment: the new value.
-	Number        int64 `protobuf:"zigzag64,15,opt,name=number,proto3" json:"number,omitempty"`
+	Number int64 `protobuf:"zigzag64,15,opt,name=number,proto3" json:"number,omitempty"`
+	// Of a retry with `if_unchanged`, with code 10 (ABORTED) and OUTCOME_UNKNOWN: no other write has built on an earlier
+	// attempt, but a node that is out of reach may hold its version. The client may read the key with this op id, and
+	// make its change again if Reply.own is 0. That write must name this one in Request.supersedes_high and _low.
+	MayRedo bool `protobuf:"varint,16,opt,name=may_redo,json=mayRedo,proto3" json:"may_redo,omitempty"`
+	// Of a single call: the node's running clock, as in ServerFrame.
+	TimeUs uint64 `protobuf:"varint,17,opt,name=time_us,json=timeUs,proto3" json:"time_us,omitempty"`
+	// Of a single call: a random number for that clock, drawn at each start of the node.
+	ClockId       uint64 `protobuf:"fixed64,18,opt,name=clock_id,json=clockId,proto3" json:"clock_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1013,6 +1094,27 @@ func (x *Reply) GetVersion() uint64 {
 func (x *Reply) GetNumber() int64 {
 	if x != nil {
 		return x.Number
+	}
+	return 0
+}
+
+func (x *Reply) GetMayRedo() bool {
+	if x != nil {
+		return x.MayRedo
+	}
+	return false
+}
+
+func (x *Reply) GetTimeUs() uint64 {
+	if x != nil {
+		return x.TimeUs
+	}
+	return 0
+}
+
+func (x *Reply) GetClockId() uint64 {
+	if x != nil {
+		return x.ClockId
 	}
 	return 0
 }
@@ -2587,7 +2689,7 @@ var File_henge_v1_client_proto protoreflect.FileDescriptor
 
 const file_henge_v1_client_proto_rawDesc = "" +
 	"\n" +
-	"\x15henge/v1/client.proto\x12\bhenge.v1\"\x88\x06\n" +
+	"\x15henge/v1/client.proto\x12\bhenge.v1\"\xd7\a\n" +
 	"\aRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1c\n" +
 	"\x02op\x18\x02 \x01(\x0e2\f.henge.v1.OpR\x02op\x12\x16\n" +
@@ -2606,10 +2708,16 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x04mode\x18\f \x01(\x0e2\x14.henge.v1.QuorumModeR\x04mode\x12\x1b\n" +
 	"\tbudget_us\x18\r \x01(\x04R\bbudgetUs\x12!\n" +
 	"\fif_unchanged\x18\x10 \x01(\bR\vifUnchanged\x12\x18\n" +
-	"\areplace\x18\x1b \x01(\bR\areplace\x12\x1f\n" +
+	"\areplace\x18\x1b \x01(\bR\areplace\x12!\n" +
+	"\fkeeps_unseen\x18\x1f \x01(\bR\vkeepsUnseen\x12\x18\n" +
+	"\aattempt\x18\x1c \x01(\rR\aattempt\x12'\n" +
+	"\x0fsupersedes_high\x18\x1d \x01(\x06R\x0esupersedesHigh\x12%\n" +
+	"\x0esupersedes_low\x18\x1e \x01(\x06R\rsupersedesLow\x12\x1f\n" +
 	"\vasks_others\x18\x11 \x01(\bR\n" +
-	"asksOthers\x12$\n" +
-	"\x0evalid_until_us\x18\x12 \x01(\x04R\fvalidUntilUs\x12\x14\n" +
+	"asksOthers\x12%\n" +
+	"\x0ewants_majority\x18  \x01(\bR\rwantsMajority\x12$\n" +
+	"\x0evalid_until_us\x18\x12 \x01(\x04R\fvalidUntilUs\x12\x19\n" +
+	"\bclock_id\x18! \x01(\x06R\aclockId\x12\x14\n" +
 	"\x05sites\x18\x1a \x01(\rR\x05sites\x121\n" +
 	"\tcondition\x18\x13 \x01(\x0e2\x13.henge.v1.ConditionR\tcondition\x12\x18\n" +
 	"\aversion\x18\x14 \x01(\x04R\aversion\x12\x1a\n" +
@@ -2637,7 +2745,7 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x05typed\x18\f \x01(\bR\x05typed\x12\x14\n" +
 	"\x05sites\x18\r \x01(\rR\x05sites\x12\x18\n" +
 	"\apartial\x18\x0e \x01(\bR\apartial\x12\x16\n" +
-	"\x06leased\x18\x0f \x01(\bR\x06leased\"\xa7\x03\n" +
+	"\x06leased\x18\x0f \x01(\bR\x06leased\"\xf6\x03\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
@@ -2654,7 +2762,10 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x06now_ms\x18\f \x01(\x03R\x05nowMs\x12\x19\n" +
 	"\bbusy_key\x18\r \x01(\bR\abusyKey\x12\x18\n" +
 	"\aversion\x18\x0e \x01(\x04R\aversion\x12\x16\n" +
-	"\x06number\x18\x0f \x01(\x12R\x06number\"<\n" +
+	"\x06number\x18\x0f \x01(\x12R\x06number\x12\x19\n" +
+	"\bmay_redo\x18\x10 \x01(\bR\amayRedo\x12\x17\n" +
+	"\atime_us\x18\x11 \x01(\x04R\x06timeUs\x12\x19\n" +
+	"\bclock_id\x18\x12 \x01(\x06R\aclockId\"<\n" +
 	"\vClientFrame\x12-\n" +
 	"\brequests\x18\x01 \x03(\v2\x11.henge.v1.RequestR\brequests\"v\n" +
 	"\vServerFrame\x12)\n" +

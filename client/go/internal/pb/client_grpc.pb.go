@@ -11,8 +11,20 @@
 //
 // How to repeat a mutation whose outcome is unknown
 //
-//   Send the same request once more, to any node, with the same op id and `retry` set. A node that finds the
-//   first attempt doesn't apply the second. In a linearizable or typed bucket, also set `retry_age_us`.
+//   Send the same request once more, to any node, with the same op id, with `retry` set, and with a greater `attempt`.
+//   The retry takes the place of the earlier attempts. From then on ignore their replies: only the success of the last
+//   attempt says that they are overruled. In a linearizable or typed bucket, also set `retry_age_us`.
+//
+// How to keep a late mutation from undoing newer ones
+//
+//   A network may deliver a request long after its client has given up. Neither `budget_us` nor the deadline of a call
+//   helps, because both count from the arrival. So give each mutation a `valid_until_us`. After a lost reply, wait for
+//   that time before you repeat the mutation or write the key again. The stream tells the node's clock in each frame.
+//   The reply to any single call tells it in `time_us` and `clock_id`; send that id back with the time.
+//
+//   Without `valid_until_us`, a node refuses a late attempt only in a versioned bucket, and only while the key's record
+//   lists a later attempt. That entry goes when the record is reaped. Any other late attempt takes effect when it
+//   arrives, and may replace what was written meanwhile.
 //
 // How to replace a value
 //
@@ -32,7 +44,7 @@
 // Typed buckets
 //
 //   A key has one of the types of Redis. Execute runs Redis commands on it. The calls for one key, except those for
-//   locks, work on strings. A Put or a Delete compares its context only with `if_unchanged`.
+//   locks, work on strings. A Put or a Delete compares its context only with `keeps_unseen` or `if_unchanged`.
 //
 // How to hold a lock, or win an election
 //

@@ -33,7 +33,7 @@ from ._results import Bucket, Change, Item, Leader, Member, Page, Read, Receipt,
 from ._update_plan import DELETE, KEEP, Action
 from ._watches import AsyncWatch, LiveMap, Watch
 
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 __all__ = [
     "DELETE", "KEEP", "AccessDenied", "Action", "AlreadyExists", "AsyncClient", "AsyncLock", "AsyncWatch", "BatchError",
     "Bucket", "Change", "Client", "Closed", "Code", "CommandError", "ConditionFailed", "Conflict", "Error", "Forked",

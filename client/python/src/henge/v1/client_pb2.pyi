@@ -198,13 +198,15 @@ class RangeRequest(_message.Message):
     def __init__(self, bucket: _Optional[str] = ..., prefix: _Optional[bytes] = ..., start: _Optional[bytes] = ..., end: _Optional[bytes] = ..., reverse: bool = ..., limit: _Optional[int] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., asks_others: bool = ...) -> None: ...
 
 class Reply(_message.Message):
-    __slots__ = ["busy_key", "code", "context", "expires_at_ms", "facts", "id", "message", "now_ms", "number", "outcome", "own", "retry_after_ms", "siblings", "values", "version"]
+    __slots__ = ["busy_key", "clock_id", "code", "context", "expires_at_ms", "facts", "id", "may_redo", "message", "now_ms", "number", "outcome", "own", "retry_after_ms", "siblings", "time_us", "values", "version"]
     BUSY_KEY_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_ID_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
     EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
     FACTS_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    MAY_REDO_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     NOW_MS_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
@@ -212,14 +214,17 @@ class Reply(_message.Message):
     OWN_FIELD_NUMBER: _ClassVar[int]
     RETRY_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
     SIBLINGS_FIELD_NUMBER: _ClassVar[int]
+    TIME_US_FIELD_NUMBER: _ClassVar[int]
     VALUES_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     busy_key: bool
+    clock_id: int
     code: int
     context: bytes
     expires_at_ms: _containers.RepeatedScalarFieldContainer[int]
     facts: Facts
     id: int
+    may_redo: bool
     message: str
     now_ms: int
     number: int
@@ -227,15 +232,18 @@ class Reply(_message.Message):
     own: int
     retry_after_ms: int
     siblings: int
+    time_us: int
     values: _containers.RepeatedScalarFieldContainer[bytes]
     version: int
-    def __init__(self, id: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ..., siblings: _Optional[int] = ..., retry_after_ms: _Optional[int] = ..., facts: _Optional[_Union[Facts, _Mapping]] = ..., expires_at_ms: _Optional[_Iterable[int]] = ..., own: _Optional[int] = ..., now_ms: _Optional[int] = ..., busy_key: bool = ..., version: _Optional[int] = ..., number: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ..., siblings: _Optional[int] = ..., retry_after_ms: _Optional[int] = ..., facts: _Optional[_Union[Facts, _Mapping]] = ..., expires_at_ms: _Optional[_Iterable[int]] = ..., own: _Optional[int] = ..., now_ms: _Optional[int] = ..., busy_key: bool = ..., version: _Optional[int] = ..., number: _Optional[int] = ..., may_redo: bool = ..., time_us: _Optional[int] = ..., clock_id: _Optional[int] = ...) -> None: ...
 
 class Request(_message.Message):
-    __slots__ = ["asks_others", "bucket", "budget_us", "condition", "context", "delta", "expected", "expires_at_ms", "holder", "id", "if_unchanged", "key", "mode", "op", "op_id_high", "op_id_low", "quorum", "replace", "retry", "retry_age_us", "sites", "ttl_ms", "valid_until_us", "value", "version", "wait"]
+    __slots__ = ["asks_others", "attempt", "bucket", "budget_us", "clock_id", "condition", "context", "delta", "expected", "expires_at_ms", "holder", "id", "if_unchanged", "keeps_unseen", "key", "mode", "op", "op_id_high", "op_id_low", "quorum", "replace", "retry", "retry_age_us", "sites", "supersedes_high", "supersedes_low", "ttl_ms", "valid_until_us", "value", "version", "wait", "wants_majority"]
     ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
+    ATTEMPT_FIELD_NUMBER: _ClassVar[int]
     BUCKET_FIELD_NUMBER: _ClassVar[int]
     BUDGET_US_FIELD_NUMBER: _ClassVar[int]
+    CLOCK_ID_FIELD_NUMBER: _ClassVar[int]
     CONDITION_FIELD_NUMBER: _ClassVar[int]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
     DELTA_FIELD_NUMBER: _ClassVar[int]
@@ -244,6 +252,7 @@ class Request(_message.Message):
     HOLDER_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     IF_UNCHANGED_FIELD_NUMBER: _ClassVar[int]
+    KEEPS_UNSEEN_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
     OP_FIELD_NUMBER: _ClassVar[int]
@@ -254,14 +263,19 @@ class Request(_message.Message):
     RETRY_AGE_US_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
     SITES_FIELD_NUMBER: _ClassVar[int]
+    SUPERSEDES_HIGH_FIELD_NUMBER: _ClassVar[int]
+    SUPERSEDES_LOW_FIELD_NUMBER: _ClassVar[int]
     TTL_MS_FIELD_NUMBER: _ClassVar[int]
     VALID_UNTIL_US_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     WAIT_FIELD_NUMBER: _ClassVar[int]
+    WANTS_MAJORITY_FIELD_NUMBER: _ClassVar[int]
     asks_others: bool
+    attempt: int
     bucket: str
     budget_us: int
+    clock_id: int
     condition: Condition
     context: bytes
     delta: int
@@ -270,6 +284,7 @@ class Request(_message.Message):
     holder: int
     id: int
     if_unchanged: bool
+    keeps_unseen: bool
     key: bytes
     mode: QuorumMode
     op: Op
@@ -280,12 +295,15 @@ class Request(_message.Message):
     retry: bool
     retry_age_us: int
     sites: int
+    supersedes_high: int
+    supersedes_low: int
     ttl_ms: int
     valid_until_us: int
     value: bytes
     version: int
     wait: bool
-    def __init__(self, id: _Optional[int] = ..., op: _Optional[_Union[Op, str]] = ..., bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., context: _Optional[bytes] = ..., op_id_high: _Optional[int] = ..., op_id_low: _Optional[int] = ..., retry: bool = ..., expires_at_ms: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., if_unchanged: bool = ..., replace: bool = ..., asks_others: bool = ..., valid_until_us: _Optional[int] = ..., sites: _Optional[int] = ..., condition: _Optional[_Union[Condition, str]] = ..., version: _Optional[int] = ..., expected: _Optional[bytes] = ..., delta: _Optional[int] = ..., holder: _Optional[int] = ..., wait: bool = ..., retry_age_us: _Optional[int] = ...) -> None: ...
+    wants_majority: bool
+    def __init__(self, id: _Optional[int] = ..., op: _Optional[_Union[Op, str]] = ..., bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., context: _Optional[bytes] = ..., op_id_high: _Optional[int] = ..., op_id_low: _Optional[int] = ..., retry: bool = ..., expires_at_ms: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., if_unchanged: bool = ..., replace: bool = ..., keeps_unseen: bool = ..., attempt: _Optional[int] = ..., supersedes_high: _Optional[int] = ..., supersedes_low: _Optional[int] = ..., asks_others: bool = ..., wants_majority: bool = ..., valid_until_us: _Optional[int] = ..., clock_id: _Optional[int] = ..., sites: _Optional[int] = ..., condition: _Optional[_Union[Condition, str]] = ..., version: _Optional[int] = ..., expected: _Optional[bytes] = ..., delta: _Optional[int] = ..., holder: _Optional[int] = ..., wait: bool = ..., retry_age_us: _Optional[int] = ...) -> None: ...
 
 class ScanEntry(_message.Message):
     __slots__ = ["context", "expires_at_ms", "fields", "key", "members_omitted", "type", "values", "version"]
