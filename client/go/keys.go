@@ -35,7 +35,7 @@ func (c *Client) Delete(ctx context.Context, key string, options ...Option) (Rec
 
 // PutOver replaces only the values that seen covers, which are those that the call that returned seen has shown. Other
 // values stay as siblings, so a nil seen replaces nothing. Linearizable and typed buckets keep no siblings: there the
-// error is [ErrConditionFailed] if the key has changed.
+// error is [ErrConditionFailed] if the key has changed, or if it has a value and seen covers none.
 func (c *Client) PutOver(ctx context.Context, key string, value []byte, seen Seen, options ...Option) (Receipt, error) {
 	c = c.With(options...)
 	return c.writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_PUT, Value: value, Context: seen, TtlMs: c.ttlMs()})
@@ -43,14 +43,18 @@ func (c *Client) PutOver(ctx context.Context, key string, value []byte, seen See
 
 // DeleteSeen deletes only the values that seen covers, and fails as [Client.PutOver] does.
 func (c *Client) DeleteSeen(ctx context.Context, key string, seen Seen, options ...Option) (Receipt, error) {
-	if len(seen) == 0 {
+	if seen.coversNothing() {
 		return Receipt{}, invalid(coversNothing)
 	}
 	return c.With(options...).writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_DELETE, Context: seen})
 }
 
 func (c *Client) writeOver(ctx context.Context, key string, m *pb.Request) (Receipt, error) {
-	// A typed bucket ignores the causal context (m.Context) unless the request sets IfUnchanged.
+	// Nodes before release 0.7 don't know the context that covers nothing. They also ignore KeepsUnseen, and compare the
+	// context in a typed bucket only with IfUnchanged.
+	if m.KeepsUnseen = true; Seen(m.Context).coversNothing() {
+		m.Context = nil
+	}
 	m.IfUnchanged = len(m.Context) > 0 && c.cluster.ring.Load().bucket(c.bucket).GetKind() == "typed"
 	return c.write(ctx, key, m)
 }
@@ -109,7 +113,7 @@ func (c *Client) writeIf(ctx context.Context, key string, when Condition, withSe
 	m *pb.Request) (Receipt, error) {
 	m.Condition, m.Version, m.Expected = when.kind, when.version, when.value
 	if when.kind == pb.Condition_CONDITION_NONE {
-		if len(when.seen) == 0 {
+		if when.seen.coversNothing() {
 			return Receipt{}, invalid(coversNothing)
 		}
 		m.Op, m.Context, m.IfUnchanged = withSeen, when.seen, true

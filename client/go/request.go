@@ -23,6 +23,9 @@ const (
 	validityPerByte      = time.Microsecond
 )
 
+// So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches.
+const passedOnMax = 3
+
 // A request is one message for one key, through all its attempts.
 type request struct {
 	attempts
@@ -32,6 +35,8 @@ type request struct {
 	reply    *pb.Reply
 	begun    time.Time
 	givesWay bool // If true, this read fails at once when no owner is reachable.
+	mayRedo  bool // Reply.MayRedo of the last attempt that has failed.
+	passedOn int  // The number of attempts with WantsMajority that a node has refused.
 }
 
 func (c *Client) newRequest(ctx context.Context, deadline time.Time, key string, m *pb.Request) *request {
@@ -72,7 +77,11 @@ func (r *request) write() (Receipt, error) {
 	if err != nil {
 		return Receipt{}, err
 	}
-	return Receipt{reply.Context, int(reply.Siblings), reply.Version, reply.Facts, r.retries + 1,
+	seen := Seen(reply.Context)
+	if len(seen) == 0 && !reply.Facts.GetLinearizable() && !reply.Facts.GetTyped() {
+		seen = Seen(seenNothing)
+	}
+	return Receipt{seen, int(reply.Siblings), reply.Version, reply.Facts, r.retries + 1,
 		r.message.Replace && reply.Facts.GetWithoutOwner()}, nil
 }
 
@@ -90,11 +99,12 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 		due = now.Add(min(wait, r.validity(to)))
 	}
 	m.BudgetUs, m.AsksOthers = budgetUs(left, to.roundTrip), to.hasOthers
+	m.WantsMajority = r.passedOn < passedOnMax && to.hasUntriedOwner
 	if r.begun.IsZero() {
 		r.begun = now
 	}
 	if r.writes() {
-		m.ValidUntilUs = to.nodeTimeUs(due)
+		m.Attempt, m.ValidUntilUs = uint32(r.retries+1), to.nodeTimeUs(due)
 	}
 	if r.doubt != "" {
 		m.Retry, m.RetryAgeUs = true, uint64(due.Sub(r.begun).Microseconds())+1
@@ -104,6 +114,7 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 		return nil, err
 	}
 	reply := r.await(to, p, wait, timeout)
+	// Only the success of the last attempt says that the earlier ones are overruled, so a late reply is dropped.
 	hasLeft, ended := to.forget(p, reply != nil)
 	if reply != nil {
 		return r.judge(to, reply, now)
@@ -217,13 +228,15 @@ func (r *request) failureOf(to choice, reply *pb.Reply) *failure {
 	if r.writes() {
 		isRefused = reply.Outcome == pb.Outcome_OUTCOME_NOT_APPLIED || (m.Retry && isRefused)
 	}
+	r.mayRedo = reply.MayRedo
+	r.passedOn += oneIf(m.WantsMajority && isRefused && why.code == codes.Unavailable)
 	if isRefused {
 		why.cause, why.code = refused, r.cluster.codeOfRefusal(why.code, reply.Facts.GetStateVersion())
 	}
 	switch {
 	case isRefused && reply.BusyKey:
 		// Another write holds the key's lease. Retry the same node, since any other node would wait for that lease too.
-		r.tried = nil
+		r.tried, r.passedOn = nil, 0
 	case isRefused && why.code == codes.DataLoss:
 		why.code = codes.Unavailable // Only this node's copy is damaged, so another node may succeed.
 	case !isTransient(why.code):

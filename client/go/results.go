@@ -9,8 +9,14 @@ import (
 )
 
 // Seen is the causal context of a read or a write: opaque bytes that say which values the caller has seen. It never
-// expires, and is valid only for its key.
+// expires, is valid only for its key, and works in the SDKs of all languages.
 type Seen []byte
+
+// seenNothing is the context that covers no version. Before cluster version 0.7 a node returns an empty one instead,
+// with which a put of another SDK would replace all values.
+const seenNothing = "\x00"
+
+func (s Seen) coversNothing() bool { return len(s) == 0 || string(s) == seenNothing }
 
 // Facts tell how the cluster has served a call. docs/reference/api.md explains the fields.
 type Facts = pb.Facts

@@ -121,8 +121,8 @@ func (h *health) noteSilence(now time.Time, timeout time.Duration) {
 // A choice is the link for one attempt, with a snapshot of the node's health.
 type choice struct {
 	*link
-	isTrial, hasOthers     bool
-	roundTrip, replaceTook time.Duration
+	isTrial, hasOthers, hasUntriedOwner bool
+	roundTrip, replaceTook              time.Duration
 }
 
 // patience returns how long to wait for the node's answer: the usual timeout, or less for a node that is suspected to
@@ -164,7 +164,19 @@ func (c *cluster) choose(way route, tried *[]string, now time.Time) (choice, *fa
 	h := &best.health
 	reading, writing := h.latencies[reads].recent, h.latencies[writes].recent
 	roundTrip := min(cmp.Or(min(reading, writing), reading, writing, h.greeting), roundTripMax)
-	return choice{best, h.suspect, len(c.links) > 1, roundTrip, h.usualReplace}, nil
+	return choice{best, h.suspect, len(c.links) > 1, c.hasUntriedOwner(owners, *tried), roundTrip, h.usualReplace}, nil
+}
+
+// hasUntriedOwner reports whether an owner that the call has not tried is connected, and not suspected to be down. A
+// recent refusal doesn't count against it, since a node that is cut off from the owners of one key may reach those of
+// another. A client that doesn't dial all owners counts any node, since that may forward the call.
+func (c *cluster) hasUntriedOwner(owners, tried []string) bool {
+	isLeft := func(address string) bool {
+		return !slices.Contains(tried, address) && c.links[address] != nil && !c.links[address].health.suspect
+	}
+	isUndialed := func(address string) bool { return c.nodes[address] == nil }
+	return slices.ContainsFunc(owners, isLeft) ||
+		(slices.ContainsFunc(owners, isUndialed) && slices.ContainsFunc(c.addresses, isLeft))
 }
 
 func (c *cluster) nextBest(way route, owners, tried []string, now time.Time) (best *link) {

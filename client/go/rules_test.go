@@ -115,7 +115,7 @@ func TestAnUpdateSettlesConcurrentVersions(t *testing.T) {
 		}
 		now := time.Now()
 		write, _, _ := p.onRead(readWith("a"), 0, now)
-		p.onWritten(write, Receipt{Siblings: 2, Facts: &Facts{Leased: c.leased}}, nil, false, now)
+		p.onWritten(write, Receipt{Siblings: 2, Facts: &Facts{Leased: c.leased}}, nil, false, false, now)
 		if got := stepOf(p.onRead(readWith(c.values), c.own, now.Add(c.after))); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
@@ -124,7 +124,7 @@ func TestAnUpdateSettlesConcurrentVersions(t *testing.T) {
 
 func TestARefusedRetryOfAnUpdateMayStillComeToLight(t *testing.T) {
 	p, now := &updatePlan{settings: &settings{}}, time.Now()
-	p.onWritten(&pb.Request{OpIdHigh: 1, OpIdLow: 2}, Receipt{}, notApplied(codes.Aborted, "changed"), true, now)
+	p.onWritten(&pb.Request{OpIdHigh: 1, OpIdLow: 2}, Receipt{}, notApplied(codes.Aborted, "changed"), true, false, now)
 	for _, end := range []error{notApplied(codes.Unavailable, "no quorum"), errors.New("of the function")} {
 		if _, err := p.onError(end); !errors.Is(err, ErrOutcomeUnknown) || errors.Is(err, ErrNotApplied) {
 			t.Errorf("got %v, want an unknown outcome", err)
@@ -132,6 +132,37 @@ func TestARefusedRetryOfAnUpdateMayStillComeToLight(t *testing.T) {
 	}
 	if got := stepOf(p.onRead(readWith("a+"), 1, now)); got != "done" || p.sought != [2]uint64{1, 2} {
 		t.Errorf("got %q after looking for %v, want the end of the update", got, p.sought)
+	}
+}
+
+func TestAnUpdateSupersedesOneWriteInDoubt(t *testing.T) {
+	now, doubt := time.Now(), unknown(codes.Aborted, "changed")
+	inDoubt := func() *updatePlan {
+		p := &updatePlan{settings: &settings{}, change: func(now Read) ([]byte, error) {
+			if string(now.Values[0]) == "full" {
+				return nil, KeepKey
+			}
+			return fmt.Appendf(nil, "%s+", now.Values[0]), nil
+		}}
+		if _, err := p.onWritten(&pb.Request{OpIdHigh: 1, OpIdLow: 2}, Receipt{}, doubt, true, true, now); err != nil {
+			t.Fatalf("got %v, want another read", err)
+		}
+		return p
+	}
+	for values, want := range map[string]string{"b": "write b+", "full": "unknown", "a+": "done"} {
+		if got := stepOf(inDoubt().onRead(readWith(values), oneIf(values == "a+"), now)); got != want {
+			t.Errorf("after a read of %q got %q, want %q", values, got, want)
+		}
+	}
+	p := inDoubt()
+	p.onWritten(&pb.Request{OpIdHigh: 3, OpIdLow: 4}, Receipt{}, notApplied(codes.Aborted, "changed"), true, false, now)
+	write, _, _ := p.onRead(readWith("b"), 0, now)
+	if p.sought != [2]uint64{1, 2} || write.SupersedesHigh != 1 || write.SupersedesLow != 2 {
+		t.Errorf("looked for %v and wrote %v, want the first write in both", p.sought, write)
+	}
+	_, err := p.onWritten(write, Receipt{}, doubt, true, true, now)
+	if !errors.Is(err, ErrOutcomeUnknown) || errors.Is(err, ErrConditionFailed) || errors.Is(err, ErrNotApplied) {
+		t.Errorf("got %v after a second doubt, want an unknown outcome", err)
 	}
 }
 

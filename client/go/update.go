@@ -53,7 +53,7 @@ func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]by
 		if write != nil {
 			r := c.newRequest(ctx, deadline, key, write)
 			receipt, failure := r.write()
-			done, err = p.onWritten(write, receipt, failure, r.retries > 0, time.Now())
+			done, err = p.onWritten(write, receipt, failure, r.retries > 0, r.mayRedo, time.Now())
 		}
 		if err != nil {
 			return p.onError(err)
@@ -80,9 +80,12 @@ type updatePlan struct {
 	isStrict, isLeased bool
 	// The operation id whose value reads look for: that of the write in `written`, or of a refused write that may still
 	// show up.
-	sought   [2]uint64
-	written  *Receipt // The last applied write that had concurrent versions.
-	lastSeen Seen     // The context that the last write was sent with.
+	sought [2]uint64
+	// A refused write whose earlier attempt may have made a version. Later writes supersede it, so that it can't turn up
+	// after the update has ended.
+	superseded [2]uint64
+	written    *Receipt // The last applied write that had concurrent versions.
+	lastSeen   Seen     // The context that the last write was sent with.
 	// The context of the concurrent versions for which this update waits, since their writers may still resolve them.
 	awaited Seen
 
@@ -146,7 +149,8 @@ func (p *updatePlan) awaits(read Read, own int, now time.Time) bool {
 }
 
 func (p *updatePlan) decide(read Read, hasChange bool) (*pb.Request, *Receipt, error) {
-	write := &pb.Request{Op: pb.Op_OP_PUT, Context: read.Seen, IfUnchanged: true}
+	write := &pb.Request{Op: pb.Op_OP_PUT, Context: read.Seen, IfUnchanged: true,
+		SupersedesHigh: p.superseded[0], SupersedesLow: p.superseded[1]}
 	var err error
 	if hasChange {
 		write.Value = read.Values[0]
@@ -156,6 +160,9 @@ func (p *updatePlan) decide(read Read, hasChange bool) (*pb.Request, *Receipt, e
 	switch {
 	case errors.Is(err, KeepKey) && p.written != nil:
 		return nil, p.written, nil
+	case errors.Is(err, KeepKey) && p.superseded != [2]uint64{}:
+		return nil, nil, unknown(codes.Aborted, "the function now leaves the key as it is, but no answer came to the "+
+			"write of its earlier change, which may still turn up: read the key")
 	case errors.Is(err, KeepKey):
 		return nil, &Receipt{Seen: read.Seen, Siblings: len(read.Values), Version: read.Version, Facts: read.Facts}, nil
 	case errors.Is(err, DeleteKey):
@@ -179,10 +186,11 @@ func (p *updatePlan) noteWritten(receipt Receipt, since, now time.Time) {
 	}
 }
 
-func (p *updatePlan) onWritten(write *pb.Request, receipt Receipt, err error, retried bool,
+func (p *updatePlan) onWritten(write *pb.Request, receipt Receipt, err error, retried, mayRedo bool,
 	now time.Time) (*Receipt, error) {
 	begun, id := p.lastStepAt, [2]uint64{write.OpIdHigh, write.OpIdLow}
 	p.lastStepAt, p.lastSeen = now, write.Context
+	isUnwritten := p.written == nil && p.superseded == [2]uint64{}
 	switch {
 	case err == nil:
 		if !p.isStrict {
@@ -193,14 +201,23 @@ func (p *updatePlan) onWritten(write *pb.Request, receipt Receipt, err error, re
 		}
 		p.sought = id
 		p.noteWritten(receipt, begun, now)
+	case mayRedo && isUnwritten && isAborted(err):
+		// A write supersedes only one other, so a second refusal of this kind ends the update as unknown.
+		p.superseded, p.sought, p.unseenAt = id, id, begun
 	case refusalOf(err) == codes.Aborted:
-		if retried && p.written == nil {
+		// Nodes before release 0.7 call a retry "not applied" although an earlier attempt may have made a version.
+		if retried && isUnwritten {
 			p.sought, p.unseenAt = id, begun
 		}
 	case refusalOf(err) != codes.OutOfRange || write.ExpiresAtMs == 0: // If the value has just expired, read it again.
 		return nil, err
 	}
 	return nil, nil
+}
+
+func isAborted(err error) bool {
+	failed, ok := err.(*Error)
+	return ok && failed.Code == codes.Aborted
 }
 
 func (p *updatePlan) onError(err error) (Receipt, error) {

@@ -193,6 +193,18 @@ export class Cluster {
     return false;
   }
 
+  /**
+   * Returns whether an owner that the call has not tried is connected, and not suspected to be down. A recent refusal
+   * doesn't count against it, since a node that is cut off from the owners of one key may reach those of another. A
+   * client that doesn't dial all owners counts any node, since that may forward the call.
+   */
+  hasUntriedOwner(owners: readonly string[], tried: string[]): boolean {
+    const isLeft = (address: string): boolean =>
+      !tried.includes(address) && this.#members.get(address)?.link?.health.isSuspect === false;
+    return owners.some(isLeft) ||
+      (owners.some((address) => !this.#members.has(address)) && [...this.#members.keys()].some(isLeft));
+  }
+
   whyNone(): Failure {
     const reasons = [...this.#members.values()].map((one) => one.failure?.message ?? `${one.address}: no answer yet`);
     return new Failure("unsent", "UNAVAILABLE", `no node is connected: ${reasons.join("; ")}`);

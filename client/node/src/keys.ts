@@ -18,11 +18,14 @@ export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Re
   Promise<Receipt> {
   const context = options?.context === undefined ? EMPTY : checks.bytes(options.context, "context");
   const { ring } = scope.cluster, kind = ring.bucket(scope.bucket)?.kind ?? "versioned";
+  const hasContext = options?.context !== undefined;
   const coversNothing = context.length === 0 || context.equals(COVERS_NOTHING);
-  if (options?.context !== undefined && coversNothing && op !== Op.PUT) throw invalid(COVERS_NO_VALUE);
-  if (context.length > 0 || options?.blind) {
-    // A typed bucket keeps no siblings, so there the write succeeds only if the key is unchanged. An unconditional
-    // write would overwrite a value that the caller has not seen.
+  if (hasContext && coversNothing && op !== Op.PUT) throw invalid(COVERS_NO_VALUE);
+  if (hasContext || options?.blind) {
+    // A bucket without siblings must refuse the write if the key holds a value that the caller has not seen.
+    fields.keepsUnseen = hasContext;
+    // Nodes before release 0.7 don't know the context that covers nothing. They also ignore keepsUnseen, and compare
+    // the context in a typed bucket only with ifUnchanged.
     if (!coversNothing) [fields.context, fields.ifUnchanged] = [context, kind === "typed"];
     return new Call(scope, op, key, fields).write();
   }

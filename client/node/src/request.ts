@@ -11,10 +11,12 @@ import { now, onAbort } from "./time.js";
 import { randomBits } from "./wire.js";
 
 /**
- * Stands in for an empty causal context in the result of a write. A node's empty context covers no version, but if the
- * caller passed an empty context to a put, that put would replace all values.
+ * The causal context that covers no version. Before cluster version 0.7 a node returns an empty one instead, with which
+ * a put of another SDK would replace all values.
  */
 export const COVERS_NOTHING = Buffer.from([0]);
+// So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches.
+const PASSED_ON_MAX = 3;
 
 export const factsOf = (reply: { facts: Facts | undefined }): Facts => reply.facts ?? Facts.empty();
 
@@ -30,6 +32,10 @@ export class Call {
   readonly attempts: Attempts;
   /** If true, this read fails at once when no owner is reachable. */
   givesWay = false;
+  /** Reply.mayRedo of the last attempt that has failed. */
+  mayRedo = false;
+  /** The number of attempts with `wantsMajority` that a node has refused. */
+  #passedOn = 0;
   readonly #writes: boolean;
   readonly #begun = now();
 
@@ -69,7 +75,9 @@ export class Call {
     try {
       for (;;) {
         attempts.throwIfEnded();
-        const link = cluster.choose(cluster.ring.owners(message.bucket, message.key), attempts.tried, message);
+        const owners = cluster.ring.owners(message.bucket, message.key);
+        const link = cluster.choose(owners, attempts.tried, message);
+        message.wantsMajority = this.#passedOn < PASSED_ON_MAX && cluster.hasUntriedOwner(owners, attempts.tried);
         const answer = link ? await this.#ask(link) : cluster.whyNone();
         if (!(answer instanceof Failure)) {
           attempts.succeed();
@@ -101,7 +109,10 @@ export class Call {
     }
     message.budgetUs = budgetUs(deadline - sent, roundTrip);
     message.asksOthers = cluster.hasOther(link);
-    if (this.#writes) message.validUntilUs = Math.max(Math.floor(link.nodeTime(due) * 1000), 1);
+    if (this.#writes) {
+      message.attempt = attempts.count;
+      message.validUntilUs = Math.max(Math.floor(link.nodeTime(due) * 1000), 1);
+    }
     if (attempts.doubt !== undefined) {
       message.retry = true;
       message.retryAgeUs = Math.ceil((due - this.#begun) * 1000);
@@ -129,6 +140,7 @@ export class Call {
         clearTimeout(timer);
         timer = undefined;
         unlisten?.();
+        // Only the success of the last attempt says that the earlier ones are overruled, so a late reply is dropped.
         link.forget(id);
         resolve(answer);
       };
@@ -182,10 +194,12 @@ export class Call {
     // If the node asked no replicas for a retry, this attempt did nothing and counts as refused. The node reports an
     // unknown outcome only because an earlier attempt may have been applied.
     const isRefused = this.#writes ? isNotApplied || (message.retry && !facts.needed) : !facts.needed;
+    this.mayRedo = reply.mayRedo;
+    if (message.wantsMajority && isRefused && code === "UNAVAILABLE") this.#passedOn++;
     if (isRefused) code = cluster.codeOfRefusal(code, facts.stateVersion);
     if (isRefused && reply.busyKey) {
       // Another write holds the key's lease. Retry the same node, since any other node would wait for that lease too.
-      attempts.tried = [];
+      [attempts.tried, this.#passedOn] = [[], 0];
     } else if (isRefused && isTransient(code)) {
       // The first attempt of a write that replaces all values has so little time that a healthy node may miss the
       // deadline. Such a refusal doesn't count against the node's health.

@@ -48,6 +48,11 @@ export class UpdatePlan {
    * show up.
    */
   sought: OpId | undefined;
+  /**
+   * A refused write whose earlier attempt may have made a version. Later writes supersede it, so that it can't turn up
+   * after the update has ended.
+   */
+  superseded: OpId | undefined;
   /** The last applied write that had concurrent versions. */
   #written: Receipt | undefined;
   #lastContext = EMPTY;
@@ -107,6 +112,10 @@ export class UpdatePlan {
 
   async #decide(read: Reply, hasChange: boolean): Promise<Write | Receipt> {
     const decision = hasChange ? read.values[0] : await this.change(read), { context } = read;
+    if (decision === KEEP && !this.#written && this.superseded) {
+      throw new OutcomeUnknownError("ABORTED", "the function now leaves the key as it is, but no answer came to the " +
+        "write of its earlier change, which may still turn up: read the key");
+    }
     if (decision === KEEP) return this.#written ?? unwritten(read);
     if (decision === DELETE) return { op: Op.DELETE, context };
     const put = { op: Op.PUT, context, value: checks.bytes(decision, "result of an update's function") };
@@ -120,7 +129,7 @@ export class UpdatePlan {
     this.#leftOutAfter = this.#isSloppyLease ? since : since + BYSTANDER_WAIT_MS;
   }
 
-  onWritten(write: Write, op: OpId, result: Receipt | HengeError, wasRetried: boolean, at: number):
+  onWritten(write: Write, op: OpId, result: Receipt | HengeError, wasRetried: boolean, at: number, mayRedo = false):
     Receipt | undefined {
     const begun = this.#lastStepAt;
     [this.#lastStepAt, this.#lastContext] = [at, write.context];
@@ -131,8 +140,15 @@ export class UpdatePlan {
       this.#noteWritten(result, begun, at);
       return undefined;
     }
+    const isUnwritten = !this.#written && !this.superseded;
+    if (mayRedo && isUnwritten && result.code === "ABORTED") {
+      // A write supersedes only one other, so a second refusal of this kind ends the update as unknown.
+      [this.superseded, this.sought, this.#unseenAt] = [op, op, begun];
+      return undefined;
+    }
     const refusal = result instanceof NotAppliedError ? result.code : undefined;
-    if (refusal === "ABORTED" && wasRetried && !this.#written) [this.sought, this.#unseenAt] = [op, begun];
+    // Nodes before release 0.7 call a retry "not applied" although an earlier attempt may have made a version.
+    if (refusal === "ABORTED" && wasRetried && isUnwritten) [this.sought, this.#unseenAt] = [op, begun];
     return refusal === "ABORTED" || (refusal === "OUT_OF_RANGE" && write.expiresAtMs) ? undefined :
       this.onError(result);
   }
@@ -157,13 +173,15 @@ export async function update(scope: Scope, key: Buffer, change: Updater, resolve
       const step = await plan.onRead(await new Call(scope, Op.GET, key, plan.sought, deadline).send(), now());
       if (step && "written" in step) return step;
       if (step) {
-        const call = new Call(scope, step.op, key, { ...step, ifUnchanged: true }, deadline);
+        const call = new Call(scope, step.op, key, { ...step, ifUnchanged: true,
+          supersedesHigh: plan.superseded?.opIdHigh, supersedesLow: plan.superseded?.opIdLow }, deadline);
         const { opIdHigh, opIdLow } = call.message;
         const result = await call.write().catch((error: unknown) => {
           if (error instanceof HengeError) return error;
           throw error;
         });
-        const receipt = plan.onWritten(step, { opIdHigh, opIdLow }, result, call.attempts.count > 1, now());
+        const receipt =
+          plan.onWritten(step, { opIdHigh, opIdLow }, result, call.attempts.count > 1, now(), call.mayRedo);
         if (receipt) return receipt;
       }
       await sleep(Math.random() * Math.min(rounds, ROUND_PAUSE_MAX_MS), scope.signal, scope.cluster.closing);

@@ -7,6 +7,7 @@ from henge._update_plan import UpdatePlan
 from henge.v1 import client_pb2 as pb
 
 OP = (1, 2)
+DOUBT = henge.OutcomeUnknown("changed", henge.Code.ABORTED)
 
 
 def read(*values):
@@ -18,6 +19,12 @@ def after_write(result=None, resolver=None, leased=False):
     write = plan.on_read(read(b"a"), 0, now=10)
     assert plan.on_written(write, OP, result or henge.Receipt(b"", 2, 0, pb.Facts()), retried=True, now=10) is None
     assert plan.sought == OP
+    return plan
+
+
+def in_doubt():
+    plan = UpdatePlan(lambda now: henge.KEEP if now.value == b"full" else now.value + b"+", None, None, False, True)
+    assert plan.on_written(plan.on_read(read(b"a"), 0, now=10), OP, DOUBT, retried=True, now=10, may_redo=True) is None
     return plan
 
 
@@ -51,6 +58,20 @@ class UpdatePlanTest(unittest.TestCase):
         refusal = henge.ConditionFailed("changed")
         self.assertTrue(after_write(refusal).on_read(read(b"a+"), 1, now=10).written)
         self.assertRaises(henge.OutcomeUnknown, after_write(refusal).on_error, henge.Unavailable("late"))
+
+    def test_a_write_in_doubt_comes_to_light_or_is_superseded(self):
+        self.assertTrue(in_doubt().on_read(read(b"a+"), 1, now=10).written)
+        plan = in_doubt()
+        write = plan.on_read(read(b"b"), 0, now=10)
+        self.assertIsNone(plan.on_written(write, (3, 4), henge.ConditionFailed("changed"), retried=True, now=10))
+        self.assertEqual((write.value, plan.sought, plan.superseded), (b"b+", OP, OP))
+
+    def test_a_write_in_doubt_that_nothing_supersedes_is_unknown(self):
+        self.assertRaises(henge.OutcomeUnknown, in_doubt().on_read, read(b"full"), 0, now=10)
+        self.assertRaises(henge.OutcomeUnknown, in_doubt().on_error, henge.Unavailable("late"))
+        plan = in_doubt()
+        write = plan.on_read(read(b"b"), 0, now=10)
+        self.assertRaises(henge.OutcomeUnknown, plan.on_written, write, (3, 4), DOUBT, True, now=10, may_redo=True)
 
 
 if __name__ == "__main__":

@@ -223,6 +223,21 @@ class Cluster:
     def has_other(self, than: Node) -> bool:
         return any(node.link and node is not than for node in self._nodes.values())
 
+    def has_untried_owner(self, owners: Sequence[Member], tried: list[str]) -> bool:
+        """Returns whether an owner that the call has not tried is connected, and not suspected to be down.
+
+        A recent refusal doesn't count against it, since a node that is cut off from the owners of one key may reach
+        those of another. A client that doesn't dial all owners counts any node, since that may forward the call.
+        """
+        nodes, has_all_owners = self._nodes, True
+        for owner in owners:
+            if not (node := nodes.get(owner.address)):
+                has_all_owners = False
+            elif node.address not in tried and node.link and not node.health.suspect:
+                return True
+        return not has_all_owners and any(node.address not in tried and node.link and not node.health.suspect
+                                          for node in nodes.values())
+
     def not_connected(self, members: Sequence[Member]) -> list[str]:
         """Returns the names of the members whose connection is down."""
         nodes = self._nodes

@@ -16,9 +16,10 @@ from ._validity import LONGEST_S
 from .v1 import client_pb2 as pb
 
 TRIAL_S = 0.1  # How long a node that is suspected to be down may take to answer, in addition to the round trip.
-# Stands in for an empty causal context in the result of a write. A node's empty context covers no version, but if the
-# caller passed an empty context to a put, that put would replace all values (P52).
+# The causal context that covers no version, in all SDKs. Before cluster version 0.7 a node returns an empty one
+# instead, with which a put would replace all values (P52).
 COVERS_NOTHING = b"\0"
+PASSED_ON_MAX = 3  # So many nodes may leave a call to the other owners. The next one serves it with those it reaches.
 
 
 def read_of(key: bytes, reply: pb.Reply) -> Read:
@@ -36,6 +37,8 @@ def _verdict(reply: pb.Reply) -> Error:
 
 class Request:
     gives_way = False  # If true, this read fails at once when no owner is reachable.
+    may_redo = False  # Reply.may_redo of the last attempt that has failed.
+    _passed_on = 0  # The number of attempts with `wants_majority` that a node has refused.
 
     def __init__(self, scope: Scope, deadline: float, op: pb.Op, key: bytes, **fields: Any) -> None:
         self._scope, self._key, self._writes = scope, key, op != pb.OP_GET
@@ -72,7 +75,10 @@ class Request:
     def _attempt(self) -> Steps[pb.Reply]:
         cluster, attempts = self._scope.cluster, self.attempts
         while True:
-            choice = cluster.choose(cluster.ring.owners(self._scope.bucket, self._key), attempts.tried, self.message)
+            owners = cluster.ring.owners(self._scope.bucket, self._key)
+            choice = cluster.choose(owners, attempts.tried, self.message)
+            self.message.wants_majority = (self._passed_on < PASSED_ON_MAX
+                                           and cluster.has_untried_owner(owners, attempts.tried))
             answer = (yield from self._ask(*choice)) if choice else cluster.why_none()
             if not isinstance(answer, Failure):
                 attempts.succeed()
@@ -94,6 +100,7 @@ class Request:
         if message.replace:
             due = min(due, now + self._validity(link))
         if self._writes:
+            message.attempt = self.attempts.count
             message.valid_until_us = max(int(link.node_time(due) * 1e6), 1)
             if self.attempts.doubt is not None:
                 message.retry, message.retry_age_us = True, int((due - self._begun) * 1e6) + 1
@@ -106,6 +113,7 @@ class Request:
                     # slow.
                     until = min((node.health.served_at if cluster.has_other(node) else now) + timeout, deadline)
         finally:
+            # Only the success of the last attempt says that the earlier ones are overruled, so a late reply is dropped.
             link.forget(message.id)
         answer = slot.value
         if message.replace and not message.sites and isinstance(answer, pb.Reply):
@@ -163,12 +171,15 @@ class Request:
         # If the node asked no replicas for a retry, this attempt did nothing and counts as refused. The node reports an
         # unknown outcome only because an earlier attempt may have been applied.
         refused = (not_applied or (self.message.retry and not facts.needed)) if self._writes else not facts.needed
+        self.may_redo = reply.may_redo
+        self._passed_on += self.message.wants_majority and refused and code == Code.UNAVAILABLE
         if refused:
             code = cluster.code_of_refusal(code, facts.state_version)
         if refused and reply.busy_key:
             # Another write holds the key's lease. Retry the same node, since any other node would wait for that lease
             # too (P43).
             self.attempts.tried.clear()
+            self._passed_on = 0
         elif refused and code in TRANSIENT:
             # The first attempt of a write that replaces all values has so little time that a healthy node may miss the
             # deadline. Such a refusal doesn't count against the node's health.

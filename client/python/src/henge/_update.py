@@ -4,7 +4,7 @@ from time import monotonic
 from typing import Unpack
 
 from . import _checks
-from ._errors import Code, Error, Unavailable
+from ._errors import Code, Error, NotApplied, Unavailable
 from ._request import Request, read_of
 from ._results import Receipt
 from ._retry import ATTEMPT_MIN_S
@@ -44,14 +44,18 @@ def _round(scope: Scope, deadline: float, key: bytes, plan: UpdatePlan) -> Steps
         reply = yield from Request(scope, deadline, pb.OP_GET, key, op_id_high=high, op_id_low=low).send()
     except Error as error:
         return plan.on_error(error)
-    write = plan.on_read(read_of(key, reply), reply.own, monotonic())
+    try:
+        write = plan.on_read(read_of(key, reply), reply.own, monotonic())
+    except NotApplied as error:  # The function's result is refused, but an earlier write may have been applied.
+        return plan.on_error(error)
     if not isinstance(write, Write):
         return write
+    high, low = plan.superseded
     request = Request(scope, deadline, pb.OP_DELETE if write.value is None else pb.OP_PUT, key, if_unchanged=True,
-                      **vars(write))
+                      supersedes_high=high, supersedes_low=low, **vars(write))
     try:
         result: Receipt | Error = yield from request.write()
     except Error as error:
         result = error
     op = request.message.op_id_high, request.message.op_id_low
-    return plan.on_written(write, op, result, request.attempts.count > 1, monotonic())
+    return plan.on_written(write, op, result, request.attempts.count > 1, monotonic(), request.may_redo)

@@ -57,6 +57,9 @@ class UpdatePlan:
         # The operation id whose value reads look for: that of the write in `_written`, or of a refused write that may
         # still show up.
         self.sought = NO_OP
+        # A refused write whose earlier attempt may have made a version. Later writes supersede it, so that it can't
+        # turn up after the update has ended.
+        self.superseded = NO_OP
         self._written: Receipt | None = None  # The last applied write that had concurrent versions.
         self._context = b""  # The context that the last write was sent with.
         # The context of the concurrent versions for which this update waits, since their writers may still resolve
@@ -118,6 +121,9 @@ class UpdatePlan:
     def _decide(self, read: Read, has_change: bool) -> Write | Receipt:
         change = read.values[0] if has_change else self._function(read)
         if change is Action.KEEP:
+            if not self._written and self.superseded != NO_OP:
+                raise OutcomeUnknown("the function now leaves the key as it is, but no answer came to the write of its "
+                                     "earlier change, which may still turn up: read the key", Code.ABORTED)
             return self._written or Receipt(read.context, len(read.values), read.version, read.facts, written=False)
         if change is Action.DELETE:
             return Write(None, read.context)
@@ -131,8 +137,10 @@ class UpdatePlan:
         self._settled_by = now + RIVAL_WAIT_S
         self._left_out_after = since if self._is_sloppy_lease() else since + BYSTANDER_WAIT_S
 
-    def on_written(self, write: Write, op: OpId, result: Receipt | Error, retried: bool, now: float) -> Receipt | None:
+    def on_written(self, write: Write, op: OpId, result: Receipt | Error, retried: bool, now: float,
+                   may_redo: bool = False) -> Receipt | None:
         begun, self._last_step_at, self._context = self._last_step_at, now, write.context
+        is_unwritten = not self._written and self.superseded == NO_OP
         if isinstance(result, Receipt):
             if not self._strict:
                 self._leased = result.facts.leased
@@ -140,8 +148,12 @@ class UpdatePlan:
                 return result
             self.sought = op
             self._note_written(result, begun, now)
+        elif result.code == Code.ABORTED and may_redo and is_unwritten:
+            # A write supersedes only one other, so a second refusal of this kind ends the update as unknown.
+            self.superseded, self.sought, self._unseen_at = op, op, begun
         elif isinstance(result, NotApplied) and result.code == Code.ABORTED:
-            if retried and not self._written:
+            # Nodes before release 0.7 call a retry "not applied" although an earlier attempt may have made a version.
+            if retried and is_unwritten:
                 self.sought, self._unseen_at = op, begun
         elif not (isinstance(result, NotApplied) and result.code == Code.OUT_OF_RANGE and write.expires_at_ms):
             return self.on_error(result)

@@ -130,8 +130,9 @@ test("an old context spares a newer value of a typed bucket", async (t) => {
   const receipt = await client.put(key, "newer", { context });
   await assert.rejects(client.put(key, "late", { context }), ConditionFailedError);
   await assert.rejects(client.delete(key, { context }), ConditionFailedError);
-  await assert.rejects(client.delete(key, { context: receipt.context }), { code: "INVALID_ARGUMENT" });
   assert.equal((await client.get(key)).text, "newer");
+  await client.delete(key, { context: receipt.context });
+  assert.equal((await client.get(key)).text, undefined);
 });
 
 test("a buffer may be reused while its put is under way", async (t) => {

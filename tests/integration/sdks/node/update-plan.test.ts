@@ -1,7 +1,7 @@
 // An update whose write has met a concurrent one, step by step. This seldom happens on real nodes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ConditionFailedError, type HengeError, NotAppliedError, OutcomeUnknownError, type Receipt,
+import { ConditionFailedError, type HengeError, KEEP, NotAppliedError, OutcomeUnknownError, type Receipt,
   type Resolver } from "henge-client";
 import type * as Messages from "./node_modules/henge-client/dist/messages.js";
 import type * as Update from "./node_modules/henge-client/dist/update.js";
@@ -65,4 +65,21 @@ test("a refused retry may come to light", async () => {
   const refusal = new ConditionFailedError("changed"), { plan } = await afterWrite(refusal);
   assert.throws(() => plan.onError(LATE), OutcomeUnknownError);
   assert.equal(await (await afterWrite(refusal)).step(["a+"], 1), "end with a+");
+});
+
+test("a write in doubt comes to light, is superseded, or leaves the outcome unknown", async () => {
+  const doubt = new OutcomeUnknownError("ABORTED", "changed"), write = { op: 0, context: Buffer.from("a") };
+  const other = { ...OP, opIdLow: { low: 3, high: 0 } };
+  const inDoubt = () => {
+    const plan = new UpdatePlan(() => KEEP, undefined, undefined, false, true);
+    assert.equal(plan.onWritten(write, OP, doubt, true, 0, true), undefined);
+    return plan;
+  };
+  const surfaced = await inDoubt().onRead(read(["a+"], 1), 0);
+  assert(surfaced && "written" in surfaced && surfaced.written);
+  await assert.rejects(inDoubt().onRead(read(["b"], 0), 0), OutcomeUnknownError);
+  const plan = inDoubt();
+  assert.equal(plan.onWritten(write, other, new ConditionFailedError("changed"), true, 0), undefined);
+  assert.deepEqual([plan.sought, plan.superseded], [OP, OP]);
+  assert.throws(() => plan.onWritten(write, other, doubt, true, 0, true), OutcomeUnknownError);
 });

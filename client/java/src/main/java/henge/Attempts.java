@@ -30,6 +30,8 @@ abstract class Attempts<T> {
   int count = 1;
   int spread = ThreadLocalRandom.current().nextInt();
   double roundTrip;
+  /** The addresses of the key's owners, as the last attempt has found them. */
+  List<String> owners = List.of();
   /** Why a write may have been applied, or null. */
   Failure doubt;
   private final ByteString key;
@@ -58,8 +60,8 @@ abstract class Attempts<T> {
       giveUp(cluster.loop.closed ? Failure.CLOSED : new Failure(Cause.UNSENT, Code.CANCELLED, "it was cancelled"));
       return;
     }
-    Link link = cluster.choose(key == null ? List.of() : cluster.ring.owners(call.options().bucket(), key), tried, pace,
-        spread);
+    owners = key == null ? List.of() : cluster.ring.owners(call.options().bucket(), key);
+    Link link = cluster.choose(owners, tried, pace, spread);
     if (link == null) {
       retry(cluster.whyNone());
     } else if (call.left() <= 0) {

@@ -102,7 +102,8 @@ public final class Bucket {
 
   /**
    * Replaces only the values that the causal context covers: those that the read which returned the context has seen.
-   * An empty context replaces nothing, so the value becomes a sibling.
+   * An empty context replaces nothing, so the value becomes a sibling. Linearizable and typed buckets keep no siblings:
+   * there the put fails with {@link HengeException.ConditionFailed} if the key holds anything else.
    */
   public CompletableFuture<Receipt> put(ByteString key, ByteString value, ByteString context) {
     return write(call -> Writes.over(call, call.expiring(Op.OP_PUT, key).setValue(value), context));
@@ -289,9 +290,9 @@ public final class Bucket {
     return write.getIfUnchanged() ? write.setContext(covering(write.getContext())) : write;
   }
 
-  /** Returns the context, or rejects it if it is empty. With an empty context, a node would delete all values. */
+  /** Returns the context, or rejects it if it covers nothing. Without a context, a node would delete all values. */
   private static ByteString covering(ByteString context) {
-    if (context.isEmpty()) {
+    if (Writes.coversNothing(context)) {
       throw Checks.invalid("this context covers no value: read the key, and pass that context");
     }
     return context;

@@ -208,6 +208,25 @@ final class Cluster {
     return ready.size() > (ready.containsKey(than.address) ? 1 : 0);
   }
 
+  /**
+   * Returns whether an owner that the call has not tried is connected, and not suspected to be down. A recent refusal
+   * doesn't count against it, since a node that is cut off from the owners of one key may reach those of another. A
+   * client that doesn't dial all owners counts any node, since that may forward the call.
+   */
+  boolean hasUntriedOwner(List<String> owners, List<String> tried) {
+    return hasUntried(owners, tried) || (!nodes.keySet().containsAll(owners) && hasUntried(ready.keySet(), tried));
+  }
+
+  private boolean hasUntried(Iterable<String> addresses, List<String> tried) {
+    for (String address : addresses) {
+      Link link = tried.contains(address) ? null : ready.get(address);
+      if (link != null && !link.health.suspect) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   Failure whyNone() {
     return new Failure(Cause.UNSENT, Code.UNAVAILABLE, nodes.entrySet().stream()
         .map(node -> node.getValue().failure == null ? node.getKey() + ": no answer yet"

@@ -30,7 +30,11 @@ final class KeyRequest extends Attempts<Reply> {
   private static final double VALID_MAX_S = 0.5;
   private static final double VALID_PER_CALL_AHEAD_S = 0.001;
   private static final double VALID_PER_BYTE_S = 1e-6;
+  /** So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches. */
+  private static final int PASSED_ON_MAX = 3;
 
+  /** Reply.may_redo of the last attempt that has failed. */
+  boolean mayRedo;
   private final Request.Builder request;
   private final boolean writes;
   private final boolean ofLock;
@@ -41,6 +45,8 @@ final class KeyRequest extends Attempts<Reply> {
   private double sent;
   private double due;
   private double patience;
+  /** The number of attempts with wants_majority that a node has refused. */
+  private int passedOn;
 
   /** Prepares a request. A read with {@code givesWay} fails at once if no owner is reachable. */
   KeyRequest(Call call, Request.Builder request, boolean givesWay) {
@@ -74,9 +80,10 @@ final class KeyRequest extends Attempts<Reply> {
     // A write that waits for other sites does not fail over, because another node would have to wait just as long.
     double until = request.getSites() > 0 ? call.deadline() : Math.min(sent + patience, call.deadline());
     due = request.getReplace() ? Math.min(until, sent + validity()) : until;
-    request.setBudgetUs(budgetUs(call.deadline() - sent)).setAsksOthers(cluster.hasOther(link));
+    request.setBudgetUs(budgetUs(call.deadline() - sent)).setAsksOthers(cluster.hasOther(link))
+        .setWantsMajority(passedOn < PASSED_ON_MAX && cluster.hasUntriedOwner(owners, tried));
     if (writes) {
-      request.setValidUntilUs(Math.max((long) (link.nodeTime(due) * 1e6), 1));
+      request.setAttempt(count).setValidUntilUs(Math.max((long) (link.nodeTime(due) * 1e6), 1));
     }
     if (doubt != null) {
       request.setRetry(true).setRetryAgeUs((long) ((due - begun) * 1e6) + 1);
@@ -105,6 +112,7 @@ final class KeyRequest extends Attempts<Reply> {
       timer = cluster.loop.schedule(until - now, this::onTimer);
       return;
     }
+    // Only the success of the last attempt says that the earlier ones are overruled, so a late reply is dropped.
     link.forget(request.getId());
     boolean hadTime = call.deadline() - sent >= 2 * roundTrip;
     if (hadTime) {
@@ -165,6 +173,8 @@ final class KeyRequest extends Attempts<Reply> {
 
   private void judge(Reply reply, boolean refused) {
     Code code = Failure.code(reply.getCode());
+    mayRedo = reply.getMayRedo();
+    passedOn += request.getWantsMajority() && refused && code == Code.UNAVAILABLE ? 1 : 0;
     code = refused ? cluster.codeOfRefusal(code, reply.getFacts().getStateVersion()) : code;
     // The first attempt of a write that replaces all values has so little time that a healthy node may miss the
     // deadline. Such a refusal doesn't count against the node's health.
@@ -172,6 +182,7 @@ final class KeyRequest extends Attempts<Reply> {
     if (refused && reply.getBusyKey()) {
       // Another write holds the key's lease. Retry the same node, since any other node would wait for that lease too.
       tried.clear();
+      passedOn = 0;
     } else if (refused && Failure.isTransient(code) && !hurried) {
       link.health.noteRefusal();
     } else if (!refused && Failure.isTransient(code)) {

@@ -14,6 +14,9 @@ import henge.v1.Client.Reply;
  */
 public record Receipt(ByteString context, int siblings, long version, Facts facts, boolean written) {
   static Receipt of(Reply reply) {
-    return new Receipt(reply.getContext(), reply.getSiblings(), reply.getVersion(), reply.getFacts(), true);
+    Facts facts = reply.getFacts();
+    boolean lacksContext = reply.getContext().isEmpty() && !facts.getLinearizable() && !facts.getTyped();
+    return new Receipt(lacksContext ? Writes.COVERS_NOTHING : reply.getContext(), reply.getSiblings(),
+        reply.getVersion(), facts, true);
   }
 }

@@ -34,6 +34,11 @@ final class Update {
    * may still show up.
    */
   private Request.Builder sought;
+  /**
+   * A refused write whose earlier attempt may have made a version. Later writes supersede it, so that it can't turn up
+   * after the update has ended.
+   */
+  private Request.Builder superseded;
   private Receipt written;
   private ByteString lastContext = ByteString.EMPTY;
   /** The context of the concurrent versions for which this update waits, since their writers may still resolve them. */
@@ -152,6 +157,10 @@ final class Update {
   private void decide(Read read, boolean hasChange) {
     Edit edit = hasChange ? Edit.put(read.values().get(0)) : function.apply(read);
     if (edit == Edit.KEEP) {
+      if (written == null && superseded != null) {
+        throw new OutcomeUnknown(Code.ABORTED, "the function now leaves the key as it is, but no answer came to the "
+            + "write of its earlier change, which may still turn up: read the key");
+      }
       result.complete(written != null ? written
           : new Receipt(read.context(), read.values().size(), read.version(), read.facts(), false));
       return;
@@ -166,8 +175,11 @@ final class Update {
     } else {
       write = call.request(Op.OP_PUT, key).setValue(edit.value).setExpiresAtMs(read.lastExpiryMs());
     }
+    if (superseded != null) {
+      write.setSupersedesHigh(superseded.getOpIdHigh()).setSupersedesLow(superseded.getOpIdLow());
+    }
     var request = new KeyRequest(call, write.setContext(read.context()).setIfUnchanged(true), false);
-    then(request.start(), (reply, error) -> onWritten(write, reply, error, request.count > 1));
+    then(request.start(), (reply, error) -> onWritten(write, reply, error, request.count > 1, request.mayRedo));
   }
 
   private void noteWritten(Receipt receipt, double since, double now) {
@@ -177,10 +189,11 @@ final class Update {
     leftOutAfter = leased && !strict ? since : since + BYSTANDER_WAIT_S;
   }
 
-  private void onWritten(Request.Builder write, Reply reply, Throwable error, boolean retried) {
+  private void onWritten(Request.Builder write, Reply reply, Throwable error, boolean retried, boolean mayRedo) {
     double begun = lastStepAt;
     lastStepAt = Loop.now();
     lastContext = write.getContext();
+    boolean isUnwritten = written == null && superseded == null;
     if (error == null) {
       leased = strict ? leased : reply.getFacts().getLeased();
       if (reply.getSiblings() <= (write.getOp() == Op.OP_PUT ? 1 : 0)) {
@@ -189,8 +202,14 @@ final class Update {
       }
       sought = write;
       noteWritten(Receipt.of(reply), begun, lastStepAt);
+    } else if (mayRedo && isUnwritten && error instanceof HengeException failed && failed.code() == Code.ABORTED) {
+      // A write supersedes only one other, so a second refusal of this kind ends the update as unknown.
+      superseded = write;
+      sought = write;
+      unseenAt = begun;
     } else if (Call.refusal(error) == Code.ABORTED) {
-      if (retried && written == null) {
+      // Nodes before release 0.7 call a retry "not applied" although an earlier attempt may have made a version.
+      if (retried && isUnwritten) {
         sought = write;
         unseenAt = begun;
       }

@@ -11,9 +11,18 @@ import java.util.concurrent.CompletableFuture;
 
 /** A put or a delete that replaces whatever the key holds, or what a context covers. */
 final class Writes {
+  /**
+   * The context that covers no version. Before cluster version 0.7 a node returns an empty one instead, with which a
+   * put of another SDK would replace all values.
+   */
+  static final ByteString COVERS_NOTHING = ByteString.copyFrom(new byte[1]);
   private static final double REREAD_PAUSE_MAX_S = 0.025;
 
   private Writes() {}
+
+  static boolean coversNothing(ByteString context) {
+    return context.isEmpty() || context.equals(COVERS_NOTHING);
+  }
 
   static CompletableFuture<Reply> replace(Call call, Request.Builder write) {
     RingBucket bucket = call.bucket();
@@ -24,13 +33,17 @@ final class Writes {
   }
 
   /**
-   * Replaces the values that the context covers. A typed bucket keeps no siblings, so there the write succeeds only if
-   * the key is unchanged. An unconditional write would overwrite a value that the caller has not seen.
+   * Replaces the values that the context covers. A bucket without siblings refuses the write if the key holds something
+   * else, since it would overwrite a value that the caller has not seen.
    */
   static CompletableFuture<Reply> over(Call call, Request.Builder write, ByteString context) {
-    RingBucket bucket = call.bucket();
-    boolean isTyped = bucket != null && bucket.getKind().equals("typed");
-    return call.send(write.setContext(context).setIfUnchanged(isTyped && !context.isEmpty()));
+    // Nodes before release 0.7 don't know the context that covers nothing. They also ignore keeps_unseen, and compare
+    // the context in a typed bucket only with if_unchanged.
+    if (!coversNothing(context)) {
+      RingBucket bucket = call.bucket();
+      write.setContext(context).setIfUnchanged(bucket != null && bucket.getKind().equals("typed"));
+    }
+    return call.send(write.setKeepsUnseen(true));
   }
 
   /** Writes to a linearizable or typed bucket. Sends no context, which would turn the write into a compare-and-set. */
