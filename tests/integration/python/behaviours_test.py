@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 
 from fixture import BUILD, Awaited, SdkTest, henge
+from python_caller import python_caller
 from relay import RelayedNodes, Script, pb
 
 TABLE = tomllib.loads(Path(__file__).with_name("behaviours.toml").read_text())
@@ -28,41 +29,18 @@ def cpp_caller(endpoints, failover_ms):
         yield call
 
 
-@contextlib.contextmanager
-def python_caller(make, endpoints, failover_ms):
-    def call(name, bucket, key, timeout_ms):
-        method, arguments, keywords = {
-            "put": ("put", [key, b"2"], {}), "blind-put": ("put", [key, b"2"], {"blind": True}),
-            "put-if-absent": ("put_if", [key, b"2"], {"version": 0}),
-            "append": ("update", [key, lambda now: now.value + b"+"], {}),
-        }.get(name, ("execute", [name, key], {}) if name.isupper() else (name, [key], {}))
-        options = {"bucket": bucket, "timeout": timeout_ms / 1000}
-        try:
-            if name == "put-twice":
-                client.put(key, b"3", context=client.put(key, b"2", blind=True, **options).context, **options)
-            elif name == "put-if-unchanged":
-                client.put_if(key, b"2", context=client.get(key, **options).context, **options)
-            else:
-                getattr(client, method)(*arguments, **options, **keywords)
-        except henge.NotApplied as error:
-            return f"not-applied {error.code.name}"
-        except henge.OutcomeUnknown as error:
-            return f"unknown {error.code.name}"
-        return "ok"
-
-    with contextlib.closing(make(endpoints, failover_timeout=failover_ms / 1000)) as client:
-        yield call
-
-
 def described(requests, owners):
-    last_id = None
+    first_id, last_id, attempt = None, None, 0
     for node, request in requests:
         words = [request.commands[0].words[0].decode() if hasattr(request, "commands") else pb.Op.Name(request.op)[3:],
                  str(owners.index(f"n{node + 1}") + 1)]
         if getattr(request, "op", pb.OP_GET) != pb.OP_GET:
             assert request.op_id_high and request.valid_until_us and bool(request.retry_age_us) == request.retry
-            words += ["same"] * ((request.op_id_high, request.op_id_low) == last_id)
-            last_id = request.op_id_high, request.op_id_low
+            op_id = request.op_id_high, request.op_id_low
+            assert request.attempt > (attempt if op_id == last_id else 0)
+            words += ["same"] * (op_id == last_id)
+            words += ["supersedes"] * ((request.supersedes_high, request.supersedes_low) == first_id)
+            first_id, last_id, attempt = first_id or op_id, op_id, request.attempt
         flags = ("context", "if_unchanged", "replace", "retry")
         yield " ".join(words + [flag for flag in flags if getattr(request, flag, False)])
 
@@ -89,6 +67,8 @@ class TableTest(SdkTest):
         self.assertGreaterEqual(1000 * (time.monotonic() - begun), row.get("pause_ms", 0))
         sent = list(described(script.requests, [owner.name for owner in direct.owners(key)]))
         self.assertTrue(fnmatch.fnmatch(", ".join(sent), ", ".join(row["sent"])), sent)
+        if "majority" in row:
+            self.assertEqual([request.wants_majority for _, request in script.requests], row["majority"])
         self.assertEqual(sorted(value.decode() for value in direct.get(key).values), row.get("values", ["1"]))
 
     def check_table(self, caller):

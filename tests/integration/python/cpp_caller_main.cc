@@ -40,6 +40,12 @@ std::string Call(henge::Client& client, const std::string& call, const std::stri
     const auto append = [](const henge::ReadResult& now) { return henge::Change::Write(now.values.at(0) + "+"); };
     return Ending(client.Update(key, append, nullptr, options));
   }
+  if (call == "append-to-1") {
+    const auto append = [](const henge::ReadResult& now) {
+      return now.values.at(0) == "1" ? henge::Change::Write("1+") : henge::Change::Nothing();
+    };
+    return Ending(client.Update(key, append, nullptr, options));
+  }
   return Ending(henge::Redis(client, {.bucket = options.bucket, .timeout = options.timeout}).Execute({call, key}));
 }
 

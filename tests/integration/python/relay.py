@@ -14,6 +14,7 @@ class Script:
     def __init__(self, key=None, faults=(), rival=None):
         self.key, self._faults, self._rival = key, iter(faults), rival
         self.requests = []  # Pairs of a node's number and a request.
+        self.held = []  # Pairs of a stream's queue and a frame, which the client gets with the next request.
 
     def take(self, node, request):
         """Records a request. Returns the name of its fault, or a reply to send in place of the node's."""
@@ -21,14 +22,20 @@ class Script:
         if self.key not in keys:
             return ""
         self.requests.append((node, request))
+        while self.held:
+            replies, frame = self.held.pop()
+            replies.put(frame)
         fault, *flags = next(self._faults, "").split(" ")
         if fault == "rival":
             self._rival()
         if not fault.isupper():
             return fault
-        return pb.Reply(id=request.id, code=henge.Code[fault], message="by the relay", outcome=pb.OUTCOME_NOT_APPLIED,
+        return pb.Reply(id=request.id, code=henge.Code[fault], message="by the relay",
+                        outcome=pb.OUTCOME_UNKNOWN if "unknown" in flags else pb.OUTCOME_NOT_APPLIED,
                         retry_after_ms=200 * ("retry_after" in flags), busy_key="busy_key" in flags,
-                        facts={"without_owner": "without_owner" in flags, "state_version": int("behind" in flags)})
+                        may_redo="may_redo" in flags,
+                        facts={"without_owner": "without_owner" in flags, "state_version": int("behind" in flags),
+                               "needed": 2 * ("unknown" in flags)})
 
 
 class Relay(grpc.GenericRpcHandler):
@@ -72,7 +79,7 @@ class Relay(grpc.GenericRpcHandler):
             yield from upstream
 
     def _session(self, frames, context):
-        replies, to_lose, to_empty = queue.SimpleQueue(), set(), set()
+        replies, to_lose, to_empty, to_hold = queue.SimpleQueue(), set(), set(), set()
 
         def passed():
             with contextlib.suppress(grpc.RpcError):
@@ -83,12 +90,16 @@ class Relay(grpc.GenericRpcHandler):
                     elif fault != "silent":
                         to_lose.update([request.id] if fault == "lose" else [])
                         to_empty.update([request.id] if fault == "no-context" else [])
+                        to_hold.update([request.id] if fault == "late" else [])
                         yield pb.ClientFrame(requests=[request]).SerializeToString()
 
         def receive():
             with contextlib.suppress(grpc.RpcError):
-                for frame in upstream:
-                    replies.put(pb.ServerFrame.FromString(frame))
+                for frame in map(pb.ServerFrame.FromString, upstream):
+                    if to_hold.intersection(reply.id for reply in frame.replies):
+                        self._nodes.script.held.append((replies, frame))
+                    else:
+                        replies.put(frame)
             replies.put(None)
 
         upstream = self._channel.stream_stream("/henge.v1.Kv/Session")(passed())

@@ -20,6 +20,8 @@ from pathlib import Path
 from callers import order, started
 
 import behaviours_test  # isort: skip
+import contexts_test  # isort: skip
+import cuts_test  # isort: skip
 from fixture import TIMEOUT_S, TOP, SdkTest, processes  # isort: skip
 from links import Link, LinkedNodes  # isort: skip
 from wire import Nodes  # isort: skip
@@ -47,6 +49,43 @@ def connected(endpoints, failover_ms=FAILOVER_MS, *settings):
 class BehaviourTest(behaviours_test.TableTest):
     def test_the_table(self):
         self.check_table(connected)
+
+
+class CutTest(cuts_test.CutCases):
+    caller = staticmethod(connected)
+
+
+class PartitionTest(cuts_test.PartitionCases):
+    caller = staticmethod(connected)
+
+
+class ContextTest(contexts_test.ContextCases):
+    caller = staticmethod(connected)
+
+    def check_keeps_unseen(self, call, bucket, key, context):
+        for name in "write-over", "delete-over":
+            self.assertEqual(call(name, bucket, f"{key}=mine={context}", CALL_MS), "not-applied ABORTED")
+        self.assertEqual(self.client.get(key, bucket=bucket).value, b"unseen")
+
+    def test_a_write_with_a_receipt_is_conditional_in_a_bucket_without_siblings(self):
+        for bucket in "typed", "linearizable":
+            with self.subTest(bucket):
+                receipt = self.context_of("write", bucket, "over=1")
+                receipt = self.context_of("write-over", bucket, f"over=2={receipt}")
+                self.client.put("over", b"unseen", bucket=bucket)
+                self.check_keeps_unseen(self.call, bucket, "over", receipt)
+                for nothing in "", "00":
+                    self.assertEqual(self.call("write-over", bucket, f"over=3={nothing}", CALL_MS),
+                                     "not-applied ABORTED")
+                    self.context_of("write-over", bucket, f"absent{nothing}=1={nothing}")
+
+    def test_so_is_the_first_write_in_a_bucket_that_the_client_doesnt_know(self):
+        self.client.create_bucket("new", kind="typed")
+        self.nodes.await_state()
+        self.client.put("k", b"seen", bucket="new")
+        seen = self.client.get("k", bucket="new")
+        self.client.put("k", b"unseen", bucket="new")
+        self.check_keeps_unseen(self.call, "new", "k", seen.context.hex())
 
 
 class CallsTest(SdkTest):

@@ -5,6 +5,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -28,6 +29,8 @@ const (
 	benchValueBytes = 256
 	closePoll       = 5 * time.Millisecond
 )
+
+var lastReceipt henge.Receipt
 
 func main() {
 	input := bufio.NewReader(os.Stdin)
@@ -53,6 +56,8 @@ func main() {
 		switch name {
 		case "message":
 			fmt.Println(strings.ReplaceAll(fmt.Sprint(last), "\n", " "))
+		case "context":
+			fmt.Println(hex.EncodeToString(lastReceipt.Seen))
 		case "close":
 			client.Close()
 			fmt.Println(leftBehind(ctx, goroutines))
@@ -127,6 +132,15 @@ func call(ctx context.Context, client *henge.Client, name, key string) (err erro
 			value, err := now.Value()
 			return append(value, '+'), err
 		})
+	case "append-to-1":
+		_, err = client.Update(ctx, key, func(now henge.Read) ([]byte, error) {
+			if string(now.Values[0]) != "1" {
+				return nil, henge.KeepKey
+			}
+			return []byte("1+"), nil
+		})
+	case "write", "write-over", "write-if", "delete-over", "touch":
+		lastReceipt, err = write(ctx, client, name, strings.Split(key+"==", "="))
 	case "add":
 		cart, item, _ := strings.Cut(key, "=")
 		_, err = client.Update(ctx, cart, func(now henge.Read) ([]byte, error) {
@@ -136,6 +150,25 @@ func call(ctx context.Context, client *henge.Client, name, key string) (err erro
 		_, err = client.Execute(ctx, []string{name, key})
 	}
 	return err
+}
+
+func write(ctx context.Context, client *henge.Client, name string, words []string) (henge.Receipt, error) {
+	key, value := words[0], []byte(words[1])
+	seen, err := hex.DecodeString(words[2])
+	if err != nil {
+		panic(err)
+	}
+	switch name {
+	case "write":
+		return client.Put(ctx, key, value)
+	case "write-over":
+		return client.PutOver(ctx, key, value, seen)
+	case "write-if":
+		return client.PutIf(ctx, key, value, henge.Unchanged(seen))
+	case "delete-over":
+		return client.DeleteSeen(ctx, key, seen)
+	}
+	return client.Touch(ctx, key, henge.TTL(time.Hour))
 }
 
 func union(lists [][]byte) ([]byte, error) {

@@ -4,6 +4,7 @@ import henge.Condition;
 import henge.Edit;
 import henge.HengeClient;
 import henge.HengeException;
+import henge.Receipt;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -11,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +35,7 @@ public final class Caller {
   private final Set<Thread> threadsBefore = Thread.getAllStackTraces().keySet();
   private HengeClient client;
   private String message = "";
+  private Receipt receipt;
 
   public static void main(String[] arguments) throws IOException, InterruptedException {
     var caller = new Caller();
@@ -73,6 +76,11 @@ public final class Caller {
     try {
       return switch (name) {
         case "message" -> message.replace('\n', ' ');
+        case "context" -> HexFormat.of().formatHex(receipt.context().toByteArray());
+        case "write", "write-over", "write-if", "delete-over", "touch" -> {
+          receipt = write(name, client.bucket(bucket).withTimeout(time), (key + "==").split("=", -1)).join();
+          yield "ok";
+        }
         case "close" -> close(time);
         case "bench-put", "bench-get" -> bench(client.bucket(bucket), name.equals("bench-put"), key, time);
         default -> call(name, client.bucket(bucket).withTimeout(time), key).thenApply(result -> "ok").join();
@@ -97,9 +105,23 @@ public final class Caller {
       case "put-if-unchanged" -> bucket.get(key)
           .thenCompose(read -> bucket.putIf(key, TWO, Condition.unchanged(read.context())));
       case "append" -> bucket.update(key, read -> Edit.put(read.text().orElseThrow() + "+"));
+      case "append-to-1" -> bucket.update(key,
+          read -> read.text().orElseThrow().equals("1") ? Edit.put("1+") : Edit.KEEP);
       case "add" -> bucket.withResolver(carts -> union(carts.stream())).update(key.split("=")[0], cart -> Edit.put(
           union(Stream.concat(cart.values().stream(), Stream.of(ByteString.copyFromUtf8(key.split("=")[1]))))));
       default -> bucket.execute(name, key);
+    };
+  }
+
+  private static CompletableFuture<Receipt> write(String name, Bucket bucket, String[] words) {
+    ByteString value = ByteString.copyFromUtf8(words[1]);
+    ByteString context = ByteString.copyFrom(HexFormat.of().parseHex(words[2]));
+    return switch (name) {
+      case "write" -> bucket.put(words[0], value);
+      case "write-over" -> bucket.put(words[0], value, context);
+      case "write-if" -> bucket.putIf(words[0], value, Condition.unchanged(context));
+      case "delete-over" -> bucket.delete(words[0], context);
+      default -> bucket.touch(words[0], Duration.ofHours(1));
     };
   }
 

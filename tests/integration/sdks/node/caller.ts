@@ -1,15 +1,27 @@
 // Makes calls for sdk_test.py. ../README.md has its protocol.
 import { createInterface } from "node:readline";
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { type CallOptions, type Client, connect, HengeError, NotAppliedError, OutcomeUnknownError } from "henge-client";
+import { type CallOptions, type Client, connect, HengeError, KEEP, NotAppliedError, OutcomeUnknownError,
+  type Receipt } from "henge-client";
 
-const BENCH_CALLS = 64, BENCH_KEYS = 10_000, BENCH_BYTES = 256, POLL_MS = 10;
+const BENCH_CALLS = 64, BENCH_KEYS = 10_000, BENCH_BYTES = 256, POLL_MS = 10, HOUR_MS = 3_600_000;
 // The handles that belong to this program and not to the SDK: the standard streams, and its wait for the SDK's handles
 // to end.
 const OWN_RESOURCES = /^(PipeWrap|TTYWrap|Immediate)$/;
 
 const union = (lists: (Buffer | string)[]): string =>
   [...new Set(lists.flatMap((list) => list.toString().split(",")))].join(",");
+
+function write(client: Client, name: string, [key, value, hex]: string[], options: CallOptions): Promise<Receipt> {
+  const context = Buffer.from(hex, "hex");
+  switch (name) {
+    case "write": return client.put(key, value, options);
+    case "write-over": return client.put(key, value, { ...options, context });
+    case "write-if": return client.putIf(key, value, { context }, options);
+    case "delete-over": return client.delete(key, { ...options, context });
+    default: return client.touch(key, { ...options, ttlMs: HOUR_MS });
+  }
+}
 
 async function call(client: Client, name: string, key: string, options: CallOptions): Promise<unknown> {
   switch (name) {
@@ -22,6 +34,9 @@ async function call(client: Client, name: string, key: string, options: CallOpti
     case "put-if-unchanged":
       return client.putIf(key, "2", { context: (await client.get(key, options)).context }, options);
     case "append": return client.update(key, ({ text = "" }) => `${text}+`, options);
+    case "append-to-1": return client.update(key, ({ text }) => text === "1" ? "1+" : KEEP, options);
+    case "write": case "write-over": case "write-if": case "delete-over": case "touch":
+      return lastReceipt = await write(client, name, `${key}==`.split("="), options);
     case "put-twice": {
       const { context } = await client.put(key, "2", { ...options, blind: true });
       return client.put(key, "3", { ...options, context });
@@ -68,6 +83,7 @@ async function answer(client: Client, line: string): Promise<string | number> {
   const [name, bucket, key, time] = line.split(" "), timeoutMs = Number(time);
   try {
     if (name === "message") return lastError.replaceAll("\n", " ");
+    if (name === "context") return lastReceipt?.context.toString("hex") ?? "";
     if (name === "close") return await close(client, timeoutMs);
     if (name.startsWith("bench-")) return await bench(client.bucket(bucket), name === "bench-put", key, timeoutMs);
     await call(client, name, key, { bucket, timeoutMs });
@@ -82,7 +98,7 @@ async function answer(client: Client, line: string): Promise<string | number> {
 const [endpoints, ...words] = process.argv.slice(2);
 const settings = new Map(words.map((word) => [word.slice(0, word.indexOf("=")), word.slice(word.indexOf("=") + 1)]));
 const caFile = settings.get("ca");
-let lastError = "", client: Client | undefined;
+let lastError = "", lastReceipt: Receipt | undefined, client: Client | undefined;
 for await (const line of createInterface({ input: process.stdin })) {
   if (client) {
     console.log(String(await answer(client, line)));
