@@ -93,6 +93,8 @@ class Connection final : public SessionOwner,
   // Whether calls may go here without being a trial. A slow call should not be the one that finds out whether the node
   // is back.
   bool Serves(SteadyTime now) const;
+  // Whether the node answers, if only with refusals.
+  bool Answers() const { return ready() && !struck_.load(std::memory_order_relaxed); }
   // On the loop's thread: a call has succeeded; or it has failed as if the node could reach no other.
   void NoteSuccess();
   void NoteFailure(SteadyTime now);

@@ -203,7 +203,7 @@ Connection* Dispatcher::Attempt(IoLoop& loop, CallPtr call, const RingView& view
     if (connection == nullptr || closed_.load(std::memory_order_relaxed)) break;
     NoteTried(*call, connection);
     call->asks_others = view.HasOther(*connection);
-    call->wants_majority = call->passed_on < kPassedOnMax && view.HasUntriedOwner(*call, now);
+    call->wants_majority = call->passed_on < kPassedOnMax && view.HasUntriedOwner(*call);
     if (connection->Send(call, now, when)) return connection;
   }
   if (closed_.load()) {

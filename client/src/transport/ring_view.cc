@@ -96,10 +96,10 @@ bool RingView::HasOther(const Connection& than) const {
                      [&than](const auto& connection) { return connection.get() != &than && connection->ready(); });
 }
 
-bool RingView::HasUntriedOwner(const Call& call, SteadyTime now) const {
+bool RingView::HasUntriedOwner(const Call& call) const {
   if (ring_ == nullptr) return false;
   const auto is_left = [&](const Connection* connection) {
-    return connection->Serves(now) && !WasTried(call, connection);
+    return connection->Answers() && !WasTried(call, connection);
   };
   bool has_all_owners = true;
   for (MemberId owner : ring_->Owners(PartitionOfCall(call))) {

@@ -25,9 +25,10 @@ class RingView {
   Connection* Find(PartitionId partition, absl::FunctionRef<bool(Connection*)> fits) const;
   // Whether any node but `than` is connected.
   bool HasOther(const Connection& than) const;
-  // Whether another owner of the call's key takes calls, and has not been tried. A client that can't ask all owners
+  // Whether another owner of the call's key answers, and has not been tried. One that has just refused a call counts,
+  // since it may have the majority of this key on its side. A client that can't ask all owners
   // itself counts any node, since that may forward the call to them.
-  bool HasUntriedOwner(const Call& call, SteadyTime now) const;
+  bool HasUntriedOwner(const Call& call) const;
   // The names of the owners of the call's key whose connection is down, in preference order.
   std::vector<std::string> OwnersNotConnected(const Call& call) const;
 

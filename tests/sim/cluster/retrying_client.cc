@@ -95,7 +95,9 @@ MemberId RetryingClient::Choose(Call& call) {
 bool RetryingClient::HasUntriedOwner(const Call& call) {
   const RingPtr ring = place_.ring();
   return std::ranges::any_of(ring->Owners(PartitionOf(call.request.key)), [&](MemberId owner) {
-    return !call.tried.contains(owner) && health_[owner].avoid_until <= place_.scheduler.now();
+    // Only a silent node is avoided for longer than one that has refused a call.
+    const bool answers = health_[owner].avoid_until <= place_.scheduler.now() + kAvoidedAfterRefusal;
+    return answers && !call.tried.contains(owner);
   });
 }
 
