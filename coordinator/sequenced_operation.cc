@@ -30,9 +30,10 @@ absl::Status MakeCommand(const CheckedRequest& checked, ClientRequest* request) 
   request->consistency = {};
   const bool replaces = std::exchange(request->replace, false);
   if (request->op == ClientOp::kPut && request->context.empty() && !replaces && !request->keeps_unseen) {
-    return absl::InvalidArgumentError(absl::StrCat("a blind put would leave a sibling, and the linearizable bucket '",
-                                                   request->bucket,
-                                                   "' keeps none: put without 'blind', or use the operation Set"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("a blind put would leave a sibling, and the linearizable bucket '", request->bucket,
+                     "' keeps none: put without 'blind', or use the operation Set. A context that covers no value, "
+                     "such as that of a touch, makes a put blind too"));
   }
   const bool by_context = request->op == ClientOp::kPut || request->op == ClientOp::kDelete;
   if (by_context && request->condition != KeyCondition::kNone) {

@@ -30,8 +30,8 @@ bool IsWatched(const ClientRequest& request) { return ComparesContext(request) &
 
 // Returns whether the job of a mutation ends with a WATCH, whose version becomes the context of the reply (P52). A
 // touch shows no value, so that version is the client's only if it has compared the one before.
-bool AsksForVersion(const ClientRequest& request, const OperationPlace& place) {
-  return IsMutation(request.op) && place.level >= kLevelOfWholeContexts && (!IsTouch(request.op) || IsWatched(request));
+bool AsksForVersion(const ClientRequest& request) {
+  return IsMutation(request.op) && (!IsTouch(request.op) || IsWatched(request));
 }
 
 std::string ContextOfVersion(int64_t version, const ClientRequest& request, const OperationPlace& place) {
@@ -186,8 +186,8 @@ absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPl
   if (IsTouch(request.op) && first.integer == 0) return absl::NotFoundError("no value under this key");
   // A retry gets the replies of its first attempt, whose node may not have asked for the version. At worst the context
   // then has a number that is no version of the key, and a condition with it fails.
-  const bool has_version = AsksForVersion(request, place) && value.elements.size() > 1 &&
-                           value.elements.back().kind == RespValue::Kind::kInteger;
+  const bool has_version =
+      AsksForVersion(request) && value.elements.size() > 1 && value.elements.back().kind == RespValue::Kind::kInteger;
   if (has_version) {
     reply->context = ContextOfVersion(value.elements.back().integer, request, place);
   } else {
@@ -209,7 +209,7 @@ absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const Op
   const bool mutates = IsMutation(request.op);
   CommandJob job{.databases = {{number, bucket.id, mutates ? Role::kWrite : Role::kRead, bucket.key_events}},
                  .commands = CommandsOfOperation(request, bucket)};
-  if (AsksForVersion(request, place)) job.commands.push_back({"watch", request.key});
+  if (AsksForVersion(request)) job.commands.push_back({"watch", request.key});
   if (IsWatched(request)) job.watched.push_back({number, request.key, static_cast<int64_t>(context.hlc_max)});
   job.transaction = IsWatched(request) || (mutates && job.commands.size() > 1);
   return job;
