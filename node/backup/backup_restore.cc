@@ -41,6 +41,12 @@ absl::Status CheckForgottenTablets(const Bucket& from, bool between, std::span<c
   return absl::OkStatus();
 }
 
+// Records that list retried writes must not enter a cluster that can still go back to a release without them (P62).
+absl::Status CheckLevelOfRecords(const Bucket& from, ReleaseLevel of_backup, ReleaseLevel of_cluster) {
+  if (from.typed || from.linearizable() || of_backup < kLevelOfAttempts) return absl::OkStatus();
+  return CheckFeature(absl::StrCat("the bucket ", from.name, " of this backup"), kLevelOfAttempts, of_cluster);
+}
+
 }  // namespace
 
 std::string_view NameOf(BackupOrder::Action action) {
@@ -219,6 +225,7 @@ absl::Status BackupService::FindRoutes(const BackupOrder& order, Restoring* rest
           "the bucket ", from->name, " of the backup is ", KindOf(*from), " and ", PlacementOf(*from), ", and ",
           to->name, " of this cluster is ", KindOf(*to), " and ", PlacementOf(*to), ": restore into a new bucket"));
     }
+    HENGE_RETURN_IF_ERROR(CheckLevelOfRecords(*from, then.level, ring->state().level));
     if (from->conflict != to->conflict) {
       return absl::FailedPreconditionError(
           absl::StrCat("the buckets ", from->name, " of the backup and ", to->name,
