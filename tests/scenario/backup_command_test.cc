@@ -60,5 +60,23 @@ TEST_F(BackupCommandTest, AHeldBackupKeepsAnotherOutUntilItIsStoppedOrForgotten)
   EXPECT_TRUE(command_.Order(first).ok());
 }
 
+TEST_F(BackupCommandTest, P62AClusterThatCanGoBackRestoresNoVersionedBucketOfThisRelease) {
+  scene_.Run(seconds(5));
+  BackupOrder order{.name = "b", .number = 1, .state = scene_.node(1).node().ring()->version()};
+  for (const auto step : {BackupOrder::Action::kHold, BackupOrder::Action::kTake}) {
+    order.action = step;
+    ASSERT_TRUE(command_.Order(order).ok());
+  }
+  ASSERT_TRUE(command_.EndOfWork(std::nullopt).ok());
+
+  Scene older({.nodes = 1, .upgrade = {.levels = {kLevelFirst, kLevelOfReplacingWrites}}, .backups = &folder_});
+  older.Run(seconds(5));
+  BackupCommand restore(older, 1);
+  absl::Status refusal = restore.Order(
+      {.action = BackupOrder::Action::kRestore, .name = "b", .buckets = {{"default", "default", RestoreInto::kEmpty}}});
+  if (refusal.ok()) refusal = restore.EndOfWork(std::nullopt);
+  EXPECT_THAT(refusal.ToString(), testing::HasSubstr("needs cluster version 0.7"));
+}
+
 }  // namespace backup_command_test
 }  // namespace henge::sim

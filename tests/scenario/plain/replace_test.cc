@@ -182,7 +182,7 @@ TEST(ReplaceSeedsTest, I53PlainWritesUnderFaults) {
 TEST(ReplaceSeedsTest, I53PlantedBugsAreFound) {
   constexpr uint64_t kSeedsMax = 150;
   for (const char* name : {"one-round-replaces", "late-replaces", "ownerless-deletes", "empty-receipts",
-                           "forgotten-attempts", "unnumbered-retries", "false-refusals"}) {
+                           "forgotten-attempts", "false-refusals"}) {
     bool found = false;
     for (uint64_t seed = 1; seed <= kSeedsMax && !found; ++seed) {
       WorldOptions options = WorldOptions::FromSeed(seed, Profile::kPlainWrites);

@@ -146,6 +146,20 @@ TEST(RetriesTest, P62BeforeTheUpgradeRecordsKeepTheirFormat) {
   EXPECT_EQ(AfterHeal(s), Values{"retried"}) << "the promises are those of release 0.6";
 }
 
+TEST(RetriesTest, P62WithoutNumbersTheVersionOfAnUnseenRetryComesBack) {
+  for (const PlantedBug planted : {PlantedBug::kNone, PlantedBug::kUnnumberedRetries}) {
+    Scene s({.nodes = 3, .planted = planted});
+    Begin(s);
+    ClientRequest request = Replacing(s, "k", "retried");
+    request.retry = true;
+    request.attempt = 2;
+    MintUnseen(s, 1, &request);
+    ASSERT_TRUE(Await(s, 2, request).status.ok());
+    ASSERT_TRUE(s.Delete(3, "k").status.ok());
+    EXPECT_EQ(AfterHeal(s), planted == PlantedBug::kNone ? Values() : Values{"retried"});
+  }
+}
+
 TEST(RetriesTest, P62ReapingShortensTheListOfALiveKey) {
   Scene s({.nodes = 3, .reaping = {}});
   Begin(s);

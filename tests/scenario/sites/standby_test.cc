@@ -309,6 +309,39 @@ TEST_F(StandbyTest, S6NoOlderSiteJoinsOnceAllAreUpgraded) {
   EXPECT_THAT(sites_.Add(sites_.Found("north", old), kEast).message(), HasSubstr("upgrade the new cluster"));
 }
 
+TEST_F(StandbyTest, P62ASharedBucketListsRetriedWritesOnceAllSitesCanReadThem) {
+  SceneOptions old = SmallSite();
+  old.upgrade.levels.newest = kLevelOfReplacingWrites;
+  old.upgrade.delay = Duration{0};
+  sites_.Found("east", SmallSite());
+  sites_.Found("west", old);
+  ASSERT_EQ(sites_.Init(kEast), absl::OkStatus());
+  ASSERT_EQ(sites_.Add(kWest, kEast), absl::OkStatus());
+  ASSERT_EQ(sites_.CreateShared(kEast, {.name = "carts"}), absl::OkStatus());
+  const auto retries_at_west = [this](const std::string& key) {
+    ClientRequest request = sites_.at(kEast).RequestOf(ClientOp::kPut, key, "v", {.bucket = "carts"});
+    request.retry = true;
+    EXPECT_EQ(sites_.at(kEast).Call(1, request, seconds(3)).status, absl::OkStatus());
+    sites_.Run(seconds(10));
+    const Object copy = sites_.CopiesOf(kWest, {.bucket = "carts", .key = key}).front();
+    EXPECT_EQ(copy.siblings().size(), 1U);
+    return copy.retried().size();
+  };
+  sites_.Run(seconds(20));
+  EXPECT_EQ(retries_at_west("before"), 0U);
+  const SiteOrder share{.action = SiteOrder::Action::kShare, .bucket = "default"};
+  EXPECT_THAT(sites_.Order(kEast, share).status().message(), HasSubstr("may have records of release 0.7"));
+  for (int number = 1; number <= sites_.at(kWest).size(); ++number) {
+    sites_.at(kWest).node(number).Install(kKnownLevels);
+    sites_.at(kWest).node(number).Kill();
+    sites_.at(kWest).Start(number);
+  }
+  ASSERT_TRUE(
+      sites_.Until([this] { return sites_.RingOf(kEast)->state().sites.level == kKnownLevels.newest; }, minutes(2)));
+  EXPECT_EQ(retries_at_west("after"), 1U);
+  EXPECT_EQ(sites_.Order(kEast, share).status(), absl::OkStatus());
+}
+
 TEST_F(StandbyTest, S40AStartBeforeTheUpgradeIsNotedAfterIt) {
   SceneOptions old = SmallSite();
   old.upgrade.levels.newest = kLevelOfSiteCuts;

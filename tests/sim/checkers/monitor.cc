@@ -154,6 +154,9 @@ void Monitor::OnCommit(int node, const std::string& key, const Object& object) {
   const size_t entries = object.vv().size() + object.retried().size();
   const size_t entries_before = newest.size() + std::exchange(retried_[{node, key}], object.retried().size());
   const bool folded = entries_before >= entries + kFoldEntriesMin;  // P40
+  for (const VersionVector::Entry& entry : newest.entries()) {
+    if (folded && object.vv().Get(entry.actor) == 0) folded_[key].Raise(entry.actor, entry.counter);
+  }
   if (folded || IsOwnPart(newest, object.vv())) reaped_at_.emplace(node, key);
   if (!object.vv().Covers(newest) && !reaped_at_.contains({node, key})) {
     violations_.push_back({"I6", absl::StrCat("the version vector of ", key, " on node ", node, " went back")});
@@ -208,7 +211,7 @@ VersionVector Monitor::ImageAt(int node, const RecordKey& key) const {
 }
 
 bool Monitor::Holds(int node, const RecordKey& key, const VersionVector& wanted) const {
-  VersionVector held = ReapedOf(NameOf(key)).vv();
+  VersionVector held = ForgottenOf(NameOf(key));
   held.Join(DurableAt(node, NameOf(key)));
   if (held.Covers(wanted)) return true;
   held.Join(ImageAt(node, key));
@@ -225,6 +228,12 @@ bool Monitor::HeldEver(MemberId member, const RecordKey& key, const VersionVecto
 Object Monitor::ReapedOf(const std::string& key) const {
   const auto at = reaped_.find(key);
   return at == reaped_.end() ? Object() : at->second;
+}
+
+VersionVector Monitor::ForgottenOf(const std::string& key) const {
+  VersionVector forgotten = ReapedOf(key).vv();
+  if (const auto at = folded_.find(key); at != folded_.end()) forgotten.Join(at->second);
+  return forgotten;
 }
 
 void Monitor::OnDurable(int node, const std::string& key, const VersionVector& vv) {
@@ -329,7 +338,7 @@ std::map<Dot, uint64_t> Monitor::TouchesOf(int64_t expires_at_ms) const {
 
 std::set<MutationId> Monitor::TombstonesCovered(const std::string& key, const VersionVector& vv) const {
   std::set<MutationId> covered;
-  VersionVector known = ReapedOf(key).vv();
+  VersionVector known = ForgottenOf(key);
   known.Join(vv);
   auto it = tombstones_.find(key);
   if (it == tombstones_.end()) return covered;

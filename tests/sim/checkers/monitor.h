@@ -89,6 +89,8 @@ class Monitor {
   bool MayHaveRemovedHint(int node, const std::string& key) const { return hints_removed_.contains({node, key}); }
   // The deletes of `key` that were reaped, as one object. The checkers judge a key as if they were still there.
   Object ReapedOf(const std::string& key) const;
+  // Covers the versions of `key` that reaping has erased, or whose entries it has taken from a live record (P40).
+  VersionVector ForgottenOf(const std::string& key) const;
   // The versions of `key` that the node holds durably, as far as it has reported.
   VersionVector DurableAt(int node, const std::string& key) const;
   // `image` tells what a power loss would leave at the node. Asked if the node seems to lack something: it may have
@@ -136,6 +138,7 @@ class Monitor {
   // When the last value of such a record expires. Only of those that the present process has written.
   std::map<NodeKey, int64_t> expiries_;
   std::map<std::string, Object> reaped_;
+  std::map<std::string, VersionVector> folded_;
   std::set<NodeKey> reaped_at_;  // I6 no longer holds there
   std::map<NodeKey, VersionVector> newest_;
   std::map<NodeKey, size_t> retried_;  // how many retried writes the last committed record lists

@@ -34,9 +34,10 @@ struct JudgedWrite {
   SimTime over{};  // No attempt begins after this time: the time of the ack or, without an ack, the deadline.
   MutationOutcome outcome = MutationOutcome::kUnknown;
   ReplyFacts facts;
-  bool minted_twice = false;  // Two nodes each made a version for this write. It excuses nothing.
+  bool minted_twice = false;  // Two nodes each made a version for this write.
   // Set for a conditional write: the values of the read that began at `begun`, and gave the write its context.
   std::optional<std::vector<std::string>> saw = {};
+  uint32_t owners_read = 0;  // The owners that answered that read.
 };
 
 struct JudgedRead {

@@ -13,6 +13,8 @@ namespace {
 constexpr int kFirstReplacer = 130;  // The host number of this workload's first client.
 // The first mutation id of this workload, far above those of other workloads.
 constexpr uint64_t kFirstReplacerId = uint64_t{5} * 1000 * 1000 * 1000 * 1000;
+// A conditional write that takes this long has met a fault, and is not retried yet.
+constexpr Duration kRivalDelay = std::chrono::milliseconds(100);
 // Every simulated cluster has these buckets. The repeats make "default" more likely.
 constexpr const char* kReplacedBuckets[] = {"default", "default", "default", "strict", "lww"};
 
@@ -27,11 +29,14 @@ ReplaceWorkload::ReplaceWorkload(ReplaceWorkloadOptions options, uint64_t seed, 
       tracer_(place_.scheduler, "world", place_.serious),
       next_id_(kFirstReplacerId) {
   tracer_.ShowLines(place_.show);
-  for (int c = 0; c < options_.clients; ++c) {
-    clients_.push_back(std::make_unique<RetryingClient>(
-        RetryingClient::Place{place_.scheduler, place_.network, place_.ring, tracer_}, ClientHost(kFirstReplacer + c),
-        random_.Split("client", static_cast<uint64_t>(c)), options_.elsewhere));
-  }
+  const auto new_client = [this](int number, double elsewhere) {
+    return std::make_unique<RetryingClient>(
+        RetryingClient::Place{place_.scheduler, place_.network, place_.ring, tracer_},
+        ClientHost(kFirstReplacer + number), random_.Split("client", static_cast<uint64_t>(number)), elsewhere);
+  };
+  clients_.reserve(static_cast<size_t>(options_.clients));
+  for (int c = 0; c < options_.clients; ++c) clients_.push_back(new_client(c, options_.elsewhere));
+  if (options_.clients > 0) rival_ = new_client(options_.clients, /*elsewhere=*/1);
   for (int k = 0; options_.clients > 0 && k < options_.keys; ++k) {
     Key& key = keys_.emplace_back();
     key.bucket = kReplacedBuckets[random_.Below(std::size(kReplacedBuckets))];
@@ -124,12 +129,24 @@ void ReplaceWorkload::ReadThenWrite(RetryingClient& client, Key* key, JudgedWrit
       return Think(client);
     }
     write.saw = std::move(read.reply.values);
+    write.owners_read = read.reply.facts.primaries;
     request.replace = false;
     request.if_unchanged = true;
     request.context = std::move(read.reply.context);
     Send(client, key, write, std::move(request));
+    place_.scheduler.After(kRivalDelay, [this, key] { WriteAsRival(key); });
   };
   client.Start({.op = ClientOp::kGet, .bucket = key->bucket, .key = key->judged.key}, deadline, std::move(done));
+}
+
+// Changes the key while a conditional write hangs, so that its retry is refused.
+void ReplaceWorkload::WriteAsRival(Key* key) {
+  if (key->writers == 0) return;
+  JudgedWrite write{.begun = place_.scheduler.now(), .over = place_.scheduler.now() + options_.timeout};
+  ClientRequest request = Plan(*key, &write);
+  ++key->writers;
+  ++running_;
+  Send(*rival_, key, write, std::move(request));
 }
 
 void ReplaceWorkload::ReadStrictly(RetryingClient& client, Key* key) {
@@ -157,6 +174,10 @@ void ReplaceWorkload::Send(RetryingClient& client, Key* key, const JudgedWrite& 
     }
     --key->writers;
     NoteOwners(key);
+    if (&client == rival_.get()) {
+      --running_;
+      return;
+    }
     // The key was written a while ago, so a network partition may have ended since.
     Key& earlier = keys_[random_.Below(static_cast<size_t>(key - keys_.data()) + 1)];
     if (random_.OneIn(4)) return ReadStrictly(client, &earlier);

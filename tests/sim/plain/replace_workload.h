@@ -61,6 +61,7 @@ class ReplaceWorkload {
   void Write(RetryingClient& client);
   void ReadThenWrite(RetryingClient& client, Key* key, JudgedWrite write, ClientRequest request);
   void Send(RetryingClient& client, Key* key, const JudgedWrite& write, ClientRequest request);
+  void WriteAsRival(Key* key);
   void ReadStrictly(RetryingClient& client, Key* key);
   Key* DrawKey();
   ClientRequest Plan(const Key& key, JudgedWrite* write);
@@ -73,6 +74,7 @@ class ReplaceWorkload {
   SimRandom random_;
   SimTracer tracer_;
   std::vector<std::unique_ptr<RetryingClient>> clients_;
+  std::unique_ptr<RetryingClient> rival_;  // Writes only beside the conditional writes of the others.
   std::vector<Key> keys_;
   int running_ = 0;
   uint64_t next_id_;

@@ -127,7 +127,7 @@ bool Workload::WritesTo(int client, uint64_t key) const {
 bool Workload::CoversPast(VersionVector vv, MutationId writer) const {
   const MutationRecord* m = history_.Find(writer);
   if (m == nullptr) return true;
-  vv.Join(monitor_.ReapedOf(m->key).vv());
+  vv.Join(monitor_.ForgottenOf(m->key));
   return std::all_of(m->observed.begin(), m->observed.end(), [&](MutationId seen) {
     const std::vector<Dot> dots = monitor_.DotsOf(seen);
     return dots.empty() || std::any_of(dots.begin(), dots.end(), [&](const Dot& d) { return vv.Covers(d); });

@@ -156,5 +156,34 @@ TEST_F(UpdatePlanTest, WaitsForTheWritersOfEachPairOfVersions) {
   EXPECT_THAT(seen_, ElementsAre(ElementsAre("d", "c")));
 }
 
+WriteResult RefusedInDoubt() {
+  WriteResult refused = Refused(/*attempts=*/2);
+  refused.outcome = Outcome::kUnknown;
+  return refused;
+}
+
+TEST_F(UpdatePlanTest, P62TheNextWriteSupersedesOneThatWasRefusedInDoubt) {
+  UpdatePlan plan = Plan();
+  ASSERT_EQ(plan.OnRead(Read({"a"}), 0, kStart), Next::kWrite);
+  EXPECT_EQ(plan.superseded(), OpId());
+  ASSERT_EQ(plan.OnWritten(kOp, RefusedInDoubt(), kStart, /*may_redo=*/true), Next::kRead);
+  ASSERT_EQ(plan.OnRead(Read({"b"}), 0, kStart), Next::kWrite);
+  ASSERT_EQ(plan.OnWritten({3, 4}, Refused(/*attempts=*/2), kStart), Next::kRead);
+  EXPECT_EQ(plan.sought(), kOp);
+  ASSERT_EQ(plan.OnRead(Read({"c"}), 0, kStart), Next::kWrite);
+  EXPECT_EQ(plan.superseded(), kOp);
+  ASSERT_EQ(plan.OnWritten({5, 6}, RefusedInDoubt(), kStart, /*may_redo=*/true), Next::kEnd);
+  EXPECT_EQ(plan.TakeResult().outcome, Outcome::kUnknown) << "one write can't supersede two";
+}
+
+TEST_F(UpdatePlanTest, P13AFunctionThatKeepsTheKeyDoesNotEndTheDoubt) {
+  const auto create = [](const ReadResult& now) { return now.found() ? Change::Nothing() : Change::Write("mine"); };
+  UpdatePlan plan(create, nullptr, /*strict=*/true, CallOptions(), /*leased=*/true);
+  ASSERT_EQ(plan.OnRead(Read({}), 0, kStart), Next::kWrite);
+  ASSERT_EQ(plan.OnWritten(kOp, RefusedInDoubt(), kStart, /*may_redo=*/true), Next::kRead);
+  ASSERT_EQ(plan.OnRead(Read({"theirs"}), 0, kStart), Next::kEnd);
+  EXPECT_EQ(plan.TakeResult().outcome, Outcome::kUnknown);
+}
+
 }  // namespace update_plan_test
 }  // namespace henge

@@ -56,7 +56,7 @@ TEST(Conditional, ASloppyOneAsksNobodyBeforeItsMint) {
 }
 
 // The first attempt may have been applied and replaced, or not.
-TEST(Conditional, ARefusedRetryIsNotAppliedOnlyIfNothingWasReplacedSince) {
+TEST(Conditional, P13ARefusedRetryIsInDoubtAndMayBeRedoneOnlyIfNothingWasReplacedSince) {
   Rig rig;
   ClientRequest retry = Conditional(rig, {});
   retry.retry = true;
@@ -64,33 +64,35 @@ TEST(Conditional, ARefusedRetryIsNotAppliedOnlyIfNothingWasReplacedSince) {
   rig.AnswerRead(rig.ReadPeer(), Found(kBeside));
   ASSERT_TRUE(sure->has_value());
   EXPECT_TRUE(absl::IsAborted((*sure)->status)) << (*sure)->status;
-  EXPECT_EQ((*sure)->outcome, MutationOutcome::kNotApplied);
+  EXPECT_EQ((*sure)->outcome, MutationOutcome::kUnknown);
+  EXPECT_TRUE((*sure)->may_redo);
   auto in_doubt = SendLeased(rig, retry);
   rig.AnswerRead(rig.ReadPeer(), Found(kSecond));
   ASSERT_TRUE(in_doubt->has_value());
   EXPECT_TRUE(absl::IsAborted((*in_doubt)->status)) << (*in_doubt)->status;
   EXPECT_EQ((*in_doubt)->outcome, MutationOutcome::kUnknown);
+  EXPECT_FALSE((*in_doubt)->may_redo);
   EXPECT_EQ((*in_doubt)->facts.needed, 2u) << "0 would say that no replica was asked";
 }
 
 // A round drops the entries of replaced versions, and erases deleted records: what is left doesn't tell of the first
 // attempt.
-TEST(Conditional, P40ARefusedRetryIsInDoubtAfterARoundOfReaping) {
+TEST(Conditional, P40ARefusedRetryMayNotBeRedoneAfterARoundOfReaping) {
   ReapBooks books;
   books.eras.Set(PartitionOf("k"), {.known = Era(2), .proved = true, .era = Era(2), .floor = Era(2)});
   Rig rig;
   rig.coordinator->HeedReaping(&books);
-  const auto outcome_for = [&rig](Era read_in) {
+  const auto may_redo = [&rig](Era read_in) {
     ClientRequest retry = Conditional(rig, {});
     retry.retry = true;
     retry.context = rig.Seal({.era = read_in});
     auto reply = SendLeased(rig, retry);
     rig.AnswerRead(rig.ReadPeer(), Found(kBeside));
     EXPECT_TRUE(reply->has_value() && absl::IsAborted((*reply)->status));
-    return reply->has_value() ? (*reply)->outcome : MutationOutcome::kApplied;
+    return reply->has_value() && (*reply)->may_redo;
   };
-  EXPECT_EQ(outcome_for(Era(1)), MutationOutcome::kUnknown);
-  EXPECT_EQ(outcome_for(Era(2)), MutationOutcome::kNotApplied);
+  EXPECT_FALSE(may_redo(Era(1)));
+  EXPECT_TRUE(may_redo(Era(2)));
 }
 
 TEST(Conditional, ARetryIsInDoubtIfAVersionComesBetweenTheLookAndTheMint) {
@@ -142,7 +144,7 @@ TEST(Conditional, P8ARetryLearnsWhoseVersionWasReplaced) {
   rig.AnswerRead(rig.ReadPeer(), Found(kSecond));
   ASSERT_TRUE(other->has_value());
   EXPECT_TRUE(absl::IsAborted((*other)->status)) << (*other)->status;
-  EXPECT_EQ((*other)->outcome, MutationOutcome::kNotApplied);
+  EXPECT_TRUE((*other)->may_redo);
   retry.op_id = writer;
   auto own = SendLeased(rig, retry);
   rig.AnswerRead(rig.ReadPeer(), Found(kSecond));

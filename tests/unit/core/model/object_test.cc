@@ -213,7 +213,8 @@ TEST(ObjectTest, WhatIsNotCanonicalIsRefused) {
   const std::string none("\x00", 1);
   const std::string one_entry = "\x01\x01" + kEntry1;
   EXPECT_TRUE(Object::Decode(one_entry + none).ok());
-  ExpectRefused("\x02" + one_entry.substr(1) + none, "unknown format version");
+  ExpectRefused("\x03" + one_entry.substr(1) + none, "unknown format version");
+  ExpectRefused("\x02" + one_entry.substr(1) + none + none, "retried writes");  // none
   ExpectRefused(one_entry + none + "x", "bytes follow");
   ExpectRefused("\x01\x02" + kEntry2 + kEntry1 + none, "version vector");             // unsorted
   ExpectRefused("\x01\x02" + kEntry1 + kEntry1 + none, "version vector");             // twice
