@@ -191,6 +191,17 @@ func TestScansHaveEachKeyOnce(t *testing.T) {
 	equal(t, types, []string{"set"})
 }
 
+func TestAScanTellsOfAStringThatIsTooLong(t *testing.T) {
+	client, key := begin(t, typed)
+	must(client.Execute(t.Context(), []string{"SETRANGE", key, "4194304", "x"}))
+	var items []henge.Item
+	for item, err := range client.Scan(t.Context(), henge.ScanQuery{Prefix: key}) {
+		items = append(items, must(item, err))
+	}
+	equal(t, len(items) == 1 && items[0].Exists() && items[0].ValueOmitted(), true)
+	fails(t, errorOf(items[0].Value()), "GETRANGE", henge.ErrValueOmitted)
+}
+
 func TestRangesAreSortedOverSeveralPages(t *testing.T) {
 	client, tag := begin(t)
 	prefix := "{" + tag + "}:"
@@ -202,6 +213,7 @@ func TestRangesAreSortedOverSeveralPages(t *testing.T) {
 	equal(t, keysOf(client.Range(t.Context(), query)), []string{keys[5], keys[4], keys[3]})
 	for item, err := range client.Range(t.Context(), query) {
 		equal(t, text(must(item, err).State), "5")
+		equal(t, item.Facts.GetNeeded() > 0 && !item.Facts.GetPartial(), true)
 		break
 	}
 }

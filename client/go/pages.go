@@ -3,6 +3,8 @@ package henge
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"iter"
 	"math"
 	"time"
@@ -17,11 +19,28 @@ const (
 	pageKeys = 1000
 )
 
-// An Item is a key of a scan or a range.
+// ErrValueOmitted says that a string is too long for a scan, which has listed its key without the value.
+var ErrValueOmitted = errors.New("henge: the string is too long for a scan")
+
+// An Item is a key of a scan or a range. In a range, its Facts are those of its page.
 type Item struct {
 	Read
 	Type   string // The key's Redis type, in a typed bucket. Keys of types other than string come without a value.
 	Cursor []byte // A scan or range from this cursor repeats the page of this item.
+}
+
+// Exists reports whether the key holds anything, also if the item comes without a value.
+func (i Item) Exists() bool { return i.Type != "" || i.State.Exists() }
+
+// ValueOmitted reports whether the key is a string of over 3 MiB, which a scan lists without its value.
+func (i Item) ValueOmitted() bool { return i.Type == "string" && len(i.Values) == 0 }
+
+// Value is [State.Value], but fails with [ErrValueOmitted] for a string that is too long for a scan.
+func (i Item) Value() ([]byte, error) {
+	if i.ValueOmitted() {
+		return nil, fmt.Errorf("%w: read %q with GETRANGE through Execute", ErrValueOmitted, i.Key)
+	}
+	return i.State.Value()
 }
 
 // A ScanQuery selects keys. Its zero value is the whole bucket.
@@ -38,6 +57,9 @@ type RangeQuery struct {
 	Reverse    bool
 	Limit      int // The most keys to yield, or 0 for all.
 	Cursor     []byte
+	// OnPartial gets the facts of each page that fewer than R owners have answered, before the page's items, and also if
+	// it has none. Such a page may lack keys, and show deleted keys or older values.
+	OnPartial func(*Facts)
 }
 
 // Scan yields the live keys of a bucket in the order of the ring. The sequence ends after an error.
@@ -48,7 +70,7 @@ func (c *Client) Scan(ctx context.Context, query ScanQuery, options ...Option) i
 	if parts > partsMax || query.Part < 0 || query.Part >= parts {
 		wrong = invalid("there is no part %d of %d: give 1 to %d parts, and count them from 0", query.Part, parts, partsMax)
 	}
-	return c.pages(ctx, wrong, "", query.Cursor, 0, func(ctx context.Context, to choice, ask pageRequest) (page, error) {
+	call := func(ctx context.Context, to choice, ask pageRequest) (page, error) {
 		reply, err := to.kv.Scan(ctx, &pb.ScanPageRequest{Bucket: c.bucket, Prefix: []byte(query.Prefix), Cursor: ask.cursor,
 			Quorum: c.quorumField(), Strict: c.strict, BudgetUs: ask.budgetUs, AsksOthers: to.hasOthers,
 			KnowsTypes: true, KnowsCollections: true, KnowsTablets: true, Part: uint32(query.Part), Parts: uint32(parts)})
@@ -57,7 +79,8 @@ func (c *Client) Scan(ctx context.Context, query ScanQuery, options ...Option) i
 			reply.Message = "this node is of a release without parallel scans: upgrade the cluster to 0.6, or scan in one part"
 		}
 		return reply, err
-	})
+	}
+	return c.pages(ctx, wrong, RangeQuery{Cursor: query.Cursor}, call)
 }
 
 // Range yields the live keys under a hash tag in sorted order. The sequence ends after an error.
@@ -72,7 +95,7 @@ func (c *Client) Range(ctx context.Context, query RangeQuery, options ...Option)
 			End: []byte(query.End), Reverse: query.Reverse, Limit: uint32(min(ask.missing, pageKeys)), Cursor: ask.cursor,
 			Quorum: c.quorumField(), Mode: c.mode(), BudgetUs: ask.budgetUs, AsksOthers: to.hasOthers})
 	}
-	return c.pages(ctx, wrong, query.Prefix, query.Cursor, query.Limit, call)
+	return c.pages(ctx, wrong, query, call)
 }
 
 // A page is the reply to a scan or a range.
@@ -93,21 +116,28 @@ type pageRequest struct {
 
 type pageCall func(context.Context, choice, pageRequest) (page, error)
 
-func (c *Client) pages(ctx context.Context, wrong error, key string, cursor []byte, limit int,
-	call pageCall) iter.Seq2[Item, error] {
+// pages yields the items of the pages that call returns. The query of a scan has only a cursor.
+func (c *Client) pages(ctx context.Context, wrong error, query RangeQuery, call pageCall) iter.Seq2[Item, error] {
 	return func(yield func(Item, error) bool) {
-		if err := cmp.Or(wrong, c.check(), checkValues(cursor)); err != nil {
+		if err := cmp.Or(wrong, c.check(), checkValues(query.Cursor)); err != nil {
 			yield(Item{}, err)
 			return
 		}
-		for ask := (pageRequest{cursor: cursor, missing: cmp.Or(limit, math.MaxInt)}); ask.missing > 0; {
-			reply, err := c.fetchPage(ctx, key, ask, call)
+		for ask := (pageRequest{cursor: query.Cursor, missing: cmp.Or(query.Limit, math.MaxInt)}); ask.missing > 0; {
+			reply, err := c.fetchPage(ctx, query.Prefix, ask, call)
 			if err != nil {
 				yield(Item{}, err)
 				return
 			}
+			var facts *Facts
+			if sorted, ok := reply.(*pb.RangeReply); ok {
+				facts = sorted.Facts
+			}
+			if facts.GetPartial() && query.OnPartial != nil {
+				query.OnPartial(facts)
+			}
 			for _, one := range reply.GetEntries() {
-				read := Read{State{string(one.Key), one.Values, one.Version}, one.Context, nil, one.ExpiresAtMs, reply.GetNowMs()}
+				read := Read{State{string(one.Key), one.Values, one.Version}, one.Context, facts, one.ExpiresAtMs, reply.GetNowMs()}
 				if !yield(Item{read, one.Type, ask.cursor}, nil) {
 					return
 				}

@@ -159,7 +159,7 @@ export class Client implements AsyncDisposable {
 
   /** Yields the keys with a prefix, sorted by their bytes. The prefix needs a whole hash tag, as in "{ada}:order:". */
   async *range(prefix: Bytes, options: o.RangeOptions = {}): AsyncGenerator<Item, void> {
-    yield* range(narrowed(this.#scope, options, ["start", "end", "reverse", "limit", "cursor"]),
+    yield* range(narrowed(this.#scope, options, ["start", "end", "reverse", "limit", "cursor", "onPartial"]),
       checks.keyPart(prefix, "prefix"), options);
   }
 

@@ -1,5 +1,6 @@
 // The options of the client and of its calls.
 import type { Bytes } from "./checks.js";
+import type { Facts } from "./messages.js";
 
 /** The options that every call takes. `connect` and `with` set their defaults. */
 export interface CallOptions {
@@ -81,6 +82,11 @@ export interface RangeOptions extends CallOptions {
   reverse?: boolean;
   limit?: number;
   cursor?: Uint8Array;
+  /**
+   * Gets the facts of each page that fewer than R owners have answered, before the page's items, and also if it has
+   * none. Such a page may lack keys, and show deleted keys or older values.
+   */
+  onPartial?: (facts: Facts) => void;
 }
 
 export interface WatchOptions extends CallOptions {

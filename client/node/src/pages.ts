@@ -41,9 +41,12 @@ export async function* range(scope: Scope, prefix: Buffer, options: RangeOptions
   const request = { prefix, reverse: options.reverse, start: checks.keyPart(options.start ?? EMPTY, "start"),
     end: checks.keyPart(options.end ?? EMPTY, "end"), cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
     mode: scope.strict ? QuorumMode.STRICT : QuorumMode.SLOPPY };
+  if (options.onPartial !== undefined) checks.callable(options.onPartial, "onPartial");
   while (left > 0) {
     const page = await fetchPage(scope, RANGE, { ...request, limit: Math.min(left, PAGE_KEYS) }, prefix);
-    for (const entry of page.entries) yield new Item(entry, page.nowMs, request.cursor);
+    const facts = factsOf(page);
+    if (facts.partial) options.onPartial?.(facts);
+    for (const entry of page.entries) yield new Item(entry, page.nowMs, request.cursor, facts);
     left = page.done ? 0 : left - page.entries.length;
     request.cursor = page.cursor;
   }

@@ -1,5 +1,5 @@
 // The values that calls return.
-import { ConflictError } from "./errors.js";
+import { ConflictError, HengeError } from "./errors.js";
 import type { Facts, ScanEntry } from "./messages.js";
 
 /** The state of a key. */
@@ -58,13 +58,20 @@ export class Item extends StoredEntry {
   readonly type: string;
   /** The fields of a hash, unless `membersOmitted`. */
   readonly fields: { name: Buffer; value: Buffer }[];
-  /** True if the collection's members are left out. Read them with Redis commands. */
+  /** True if a collection's members are left out, or the value of a string of over 3 MiB. Read them with commands. */
   readonly membersOmitted: boolean;
 
-  /** A scan or a range from `cursor` repeats the page of this item. */
-  constructor(entry: ScanEntry, nowMs: number, readonly cursor: Buffer) {
+  /** A scan or a range from `cursor` repeats the page of this item. In a range, `facts` are those of that page. */
+  constructor(entry: ScanEntry, nowMs: number, readonly cursor: Buffer, readonly facts?: Facts) {
     super(entry.key, entry, nowMs);
     ({ type: this.type, fields: this.fields, membersOmitted: this.membersOmitted } = entry);
+  }
+
+  /** As for a get, and undefined for a collection. Throws for a string that is too long for a scan. */
+  override get value(): Buffer | undefined {
+    if (!this.membersOmitted || this.type !== "string") return super.value;
+    throw new HengeError("FAILED_PRECONDITION", `the string "${this.key.toString()}" is too long for a scan: test ` +
+      ".membersOmitted first, and read such a string with GETRANGE through execute()");
   }
 }
 

@@ -75,11 +75,12 @@ class AsyncClient(Handle):
                 yield item
 
     async def range(self, prefix: Key, *, start: Key | None = None, end: Key | None = None, reverse: bool = False,
-                    limit: int | None = None, cursor: Bytes = b"", **options: Unpack[Options]) -> AsyncIterator[Item]:
+                    limit: int | None = None, cursor: Bytes = b"", on_partial: _range.OnPartial | None = None,
+                    **options: Unpack[Options]) -> AsyncIterator[Item]:
         """Yields the sorted keys with a prefix to `async for`. See Client.range()."""
         keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor)
         while not keys.done:
-            for item in await Waker().run(keys.next_page()):
+            for item in await Waker().run(keys.next_items(on_partial)):
                 yield item
 
     async def close(self) -> None:

@@ -70,15 +70,19 @@ class Client(Handle):
             yield from run(scan.next_page())
 
     def range(self, prefix: Key, *, start: Key | None = None, end: Key | None = None, reverse: bool = False,
-              limit: int | None = None, cursor: Bytes = b"", **options: Unpack[Options]) -> Iterator[Item]:
+              limit: int | None = None, cursor: Bytes = b"", on_partial: _range.OnPartial | None = None,
+              **options: Unpack[Options]) -> Iterator[Item]:
         """Yields the keys that begin with `prefix`, sorted by their bytes. The timeout applies to each page.
 
         The prefix must contain a whole hash tag, as "{user7}:" does. The bounds are whole keys. `start` is the lower
         bound and is included, and `end` is the upper bound and is excluded, also with `reverse`.
+
+        A page that fewer than R owners have answered may be stale. `on_partial` then gets its facts, before its items
+        come. Without `on_partial`, the logger "henge" gets a warning.
         """
         keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor)
         while not keys.done:
-            yield from run(keys.next_page())
+            yield from run(keys.next_items(on_partial))
 
     def close(self) -> None:
         """Ends all calls and watches, and stops renewing locks."""

@@ -1,5 +1,7 @@
 """Reads a range of keys, page by page. An owner of the range's hash tag checks the request and gathers each page."""
 
+import logging
+from collections.abc import Callable
 from typing import Unpack
 
 from . import _checks
@@ -13,6 +15,7 @@ from .v1 import client_pb2 as pb
 LIMIT_MAX = (1 << 63) - 1
 PAGE_KEYS_MAX = 10_000  # A node sends at most this many keys in a page.
 PAGE_KEYS = 1000  # The most keys that range() asks for at once, whatever its limit is.
+OnPartial = Callable[[pb.Facts], object]
 
 
 def range_page(scope: Scope, prefix: _checks.Key, *, start: _checks.Key | None = None, end: _checks.Key | None = None,
@@ -35,6 +38,7 @@ class Range:
                                         start=_bound(start), end=_bound(end), reverse=bool(reverse),
                                         cursor=_checks.data(cursor, "cursor"), quorum=scope.quorum,
                                         mode=pb.QUORUM_MODE_STRICT if scope.strict else pb.QUORUM_MODE_SLOPPY)
+        self._has_warned = False
         self.done = False
 
     def next_page(self, keys_max: int = PAGE_KEYS) -> Steps[Page]:
@@ -49,6 +53,18 @@ class Range:
         page = Page(items_of(reply, self._request.cursor), reply.cursor, reply.done, reply.facts)
         self._left -= len(page)
         self._request.cursor, self.done = reply.cursor, reply.done or self._left <= 0
+        return page
+
+    def next_items(self, on_partial: OnPartial | None) -> Steps[Page]:
+        """Reads the next page for a loop. Reports a partial page, since an empty one has no item that could tell."""
+        page = yield from self.next_page()
+        if page.facts.partial and on_partial is not None:
+            on_partial(page.facts)
+        elif page.facts.partial and not self._has_warned:
+            self._has_warned = True
+            logging.getLogger("henge").warning(
+                "only %d of the %d owners that the range %r asks for answered: it may lack keys, and show deleted keys "
+                "or older values", page.facts.primaries, page.facts.needed, self._request.prefix)
         return page
 
 

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from typing import Any
 
-from ._errors import Conflict
+from ._errors import Conflict, Error
 from .v1 import client_pb2 as pb
 
 
@@ -58,8 +58,18 @@ class Item(Record):
 
     type: str  # The key's Redis type, in a typed bucket. Keys of types other than string come without a value.
     fields: dict[bytes, bytes]  # The fields, if the key is a hash.
-    members_omitted: bool  # True if the collection's members are left out. Read them with execute().
+    # True if the collection's members are left out, or the value of a string of over 3 MiB. Read them with execute().
+    members_omitted: bool
     cursor: bytes = field(repr=False)  # A scan or range from this cursor repeats the page of this item.
+    facts: pb.Facts | None = field(default=None, repr=False, compare=False)  # Those of its page, in a range.
+
+    @property
+    def value(self) -> bytes | None:
+        """As for a get, and None for a collection. Raises Error for a string that is too long for a scan."""
+        if self.members_omitted and self.type == "string":
+            raise Error(f"the string {self.key!r} is too long for a scan: test .members_omitted first, and read such a "
+                        "string with GETRANGE through execute()")
+        return super(Item, self).value  # The short form fails in a dataclass with slots.
 
     def __bool__(self) -> bool:
         return True

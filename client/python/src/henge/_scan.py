@@ -36,8 +36,9 @@ class Scan:
 
 
 def items_of(page: pb.ScanPageReply | pb.RangeReply, cursor: bytes) -> list[Item]:
+    facts = page.facts if isinstance(page, pb.RangeReply) else None
     return [Item(one.key, one.values[:], one.version, one.context, one.expires_at_ms[:], page.now_ms, one.type,
-                 {field.name: field.value for field in one.fields}, one.members_omitted, cursor)
+                 {field.name: field.value for field in one.fields}, one.members_omitted, cursor, facts)
             for one in page.entries]
 
 

@@ -84,6 +84,14 @@ test("batches keep their order, and scans and ranges go through several pages", 
   assert.deepEqual(keysOf(await all(client.range(prefix))), [keys[0]]);
 });
 
+test("a scan tells of a string that is too long", async (t) => {
+  const client = await open(t, { bucket: "typed" }), key = fresh();
+  await client.execute(["SETRANGE", key, 4 << 20, "x"]);
+  const [item] = await all(client.scan({ prefix: key }));
+  assert(item.membersOmitted);
+  assert.throws(() => item.text, /GETRANGE/);
+});
+
 test("a failed batch tells the end of each key", async (t) => {
   const client = await open(t, { bucket: "typed" }), [text, hash] = [fresh(), fresh()];
   assert.equal(await client.execute(["SET", text, 1]), "OK");

@@ -4,6 +4,7 @@ import static henge.Checks.utf8;
 
 import com.google.protobuf.ByteString;
 import henge.v1.Client.CommandValue;
+import henge.v1.Client.Facts;
 import henge.v1.Client.Op;
 import henge.v1.Client.Reply;
 import henge.v1.Client.Request;
@@ -227,9 +228,22 @@ public final class Bucket {
 
   /** Returns the keys of a range. The stream blocks while it fetches a page, and throws if a page fails. */
   public Stream<Read> range(Range range) {
+    return range(range, facts -> {});
+  }
+
+  /**
+   * Returns the keys of a range, and reports the pages that fewer than R owners have answered. Such a page may lack
+   * keys, and show deleted keys or older values.
+   *
+   * @param onPartial gets the facts of such a page before its keys come, and also if it has none
+   */
+  public Stream<Read> range(Range range, Consumer<Facts> onPartial) {
     var missing = new AtomicInteger(range.request.getLimit());
     return items(range.request.getCursor(), cursor -> {
       Page page = Call.await(page((missing.get() > 0 ? range.limit(missing.get()) : range).after(cursor)));
+      if (page.facts().getPartial()) {
+        onPartial.accept(page.facts());
+      }
       boolean full = missing.get() > 0 && missing.addAndGet(-page.items().size()) <= 0;
       return new Page(page.items(), page.cursor(), page.done() || full);
     });

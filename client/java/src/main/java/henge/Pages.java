@@ -84,6 +84,6 @@ final class Pages extends Attempts<Page> {
 
   private void take(List<ScanEntry> entries, long nowMs, Facts facts, ByteString cursor, boolean done) {
     succeed(new Page(entries.stream().map(one -> new Read(one.getKey(), one.getValuesList(), one.getContext(),
-        one.getVersion(), one.getExpiresAtMsList(), nowMs, one.getType(), facts)).toList(), cursor, done));
+        one.getVersion(), one.getExpiresAtMsList(), nowMs, one.getType(), facts)).toList(), cursor, done, facts));
   }
 }

@@ -3,6 +3,7 @@ package henge;
 import com.google.protobuf.ByteString;
 import henge.v1.Client.Facts;
 import henge.v1.Client.Reply;
+import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -26,8 +27,20 @@ public record Read(ByteString key, List<ByteString> values, ByteString context, 
         reply.getNowMs(), "", reply.getFacts());
   }
 
-  /** Returns the key's only value, if any. Throws {@link HengeException.Conflict} if the key has several. */
+  /** Returns true if the key is a string of over 3 MiB, which a scan lists without its value. */
+  public boolean valueOmitted() {
+    return type.equals("string") && values.isEmpty();
+  }
+
+  /**
+   * Returns the key's only value, if any. Throws {@link HengeException.Conflict} if the key has several, and
+   * {@link HengeException.NotApplied} if {@link #valueOmitted} is true.
+   */
   public Optional<ByteString> value() {
+    if (valueOmitted()) {
+      throw new HengeException.NotApplied(Code.FAILED_PRECONDITION, "the string '" + key.toStringUtf8()
+          + "' is too long for a scan: test valueOmitted() first, and read such a string with GETRANGE");
+    }
     if (values.size() > 1) {
       throw new HengeException.Conflict("the key '" + key.toStringUtf8() + "' has " + values.size()
           + " concurrent values: merge values(), or give the bucket a resolver");

@@ -120,6 +120,16 @@ class KeysTest extends Nodes {
   }
 
   @Test
+  void aScanTellsOfAStringThatIsTooLong() {
+    Bucket strings = client.bucket("typed");
+    strings.execute("SETRANGE", key, "4194304", "x").join();
+    Read read = strings.scan(Scan.prefix(key)).findFirst().orElseThrow();
+    assertTrue(read.valueOmitted());
+    assertTrue(assertThrows(NotApplied.class, read::text).getMessage().contains("GETRANGE"));
+    assertTrue(plain.page(Range.prefix(key)).join().facts().getNeeded() > 0);
+  }
+
+  @Test
   void aFailedBatchAccountsForEachKey() {
     var failed = failure(BatchFailed.class, plain.getMany(List.of(key, "")));
     assertEquals(Set.of(key), failed.results().keySet());
