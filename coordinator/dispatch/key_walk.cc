@@ -100,10 +100,12 @@ Task<KeyWalk::Page> KeyWalk::ReadPage() {
   Completion<absl::StatusOr<ScanResultPage>> read;
   core.cluster.Scan(query_, [read](absl::StatusOr<ScanResultPage> page) mutable { read.Set(std::move(page)); });
   absl::StatusOr<ScanResultPage> page = co_await read;
+  // The query identifies the bucket by name. If the bucket was dropped meanwhile, the page or the refusal of its cursor
+  // may come from another bucket that has taken the name. The scan's own NOT_FOUND may suggest another bucket's name.
+  const bool may_be_of_other = page.ok() || absl::IsInvalidArgument(page.status());
+  if (absl::IsNotFound(page.status()) || (may_be_of_other && core.ring->state().IsDropped(bucket_.id)))
+    co_return absl::NotFoundError("the bucket was dropped");
   if (!page.ok()) co_return page.status();
-  // The query identifies the bucket by name. If the bucket was dropped meanwhile, the page may come from another bucket
-  // that has taken the name.
-  if (core.ring->state().IsDropped(bucket_.id)) co_return absl::NotFoundError("the bucket was dropped");
   call_.NoteProgress(/*exclusive=*/!page->below_quorum);
   query_.cursor = std::move(page->cursor);
   // Buckets may share a partition. The page size doesn't grow while pages end among another bucket's records, because

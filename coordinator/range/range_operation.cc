@@ -3,6 +3,9 @@
 // Each round is a quorum read of as many records as fit into the page. If some of the records are deleted or expired,
 // further rounds read more. The number of rounds is limited, so a page may be short or empty. The page's cursor then
 // tells how far the read has come.
+//
+// A round reserves memory for its answers before it knows their size. Most ranges are small, so a busy shard first asks
+// for few bytes, and for more only if they were too few (docs/internals/design/0017-read-memory.md).
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -27,6 +30,20 @@ constexpr int kRangeRoundsMax = 5;
 constexpr uint32_t kRangeGrowth = 4;
 constexpr uint32_t kFurtherRecordsMin = 256;
 
+// A round whose bytes were too few for the page is followed by one with this many times as many.
+constexpr uint32_t kRangeBytesGrowth = 8;
+
+// Returns the most bytes that a round may ask for without knowing that it needs them. Such guesses save rounds, but
+// must leave room for many small ranges, and for gets.
+uint32_t AffordableRoundBytes(CoordinatorCore& core) {
+  const auto has_free = [&core](size_t eighths) {
+    ReadBudget::Ticket trial;
+    return core.reading.Cover(&trial, core.options.in_flight_bytes_max / 8 * eighths);
+  };
+  if (has_free(6)) return kRangeBytesMax;
+  return has_free(3) ? kRangeRoundBytesMin * kRangeBytesGrowth : kRangeRoundBytesMin;
+}
+
 size_t WireBytesOf(const RangeEntry& entry) {
   size_t bytes = entry.key.size() + entry.context.size() + kFieldWireBytes;
   for (const std::string& value : entry.values) bytes += value.size() + kFieldWireBytes;
@@ -47,11 +64,17 @@ class RangePage {
       if (!merged.ok() && round == 0) co_return merged.status();
       // If a later round fails, the client gets the records found so far. It meets the error when it asks for the next
       // page.
-      if (!merged.ok() || !Take(*std::move(merged)) || core_->env.clock.Now() >= last_round_by) break;
+      if (!merged.ok()) break;
+      const bool lacked_bytes = merged->records.size() < open_.limit && round_bytes_ < plan_.bytes_max;
+      if (!Take(*std::move(merged)) || core_->env.clock.Now() >= last_round_by) break;
       open_.ResumeAfter(last_);
-      open_.limit = std::clamp(open_.limit * kRangeGrowth, kFurtherRecordsMin, kRangeKeysMax);
+      if (lacked_bytes) {
+        round_bytes_ *= kRangeBytesGrowth;
+      } else {
+        open_.limit = std::clamp(open_.limit * kRangeGrowth, kFurtherRecordsMin, kRangeKeysMax);
+      }
     }
-    if (!last_.empty()) result_.cursor = SealRangeCursor(plan_, last_);
+    result_.cursor = RangeCursorAfter(plan_, result_, last_, core_->ring->state().level);
     co_return absl::OkStatus();
   }
 
@@ -72,33 +95,50 @@ class RangePage {
     }
   }
 
+  // Runs rounds until one has found room for its answers, and merges those.
   Task<absl::StatusOr<MergedRange>> Read() {
-    ReadBudget::Ticket reservation;
-    const size_t bytes = size_t{plan_.bytes_max} * static_cast<size_t>(plan_.read.quorum);
-    if (!core_->reading.Cover(&reservation, bytes)) {
-      const auto turn = AwaitRoom(core_->reading, bytes, nullptr, plan_.read.deadline);
-      absl::StatusOr<ReadBudget::Ticket> given = co_await turn;
-      if (!given.ok()) co_return given.status();
-      reservation = *std::move(given);
-    }
+    round_bytes_ = std::min(plan_.bytes_max, std::max(round_bytes_, AffordableRoundBytes(*core_)));
+    size_t answer_bytes = round_bytes_;
     const PartitionId partition = plan_.read.key.partition;
+    // A tiny range needs no room, so it must not queue behind large ones. An owner finds out cheaply whether it is one.
+    bool may_peek = core_->ring->IsOwner(partition, core_->options.self);
     for (Era era = core_->EraOf(partition);;) {
+      ReadBudget::Ticket room;
+      const auto quorum = static_cast<uint32_t>(plan_.read.quorum);
+      const size_t needed = bytes_ + answer_bytes * quorum;
+      const bool has_room = core_->reading.Cover(&room, needed);
+      // The entries of a page that waits would lie in memory uncounted, so it ends early instead.
+      if (!has_room && bytes_ > 0) co_return absl::ResourceExhaustedError("there is no room for a longer page");
+      const bool peeks = std::exchange(may_peek, false) && !has_room;
+      if (!has_room && !peeks) {
+        const auto turn = AwaitRoom(core_->reading, needed, nullptr, plan_.read.deadline);
+        absl::StatusOr<ReadBudget::Ticket> given = co_await turn;
+        if (!given.ok()) co_return given.status();
+        room = *std::move(given);
+      }
       ScanRequest request{.partition = partition, .epoch = core_->ring->Epoch(partition), .cursor = {}};
-      request.bytes_max = plan_.bytes_max;
+      request.bytes_max = peeks ? uint32_t{ReadBudget::kSmallRecordBytes} / quorum : round_bytes_;
       request.era = era;
       request.range = open_;
       // While a partition moves, it has an old and a new list of owners, perhaps of different lengths. The new list may
       // have taken over since the request chose its read quorum, so the quorum is adjusted (P59).
       plan_.read.quorum = core_->ring->QuorumOfRound(partition, plan_.read.quorum);
-      RangeRound round(core_, replicas_, plan_.read, std::move(request));
+      RangeRound round(core_, replicas_, plan_.read, std::move(request), &room, bytes_);
       const absl::Status status = co_await round.Run();
+      // An answer ends with a whole record, which may be far larger than the bytes that were asked for.
+      if (!status.ok() && round.lacking_bytes() > 0 && core_->env.clock.Now() < plan_.read.deadline) {
+        answer_bytes = std::max(answer_bytes, round.lacking_bytes());
+        continue;
+      }
       if (const std::optional<Era> raised = round.RaisedEra(); status.ok() && raised.has_value()) {
         era = *raised;
         continue;
       }
       if (status.ok() || last_.empty()) NoteFacts(round);
       if (!status.ok()) co_return status;
-      co_return MergeRangePages(round.TakePages(), open_, core_->ring->ConflictOf(open_.bucket));
+      absl::StatusOr<MergedRange> merged =
+          MergeRangePages(round.TakePages(), open_, core_->ring->ConflictOf(open_.bucket));
+      if (!peeks || !merged.ok() || merged->done || merged->records.size() >= open_.limit) co_return merged;
     }
   }
 
@@ -151,8 +191,9 @@ class RangePage {
   RangePlan plan_;
   RecordRange open_;  // The part of the range that the next round reads.
   RangeResult& result_;
-  std::string last_;  // The last key that the page covers. Empty until a round has covered a key.
-  size_t bytes_ = 0;  // The size of the page's entries on the wire.
+  std::string last_;          // The last key that the page covers. Empty until a round has covered a key.
+  size_t bytes_ = 0;          // The size of the page's entries on the wire.
+  uint32_t round_bytes_ = 0;  // What a round asks of each replica. It only grows.
 };
 
 }  // namespace
@@ -160,7 +201,6 @@ class RangePage {
 Task<RangeResult> RunRange(CorePtr core, RangeQuery query, PeerHandler* replicas) {
   absl::StatusOr<RangePlan> plan = PlanRange(query, *core->ring, core->options, core->env.clock.Now());
   RangeResult result{.status = plan.status(),
-                     .cursor = std::move(query.cursor),
                      .facts = MakeReply(*core, absl::OkStatus(), MutationOutcome::kNotApplied).facts};
   if (!plan.ok()) co_return result;
   RangePage page(std::move(core), *replicas, *std::move(plan), &result);

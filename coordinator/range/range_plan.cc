@@ -1,9 +1,11 @@
 #include "coordinator/range/range_plan.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "coordinator/scan/cursor_scope.h"
 #include "core/base/byte_codec.h"
 #include "core/base/check.h"
 #include "core/base/hash.h"
@@ -17,8 +19,8 @@ namespace henge {
 namespace {
 
 constexpr uint8_t kRangeCursorFormat = 1;
-constexpr uint64_t kRangeCursorSeed = 0x7261'6e67'6563'7572;  // "rangecur"
-constexpr size_t kRangeChecksumBytes = sizeof(uint64_t);
+// A cursor that has passed over deleted keys, and also has the last key that the client has got.
+constexpr uint8_t kPassingCursorFormat = 2;
 
 std::string QuotedBound(const std::string& key) {
   constexpr size_t kShownBytesMax = 100;
@@ -79,25 +81,33 @@ uint64_t IdentityOf(ClusterId cluster, const RecordRange& keys) {
   out.String(keys.start);
   out.String(keys.end);
   out.Byte(keys.reverse ? 1 : 0);
-  return Hash64(bytes, kRangeCursorSeed);
+  return Hash64(bytes, static_cast<uint64_t>(CursorKind::kRange));
 }
 
-// Validates the cursor `sealed`, and returns the last key of the previous page.
-absl::StatusOr<std::string_view> OpenRangeCursor(const RangePlan& plan, std::string_view sealed) {
-  const std::string_view body = sealed.substr(0, sealed.size() - std::min(sealed.size(), kRangeChecksumBytes));
-  ByteReader in(body);
+// Validates the cursor `sealed`, and makes `plan` go on from there.
+absl::Status ResumeAtCursor(std::string_view sealed, RangePlan* plan) {
+  if (CursorBody(CursorKind::kScan, sealed).has_value()) {
+    return absl::InvalidArgumentError(
+        "the cursor is that of a scan, and this is a range: go on with the scan, or start the range without a cursor");
+  }
+  ByteReader in(CursorBody(CursorKind::kRange, sealed).value_or(""));
   const uint8_t format = in.Byte();
   const uint64_t identity = in.Fixed64();
   const std::string_view last = in.String();
-  if (!in.AtEnd() || format != kRangeCursorFormat || last.size() > kKeyBytesMax ||
-      ByteReader(sealed.substr(body.size())).Fixed64() != Hash64(body, kRangeCursorSeed)) {
+  const std::string_view shown = format == kPassingCursorFormat ? in.String() : last;
+  if (!in.AtEnd() || (format != kRangeCursorFormat && format != kPassingCursorFormat) ||
+      std::max(last.size(), shown.size()) > kKeyBytesMax) {
     return absl::InvalidArgumentError(
         "the cursor of the range is broken: give exactly what the last page returned, or none to start again");
   }
-  if (identity == plan.identity && plan.keys.Contains(last)) return last;
-  return absl::InvalidArgumentError(
-      "the cursor belongs to another range: give the bucket, the prefix, the bounds and the order of the page that "
-      "returned it, or start again without a cursor");
+  if (identity != plan->identity || !plan->keys.Contains(last)) {
+    return absl::InvalidArgumentError(
+        "the cursor belongs to another range: give the bucket, the prefix, the bounds and the order of the page that "
+        "returned it, or start again without a cursor");
+  }
+  plan->shown = shown;
+  plan->keys.ResumeAfter(last);
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -120,21 +130,23 @@ absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring, c
                .limit = query.limit == 0 ? kRangeKeysDefault : std::min(query.limit, kRangeKeysMax)};
   plan.bytes_max = query.bytes_max == 0 ? kRangeBytesDefault : std::min(query.bytes_max, kRangeBytesMax);
   plan.identity = IdentityOf(ring.state().origin(), plan.keys);
-  if (query.cursor.empty()) return plan;
-  HENGE_ASSIGN_OR_RETURN(const std::string_view last, OpenRangeCursor(plan, query.cursor));
-  plan.keys.ResumeAfter(last);
+  if (!query.cursor.empty()) HENGE_RETURN_IF_ERROR(ResumeAtCursor(query.cursor, &plan));
   return plan;
 }
 
-std::string SealRangeCursor(const RangePlan& plan, std::string_view last) {
+std::string RangeCursorAfter(const RangePlan& plan, const RangeResult& page, std::string_view last,
+                             ReleaseLevel level) {
+  const bool passes = page.entries.empty() && !page.done;
+  const bool remembers = passes && level >= kLevelOfBucketScans;
+  if (!passes) last = page.entries.empty() ? plan.shown : page.entries.back().key;
+  if (last.empty()) return "";
   std::string bytes;
   ByteWriter out(&bytes);
-  out.Byte(kRangeCursorFormat);
+  out.Byte(remembers ? kPassingCursorFormat : kRangeCursorFormat);
   out.Fixed64(plan.identity);
   out.String(last);
-  const uint64_t checksum = Hash64(bytes, kRangeCursorSeed);
-  out.Fixed64(checksum);
-  return bytes;
+  if (remembers) out.String(plan.shown);
+  return WithCursorChecksum(CursorKind::kRange, std::move(bytes));
 }
 
 }  // namespace henge

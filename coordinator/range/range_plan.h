@@ -1,7 +1,7 @@
 // Validates a client's request for a range, and encodes the cursors of its pages.
 //
 // The functions are pure. The request is untrusted input, and each error says what was wrong and what to do. A cursor
-// consists of a format byte, a hash of its range, the last key of its page, and a checksum.
+// consists of a format byte, a hash of its range, one or two keys, and a checksum.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "coordinator/request_checks.h"
+#include "core/base/release_level.h"
 #include "core/model/messages/range_message.h"
 #include "core/model/messages/record_range.h"
 
@@ -26,6 +27,7 @@ struct RangePlan {
   // A hash of the cluster, the bucket, the range's start and end, and the order. A cursor is valid only for the same
   // hash.
   uint64_t identity = 0;
+  std::string shown;  // The last key that the earlier pages have returned. Empty if they have returned none.
 };
 
 // Validates `query`, and returns its plan. Fails as CheckRequest does, with FAILED_PRECONDITION below kLevelOfRanges,
@@ -33,7 +35,11 @@ struct RangePlan {
 absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring, const CoordinatorOptions& options,
                                     MonotonicTime now);
 
-// Returns the cursor of a page whose last key is `last`.
-std::string SealRangeCursor(const RangePlan& plan, std::string_view last);
+// Returns the cursor of `page`, which has read the keys up to `last`, including deleted and expired ones.
+//
+// A cursor stands behind the last key that the client has got, so that it leads to all keys that are added behind that
+// one. Only an empty page before the end moves it further, since the range must get past its deleted keys. From
+// kLevelOfBucketScans on, such a cursor remembers the client's last key, and the last page goes back there.
+std::string RangeCursorAfter(const RangePlan& plan, const RangeResult& page, std::string_view last, ReleaseLevel level);
 
 }  // namespace henge

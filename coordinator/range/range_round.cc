@@ -13,11 +13,14 @@
 
 namespace henge {
 
-RangeRound::RangeRound(CorePtr core, PeerHandler& replicas, const CheckedRequest& read, ScanRequest request)
+RangeRound::RangeRound(CorePtr core, PeerHandler& replicas, const CheckedRequest& read, ScanRequest request,
+                       ReadBudget::Ticket* room, size_t held_bytes)
     : core_(std::move(core)),
       replicas_(replicas),
       read_(read),
       request_(std::move(request)),
+      room_(*room),
+      held_bytes_(held_bytes),
       has_fallbacks_(read.strict || core_->hints == nullptr) {}
 
 Task<absl::Status> RangeRound::Run() {
@@ -25,6 +28,9 @@ Task<absl::Status> RangeRound::Run() {
   for (;;) {
     for (auto& [index, reply] : std::exchange(inbox_->answers, {})) Note(index, std::move(reply));
     const MonotonicTime wake = Review();
+    // No fallback may stand in for an owner whose answer was only dropped.
+    if (lacks_room_ && owners_answered() < read_.quorum)
+      co_return absl::ResourceExhaustedError("too many large records are being read: try again later");
     if (IsMet()) co_return absl::OkStatus();
     const bool timed_out = core_->env.clock.Now() >= read_.deadline;
     if (!timed_out && AskMore()) continue;
@@ -78,6 +84,10 @@ void RangeRound::AddFallbacks() {
 }
 
 bool RangeRound::AskMore() {
+  const bool awaits_own = std::ranges::any_of(sources_, [this](const Source& one) {
+    return one.is_owner && one.member == core_->options.self && one.state == State::kAsked;
+  });
+  if (awaits_own && request_.bytes_max <= kRangeRoundBytesMin) return false;
   if (Count(/*owners=*/true, State::kAsked, State::kAnswered) < read_.quorum && AskNext(/*owner=*/true)) return true;
   const int owners_in_reach = Count(/*owners=*/true, State::kLate, State::kAnswered);
   const int relied_on = owners_in_reach + Count(/*owners=*/false, State::kAsked, State::kAnswered);
@@ -117,10 +127,20 @@ void RangeRound::Note(size_t index, absl::StatusOr<PeerReply> reply) {
     source.error = reply.ok() ? absl::InternalError("it has answered with another kind of reply") : reply.status();
   } else if (read_.strict && page->awaits != MemberId()) {
     source.error = UnconfirmedError(core_->ring->state(), page->awaits);
-  } else {
+  } else if (Cover(*page)) {
     source.state = State::kAnswered;
     source.page = std::move(*page);
   }
+}
+
+bool RangeRound::Cover(const ScanReply& page) {
+  size_t bytes = 0;
+  for (const ScannedRecord& item : page.items) bytes += item.key.key.size() + item.object.size();
+  answer_bytes_max_ = std::max(answer_bytes_max_, bytes);
+  const bool fits = core_->reading.Cover(&room_, held_bytes_ + bytes);
+  if (fits) held_bytes_ += bytes;
+  lacks_room_ = lacks_room_ || !fits;
+  return fits;
 }
 
 MonotonicTime RangeRound::Review() {

@@ -5,6 +5,10 @@
 // With a sloppy quorum, a fallback node replaces an owner that has failed or is unreachable, and lists the hinted
 // writes that it keeps. A page takes longer than a get, so a late page doesn't lower a replica's health rating. The
 // round sends that replica a small probe instead (P39).
+//
+// The answers count in the shard's memory for reads. One that finds no room there is dropped, and ends the round. A
+// round that asks for few bytes has reserved little. So it asks its peers only once its own node's answer has found
+// room.
 #pragma once
 
 #include <cstddef>
@@ -17,22 +21,30 @@
 #include "coordinator/coordinator_core.h"
 #include "coordinator/request_checks.h"
 #include "core/model/messages/messages.h"
+#include "core/runtime/read_budget.h"
 #include "core/runtime/task.h"
 #include "core/runtime/transport.h"
 
 namespace henge {
 
+// The bytes that a range first asks of each replica while the shard's memory for reads is scarce.
+inline constexpr uint32_t kRangeRoundBytesMin = uint32_t{16} << 10;
+
 class RangeRound {
  public:
-  // `replicas` serves the calls to this node. `read` must outlive the round.
-  RangeRound(CorePtr core, PeerHandler& replicas, const CheckedRequest& read, ScanRequest request);
+  // `replicas` serves the calls to this node. `read` and `room` must outlive the round. The round makes `room` cover
+  // its answers, in addition to the `held_bytes` of earlier rounds.
+  RangeRound(CorePtr core, PeerHandler& replicas, const CheckedRequest& read, ScanRequest request,
+             ReadBudget::Ticket* room, size_t held_bytes);
 
   // Runs the round. Returns UNAVAILABLE if no quorum is reachable, and DEADLINE_EXCEEDED if the time runs out first.
-  // Call it only once.
+  // Returns RESOURCE_EXHAUSTED if an answer finds no room. Call it only once.
   Task<absl::Status> Run();
 
   // The accessors below report the state at the end of Run().
   std::vector<ScanReply> TakePages();
+  // Returns the size of the largest answer if one has found no room, and otherwise 0.
+  size_t lacking_bytes() const { return lacks_room_ ? answer_bytes_max_ : 0; }
   int owners_answered() const { return Count(/*owners=*/true, State::kAnswered, State::kAnswered); }
   int fallbacks_answered() const { return Count(/*owners=*/false, State::kAnswered, State::kAnswered); }
   // Returns the newest era (the number of the partition's last round of tombstone garbage collection) among the
@@ -74,6 +86,8 @@ class RangeRound {
   bool AskMore();
   bool AskNext(bool owner);
   void Note(size_t index, absl::StatusOr<PeerReply> reply);
+  // Makes `room_` cover `page` too. Returns false if there is no room.
+  bool Cover(const ScanReply& page);
   // Sets the state of each asked replica that is now late or unreachable. Returns when to call this function again.
   MonotonicTime Review();
   bool IsMet() const;
@@ -83,6 +97,10 @@ class RangeRound {
   PeerHandler& replicas_;
   const CheckedRequest& read_;
   const ScanRequest request_;
+  ReadBudget::Ticket& room_;
+  size_t held_bytes_;  // With the answers so far.
+  size_t answer_bytes_max_ = 0;
+  bool lacks_room_ = false;
   std::vector<Source> sources_;
   bool has_fallbacks_ = false;  // True once the fallbacks are in `sources_`, or if the round may use none.
   const std::shared_ptr<Inbox> inbox_ = std::make_shared<Inbox>();

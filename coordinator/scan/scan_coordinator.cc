@@ -111,7 +111,9 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   HENGE_ASSIGN_OR_RETURN(scan.share, ScanShare::Of(query.part, query.prefix, bucket->tablets.is_together()));
   if (query.part.count > 1)
     HENGE_RETURN_IF_ERROR(CheckFeature("a parallel scan", kLevelOfRanges, ring_->state().level));
-  HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(query.cursor, ring_->cluster(), query.part));
+  scan.scope = ScanScope::Of(bucket->lasting_id(), query.prefix);
+  HENGE_ASSIGN_OR_RETURN(const std::string_view sealed, WithoutScanScope(scan.scope, query.cursor));
+  HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(sealed, ring_->cluster(), query.part));
   if (std::exchange(scan.cursor.is_of_together, false) && !bucket->tablets.is_together()) {
     return absl::FailedPreconditionError("the bucket has been spread since this scan began: start it again");
   }
@@ -405,8 +407,9 @@ Task<void> ScanCoordinator::ReadPartition(Scan scan, PartitionId partition, std:
                                           Completion<Reading> result) {
   const size_t needed = NeededOf(*ring_, partition, scan.quorum);
   ScanRequest request{partition, ring_->Epoch(partition), std::move(cursor), scan.bytes_max};
-  // Together buckets share a partition, also with the flushed ones whose records wait to be erased.
-  if (!scan.tablets.is_per_slot()) request.only = scan.bucket;
+  // A replica's cursor is the key of its last record, and goes to the client. So no page may end on a record of another
+  // bucket, in which the client may have no role.
+  request.only = scan.bucket;
   absl::StatusOr<Answers> answers = co_await AskQuorum(&scan, partition, std::move(request));
   if (!answers.ok()) {
     result.Set({std::move(room), answers.status()});

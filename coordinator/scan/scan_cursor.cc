@@ -5,8 +5,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "coordinator/scan/cursor_scope.h"
 #include "core/base/byte_codec.h"
-#include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/model/ring/scan_position.h"
 #include "core/model/ring/slot.h"
@@ -19,8 +19,6 @@ constexpr uint8_t kFormat = 1;
 constexpr uint8_t kTogetherCursorFormat = 2;
 // In the format byte: the number of a part, and that of all parts, follow the cluster id.
 constexpr uint8_t kCursorOfPartBit = 0x10;
-constexpr uint64_t kChecksumSeed = 0x7363'616e'6375'7273;
-constexpr size_t kChecksumBytes = 8;
 // A position begins with its partition and its segment, and the bucket follows (ScanPositionOf).
 constexpr int kPositionSegmentBytes = 3;
 constexpr int kPositionBucketBytes = 4;
@@ -94,9 +92,7 @@ std::string SealScanCursor(const ScanCursor& cursor, ClusterId cluster, ScanPart
   out.String(cursor.in_partition);
   if (cursor.conversions > 0 || !cursor.passed.empty()) out.Varint(cursor.conversions);
   for (const std::string& position : cursor.passed) out.String(position);
-  const uint64_t checksum = Hash64(bytes, kChecksumSeed);
-  out.Fixed64(checksum);
-  return bytes;
+  return WithCursorChecksum(CursorKind::kScan, std::move(bytes));
 }
 
 absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId cluster, ScanPart part) {
@@ -105,10 +101,9 @@ absl::StatusOr<ScanCursor> OpenScanCursor(std::string_view sealed, ClusterId clu
     return absl::InvalidArgumentError(
         "the scan cursor is broken: give exactly what the last page returned, or none to start again");
   };
-  if (sealed.size() < kChecksumBytes) return refused();
-  const std::string_view body = sealed.substr(0, sealed.size() - kChecksumBytes);
-  if (ByteReader(sealed.substr(body.size())).Fixed64() != Hash64(body, kChecksumSeed)) return refused();
-  ByteReader in(body);
+  const std::optional<std::string_view> body = CursorBody(CursorKind::kScan, sealed);
+  if (!body.has_value()) return refused();
+  ByteReader in(*body);
   const uint8_t first = in.Byte();
   const int format = first & ~kCursorOfPartBit;
   if (format != kFormat && format != kTogetherCursorFormat) return refused();

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "coordinator/scan/cursor_scope.h"
 #include "coordinator/scan/scan_coordinator.h"
 #include "coordinator/scan/scan_share.h"
 #include "core/base/limits.h"
@@ -24,6 +25,7 @@ inline constexpr size_t kScannedValueBytesMax = size_t{3} << 20;
 
 struct ScanCoordinator::Scan {
   BucketId bucket;
+  ScanScope scope;
   ScanCursor cursor;
   std::string prefix;
   ScanShare share;

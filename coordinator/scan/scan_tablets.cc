@@ -50,6 +50,7 @@ void ScanCoordinator::EndPage(const Scan& scan, ScanCursor at, ScanResultPage* p
         tablet->first_slot + tablet->slots() * (page->segments_done % kPartitionSegments) / kPartitionSegments;
   page->partitions_done = scan.share.Progress(page->partitions_done, page->segments_done % kPartitionSegments);
   page->cursor = SealScanCursor(at, ring_->cluster(), scan.share.part());
+  if (ring_->state().level >= kLevelOfBucketScans) page->cursor = WithScanScope(scan.scope, page->cursor);
 }
 
 }  // namespace henge

@@ -100,6 +100,15 @@ void SeekToBucket(const RangeReader& at, BucketId bucket) {
   }
 }
 
+// Moves on to the next record that may have `wanted` behind its segment. In a small store a step beats a seek.
+void SeekToWanted(const RangeReader& at, const std::string& wanted) {
+  const std::string segment(at->key().data(), kLeafKeyBytes);
+  at->Next();
+  if (!at->Valid() || !at->key().starts_with(segment)) return;
+  const std::string_view rest = at->key().ToStringView().substr(kLeafKeyBytes);
+  if (!rest.starts_with(wanted)) at->Seek(rest < wanted ? segment + wanted : SegmentEnd(LeafOfKey(segment)));
+}
+
 // In each segment the pages of collections follow all keys, and only a promise and entries may follow them.
 void SeekPastPages(const RangeReader& at) {
   while (at->Valid() && at->key().size() >= kStorageKeyHeaderBytes) {
@@ -430,8 +439,8 @@ absl::StatusOr<StoreEngine::Page> RocksEngine::ReadPage(const ScanJob& job) {
 absl::StatusOr<int> RocksEngine::FindPartition(const SeekJob& job) {
   const BucketPlaces places = LearnPlaces(job.bucket, kSeekBytesMax);
   const RangeReader at(*parts_.db, PartitionEnd(PartitionId(kPartitionCount - 1)));
-  size_t bytes = 0;
-  for (at->Seek(PartitionBegin(job.from)); at->Valid();) {
+  at->Seek(PartitionBegin(job.from));
+  for (size_t bytes = 0; at->Valid();) {
     const std::string_view storage_key = at->key().ToStringView();
     if (storage_key.size() < kStorageKeyHeaderBytes) return job.from.value();  // broken: the scan reports it
     const int partition = LeafOfKey(storage_key).partition.value();
@@ -440,10 +449,9 @@ absl::StatusOr<int> RocksEngine::FindPartition(const SeekJob& job) {
       at->Seek(PartitionBegin(PartitionId(static_cast<uint16_t>(next))));
       continue;
     }
-    const bool found = storage_key.substr(kLeafKeyBytes, job.wanted.size()) == job.wanted;
     bytes += storage_key.size() + at->value().size();
-    if (found || bytes >= kSeekBytesMax) return partition;
-    at->Next();
+    if (storage_key.substr(kLeafKeyBytes).starts_with(job.wanted) || bytes >= kSeekBytesMax) return partition;
+    SeekToWanted(at, job.wanted);
   }
   if (!at->status().ok()) return ReadStatus(at->status(), "can't look for the next record");
   return kPartitionCount;

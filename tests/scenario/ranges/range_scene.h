@@ -21,10 +21,11 @@ class RangeScene : public ::testing::Test {
   using Keys = std::vector<std::string>;
   static constexpr std::chrono::seconds kPatience{60};
 
-  explicit RangeScene(const SceneOptions& options = {.shards = 2}) : scene_(options) {}
+  explicit RangeScene(const SceneOptions& options = {.shards = 2})
+      : level_(options.upgrade.levels.newest), scene_(options) {}
 
   void SetUp() override {
-    const auto is_upgraded = [](const auto& node) { return node->node().ring()->state().level >= kLevelOfRanges; };
+    const auto is_upgraded = [this](const auto& node) { return node->node().ring()->state().level >= level_; };
     ASSERT_TRUE(
         scene_.Until([&] { return scene_.Settled() && std::ranges::all_of(scene_.nodes(), is_upgraded); }, kPatience));
     scene_.Run(std::chrono::seconds(3));
@@ -68,15 +69,18 @@ class RangeScene : public ::testing::Test {
       const RangeResult page = Page(node, query);
       if (!page.status.ok()) return {page.status.ToString()};
       for (const RangeEntry& entry : page.entries) keys.push_back(entry.key);
+      last_cursor_ = page.cursor;
       if (page.done) return keys;
       query.cursor = page.cursor;
     }
   }
 
+  const ReleaseLevel level_;
   Scene scene_;
   const std::vector<int> owners_ = scene_.Owners("{u1}");
   const std::vector<int> others_ = scene_.Others("{u1}");
-  int pages_ = 0;  // The number of pages that the last All() read.
+  int pages_ = 0;            // The number of pages that the last All() read.
+  std::string last_cursor_;  // That of the last of them.
 };
 
 }  // namespace henge::sim

@@ -75,6 +75,32 @@ TEST_F(RangeScenario, TheLastCursorLeadsToLaterKeys) {
   EXPECT_THAT(All(3, query), ElementsAre("{u1}:new"));
 }
 
+TEST_F(RangeScenario, TheLastCursorStandsBeforeDeletedAndExpiredKeys) {
+  int tags = 0;
+  for (const bool reverse : {false, true}) {
+    // With one byte, the pages that pass over the dead keys are empty.
+    for (const auto& [limit, bytes_max] : {std::pair{0U, 0U}, {1U, 0U}, {2U, 0U}, {0U, 1U}}) {
+      for (const bool has_live_key : {true, false}) {
+        const std::string prefix = absl::StrCat("{t", ++tags, "}");
+        const auto key = [&](int number) { return absl::StrCat(prefix, reverse ? 200 - number : 100 + number); };
+        if (has_live_key) scene_.Put(1, key(1), "v", {.quorum = 3});
+        for (int dead = 9; dead < 21; ++dead) {
+          scene_.Put(1, key(dead), "v", {.quorum = 3, .expires_at_ms = scene_.WallMs() + 1000});
+          if (dead % 2 == 1) scene_.Delete(1, key(dead), {.quorum = 3});
+        }
+        scene_.Run(seconds(2));
+        RangeQuery query{.prefix = prefix, .reverse = reverse, .limit = limit, .bytes_max = bytes_max};
+        EXPECT_EQ(All(2, query).size(), has_live_key ? 1U : 0U);
+        query.cursor = last_cursor_;
+        EXPECT_THAT(All(3, query), IsEmpty());
+        query.cursor = last_cursor_;
+        for (const int added : {2, 9}) scene_.Put(1, key(added), "v", {.quorum = 3});
+        EXPECT_THAT(All(4, query), ElementsAre(key(2), key(9))) << "limit " << limit << ", bytes " << bytes_max;
+      }
+    }
+  }
+}
+
 TEST_F(RangeScenario, DeletedAndExpiredKeysTakeNoPlaceInAPage) {
   Keys keys = Fill(30);
   Fill(60, "{u1}:010/", {.expires_at_ms = scene_.WallMs() + 5000});
@@ -167,7 +193,9 @@ TEST_F(RangeScenario, BadRequestsAreRefusedByName) {
       {{.prefix = "{u1}:", .start = "{u1}:9", .end = "{u1}:1", .reverse = true}, "lower bound, also in reverse"},
       {{.prefix = "{u1}:", .cursor = "x"}, "is broken"},
       {{.prefix = "{u1}:", .cursor = cursor.substr(1)}, "is broken"},
-      {{.prefix = "{u1}:", .cursor = SealScanCursor({}, scene_.ring().cluster())}, "is broken"},
+      {{.prefix = "{u1}:", .cursor = cursor.substr(0, cursor.size() - 1)}, "is broken"},
+      {{.prefix = "{u1}:", .cursor = scene_.Get(1, "{u1}:000").context}, "is broken"},
+      {{.prefix = "{u1}:", .cursor = SealScanCursor({}, scene_.ring().cluster())}, "is that of a scan"},
       {{.prefix = "{u2}:", .cursor = cursor}, "another range"},
       {{.prefix = "{u1}:", .end = "{u1}:9", .cursor = cursor}, "another range"},
       {{.prefix = "{u1}:", .reverse = true, .cursor = cursor}, "another range"},

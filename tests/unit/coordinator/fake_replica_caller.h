@@ -65,8 +65,10 @@ class FakeReplicaCaller final : public ReplicaCaller {
     ScanReply page;
     auto it = partition.begin();
     while (it != partition.end() && !request.cursor.empty() && CursorOf(it->first) <= request.cursor) ++it;
-    for (; it != partition.end() && page.items.size() < items_per_page; ++it) {
+    for (; it != partition.end(); ++it) {
       const auto& [bucket, key] = it->first.second;
+      if (request.only != BucketId() && bucket != request.only) continue;
+      if (page.items.size() == items_per_page) break;
       page.items.push_back({{request.partition, bucket, key}, it->second});
       page.cursor = CursorOf(it->first);
     }
