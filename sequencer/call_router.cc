@@ -227,7 +227,8 @@ void CallRouter::EndTermIfCutOff(PartitionId partition) {
 absl::Status CallRouter::CheckGoesOn(const SequencedCall& call) const {
   if (core_.draining) return absl::UnavailableError("this node is shutting down: ask another one");
   if (core_.ring->state().FindBucket(call.key.bucket) == nullptr) {
-    return NoSuchBucket(core_.ring->state(), call.request.bucket);
+    // The bucket was dropped, so its name is no typo, and the error suggests no other.
+    return NoSuchBucket(ClusterState(), call.request.bucket);
   }
   const MonotonicTime now = core_.env.clock.Now();
   if (core_.HasClientLeft(call)) return AbandonedError();

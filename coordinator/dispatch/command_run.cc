@@ -97,7 +97,14 @@ void CommandRun::FindBucket() {
 Task<absl::Status> CommandRun::OpenBucket() {
   if (bucket_ != nullptr) co_return absl::OkStatus();
   if (!request_.bucket.empty()) {
-    if (ring_->state().FindBucket(request_.bucket) == nullptr) co_return NoSuchBucket(ring_->state(), request_.bucket);
+    if (ring_->state().FindBucket(request_.bucket) == nullptr) {
+      // The error may only suggest a bucket in which the client has a role.
+      ClusterState shown;
+      for (const Bucket& other : ring_->state().buckets) {
+        if (call_.rights().RoleIn(other.name) != Role::kNone) shown.buckets.push_back(other);
+      }
+      co_return NoSuchBucket(shown, request_.bucket);
+    }
     co_return absl::InvalidArgumentError(
         absl::StrCat("commands need a typed or a linearizable bucket, and '", request_.bucket,
                      "' is versioned: use one from 'henge bucket create NAME --kind typed'"));

@@ -4,6 +4,7 @@
 #include "coordinator/scan/scan_coordinator.h"
 #include "coordinator/watch/watch_hub.h"
 #include "core/base/text.h"
+#include "core/model/messages/bucket_sight.h"
 #include "core/model/messages/range_message.h"
 #include "core/model/ring/fence.h"
 
@@ -47,7 +48,7 @@ class RightsOfCaller : public CommandRights {
     return principal_ == nullptr ? Role::kNone : principal_->RoleIn(bucket);
   }
   absl::Status Check(const Need& need) const override {
-    return door_.CheckRight({protocol_, address_, name_, principal_}, need);
+    return WithoutHiddenName(door_.CheckRight({protocol_, address_, name_, principal_}, need), principal_, need);
   }
 
  private:

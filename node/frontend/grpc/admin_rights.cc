@@ -21,8 +21,10 @@ absl::Status CheckMayTakeNumber(const Door& door, const Caller& caller, const Cl
   const std::string holder = DatabaseName(state, number);
   if (caller.principal != nullptr && caller.principal->RoleIn(holder) >= Role::kAdmin) return absl::OkStatus();
   const std::string about = absl::StrCat("database ", number, " for ", request.name());
-  const absl::Status denial = door.CheckRight(caller, {"ChangeBucket", Role::kAdmin, holder, about});
-  return {denial.code(), absl::StrCat("the roles of Redis database ", number, " go by the name ", holder,
+  const Need need{"ChangeBucket", Role::kAdmin, holder, about};
+  const absl::Status denial = WithoutHiddenName(door.CheckRight(caller, need), caller.principal, need);
+  const std::string name = IsHiddenName(caller.principal, holder) ? "of the bucket that has it" : holder;
+  return {denial.code(), absl::StrCat("the roles of Redis database ", number, " go by the name ", name,
                                       ", so its number was not given away: ", denial.message())};
 }
 
@@ -99,7 +101,9 @@ StateChange WithinRights(const Door& door, const grpc::CallbackServerContext& co
   return [&door, client = std::make_shared<ClientIdentity>(ProofOf(context), "unary"), request,
           change = std::move(change)](const ClusterState& state) -> absl::StatusOr<ClusterState> {
     HENGE_RETURN_IF_ERROR(CheckRightsIn(state, door, client->By(door), request));
-    return change(state);
+    absl::StatusOr<ClusterState> next = change(state);
+    if (!next.ok()) return WithoutSuggestion(door, std::move(next).status());
+    return next;
   };
 }
 

@@ -5,11 +5,13 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/hash.h"
 #include "henge/v1/admin.grpc.pb.h"
 #include "membership/state/bucket_order.h"
 #include "node/backup/backup_service.h"
 #include "node/frontend/grpc/admin_rights.h"
 #include "node/frontend/grpc/explain_proto.h"
+#include "node/frontend/grpc/hidden_buckets.h"
 #include "node/frontend/grpc/hot_key_report.h"
 #include "node/frontend/grpc/orders/backup_calls.h"
 #include "node/frontend/grpc/orders/conversion_call.h"
@@ -118,7 +120,7 @@ class AdminServer::Service : public v1::Admin::CallbackService {
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     FillRing(*server_.node_.ring(), reply);
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    reactor->Finish(grpc::Status::OK);
+    Finisher(*context, reactor, reply)();
     return reactor;
   }
 
@@ -127,9 +129,12 @@ class AdminServer::Service : public v1::Admin::CallbackService {
                                             v1::ClusterStateReply* reply) override {
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     const RingPtr ring = server_.node_.ring();
-    reply->set_state(server_.Encoded(ring, *request));
+    const BucketSight sight = SightOf(server_.node_.door(), *context);
+    reply->set_state(sight.is_total() ? server_.Encoded(ring, *request)
+                                      : EncodeForClients(WithShownBuckets(sight, ring->state()), *request));
     reply->set_version(ring->version().value());
-    reply->set_digest(ring->digest());
+    // The digest of the whole state would let a client test guesses about the hidden buckets.
+    reply->set_digest(sight.is_total() ? ring->digest() : Hash64(reply->state()));
     reply->set_level(ring->state().level.value());
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     reactor->Finish(grpc::Status::OK);
@@ -142,10 +147,11 @@ class AdminServer::Service : public v1::Admin::CallbackService {
     const bool whole = MaySeeStatus(server_.node_.door(), *context);
     BucketFilter readable =
         ReadableBuckets(server_.node_.door(), ClientIdentity(ProofOf(*context), "unary").By(server_.node_.door()));
-    Fill(reply, whole, request->hot_keys(), std::move(readable), [reactor, reply, whole] {
+    auto done = [reply, whole, finish = Finisher(*context, reactor, reply)]() mutable {
       if (!whole) KeepHealth(reply);
-      reactor->Finish(grpc::Status::OK);
-    });
+      finish();
+    };
+    Fill(reply, whole, request->hot_keys(), std::move(readable), std::move(done));
     return reactor;
   }
 
@@ -194,6 +200,7 @@ class AdminServer::Service : public v1::Admin::CallbackService {
                             } else {
                               reply->set_code(static_cast<uint32_t>(explanation.status().code()));
                               reply->set_message(MessageToWire(explanation.status()));
+                              DropSuggestion(server_.node_.door(), reply);
                             }
                             reactor->Finish(grpc::Status::OK);
                           });
@@ -208,12 +215,13 @@ class AdminServer::Service : public v1::Admin::CallbackService {
 
   grpc::ServerUnaryReactor* ChangeBucket(grpc::CallbackServerContext* context, const v1::ChangeBucketRequest* request,
                                          v1::ChangeBucketReply* reply) override {
-    // A change of a shared bucket may hold at all sites, so it needs the role that sharing does.
+    // A change of a shared bucket may hold at all sites, so it needs the role that sharing does. That refusal would
+    // tell a client without any role in the bucket that it exists.
     const RingPtr ring = server_.node_.ring();
     const Bucket* const present = ring->state().FindBucket(request->name());
     const bool is_shared = present != nullptr && present->shared();
     v1::ChangeBucketRequest judged = *request;
-    if (is_shared) judged.set_shared(true);
+    if (is_shared && SightOf(server_.node_.door(), *context).Shows(request->name())) judged.set_shared(true);
     if (auto* refused = Refuse(server_.node_.door(), context, judged)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     auto answer = VersionAnswer(reactor, reply);
@@ -240,7 +248,7 @@ class AdminServer::Service : public v1::Admin::CallbackService {
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     reply->set_link_address(server_.link_address_);
-    OrderSitesOf(server_.node_, *request, BudgetOf(*context), reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    OrderSitesOf(server_.node_, *request, BudgetOf(*context), reply, Finisher(*context, reactor, reply));
     return reactor;
   }
 
@@ -248,8 +256,7 @@ class AdminServer::Service : public v1::Admin::CallbackService {
                                     v1::PlanReply* reply) override {
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    Plan(reactor,
-         [this, reply, reactor] { GetPlanOf(server_.node_, reply, [reactor] { reactor->Finish(grpc::Status::OK); }); });
+    Plan(reactor, [=, this] { GetPlanOf(server_.node_, reply, Finisher(*context, reactor, reply)); });
     return reactor;
   }
 
@@ -281,7 +288,7 @@ class AdminServer::Service : public v1::Admin::CallbackService {
                                        v1::BackupsReply* reply) override {
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    GetBackupsOf(*server_.backups_, *request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    GetBackupsOf(*server_.backups_, *request, reply, Finisher(*context, reactor, reply));
     return reactor;
   }
 
@@ -319,7 +326,7 @@ class AdminServer::Service : public v1::Admin::CallbackService {
                                           v1::ConvertBucketReply* reply) override {
     if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    ConvertBucketOf(server_.node_, *request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
+    ConvertBucketOf(server_.node_, *request, reply, Finisher(*context, reactor, reply));
     return reactor;
   }
 
@@ -352,6 +359,16 @@ class AdminServer::Service : public v1::Admin::CallbackService {
   }
 
  private:
+  // Returns a callback that ends a call, without the buckets in which its client has no role.
+  template <class Reply>
+  Closure Finisher(const grpc::CallbackServerContext& context, grpc::ServerUnaryReactor* reactor, Reply* reply) {
+    return [this, reactor, reply, sight = SightOf(server_.node_.door(), context)] {
+      HideBuckets(sight, server_.node_.ring()->state(), reply);
+      if constexpr (requires { reply->code(); }) DropSuggestion(server_.node_.door(), reply);
+      reactor->Finish(grpc::Status::OK);
+    };
+  }
+
   // Has the planner's thread do `work`, which makes a plan and ends the call.
   void Plan(grpc::ServerUnaryReactor* reactor, Closure work) {
     if (server_.planner_.Run(std::move(work))) return;

@@ -33,4 +33,23 @@ grpc::ServerUnaryReactor* RefuseCall(const Door& door, grpc::CallbackServerConte
   return reactor;
 }
 
+BucketSight SightOf(const Door& door, const grpc::CallbackServerContext& context) {
+  ClientIdentity client(ProofOf(context), "unary");
+  return {door.rules() != nullptr, client.By(door).principal};
+}
+
+void DropSuggestion(const Door& door, std::string* message) {
+  const size_t at = message->rfind(", did you mean \"");
+  if (at == std::string::npos || !message->ends_with("\"?") || door.rules() == nullptr) return;
+  // The message then equals that of NoSuchBucket() without a near name, so it doesn't tell that there is one.
+  message->replace(at, std::string::npos, ": see which there are by `henge bucket list`");
+}
+
+absl::Status WithoutSuggestion(const Door& door, absl::Status status) {
+  if (!absl::IsNotFound(status)) return status;
+  std::string message(status.message());
+  DropSuggestion(door, &message);
+  return absl::NotFoundError(message);
+}
+
 }  // namespace henge

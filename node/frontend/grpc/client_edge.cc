@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/remote_clock.h"
+#include "node/frontend/grpc/call_identity.h"
 #include "node/rpc/frame_codec.h"
 #include "proto/codec/client_codec.h"
 
@@ -46,6 +47,7 @@ void ClientEdge::Answer(uint32_t place, ClientReply reply) {
 
 size_t ClientEdge::Encode(ClientReply reply, uint64_t id) {
   ClientReplyToProto(std::move(reply), &scratch_);
+  DropSuggestion(node_.door(), &scratch_);
   scratch_.set_id(id);
   return scratch_.ByteSizeLong();
 }

@@ -72,6 +72,7 @@ void ManyWatchesCall::Close(uint64_t id, const absl::Status& why) {
   item->set_id(id);
   item->set_code(static_cast<uint32_t>(why.code()));
   item->set_message(MessageToWire(why));
+  DropSuggestion(node_.door(), item);
 }
 
 // Queues the watch `id` for sending its changes. A single Pump() is posted for all queued watches, because one change

@@ -15,6 +15,7 @@
 #include "node/frontend/common/shard_batch.h"
 #include "node/frontend/grpc/blocking_call.h"
 #include "node/frontend/grpc/call_clock.h"
+#include "node/frontend/grpc/call_identity.h"
 #include "node/frontend/grpc/client_commands.h"
 #include "node/frontend/grpc/client_range.h"
 #include "node/frontend/grpc/client_watch.h"
@@ -325,11 +326,12 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
       reactor->Finish(grpc::Status::OK);
       return reactor;
     }
-    server_.node_.Scan(*std::move(pass), [context, reactor, request, reply,
+    server_.node_.Scan(*std::move(pass), [this, context, reactor, request, reply,
                                           ring = server_.node_.ring()](absl::StatusOr<ScanResultPage> page) {
       if (page.ok() && !request->knows_tablets())
         SortAsPerSlot(ring->state().FindBucket(request->bucket()), &page->records);
       ScanToProto(std::move(page), *request, reply);
+      DropSuggestion(server_.node_.door(), reply);
       SingleCall<v1::ScanPageRequest, v1::ScanPageReply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
     });
@@ -345,8 +347,9 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     const Duration budget = BudgetFromWire(BudgetOf(*context, request->budget_us()));
     absl::StatusOr<RangeQuery> query = visit.ok() ? RangeQueryFromProto(*request, budget) : visit.status();
     absl::StatusOr<Pass<RangeQuery>> pass = query.ok() ? visit->Admit(*std::move(query)) : query.status();
-    auto finish = [context, reactor, reply](RangeResult&& result) {
+    auto finish = [this, context, reactor, reply](RangeResult&& result) {
       RangeResultToProto(std::move(result), reply);
+      DropSuggestion(server_.node_.door(), reply);
       SingleCall<v1::RangeRequest, v1::RangeReply>::CountReply(context);
       reactor->Finish(grpc::Status::OK);
     };
@@ -438,6 +441,7 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     }
     auto finish = [this, context, reactor, reply, id](ClientReply answer) {
       ClientReplyToProto(std::move(answer), reply);
+      DropSuggestion(server_.node_.door(), reply);
       reply->set_id(id);
       clock_.Tell(server_.node_.shard(0).now(), reply);
       SingleCall<v1::Request, v1::Reply>::CountReply(context);

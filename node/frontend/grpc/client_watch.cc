@@ -92,7 +92,7 @@ void WatchCall::OnCancel() {
 
 void WatchCall::End(absl::Status why) {
   if (!ended_.ok()) return;
-  ended_ = std::move(why);
+  ended_ = WithoutSuggestion(node_.door(), std::move(why));
   if (beat_.has_value()) node_.executor(0).Cancel(*beat_);
   if (watcher_.has_value()) node_.CloseWatch(*watcher_);
   unread_.Over();

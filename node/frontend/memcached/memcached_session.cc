@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
+#include "core/model/messages/bucket_sight.h"
 #include "node/frontend/memcached/binary_call.h"
 #include "node/shards/version.h"
 #include "redis/reply_writer.h"
@@ -104,7 +105,9 @@ void MemcachedSession::Submit() {
   // The node is not serving. Closing the connection makes the client try another server, whereas an error reply would
   // reach its application.
   if (absl::IsUnavailable(pass.status())) return End();
-  if (pass.ok() && (bucket == nullptr || !bucket->cache.has_value())) {
+  // The dispatcher refuses a client without a role, which must not learn the bucket's name here.
+  if (pass.ok() && (bucket == nullptr || !bucket->cache.has_value()) &&
+      BucketSight(port_.node.door().rules() != nullptr, caller().principal).Shows(port_.bucket)) {
     pass = absl::NotFoundError(absl::StrCat("there is no cache '", port_.bucket,
                                             "': set memcached_bucket, or run 'henge bucket create ", port_.bucket,
                                             " --kind cache --max-memory 64MiB'"));
@@ -143,7 +146,9 @@ void MemcachedSession::Answer(const MemcachedCall& call, std::string_view reply)
 
 void MemcachedSession::AnswerStats(const MemcachedCall& call) {
   if (call.form == MemcachedCall::Form::kResetStats) {
-    const absl::Status allowed = port_.node.door().CheckRight(caller(), {"stats reset", Role::kWrite, port_.bucket});
+    const Need need{"stats reset", Role::kWrite, port_.bucket};
+    const absl::Status allowed =
+        WithoutHiddenName(port_.node.door().CheckRight(caller(), need), caller().principal, need);
     if (!allowed.ok()) {
       return Answer(AnsweredWith(call, BinaryStatus::kAuthFailure, absl::StrCat("CLIENT_ERROR ", allowed.message())),
                     "");
@@ -172,7 +177,9 @@ void MemcachedSession::WriteStats(const MemcachedCall& call, const FigureList& n
     if (resets) at_reset = total;
     add(name, total - std::min(at_reset, total));
   };
-  const auto of_cache = [&](const char* name) { return node.Of(name, port_.bucket); };
+  // A client without a role in the cache sees it as empty. Its `stats reset` was refused, so it changes no counter.
+  const bool is_shown = BucketSight(port_.node.door().rules() != nullptr, caller().principal).Shows(port_.bucket);
+  const auto of_cache = [&](const char* name) { return is_shown ? node.Of(name, port_.bucket) : uint64_t{0}; };
   const MemcachedMetrics port = port_.Sum();
   add("pid", getpid());
   add("uptime", (port_.clock.Now() - port_.started_at) / std::chrono::seconds(1));

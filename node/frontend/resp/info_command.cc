@@ -40,6 +40,15 @@ struct InfoPage {
     for (const auto& [member, summary] : members) sum += summary.*figure;
     return sum;
   }
+  // Sums a figure over the caches in which the client has a role.
+  uint64_t OfCaches(std::string_view figure) const {
+    const BucketSight sight = session.Sight();
+    uint64_t sum = 0;
+    for (const FigureList::Reading& reading : node.figures.readings()) {
+      if (reading.info.name == figure && sight.Shows(reading.info.label.value)) sum += reading.values[0];
+    }
+    return sum;
+  }
   uint64_t Counted(Counter RespFigures::*counter) const {
     return stats.now.figures.*counter - stats.at_reset.figures.*counter;
   }
@@ -99,7 +108,7 @@ void InfoOfMemory(InfoPage& page) {
   page.Add("mem_fragmentation_ratio", "1.00");  // Redis defines it as used_memory_rss / used_memory.
   page.Add("used_memory_scripts", page.port.scripts.bytes());
   page.Add("number_of_cached_scripts", page.port.scripts.count());
-  page.Add("used_memory_caches", page.node.figures.Of("henge_cache_bytes"));
+  page.Add("used_memory_caches", page.OfCaches("henge_cache_bytes"));
   AddMemory(page, "maxmemory", page.session.SelectedCache().bytes_max);
   page.Add("maxmemory_policy", NameOf(page.session.SelectedCache().eviction));
 }
@@ -138,10 +147,10 @@ void InfoOfStats(InfoPage& page) {
   page.Add("total_net_input_bytes", page.Counted(&RespFigures::received));
   page.Add("total_net_output_bytes", page.Counted(&RespFigures::sent));
   page.Add("total_error_replies", page.Counted(&RespFigures::errors));
-  page.Add("keyspace_hits", page.node.figures.Of("henge_cache_hits_total"));
-  page.Add("keyspace_misses", page.node.figures.Of("henge_cache_misses_total"));
-  page.Add("expired_keys", page.node.figures.Of("henge_cache_expired_total"));
-  page.Add("evicted_keys", page.node.figures.Of("henge_cache_evictions_total"));
+  page.Add("keyspace_hits", page.OfCaches("henge_cache_hits_total"));
+  page.Add("keyspace_misses", page.OfCaches("henge_cache_misses_total"));
+  page.Add("expired_keys", page.OfCaches("henge_cache_expired_total"));
+  page.Add("evicted_keys", page.OfCaches("henge_cache_evictions_total"));
   page.Add("tracking_total_keys", page.node.figures.Of("henge_tracking_keys"));
   page.Add("evicted_clients", page.Counted(&RespFigures::evicted));
   const bool of_node = page.session.at_cluster_port();

@@ -5,6 +5,8 @@
 #include <memory>
 #include <set>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/strip.h"
 #include "core/base/check.h"
 #include "node/frontend/resp/resp_session.h"
 #include "redis/arguments.h"
@@ -247,6 +249,14 @@ ChannelScope ScopeOfQuestion(const RespSession& session) {
   return session.at_cluster_port() ? ChannelScope::kNode : ChannelScope::kCluster;
 }
 
+// Returns true if `channel` has the key events of a database that the client may not read. Its name may hold a key.
+bool IsOfHiddenDatabase(RespSession& session, absl::string_view channel) {
+  if (!absl::ConsumePrefix(&channel, "__keyspace@") && !absl::ConsumePrefix(&channel, "__keyevent@")) return false;
+  int database = 0;
+  if (!absl::SimpleAtoi(channel.substr(0, channel.find('_')), &database)) return false;
+  return database >= 0 && database < kRedisDatabases && !session.MayRead(database);
+}
+
 template <ChannelKind kKind>
 void AnswerNumSub(RespSession& session, CommandWords& words) {
   std::vector<std::string> names = TakeWordsFrom(words, 2);
@@ -255,7 +265,7 @@ void AnswerNumSub(RespSession& session, CommandWords& words) {
     out.Array(2 * names.size());
     for (size_t i = 0; i < names.size(); ++i) {
       out.Bulk(names[i]);
-      out.Integer(counts[i]);
+      out.Integer(IsOfHiddenDatabase(caller, names[i]) ? 0 : counts[i]);
     }
   });
   session.port().WithChannels(
@@ -269,9 +279,10 @@ template <ChannelKind kKind>
 void AnswerChannelList(RespSession& session, CommandWords& words) {
   if (words.size() > 3) return session.reply().Error(WrongArity(session.command()->spec.name));
   using Names = absl::StatusOr<std::set<std::string>>;
-  auto done = session.Await<Names>([](RespSession& caller, const Names& names) {
+  auto done = session.Await<Names>([](RespSession& caller, Names names) {
     ReplyWriter out = caller.reply();
     if (!names.ok()) return out.Error(absl::StrCat("ERR ", names.status().message()));
+    std::erase_if(*names, [&caller](const std::string& name) { return IsOfHiddenDatabase(caller, name); });
     if (kKind == ChannelKind::kPattern) return out.Integer(std::ssize(*names));
     out.Array(names->size());
     for (const std::string& name : *names) out.Bulk(name);

@@ -97,11 +97,11 @@ std::string_view RespSession::user() {
   return name.empty() ? "default" : name;
 }
 
-CacheSettings RespSession::SelectedCache() const {
+CacheSettings RespSession::SelectedCache() {
   const RingPtr ring = port_.node.ring();
   const Bucket* const bucket = FindDatabase(ring->state(), state_.database);
-  return bucket != nullptr && bucket->cache.has_value() ? *bucket->cache
-                                                        : CacheSettings{0, EvictionPolicy::kNoEviction};
+  if (bucket != nullptr && bucket->cache.has_value() && MayRead(state_.database)) return *bucket->cache;
+  return {0, EvictionPolicy::kNoEviction};
 }
 
 bool RespSession::MayRead(int database) {
@@ -128,7 +128,7 @@ std::string RespSession::CheckRole(const KnownCommand& command, int database) {
   // many command names would crowd out the lines about guessed tokens.
   const Need need = stranger_ ? Need{"command"} : Need{spec.name, spec.role, bucket};
   const absl::Status verdict = port_.node.door().CheckRight(caller(), need);
-  return verdict.ok() ? "" : TextOfRefusal(verdict);
+  return verdict.ok() ? "" : TextOfRefusal(WithoutHiddenName(verdict, caller().principal, need));
 }
 
 // ---- From bytes to commands ----

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "core/model/messages/bucket_sight.h"
 #include "core/runtime/client_wait.h"
 #include "node/frontend/resp/client_state.h"
 #include "node/frontend/resp/parsing/request_parser.h"
@@ -106,10 +107,13 @@ class RespSession final : public PortSession {
 
   // Returns the user's name, as ACL WHOAMI shows it.
   std::string_view user();
-  // Returns the cache settings of the selected database. If it is not a cache, they have no limit and no eviction.
-  CacheSettings SelectedCache() const;
+  // Returns the cache settings of the selected database. They have no limit and no eviction if it is not a cache, or if
+  // the client may not read it.
+  CacheSettings SelectedCache();
   // Returns true if the client may read `database`. A refusal is not written to the audit log.
   bool MayRead(int database);
+  // Returns the buckets of which the client may learn anything.
+  BucketSight Sight() { return {port_.node.door().rules() != nullptr, caller().principal}; }
   bool IsAdministrator();
   // Returns a mailbox that wakes this session when a message arrives in it.
   std::shared_ptr<Mailbox> NewMailbox();
