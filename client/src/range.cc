@@ -86,6 +86,9 @@ void OrderedRange::Load() {
     absl::StatusOr<RangePage> page = ReadRange(client_, prefix_, options_);
     status_ = page.status();
     if (!page.ok()) return;
+    const bool is_weaker =
+        page->facts.partial == facts_.partial ? page->facts.primaries < facts_.primaries : page->facts.partial;
+    if (facts_.needed == 0 || is_weaker) facts_ = page->facts;
     items_ = std::move(page->items);
     next_ = 0;
     left_ -= std::min<uint64_t>(left_, items_.size());

@@ -102,6 +102,9 @@ class OrderedRange {
   // Returns a cursor from which a later range can resume. After the loop, the cursor points behind the last key. During
   // the loop, it points to the start of the current page, so some keys would come again.
   const std::string& cursor() const { return options_.cursor; }
+  // Returns the facts of the page that the fewest owners have answered so far, including empty pages. If `partial` is
+  // set, the loop may have missed keys, or shown deleted keys and replaced values.
+  const Facts& facts() const { return facts_; }
 
  private:
   // Fetches pages until there is a key, or none is left.
@@ -116,6 +119,7 @@ class OrderedRange {
   std::string next_cursor_;
   bool done_ = false;
   absl::Status status_;
+  Facts facts_;
 };
 
 }  // namespace v0

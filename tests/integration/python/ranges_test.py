@@ -76,6 +76,28 @@ class RangeTest(SdkTest):
         self.assertCountEqual([json.loads(line)["key"] for line in lines], KEYS + self.others)
         self.assertIn("--part", self.command("scan", "--parts", "2", status=2)[1])
 
+    def test_the_command_refuses_a_cursor_in_another_place(self):
+        self.client.create_bucket("second")
+        scanned = self.command("scan", "--limit", "3")[1].split()[-1]
+        ranged = self.command("range", PREFIX, "--limit", "3")[1].split()[-1]
+        self.assertEqual(len(self.command("scan", "--cursor", scanned)[0]), len(KEYS + self.others) - 3)
+        for cursor, words, why in ((scanned, ["scan", "--bucket", "second"], "another bucket"),
+                                   (scanned, ["scan", "--prefix", "other"], "prefix"),
+                                   (scanned, ["export", "--part", "1", "--parts", "2"], "part"),
+                                   (scanned[:-4], ["scan"], "cursor"),
+                                   (scanned, ["range", PREFIX], "not that of a range"),
+                                   (ranged, ["scan"], "that of a range")):
+            self.assertIn(why, self.command(*words, "--cursor", cursor, status=2)[1])
+
+    def test_a_string_that_is_too_long_for_a_scan(self):
+        self.client.execute("SETRANGE", "long", 4 << 20, "x", bucket="typed")
+        self.client.execute("SADD", "set", "x", bucket="typed")
+        long, members = sorted(self.client.scan(bucket="typed"), key=lambda item: item.key)
+        self.assertEqual((long.members_omitted, members.value), (True, None))
+        with self.assertRaisesRegex(henge.Error, "too long for a scan"):
+            self.fail(long.value)
+        self.assertIn("1 string is too long for a scan", self.command("scan", "--bucket", "typed", "-o", "json")[1])
+
     def test_with_two_dead_owners(self):
         self.client.create_bucket("one", read_quorum=1, write_quorum=3)
         self.client.put("{u1}:one", b"v", bucket="one")
@@ -86,7 +108,17 @@ class RangeTest(SdkTest):
         page = self.client.range_page(PREFIX, limit=3)
         self.assertEqual((keys_of(page), page.facts.answered, page.facts.fallbacks), (KEYS[:3], 2, 1))
         self.assertRaises(henge.Unavailable, self.client.range_page, PREFIX, strict=True, timeout=0.5)
-        self.assertEqual(self.command("range", PREFIX, "--limit", "3")[0], KEYS[:3])
+        for prefix, keys in (PREFIX, KEYS[:3]), ("{u1}:none", []):
+            listed, said = self.command("range", prefix, "--limit", "3")
+            self.assertEqual(listed, keys)
+            self.assertIn("only 1 of the 2 owners", said)
+            for client in self.client, Awaited(self.new_client(henge.AsyncClient)):
+                with self.assertLogs("henge", "WARNING") as logs:
+                    self.assertEqual([item.facts.partial for item in client.range(prefix, limit=3)], [True] * len(keys))
+                self.assertIn("only 1 of the 2 owners", logs.output[0])
+                told = []
+                self.assertEqual(keys_of(client.range(prefix, limit=3, on_partial=told.append)), keys)
+                self.assertEqual([facts.primaries for facts in told], [1])
         self.assertEqual(keys_of(self.client.scan(bucket="one")), ["{u1}:one"])
         self.assertEqual(len(self.command("export", "--bucket", "one")[0]), 1)
 

@@ -50,18 +50,24 @@ class Listing {
   explicit Listing(Context& context) : context_(context), output_(context.output(Output::kTable, Output::kRaw)) {}
 
   void Add(const ScanItem& item) {
+    if (item.members_omitted && item.type == "string") ++long_strings_;
     if (output_ == Output::kTable) return AddRow(item, table_);
     context_.out() << (output_ == Output::kJson ? ExportLine(item, true) : Escape(item.key)) << '\n';
   }
 
   ExitCode End(const WalkResult& result) {
     if (output_ == Output::kTable) table_.Print(context_.out());
+    if (long_strings_ > 0 && output_ != Output::kRaw) {
+      context_.Say(absl::StrCat(long_strings_, long_strings_ == 1 ? " string is" : " strings are",
+                                " too long for a scan, and listed without a value: 'henge export' has all values"));
+    }
     return EndWalk(context_, result, output_ == Output::kJson);
   }
 
  private:
   Context& context_;
   const Output output_;
+  uint64_t long_strings_ = 0;
   Table table_{{{.title = "KEY", .width_max = kKeyColumnWidth},
                 {.title = "TYPE", .only_if_used = true},
                 {"VERSIONS", Table::Align::kRight},
@@ -117,6 +123,11 @@ ExitCode ListRange(Context& context, const RangeFlags& flags) {
   }
   result.status = range.status();
   if (result.records > 0) result.status.Update(FlushStandardOutput(context));
+  if (range.facts().partial) {
+    context.Say(absl::StrCat("only ", range.facts().primaries, " of the ", range.facts().needed,
+                             " owners that the range asks for answered: it may lack keys, and show deleted keys or "
+                             "older values"));
+  }
   result.done = range.done();
   result.next = EncodePosition({.cursor = range.cursor(), .last_key = std::nullopt});
   return listing.End(result);

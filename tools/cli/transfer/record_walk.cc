@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/hash.h"
 #include "core/base/quantity.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
@@ -27,6 +28,27 @@ namespace {
 
 // A typed bucket may have the empty key. One character is no Base64.
 constexpr char kEmptyKeyToken[] = "_";
+// Ends the checksum of a token. It is no character of Base64.
+constexpr char kTokenChecksumEnd = '+';
+
+std::string ChecksumOfPosition(const ScanOptions& scan, WalkPosition position) {
+  position.checksum.clear();
+  const std::string covered = absl::StrCat(scan.bucket, " ", scan.part, " ", std::max(scan.parts, 1U), " ",
+                                           EncodePosition(position), " ", scan.prefix);
+  return absl::StrCat(absl::Hex(static_cast<uint32_t>(Hash64(covered)), absl::kZeroPad8));
+}
+
+std::string TokenOfPosition(const ScanOptions& scan, WalkPosition position) {
+  position.checksum = position.last_key.has_value() ? ChecksumOfPosition(scan, position) : "";
+  return EncodePosition(position);
+}
+
+absl::Status CheckPosition(const ScanOptions& scan, const WalkPosition& position) {
+  if (position.checksum.empty() || position.checksum == ChecksumOfPosition(scan, position)) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "the cursor is cut short, or of another bucket, prefix or part: pass on all that the earlier run printed, with "
+      "its options, or start without a cursor");
+}
 
 // The order of keys depends on it.
 absl::StatusOr<Bucket> WalkedBucket(Context& context) {
@@ -117,14 +139,19 @@ std::string EncodePosition(const WalkPosition& position) {
                     position.last_key->empty() ? kEmptyKeyToken : absl::WebSafeBase64Escape(*position.last_key));
     if (position.tablet.has_value()) absl::StrAppend(&token, ".", *position.tablet);
   }
+  if (!position.checksum.empty()) token.insert(0, position.checksum + kTokenChecksumEnd);
   // The start of the ring encodes to nothing, but a token must not be empty.
   return token.empty() ? "." : token;
 }
 
 absl::StatusOr<WalkPosition> DecodePosition(const std::string& token) {
   WalkPosition position;
-  std::vector<std::string> parts = absl::StrSplit(token, absl::MaxSplits('.', 2));
-  bool good = absl::WebSafeBase64Unescape(parts[0], &position.cursor);
+  const size_t checksum_end = token.find(kTokenChecksumEnd);
+  const bool has_checksum = checksum_end != std::string::npos;
+  if (has_checksum) position.checksum = token.substr(0, checksum_end);
+  std::vector<std::string> parts =
+      absl::StrSplit(token.substr(has_checksum ? checksum_end + 1 : 0), absl::MaxSplits('.', 2));
+  bool good = checksum_end != 0 && absl::WebSafeBase64Unescape(parts[0], &position.cursor);
   if (parts.size() >= 2 && !parts[1].empty()) {
     std::string& key = position.last_key.emplace();
     good = good && (parts[1] == kEmptyKeyToken || absl::WebSafeBase64Unescape(parts[1], &key));
@@ -177,6 +204,7 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
   options.parts = flags.parts;
   WalkResult result;
   result.next = EncodePosition(position);
+  result.status = CheckPosition(options, position);
   // These tablets are no newer than any page. If they are outdated or unknown, the next run only repeats a page.
   const Bucket bucket = WalkedBucket(context).value_or(Bucket());
   LostMajorities lost(context);
@@ -209,7 +237,7 @@ WalkResult WalkRecords(Context& context, Client& client, const WalkFlags& flags,
       position = {page->cursor, passed ? std::nullopt : position.last_key, position.tablet};
       result.done = page->done;
     }
-    result.next = EncodePosition(position);
+    result.next = TokenOfPosition(options, position);
     if (result.status.ok()) result.status = on_page(result);
     progress.Update(page->progress, result.records, result.bytes);
   }

@@ -3,6 +3,9 @@
 // A token of text holds a position between two records, also for another process. It has the page's cursor and the last
 // key that was handled since. The walk goes on behind that key, also if it is gone by then. If the key's tablet has
 // split meanwhile, the page has another order, and comes again as a whole.
+//
+// The node checks a page's cursor, but never sees that key. So a token with a key begins with a checksum, which also
+// covers the bucket, the prefix and the part. Tokens of release 0.6 have none.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +25,7 @@ struct WalkPosition {
   std::string cursor;                   // of the page
   std::optional<std::string> last_key;  // handled since
   std::optional<uint32_t> tablet = {};  // the partition of that key, if the bucket's tablets may split
+  std::string checksum = {};            // empty: the token has none
 };
 std::string EncodePosition(const WalkPosition& position);
 absl::StatusOr<WalkPosition> DecodePosition(const std::string& token);
