@@ -176,7 +176,7 @@ class RangePage {
     RangeEntry entry{.key = record.key.key,
                      .values = {},
                      .expires_at_ms = ExpiriesOf(visible),
-                     .context = SealForClient(*core_, record.key, ReadContext(record.object))};
+                     .context = SealForClient(*core_, record.key, ContextOfReply(record.object, now_ms))};
     for (const Sibling* sibling : visible) entry.values.push_back(sibling->value);
     const size_t bytes = WireBytesOf(entry);
     if (!result_.entries.empty() && bytes_ + bytes > kPageWireBytesMax) return false;

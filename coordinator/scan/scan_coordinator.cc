@@ -442,8 +442,10 @@ std::optional<ScanRecord> ScanCoordinator::Show(const Scan& scan, const MergedRe
     for (const Sibling* sibling : visible) shown.values.push_back(sibling->value);
     shown.expires_at_ms = ExpiriesOf(visible);
   }
-  const Context context = scan.linearizable ? Context{.hlc_max = shown.version} : ReadContext(record.object);
+  Context context = scan.linearizable ? Context{.hlc_max = shown.version} : ContextOfReply(record.object, now_ms);
+  if (ring_->state().level < kLevelOfWholeContexts) context.shown.reset();
   shown.context = SealContext(context, ring_->cluster(), record.key.bucket, record.key.key);
+  if (shown.context.empty()) shown.context = ContextOfNothing(ring_->state().level);
   return shown;
 }
 

@@ -54,6 +54,11 @@ class ScanCursorScenario : public RangeScene {
 
 TEST_F(ScanCursorScenario, OtherBucketsChangeNoPage) { ExpectOtherBucketsChangeNoPage(); }
 
+TEST_F(ScanCursorScenario, AnEntryHasTheContextOfAGet) {
+  const Keys keys = Fill(1);
+  EXPECT_EQ(ScanPage({.prefix = keys[0]})->records.at(0).context, scene_.Get(1, keys[0]).context);
+}
+
 // Release 0.6 ended pages on the records of other buckets.
 TEST_F(ScanCursorScenario, ACursorOnAnotherBucketsKeyGoesOn) {
   Order({.name = "own"});

@@ -235,6 +235,20 @@ TEST(RocksEngineTest, SeekFindsTheNextPartitionWithAMatchingKey) {
   EXPECT_EQ(store.Seek(PartitionId(0), BucketId(2), ""), kPartitionCount);
 }
 
+TEST(RocksEngineTest, SeekFindsEachKeyInCrowdedSegments) {
+  SimStore store;
+  ASSERT_TRUE(store.Open().ok());
+  std::vector<CommitItem> items;
+  items.reserve(size_t{4} * kTreeLeaves);
+  for (int i = 0; i < 4 * kTreeLeaves; ++i) items.push_back(Item("{a}" + std::to_string(i) + ";", "v"));
+  ASSERT_TRUE(store.Commit(std::move(items)).ok());
+  for (int i = 0; i < 4 * kTreeLeaves; i += 31) {
+    const std::string stem = "{a}" + std::to_string(i);
+    EXPECT_EQ(store.Seek(PartitionId(0), BucketId(1), stem + ";"), PartitionOf("a").value());
+    EXPECT_EQ(store.Seek(PartitionId(0), BucketId(1), stem + "!"), kPartitionCount);
+  }
+}
+
 TEST(RocksEngineTest, MetadataStandsBesideTheRecords) {
   SimStore store;
   ASSERT_TRUE(store.Open().ok());
