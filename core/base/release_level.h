@@ -122,7 +122,7 @@ inline constexpr ReleaseLevel kLevelOfAttempts{7};
 // From this level on, no context is empty, and that of a versioned key says what its client was shown (P65).
 inline constexpr ReleaseLevel kLevelOfWholeContexts{7};
 
-// From this level on, a replica reads only the records of one bucket for a client's scan.
+// From this level on, a scan's cursor names its bucket and its prefix, and a range's cursor may hold two keys.
 inline constexpr ReleaseLevel kLevelOfBucketScans{7};
 
 // From this level on, members tell each other the sizes of their largest partitions.

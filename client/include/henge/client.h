@@ -227,7 +227,7 @@ struct ScanItem {
   std::string type = {};
   std::vector<std::pair<std::string, std::string>> fields = {};  // of a hash: all, or none
   // The item has none of the collection's members: read them with Redis commands, which may find that none is left. Set
-  // for a hash of over 3 MiB, and for all other collections.
+  // for a hash of over 3 MiB, and for all other collections. Also set for a string of over 3 MiB, which has no value.
   bool members_omitted = false;
 
   // As in ReadResult.
