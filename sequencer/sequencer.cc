@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/model/messages/repair_refusal.h"
 #include "sequencer/call_router.h"
 #include "sequencer/entries/entry_settler.h"
 #include "sequencer/model/swaps/swap_changes.h"
@@ -130,7 +131,7 @@ absl::Status Sequencer::AdmitRepair(const RecordKey& key, MergeCause cause) {
   if (span == nullptr || !IsCutByBatches(core.ring->state(), key.bucket)) return absl::OkStatus();
   if (cause != MergeCause::kReadRepair && core.ring->IsOwner(key.partition, core.self) &&
       core.voter.IsWhole(key.partition)) {
-    return absl::UnavailableError("a backup is beginning, and repairs of typed keys wait for that");
+    return RepairsWaitForBackupError();
   }
   span->needs = BatchSpan::kUnordered;
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
+#include "core/model/messages/repair_refusal.h"
 #include "core/model/ring/slot.h"
 #include "core/runtime/timer_await.h"
 #include "replica/hints/hint_delivery.h"
@@ -21,6 +22,7 @@ constexpr Duration kLeaveOutFor = std::chrono::seconds(5);
 
 // Whether the callee is unreachable or takes nothing now, so that the next hint would fail too.
 bool IsUnreachable(const absl::Status& status) {
+  if (WaitsForBackup(status)) return false;
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || absl::IsResourceExhausted(status) ||
          absl::IsCancelled(status);
 }
@@ -44,6 +46,7 @@ struct HintDelivery::PageRun {
   std::optional<HintStore::Damage> damage;  // the first that this page has met
   MemberId awaited;                         // a dead member for which hints stay
   std::map<MemberId, MonotonicTime> away;   // until when these are left out: they seem alive, and took nothing
+  std::set<BucketId> held;                  // their hints wait for a backup, so this round sends no further ones
   Completion<bool> done;
 
   void Leave(int64_t stored_at_ms) {
@@ -104,6 +107,7 @@ Task<void> HintDelivery::Round(MemberId target, Kind kind) {
   courses_.at(target).grown = grown;
   bool spread = kind != Kind::kProbe;
   std::map<MemberId, MonotonicTime> away;
+  std::set<BucketId> held;
   SayIfStranger(target);
   HintShelf::Pass pass = keeper_.shelf().BeginPass(target);
   size_t items_max = kind == Kind::kProbe ? 1 : options_.page_items;
@@ -124,8 +128,10 @@ Task<void> HintDelivery::Round(MemberId target, Kind kind) {
     run->spread_ms = spread_ms;
     run->grown = grown;
     run->away = away;
+    run->held = held;
     const bool ended = co_await SendPage(*std::move(page), kind, run);
     away = run->away;
+    held = run->held;
     failed = !ended || run->unreachable;
     left_some = left_some || run->left_some;
     spread = spread && !run->spread_failed;
@@ -144,11 +150,18 @@ Task<void> HintDelivery::Round(MemberId target, Kind kind) {
     course.spread_in = changes;
     course.grown.reset();
   }
+  // Nothing announces the end of a backup's first step, so the pauses stay short while hints wait for it.
+  if (!held.empty() && !failed) courses_.at(target).backoff = options_.backoff_min;
   End(target, kind, failed, left_some);
 }
 
 Task<bool> HintDelivery::SendPage(HintStore::Page page, Kind kind, std::shared_ptr<PageRun> run) {
   for (auto& [key, hint] : page.items) {
+    if (run->held.contains(key.record.bucket)) {
+      run->Leave(hint.stored_at_ms);
+      run->left_some = run->spread_failed = true;
+      continue;
+    }
     // The ring may change while the budget makes this wait, so it is asked for each hint.
     const Duration wait = budget_.Take(HintBytes(key, hint), env_.clock.Now());
     if (wait > Duration{0}) co_await SleepUntil(env_.executor, env_.clock.Now() + wait);
@@ -256,6 +269,8 @@ void HintDelivery::OnReply(std::shared_ptr<Item> item, MemberId from, const absl
     item->refused = item->refused || !(IsUnreachable(status) || absl::IsOutOfRange(status));
     if (IsUnreachable(status)) {
       item->away.insert(from);
+    } else if (WaitsForBackup(status)) {
+      item->run->held.insert(item->key.record.bucket);
     } else if (!IsStale(status) && !absl::IsOutOfRange(status)) {
       // Only this hint is refused. It stays and is counted, and does not hold up the others (H50).
       env_.tracer.Event(

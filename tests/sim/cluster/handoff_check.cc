@@ -11,6 +11,15 @@ namespace {
 // after faults of some seconds. Dirty marks wait for anti-entropy: for up to two pauses of a minute, and a little more.
 constexpr Duration kHintAgeMax = std::chrono::seconds(30);
 constexpr Duration kHandoffMax = std::chrono::seconds(150);
+// An owner refuses the hints of typed keys while a backup begins, for 30 s if the backup's command is gone. Such a hold
+// may have begun at the heal, and the hints follow soon after its end.
+constexpr Duration kBackupHoldMax = std::chrono::seconds(31);
+constexpr Duration kHintAgeAfterHoldMax = std::chrono::seconds(5);
+constexpr Duration kHoldLookPause = std::chrono::milliseconds(250);
+
+bool HoldsRepairs(const std::unique_ptr<SimNode>& node) {
+  return node->running() && !node->node().shard(0).sequencer().BatchSpans().empty();
+}
 
 }  // namespace
 
@@ -19,7 +28,13 @@ void HandoffCheck::AwaitDelivery(SimTime healed_at, Violations* out) {
     return std::none_of(nodes_.begin(), nodes_.end(),
                         [](const auto& n) { return n->running() && n->hint_figures().hints > 0; });
   };
-  const SimTime limit = std::max(scheduler_.now(), healed_at) + kHintAgeMax;
+  const SimTime began_at = std::max(scheduler_.now(), healed_at);
+  if (!scheduler_.RunUntilTrue(delivered, began_at + kHintAgeMax - kHintAgeAfterHoldMax)) {
+    while (scheduler_.now() < began_at + kBackupHoldMax && std::ranges::any_of(nodes_, HoldsRepairs)) {
+      scheduler_.RunFor(kHoldLookPause);
+    }
+  }
+  const SimTime limit = std::max(began_at + kHintAgeMax, scheduler_.now() + kHintAgeAfterHoldMax);
   const bool in_time = scheduler_.RunUntilTrue(delivered, limit);
   figures_.delivered = scheduler_.now() - healed_at;
   if (in_time) return;

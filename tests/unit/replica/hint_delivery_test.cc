@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/model/messages/repair_refusal.h"
 #include "tests/unit/replica/hint_rig.h"
 
 namespace henge::node_test {
@@ -48,6 +49,44 @@ TEST_F(HintDeliveryTest, SendsSoonAndRemovesAfterTheAck) {
   HintFigures figures = rig.keeper->figures();
   EXPECT_EQ(figures.delivered, 1u);
   EXPECT_TRUE(figures.pending.empty());
+}
+
+// The backup's command is gone, so the target refuses for 30 s. Doubled pauses would then last as long again.
+TEST_F(HintDeliveryTest, I15AHintFollowsSoonAfterABackupHasHeldItUp) {
+  Keep(kOne);
+  for (int second = 0; second < 35; ++second) {
+    rig.loop.Pass(seconds(1));
+    while (!Open(rig.target).empty()) Refuse(rig.target, RepairsWaitForBackupError());
+  }
+  rig.loop.Pass(seconds(1));
+  AckAll(rig.target);
+  EXPECT_TRUE(rig.store.hints.empty());
+  EXPECT_EQ(rig.tracer.events["HintRefused"], 0);
+}
+
+TEST_F(HintDeliveryTest, I15ABackupHoldsUpNoHintsOfOtherBuckets) {
+  constexpr size_t kHeld = 20;  // These fill several pages.
+  const BucketId other = rig.ring->state().next_bucket_id;
+  rig.ring = Changed(rig.ring, [other](ClusterState* state) { state->buckets.push_back({.id = other, .name = "b"}); });
+  rig.keeper->UpdateRing(rig.ring);
+  rig.delivery->UpdateRing(rig.ring);
+  rig.StoreMany(kOne, kHeld);
+  RecordKey last = rig.store.hints.rbegin()->first.record;
+  last.bucket = other;
+  last.key = "{" + last.key + "}";  // It lies in the same partition, behind all others.
+  Keep(kOne, last);
+  rig.loop.Pass(seconds(1));
+  size_t refused = 0;
+  while (!Open(rig.target).empty()) {
+    if (std::get<MergeRequest>(rig.transport.sent[Open(rig.target)[0]].request).key.bucket == other) {
+      Ack(rig.target);
+    } else {
+      Refuse(rig.target, RepairsWaitForBackupError());
+      ++refused;
+    }
+  }
+  EXPECT_EQ(rig.store.hints.size(), kHeld);
+  EXPECT_LT(refused, kHeld) << "one page is enough to learn of the backup";
 }
 
 // A damaged block of the disk holds up neither the other hints nor, for long, a member that leaves.
