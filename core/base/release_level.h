@@ -125,7 +125,7 @@ inline constexpr ReleaseLevel kLevelOfWholeContexts{7};
 // From this level on, a scan's cursor names its bucket and its prefix, and a range's cursor may hold two keys.
 inline constexpr ReleaseLevel kLevelOfBucketScans{7};
 
-// From this level on, members tell each other the sizes of their largest partitions.
+// From this level on, a store keeps the sizes of its partitions across restarts.
 inline constexpr ReleaseLevel kLevelOfTagSizes{7};
 
 // The levels of all releases up to this one, ascending.

@@ -277,7 +277,7 @@ class StoreEngine : public MetaStore {
   // Empties the partition durably. Answers false, and changes nothing, if its root has changed. The caller writes
   // nothing there until `done`.
   virtual void DropPartition(WholePartition whole, Executor& loop, DropDone done) = 0;
-  // About how much of the disk the partition takes. Reads nothing.
+  // About how many bytes the partition's keys and records have, before compression. From memory. Any thread.
   virtual uint64_t EstimateBytes(PartitionId /*partition*/) const { return 0; }
 
   // The keys of each bucket as of the last batch, ascending by bucket. Any thread. Counts once the trees are open.

@@ -333,6 +333,7 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
       const size_t added_bytes = item.erase ? 0 : item.key.key.size() + item.record.object.size();
       tablet_counts_.Apply(item.key, {item.keys, added_bytes, item.replaced_bytes}, item.record.written_at_ms,
                            &of_tablets);
+      sizes_.Add(item.key.partition, static_cast<int64_t>(added_bytes) - static_cast<int64_t>(item.replaced_bytes));
       if (item.keys.before == item.keys.after) continue;
       counts_.Apply(item.key.bucket, item.keys, item.record.written_at_ms);
       recounted.insert(item.key.bucket);
@@ -344,6 +345,7 @@ absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t byt
     if (filled.ok()) filled = PutMeta(KeyCountsName(bucket), counts_.Encode(bucket), &batch);
   }
   if (filled.ok()) filled = PutTabletCounts(of_tablets, &batch);
+  if (filled.ok() && sizes_.HasChangedMuch()) filled = PutSizes(&batch);
   for (const auto& [name, note] : NotePlaces(written)) {
     if (filled.ok()) filled = PutMeta(name, note, &batch);
   }

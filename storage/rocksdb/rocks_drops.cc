@@ -84,6 +84,7 @@ absl::Status RocksEngine::WriteDrops(std::span<const WholePartition* const> part
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
   HENGE_RETURN_IF_ERROR(parts_.generations->Load(note));
   for (const LeafId leaf : used) leaves_.Set(leaf, 0);
+  for (const PartitionId partition : ids) sizes_.Empty(partition);
   shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
   tablet_counts_.Publish(std::move(of_tablets));
   figures_.dropped += partitions.size();

@@ -50,6 +50,7 @@ absl::Status RocksEngine::Start(rocksdb::Env& env, WorkerFactory& workers) {
                                                       [this](auto work) { RunReads(std::move(work)); });
   }
   StartTableWorker(workers.background());
+  StartSizeWorker(workers.background());
   parts_.space->Start(parts_, workers);
   return absl::OkStatus();
 }

@@ -16,6 +16,7 @@
 #include "storage/records/bucket_places.h"
 #include "storage/records/generations.h"
 #include "storage/records/leaf_table.h"
+#include "storage/records/partition_sizes.h"
 #include "storage/records/store_engine.h"
 #include "storage/records/tablet_counts.h"
 #include "storage/records/undelivered_bytes.h"
@@ -81,7 +82,10 @@ class RocksEngine final : public StoreEngine {
   StoreFigures figures() const override;
   absl::Status health() const override { return parts_.sticky->Get(); }
   absl::Status Link(const std::string& folder) { return LinkRocksBase(parts_, folder); }  // storage/hints/store_link.h
-  absl::Status Close() override { return CloseRocksBase(parts_); }
+  absl::Status Close() override {
+    CloseSizes();
+    return CloseRocksBase(parts_);
+  }
 
  private:
   struct ReadJob;
@@ -151,6 +155,16 @@ class RocksEngine final : public StoreEngine {
   absl::Status MakeTrees();
   absl::Status EmptyLeaves();
   void ScanForTrees();
+  void StartSizeWorker(WorkerFactory& workers);
+  // Loads the partitions' sizes, or has the size worker measure them.
+  void OpenSizes(bool has_records);
+  void MeasureSizes();
+  // Returns the sizes as far as the tables tell them, without reading a record.
+  std::vector<uint64_t> GuessSizes(const std::vector<PartitionId>& partitions) const;
+  rocksdb::Status PutSizes(rocksdb::WriteBatch* batch);
+  absl::Status StoreSizes();
+  // Ends the measuring, and has the commit worker store the sizes.
+  void CloseSizes();
   void Rest();
   size_t read_workers() const;
   // On the read workers and on the scan worker.
@@ -171,6 +185,9 @@ class RocksEngine final : public StoreEngine {
   KeyCounts counts_;                                            // the commit worker's
   std::atomic<std::shared_ptr<const KeyCounts>> shown_counts_;  // as of the last batch; null: none yet
   TabletCounts tablet_counts_;
+  PartitionSizes sizes_;
+  std::unique_ptr<BatchWorker> size_worker_;  // null in a deterministic store
+  std::atomic<bool> is_closing_{false};
 
   SharedPlaces places_;
 

@@ -51,6 +51,7 @@ absl::Status RocksEngine::OpenTrees(ClusterId cluster) {
   uint64_t records = 0;
   for (const BucketKeys& keys : CountKeys(0)) records += keys.records;
   parts_.space->NoteReady(records);
+  OpenSizes(records > 0);
   return absl::OkStatus();
 }
 

@@ -188,13 +188,16 @@ absl::Status RocksEngine::AddTable(TableJob& job) {
   if (!job.path.empty() && filled.ok()) HENGE_RETURN_IF_ERROR(IngestFile(job, &batch));
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
   for (const auto& [leaf, delta] : job.deltas) leaves_.Set(leaf, leaves_.Leaf(leaf) ^ delta);
+  for (const TableJob::Row& row : job.rows) {
+    sizes_.Add(row.record->key.partition, std::ssize(row.record->key.key) + std::ssize(row.record->object));
+  }
   counts_ = std::move(counts);
   tablet_counts_.Publish(std::move(of_tablets));
   shown_counts_.store(std::make_shared<const KeyCounts>(counts_));
   ++figures_.tables;
   figures_.table_bytes += bytes;
   parts_.space->NoteWrite(bytes, 0);
-  return absl::OkStatus();
+  return sizes_.HasChangedMuch() ? StoreSizes() : absl::OkStatus();
 }
 
 // Ingests the job's file. It first saves `rest`, the write batch that must follow the file, in a metadata entry for

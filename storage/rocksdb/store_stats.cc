@@ -39,18 +39,25 @@ StoreEngine::TableRoom RocksEngine::table_room() const {
   return knows && tables >= kNewTablesToWait ? TableRoom::kLater : TableRoom::kNow;
 }
 
-// Tables don't tell the sizes of the large values that they list, so a partition gets its share of them.
-uint64_t RocksEngine::EstimateBytes(PartitionId partition) const {
-  if (parts_.flush_bytes != 0) return 0;
+// Tables don't tell the sizes of the large values that they list, so each partition gets its share of them.
+std::vector<uint64_t> RocksEngine::GuessSizes(const std::vector<PartitionId>& partitions) const {
   rocksdb::DB& db = *parts_.db;
-  const std::string ends[] = {PartitionBegin(partition), PartitionEnd(partition), PartitionBegin(PartitionId(0)),
-                              PartitionEnd(PartitionId(kPartitionCount - 1))};
-  const rocksdb::Range ranges[] = {{ends[0], ends[1]}, {ends[2], ends[3]}};
-  uint64_t bytes[2] = {};
-  if (!db.GetApproximateSizes(db.DefaultColumnFamily(), ranges, 2, bytes).ok() || bytes[1] == 0) return 0;
-  const double share = static_cast<double>(bytes[0]) / static_cast<double>(bytes[1]);
-  return bytes[0] +
-         static_cast<uint64_t>(share * static_cast<double>(Property(db, rocksdb::DB::Properties::kLiveBlobFileSize)));
+  std::vector<uint64_t> sizes;
+  sizes.reserve(partitions.size());
+  uint64_t sum = 0;
+  for (const PartitionId partition : partitions) {
+    const std::string begin = PartitionBegin(partition);
+    const std::string end = PartitionEnd(partition);
+    const rocksdb::Range range(begin, end);
+    uint64_t bytes = 0;
+    if (!db.GetApproximateSizes(db.DefaultColumnFamily(), &range, 1, &bytes).ok()) bytes = 0;
+    sum += sizes.emplace_back(bytes);
+  }
+  if (sum == 0) return sizes;
+  const uint64_t blob_bytes = Property(db, rocksdb::DB::Properties::kLiveBlobFileSize);
+  const double factor = 1 + static_cast<double>(blob_bytes) / static_cast<double>(sum);
+  for (uint64_t& bytes : sizes) bytes = static_cast<uint64_t>(static_cast<double>(bytes) * factor);
+  return sizes;
 }
 
 StoreFigures RocksEngine::figures() const {
