@@ -8,8 +8,10 @@
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
+#include "core/model/ring/replica_count.h"
 #include "core/model/ring/shared_buckets.h"
 #include "core/model/tablets/tablet_choice.h"
+#include "membership/model/quorum_overlap.h"
 
 namespace henge {
 namespace {
@@ -23,6 +25,23 @@ absl::StatusOr<ClusterState> IfCachesFit(const ClusterState& before, absl::Statu
   return absl::InvalidArgumentError(absl::StrCat(
       "all caches together would take ", CacheBytesOf(*after) >> 20, " MiB of each node, and this node has ",
       limit >> 20, " MiB for them: give a lower --max-memory, or raise limits.cache_memory on the nodes"));
+}
+
+// The plan that raises N has judged only the buckets as they were then. So until its moves have ended, a strict bucket
+// gets no quorums that overlap among the copies of today and not among those to come.
+absl::StatusOr<ClusterState> IfQuorumsLast(const ClusterState& before, absl::StatusOr<ClusterState> after,
+                                           const std::string& name) {
+  const auto stops_overlapping = [&before](const Bucket* bucket) {
+    if (bucket == nullptr || bucket->mode != BucketMode::kStrict) return false;
+    const Quorums quorums = Quorums::Of(*bucket);
+    return quorums.Overlap(LeastReplicas(before)) && !quorums.Overlap(before.replicas);
+  };
+  if (!after.ok() || before.moves.empty() || before.WantedReplicas() != before.replicas) return after;
+  if (!stops_overlapping(after->FindBucket(name)) || stops_overlapping(before.FindBucket(name))) return after;
+  return absl::FailedPreconditionError(
+      absl::StrCat("the number of copies is rising, and the strict bucket ", name, " would ",
+                   Quorums::Of(*after->FindBucket(name)).GapText(before.replicas),
+                   ". Nothing was changed: give 0 for both quorums, which means majorities"));
 }
 
 absl::Status DisplaceDatabase(BucketId id, ClusterState* state) {
@@ -97,7 +116,7 @@ absl::StatusOr<StateChange> ChangeOfAction(const BucketOrder& order, uint64_t ca
   switch (order.action) {
     case BucketOrder::Action::kCreate:
       return StateChange([=, name = order.name](const ClusterState& state) -> absl::StatusOr<ClusterState> {
-        if (!typed) return CreateBucket(state, name, conflict, settings);
+        if (!typed) return IfQuorumsLast(state, CreateBucket(state, name, conflict, settings), name);
         BucketSettings placed = settings;
         const bool is_database = !cache && settings.redis_db.value_or(kNoRedisDb) != kNoRedisDb;
         HENGE_ASSIGN_OR_RETURN(placed.tablets, ChooseTablets(state, wish, is_database));
@@ -106,7 +125,7 @@ absl::StatusOr<StateChange> ChangeOfAction(const BucketOrder& order, uint64_t ca
       });
     case BucketOrder::Action::kSet:
       return StateChange([=, name = order.name](const ClusterState& state) {
-        return IfCachesFit(state, SetBucket(state, name, settings), cache_bytes_max);
+        return IfQuorumsLast(state, IfCachesFit(state, SetBucket(state, name, settings), cache_bytes_max), name);
       });
     case BucketOrder::Action::kDrop:
       return StateChange([name = order.name](const ClusterState& state) { return DropBucket(state, name); });

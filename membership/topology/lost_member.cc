@@ -1,6 +1,7 @@
 #include "membership/topology/lost_member.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "core/model/ring/replica_count.h"
 #include "membership/model/agreement/votes.h"
 #include "membership/topology/topology_changes.h"
+#include "membership/topology/zone_risk.h"
 
 namespace henge {
 namespace {
@@ -83,26 +85,45 @@ void HandOver(const ClusterState& state, MemberId old, MemberId heir, ClusterSta
   SettleReplicas(next);
 }
 
-// Whether each partition that `old` has, or was to get, lies in as many zones with `heir` in its place.
+// Whether each partition that `old` has, or was to get, lies in as many zones with `heir` in its place, and depends on
+// no zone more than now.
 absl::Status CheckZonesOfHeir(const ClusterState& state, const Member& old, const Member& heir, bool lost) {
   if (heir.zone.empty() || heir.zone == old.zone) return absl::OkStatus();
   size_t fewer = 0;
+  ZoneRisk before;
+  ZoneRisk after;
   for (size_t p = 0; p < state.owners.size(); ++p) {
     const auto move = state.moves.find(PartitionId(static_cast<uint16_t>(p)));
     if (move != state.moves.end() && move->second.step != MoveStep::kPlanned) continue;
     PreferenceList owners = move != state.moves.end() ? move->second.others : state.owners[p];
     const size_t zones = ZonesOf(state, owners);
+    before.Add(state, owners);
     std::replace(owners.begin(), owners.end(), old.id, heir.id);
+    after.Add(state, owners);
     fewer += ZonesOf(state, owners) < zones ? 1 : 0;
   }
-  if (fewer == 0) return absl::OkStatus();
+  if (fewer == 0 && !after.IsAbove(before)) return absl::OkStatus();
+  const std::string harm =
+      fewer > 0 ? absl::StrCat(fewer, " partitions would have several copies in zone ", heir.zone) : after.Text();
   return absl::FailedPreconditionError(absl::StrCat(
-      "with ", heir.name, " in the place of ", old.name, ", ", fewer, " partitions would have several copies in zone ",
-      heir.zone, ". Nothing was changed: take a member in ",
+      "with ", heir.name, " in the place of ", old.name, ", ", harm, ". Nothing was changed: take a member in ",
       old.zone.empty() ? "a zone of its own" : absl::StrCat("zone ", old.zone), ". Or let all members share the data: ",
       "'henge cluster ", lost ? absl::StrCat("remove ", old.name, " --force") : absl::StrCat("leave ", old.name),
       "', then 'henge cluster plan'. That plan keeps the copies apart while there are enough zones. If it would lose a "
       "zone, its commit needs --force"));
+}
+
+// Estimates the size of a member's partitions from the reports of the other owners.
+uint64_t BytesOwnedBy(MemberId member, const ClusterState& state, const Spaces& spaces) {
+  std::map<PartitionId, uint64_t> told;
+  for (const auto& [other, space] : spaces) {
+    for (const auto& [partition, bytes] : space.together) {
+      if (IsListed(state.owners[partition.value()], member)) told[partition] = std::max(told[partition], bytes);
+    }
+  }
+  uint64_t sum = LossOf(state, member).owned * CopyBytes(state, spaces);
+  for (const auto& [partition, bytes] : told) sum += bytes;
+  return sum;
 }
 
 }  // namespace
@@ -177,8 +198,7 @@ absl::Status CheckRoomToReplace(const ClusterState& state, const Spaces& spaces,
   if (before == nullptr || heir == nullptr || !spaces.contains(heir->id)) return absl::OkStatus();
   const auto told = spaces.find(before->id);
   const bool has_all = told != spaces.end() && !told->second.rebuilds;
-  const uint64_t needed =
-      has_all ? told->second.data_bytes : LossOf(state, before->id).owned * CopyBytes(state, spaces);
+  const uint64_t needed = has_all ? told->second.data_bytes : BytesOwnedBy(before->id, state, spaces);
   const uint64_t room = spaces.at(heir->id).room_bytes;
   if (needed / 100 * kRoomNeededPercent <= room) return absl::OkStatus();
   return absl::FailedPreconditionError(

@@ -1,6 +1,8 @@
 #include "membership/topology/replica_change.h"
 
 #include <algorithm>
+#include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -8,6 +10,7 @@
 #include "core/base/release_level.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/replica_count.h"
+#include "membership/model/quorum_overlap.h"
 
 namespace henge {
 namespace {
@@ -79,12 +82,29 @@ absl::Status CheckQuorumsOfBuckets(const ClusterState& state, uint32_t replicas)
       "'"));
 }
 
-uint32_t QuorumAmong(uint32_t replicas, uint32_t named) {
-  return named == 0 ? replicas / 2 + 1 : std::min(named, replicas);
+uint32_t MostCopiesIn(const Assignment& owners) {
+  size_t most = 0;
+  for (const PreferenceList& list : owners) most = std::max(most, list.size());
+  return static_cast<uint32_t>(most);
 }
 
-bool QuorumsOverlap(const Bucket& bucket, uint32_t replicas) {
-  return QuorumAmong(replicas, bucket.read_quorum) + QuorumAmong(replicas, bucket.write_quorum) > replicas;
+// `before` and `after` are the most copies that a key has.
+void JudgeQuorums(const ClusterState& state, uint32_t before, uint32_t after, TopologyPlan* plan) {
+  const uint32_t least = LeastReplicas(state);
+  for (const Bucket& bucket : state.buckets) {
+    const Quorums quorums = Quorums::Of(bucket);
+    const bool by_replicas = quorums.Overlap(least) && !quorums.Overlap(plan->replicas);
+    // A cluster with fewer members than its N gets further copies by a join.
+    const bool by_growth = quorums.Overlap(before) && !quorums.Overlap(after);
+    if (!by_replicas && !by_growth) continue;
+    // The operator has chosen these quorums for this N. So only a strict bucket holds up the growth, and none holds up
+    // the copies that a lost member had.
+    const bool breaks = by_replicas || (bucket.mode == BucketMode::kStrict && !state.copies_lost);
+    (breaks ? plan->broken_rules : plan->unkept_rules)
+        .push_back(absl::StrCat("bucket ", bucket.name, " would ",
+                                quorums.GapText(by_replicas ? plan->replicas : after), ": ",
+                                AdviceOnQuorums(bucket.name)));
+  }
 }
 
 }  // namespace
@@ -113,20 +133,19 @@ absl::Status CheckMembersForReplicas(const ClusterState& state) {
   return CheckEnoughMembers(state, /*counts_joining=*/false);
 }
 
-std::vector<std::string> QuorumsThatStopOverlapping(const ClusterState& state) {
-  const uint32_t before = LeastReplicas(state);
-  const uint32_t wanted = state.WantedReplicas();
-  std::vector<std::string> rules;
-  for (const Bucket& bucket : state.buckets) {
-    // A typed bucket needs no warning, because its sequencer uses a majority whatever the bucket's R and W are.
-    if (bucket.typed || !QuorumsOverlap(bucket, before) || QuorumsOverlap(bucket, wanted)) continue;
-    rules.push_back(absl::StrCat("bucket ", bucket.name, " would read ", QuorumAmong(wanted, bucket.read_quorum),
-                                 " and write ", QuorumAmong(wanted, bucket.write_quorum), " of ", wanted,
-                                 " copies, so a read could miss an acknowledged write: give it majorities with 'henge "
-                                 "bucket set ",
-                                 bucket.name, " --read-quorum 0 --write-quorum 0'"));
+void JudgeCopies(const ClusterState& state, TopologyPlan* plan) {
+  const uint32_t before = MostCopiesIn(state.owners);
+  JudgeQuorums(state, before, MostCopiesIn(plan->owners), plan);
+  if (before <= plan->replicas) return;
+  if (plan->replicas == 1) {
+    plan->broken_rules.emplace_back(
+        "each key would have only one copy, so it can't be read while its member is down, and is lost with that "
+        "member's disk: keep more with 'henge cluster replicas', or take a backup first");
+  } else if (plan->replicas == 2) {
+    plan->unkept_rules.emplace_back(
+        "each key would have only two copies, and a majority needs both: while one member is down, strict and "
+        "linearizable requests for its keys fail");
   }
-  return rules;
 }
 
 }  // namespace henge

@@ -4,12 +4,11 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "core/model/ring/cluster_state.h"
 #include "membership/state/state_change.h"
+#include "membership/topology/topology_plan.h"
 
 namespace henge {
 
@@ -22,8 +21,8 @@ StateChange SetReplicas(uint32_t replicas);
 // Returns FAILED_PRECONDITION if the next plan would change a partition's N, but too few members can be owners.
 absl::Status CheckMembersForReplicas(const ClusterState& state);
 
-// Returns a warning for each versioned bucket whose read and write quorums overlap at the current N, but would not at
-// the staged N.
-std::vector<std::string> QuorumsThatStopOverlapping(const ClusterState& state);
+// Adds to the rules of `plan` what follows from the number of copies that it gives the keys: quorums that stop
+// overlapping, and too few copies for the failure of a member.
+void JudgeCopies(const ClusterState& state, TopologyPlan* plan);
 
 }  // namespace henge

@@ -12,6 +12,7 @@
 #include "core/model/tablets/tablet_balance.h"
 #include "membership/topology/move_steps.h"
 #include "membership/topology/replica_change.h"
+#include "membership/topology/zone_risk.h"
 
 namespace henge {
 namespace {
@@ -58,8 +59,16 @@ std::vector<MemberId> IdsOf(const std::vector<Member>& members) {
   return ids;
 }
 
-// Compares the spread over zones before and after.
-void FindBrokenRules(const ClusterState& state, const std::vector<Member>& able, TopologyPlan* plan) {
+ZoneRisk RiskOf(const ClusterState& state, const Assignment& owners) {
+  ZoneRisk risk;
+  if (std::ranges::all_of(state.members, [](const Member& member) { return member.zone.empty(); })) return risk;
+  for (const PreferenceList& list : owners) risk.Add(state, list);
+  return risk;
+}
+
+// Compares the spread over zones before and after. A plan that only `adds_missing` copies does no harm, wherever they
+// go.
+void JudgeZones(const ClusterState& state, const std::vector<Member>& able, bool adds_missing, TopologyPlan* plan) {
   const Shares shares = ComputeShares(able, plan->replicas);
   size_t fewer = 0, together = 0;
   for (size_t p = 0; p < plan->owners.size(); ++p) {
@@ -69,13 +78,20 @@ void FindBrokenRules(const ClusterState& state, const std::vector<Member>& able,
     fewer += zones < (gets_lower_n ? std::min<size_t>(zones_before, plan->replicas) : zones_before) ? 1 : 0;
     together += zones < plan->owners[p].size() ? 1 : 0;
   }
+  if (fewer == 0 && together == 0) return;
+  const ZoneRisk risk = RiskOf(state, plan->owners);
+  const std::string failure = risk.Text().empty() ? "" : absl::StrCat(", and ", risk.Text());
   if (fewer > 0) {
+    plan->broken_rules.push_back(absl::StrCat(
+        fewer, " partitions would lie in fewer zones than now: ", shares.zone_count,
+        shares.zone_count == 1 ? " zone is" : " zones are", " left for ", shares.replicas, " copies", failure));
+  } else if (!adds_missing && risk.IsAbove(RiskOf(state, state.owners))) {
     plan->broken_rules.push_back(
-        absl::StrCat(fewer, " partitions would lie in fewer zones than now: ", shares.zone_count,
-                     shares.zone_count == 1 ? " zone is" : " zones are", " left for ", shares.replicas, " copies"));
-  } else if (together > 0) {
+        absl::StrCat("more partitions than now would depend on one zone: after this plan, ", risk.Text(),
+                     ". Add members to the other zones or to a further one, or choose another number of copies"));
+  } else {
     plan->unkept_rules.push_back(absl::StrCat(together, " partitions keep several copies in one zone: there are ",
-                                              shares.zone_count, " zones for ", shares.replicas, " copies"));
+                                              shares.zone_count, " zones for ", shares.replicas, " copies", failure));
   }
 }
 
@@ -216,8 +232,8 @@ absl::StatusOr<TopologyPlan> PlanTopology(const ClusterState& state, const std::
   plan.only_tablets = plan.only_tablets && resizes_all && plan.resized.empty();
   plan.counts_new = !LeaveAbsentOut(state, absent, &plan.owners) && resizes_all;
   CountMoves(state, able, &plan);
-  FindBrokenRules(state, able, &plan);
-  for (std::string& rule : QuorumsThatStopOverlapping(state)) plan.broken_rules.push_back(std::move(rule));
+  JudgeZones(state, able, /*adds_missing=*/false, &plan);
+  JudgeCopies(state, &plan);
   return plan;
 }
 
@@ -244,7 +260,7 @@ absl::StatusOr<TopologyPlan> PlanMissingCopies(const ClusterState& state, const 
     plan.owners[p] = std::move(complete);
   }
   CountMoves(state, able, &plan);
-  FindBrokenRules(state, able, &plan);
+  JudgeZones(state, able, /*adds_missing=*/true, &plan);
   return plan;
 }
 

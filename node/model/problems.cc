@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/model/ring/replica_count.h"
+#include "membership/model/quorum_overlap.h"
 
 namespace henge {
 namespace {
@@ -70,6 +71,19 @@ void AddZones(const ClusterState& state, std::vector<Problem>* problems) {
                           " copies; add a member in a further zone, or correct one by 'henge cluster zone'")});
 }
 
+// A sloppy bucket promises no more than this, so only strict ones count. The plan tells of an N that is only staged.
+void AddQuorumGaps(const ClusterState& state, std::vector<Problem>* problems) {
+  const uint32_t copies = std::min(state.replicas, MostCopies(state));
+  std::vector<std::string> names;
+  for (const Bucket& bucket : state.buckets) {
+    if (bucket.mode == BucketMode::kStrict && !Quorums::Of(bucket).Overlap(copies)) names.push_back(bucket.name);
+  }
+  if (names.empty()) return;
+  problems->push_back({absl::StrCat("the quorums of the strict ", BucketsText(names), " don't overlap among ", copies,
+                                    " copies, so a read can miss an acknowledged write"),
+                       AdviceOnQuorums(names.front())});
+}
+
 }  // namespace
 
 int CountPausedMoves(const ClusterState& state) {
@@ -102,6 +116,7 @@ std::vector<Problem> ProblemsOfState(const ClusterState& state) {
                                      " needs all owners, so requests fail whenever one of them is down"),
                         "'henge bucket set' changes the quorums"});
   }
+  AddQuorumGaps(state, &problems);
   return problems;
 }
 

@@ -30,7 +30,7 @@ LAYERS = {
     "sites/model": (*PURE, "replica/model"),
     "sequencer/model": PURE,
     "coordinator/model": PURE,
-    "node/model": PURE,
+    "node/model": (*PURE, "membership/model"),
     "proto/codec": ("core/base", "core/model", "proto"),
     "platform/os": ("core/base", "core/model"),
     "platform/net": ("core/base", "core/model", "platform/os"),

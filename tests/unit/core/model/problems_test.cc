@@ -54,6 +54,18 @@ TEST(ProblemsTest, TwoZonesAreTooFewForThreeCopies) {
   EXPECT_THAT(ProblemsOfState(state).at(0).advice, HasSubstr("add a member in a further zone"));
 }
 
+TEST(ProblemsTest, AStrictBucketWhoseQuorumsDoNotOverlapIsOne) {
+  ClusterState state = InZones({"", "", "", "", ""});
+  state.buckets.push_back({.id = BucketId(2), .name = "sure", .read_quorum = 2, .write_quorum = 2});
+  state.replicas = 5;
+  EXPECT_TRUE(ProblemsOfState(state).empty()) << "a sloppy bucket promises no overlap";
+  state.buckets.back().mode = BucketMode::kStrict;
+  EXPECT_THAT(ProblemsOfState(state).at(0).what, HasSubstr("strict bucket sure don't overlap among 5 copies"));
+  state.replicas = 3;
+  state.replicas_wanted = 5;
+  EXPECT_TRUE(ProblemsOfState(state).empty());
+}
+
 TEST(ProblemsTest, PausedMovesAreOne) {
   ClusterState state = InZones({"", "", "", ""});
   const PartitionMove move{.others = {MemberId(1), MemberId(3), MemberId(2)}};
