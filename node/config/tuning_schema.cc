@@ -206,7 +206,8 @@ constexpr ConfigKey kTuningSchema[] = {
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.splits.tablet_bytes_max; },
      {1 << 20, kConfigNoMax},
-     "A tablet of a spread bucket splits when its records have more than this, before compression."},
+     "A tablet of a spread bucket splits when its records have more than this, before compression. It also sets the "
+     "size from which `henge doctor` names a large hash tag."},
     {"limits.cache_memory",
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.cache_bytes_max; },

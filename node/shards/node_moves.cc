@@ -1,9 +1,45 @@
 // The report of this node on its part in the moves of partitions.
 #include <algorithm>
 
+#include "core/model/tablets/large_partitions.h"
 #include "node/shards/node.h"
 
 namespace henge {
+namespace {
+
+// A plan takes a partition for one of average size unless it has this much, and so many times the average.
+constexpr uint64_t kToldPartitionBytesMin = uint64_t{64} << 10;
+constexpr uint64_t kToldTimesAverage = 4;
+constexpr size_t kToldPartitionsMax = 1024;
+
+// Returns MemberSpace::together: the sizes of the partitions that a plan must not take for average ones.
+std::map<PartitionId, uint64_t> MeasureForPlans(const StoreEngine& engine, const Ring& ring, MemberId self,
+                                                uint64_t data_bytes) {
+  std::map<PartitionId, uint64_t> told = MeasureTablets(engine, ring, self);
+  if (data_bytes < kToldPartitionBytesMin) return told;
+  for (auto& [partition, bytes] : told) bytes = std::max(bytes, engine.EstimateBytes(partition));
+  const OwnedSizes others = OwnedSizes::Of(ring, self, [&engine, &told](PartitionId partition) {
+    const uint64_t bytes = engine.EstimateBytes(partition);
+    return bytes == 0 || told.contains(partition) ? 0 : bytes;
+  });
+  told.merge(
+      others.Largest(std::max(kToldPartitionBytesMin, kToldTimesAverage * others.Average()), kToldPartitionsMax));
+  if (told.empty() || !ring.state().moves.empty()) return told;
+  // A plan divides what `told` leaves of `data_bytes` among the other partitions. Those sizes are from before
+  // compression, and may leave too little. The others are then told as well, but only while a plan can be made.
+  uint64_t told_bytes = 0;
+  uint64_t rest_bytes = 0;
+  for (const auto& [partition, bytes] : told) told_bytes += bytes;
+  for (const OwnedSizes::One& one : others.used()) rest_bytes += told.contains(one.partition) ? 0 : one.bytes;
+  if (rest_bytes == 0 || told_bytes + rest_bytes <= data_bytes) return told;
+  const double on_disk = std::min(1.0, static_cast<double>(data_bytes) / static_cast<double>(rest_bytes));
+  for (const OwnedSizes::One& one : others.used()) {
+    told.emplace(one.partition, static_cast<uint64_t>(static_cast<double>(one.bytes) * on_disk));
+  }
+  return told;
+}
+
+}  // namespace
 
 MoveReport Node::ReportOnMoves() {
   MoveReport report{.settled = *std::min_element(settled_.begin(), settled_.end())};
@@ -29,7 +65,7 @@ MoveReport Node::ReportOnMoves() {
   report.copied = CountCopied(*now);
   if (recovery_note_->size() > 0) AskForCopied();
   report.takes_nothing = disk == DiskClass::kFull;
-  report.space.together = MeasureTablets(environment_.engine, *now, self());
+  report.space.together = MeasureForPlans(environment_.engine, *now, self(), store.data_bytes);
   return report;
 }
 

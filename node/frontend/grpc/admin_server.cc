@@ -145,13 +145,20 @@ class AdminServer::Service : public v1::Admin::CallbackService {
                                           v1::NodeStatusReply* reply) override {
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     const bool whole = MaySeeStatus(server_.node_.door(), *context);
-    BucketFilter readable =
+    const BucketFilter readable =
         ReadableBuckets(server_.node_.door(), ClientIdentity(ProofOf(*context), "unary").By(server_.node_.door()));
-    auto done = [reply, whole, finish = Finisher(*context, reactor, reply)]() mutable {
-      if (!whole) KeepHealth(reply);
-      finish();
-    };
-    Fill(reply, whole, request->hot_keys(), std::move(readable), std::move(done));
+    Fill(reply, whole, request->hot_keys(), readable,
+         [this, reply, whole, readable, finish = Finisher(*context, reactor, reply)]() mutable {
+           if (!whole) {
+             KeepHealth(reply);
+             return finish();
+           }
+           server_.large_tags_.Find(
+               [reply, readable, finish = std::move(finish)](const std::vector<LargeSlot>& slots) mutable {
+                 ReportLargeSlots(slots, readable, reply);
+                 finish();
+               });
+         });
     return reactor;
   }
 
@@ -163,13 +170,7 @@ class AdminServer::Service : public v1::Admin::CallbackService {
       NodeFiguresToProto(figures, server_.counters_before_, server_.node_.ring()->state(), reply);
       FillProcess(figures, reply);
       if (with_hot_keys) ReportHotKeys(figures.hot_keys, readable, reply->mutable_hot_keys());
-      for (const LargeSlot& slot : figures.large_slots) {
-        v1::LargeSlot* const out = reply->add_large_slots();
-        out->set_bucket(slot.bucket);
-        out->set_slot(slot.slot);
-        out->set_bytes(slot.bytes);
-        if (readable && readable(slot.bucket)) out->set_tag(slot.tag);
-      }
+      ReportLargeSlots(figures.large_slots, readable, reply);
       done();
     };
     if (whole) {
@@ -430,13 +431,14 @@ class AdminServer::Service : public v1::Admin::CallbackService {
 };
 
 AdminServer::AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, Vitals& vitals,
-                         const Clock& clock)
+                         const Clock& clock, LargeTags large_tags)
     : node_(node),
       peers_(peers),
       callers_(callers),
       diagnosis_(diagnosis),
       vitals_(vitals),
       clock_(clock),
+      large_tags_(std::move(large_tags)),
       started_(clock.Now()),
       service_(std::make_unique<Service>(*this)) {}
 

@@ -14,6 +14,7 @@
 
 #include "core/runtime/clock.h"
 #include "henge/v1/admin.pb.h"
+#include "node/frontend/grpc/large_tags.h"
 #include "node/peer/peer_hub.h"
 #include "node/peer/peer_server.h"
 #include "node/server/health/diagnosis.h"
@@ -27,8 +28,8 @@ class BackupService;
 
 class AdminServer {
  public:
-  AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, Vitals& vitals,
-              const Clock& clock);
+  AdminServer(Node& node, PeerHub& peers, PeerServer& callers, Diagnosis& diagnosis, Vitals& vitals, const Clock& clock,
+              LargeTags large_tags);
   ~AdminServer();
   AdminServer(const AdminServer&) = delete;
   AdminServer& operator=(const AdminServer&) = delete;
@@ -73,6 +74,7 @@ class AdminServer {
   Diagnosis& diagnosis_;
   Vitals& vitals_;
   const Clock& clock_;
+  LargeTags large_tags_;
   BackupService* backups_ = nullptr;
   std::string link_address_;
   const MonotonicTime started_;

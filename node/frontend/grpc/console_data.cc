@@ -85,6 +85,7 @@ void Shorten(bool large_cluster, v1::NodeStatusReply* report) {
   for (v1::EntropyPeer& peer : *report->mutable_entropy()) peer.clear_partitions();
   report->clear_hot_keys();
   report->clear_tablet_bytes();
+  report->clear_large_slots();
   if (!large_cluster) return;
   Drop(report->mutable_peers(), [](const v1::PeerStatus& peer) {
     return peer.connected() && !peer.disqualified() && peer.liveness() == "alive";

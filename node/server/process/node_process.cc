@@ -323,7 +323,8 @@ void NodeProcess::Impl::MakeServers() {
       [this] { return security_.Expiries(); }, *restart_);
   vitals_ =
       std::make_unique<Vitals>(Vitals::Parts{*node_, *engine_, *hub_, *peers_, signals_, *disk_, clock_, tracer_});
-  admin_ = std::make_unique<AdminServer>(*node_, *hub_, *peers_, *diagnosis_, *vitals_, clock_);
+  admin_ = std::make_unique<AdminServer>(*node_, *hub_, *peers_, *diagnosis_, *vitals_, clock_,
+                                         LargeTags(*node_, *engine_, clock_, config_.node.splits.tablet_bytes_max));
   const ShardEnvironment home{clock_, *loops_[0], *randoms_[0], hub_->transport(0), tracer_};
   backups_ = std::make_unique<BackupService>(MakeArchive(config_),
                                              BackupService::Parts{*node_, *engine_, *hints_, home, workers_});

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -47,18 +49,37 @@ void CheckWaitingSplits(const ExaminedCluster& cluster, std::vector<Finding>* fi
   }
 }
 
+// `large` lacks the bucket and the tag if the caller may not read them.
+Finding FindingOfSlot(const ClusterState& state, const std::string& member, const LargeSlotView& large) {
+  const Bucket* const bucket = large.bucket.empty() ? nullptr : state.FindBucket(large.bucket);
+  const std::string size = absl::StrCat(
+      large.bucket.empty() ? "" : " of bucket ", large.bucket, " has about ", HumanBytes(large.bytes),
+      large.tag.empty() ? ""
+                        : absl::StrCat(", mostly under the hash tag {", OneLine(large.tag, kShownTagBytesMax), "}"));
+  const char* const fix = "spread its keys over more hash tags, or raise limits.tablet_size";
+  if (bucket != nullptr && bucket->tablets.is_ranged()) {
+    return {Urgency::kWarning, member,
+            absl::StrCat("slot ", large.slot, size,
+                         ". Its tablet is larger than limits.tablet_size, and a single slot can't split"),
+            fix};
+  }
+  return {Urgency::kWarning, member,
+          absl::StrCat(bucket != nullptr ? "partition " : "slot ", large.slot, size,
+                       ". That is far above the average, and no plan can divide it among the members"),
+          fix};
+}
+
 void CheckLargeSlots(const ExaminedCluster& cluster, std::vector<Finding>* findings) {
-  for (const MemberAnswer& answer : cluster.answers) {
-    if (!answer.status.ok()) continue;
-    for (const LargeSlotView& large : answer.status->large_slots) {
-      const std::string tag =
-          large.tag.empty() ? ""
-                            : absl::StrCat(", mostly under the hash tag {", OneLine(large.tag, kShownTagBytesMax), "}");
-      findings->push_back(
-          {Urgency::kWarning, answer.member->name,
-           absl::StrCat("slot ", large.slot, " of bucket ", large.bucket, " has about ", HumanBytes(large.bytes), tag,
-                        ". Its tablet is larger than limits.tablet_size, and a single slot can't split"),
-           "spread its keys over more hash tags, or raise limits.tablet_size"});
+  // Several owners may report one slot. A report that names the bucket comes first.
+  std::set<std::pair<uint32_t, std::string>> seen;
+  for (const bool is_named : {true, false}) {
+    for (const MemberAnswer& answer : cluster.answers) {
+      if (!answer.status.ok()) continue;
+      for (const LargeSlotView& large : answer.status->large_slots) {
+        if (large.bucket.empty() == is_named || !seen.emplace(large.slot, large.bucket).second) continue;
+        seen.emplace(large.slot, "");
+        findings->push_back(FindingOfSlot(cluster.ring.state(), answer.member->name, large));
+      }
     }
   }
 }

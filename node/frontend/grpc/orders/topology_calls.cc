@@ -83,6 +83,7 @@ void PlanToProto(const ClusterState& state, absl::StatusOr<TopologyPlan> plan, c
   }
   AddSpace(state, progress.spaces, &*plan);
   out->set_copies(plan->copies);
+  out->set_copy_bytes(plan->copy_bytes);
   out->set_reordered(CountReordered(state, *plan));
   out->set_only_tablets(plan->only_tablets);
   for (const std::string& rule : plan->broken_rules) out->add_broken_rules(rule);
@@ -202,8 +203,8 @@ void GetPlanOf(Node& node, v1::PlanReply* reply, Closure done) {
   reply->set_valid_since(node.plans_valid_since().value());
   node.LookAtMoves(
       [ring, plan = PlanTopology(ring->state()), reply, done = std::move(done)](const MoveProgress& progress) mutable {
-        PlanToProto(ring->state(), std::move(plan), progress, reply);
         ProgressToProto(ring->state(), progress, reply);
+        PlanToProto(ring->state(), std::move(plan), progress, reply);
         done();
       });
 }
