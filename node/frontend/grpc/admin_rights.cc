@@ -37,6 +37,31 @@ absl::Status CheckRightsIn(const ClusterState& state, const Door& door, const Ca
   return door.CheckRight(caller, {"ChangeBucket", Role::kAdmin, kAllBuckets, request.name() + " shared"});
 }
 
+// Returns the settings of a bucket that decide what an acknowledgement means and how long keys stay, for the audit log.
+std::string SettingsText(const v1::ChangeBucketRequest& request) {
+  std::string text;
+  if (request.has_read_quorum()) absl::StrAppend(&text, " r ", request.read_quorum());
+  if (request.has_write_quorum()) absl::StrAppend(&text, " w ", request.write_quorum());
+  if (request.has_ttl_ms()) absl::StrAppend(&text, " ttl_ms ", request.ttl_ms());
+  if (request.has_redis_db()) absl::StrAppend(&text, " database ", request.redis_db());
+  if (request.has_max_memory_bytes()) absl::StrAppend(&text, " max_memory_bytes ", request.max_memory_bytes());
+  if (!request.mode().empty()) absl::StrAppend(&text, " mode ", request.mode());
+  return text;
+}
+
+// The audit log cuts a long text, so the words that a client chooses come last.
+std::string OrderText(const v1::ChangeTopologyRequest& request) {
+  std::string text = v1::TopologyAction_Name(request.action());
+  if (request.action() == v1::TOPOLOGY_ACTION_SET_REPLICAS) absl::StrAppend(&text, " ", request.replicas());
+  if (request.action() == v1::TOPOLOGY_ACTION_COMMIT) absl::StrAppend(&text, " plan ", request.planned());
+  if (request.force()) text += " with force";
+  if (!request.name().empty()) absl::StrAppend(&text, " ", request.name());
+  if (request.has_weight()) absl::StrAppend(&text, " weight ", request.weight());
+  if (request.has_zone()) absl::StrAppend(&text, " zone ", request.zone().empty() ? "none" : request.zone());
+  if (!request.successor().empty()) absl::StrAppend(&text, " by ", request.successor());
+  return text;
+}
+
 }  // namespace
 
 Need NeedOf(const v1::RingRequest&) { return {"GetRing"}; }
@@ -48,14 +73,16 @@ Need NeedOf(const v1::ExplainRequest& request) { return {"Explain", Role::kRead,
 
 Need NeedOf(const v1::ChangeBucketRequest& request) {
   if (request.shared()) {
-    return {"ChangeBucket", Role::kAdmin, kAllBuckets,
-            absl::StrCat(v1::BucketAction_Name(request.action()), " ", request.name(), " shared")};
+    return {
+        "ChangeBucket", Role::kAdmin, kAllBuckets,
+        absl::StrCat(v1::BucketAction_Name(request.action()), " ", request.name(), " shared", SettingsText(request))};
   }
   if (request.action() == v1::BUCKET_ACTION_ADD_KEY_EVENTS || !request.displaced().empty()) {
     return {"ChangeBucket", Role::kAdmin, kAllBuckets,
-            absl::StrCat(v1::BucketAction_Name(request.action()), " ", request.name())};
+            absl::StrCat(v1::BucketAction_Name(request.action()), " ", request.name(), SettingsText(request))};
   }
-  return {"ChangeBucket", Role::kAdmin, request.name(), v1::BucketAction_Name(request.action())};
+  return {"ChangeBucket", Role::kAdmin, request.name(),
+          v1::BucketAction_Name(request.action()) + SettingsText(request)};
 }
 Need NeedOf(const v1::ConvertBucketRequest& request) {
   if (request.action() == v1::CONVERSION_ACTION_UNSPECIFIED) return {"ConvertBucket", Role::kRead, request.name()};
@@ -79,8 +106,7 @@ Need NeedOf(const v1::RecoverRequest& request) {
   return {"Recover", Role::kAdmin, kAllBuckets, request.force() ? "with force" : "without force"};
 }
 Need NeedOf(const v1::ChangeTopologyRequest& request) {
-  return {"ChangeTopology", Role::kAdmin, kAllBuckets,
-          absl::StrCat(v1::TopologyAction_Name(request.action()), " ", request.name())};
+  return {"ChangeTopology", Role::kAdmin, kAllBuckets, OrderText(request)};
 }
 Need NeedOf(const v1::DiagnoseRequest&) { return {"Diagnose", Role::kAdmin, kAllBuckets}; }
 Need NeedOf(const v1::UpgradeRequest& request) {
