@@ -12,5 +12,7 @@ add_test(NAME tools.typed COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURC
 set_tests_properties(tools.typed PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.sites COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py)
 set_tests_properties(tools.sites PROPERTIES LABELS cluster TIMEOUT 300 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+add_test(NAME tools.copies COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/copies_test.py)
+set_tests_properties(tools.copies PROPERTIES LABELS cluster TIMEOUT 300 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.collections COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/collections_test.py)
 set_tests_properties(tools.collections PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

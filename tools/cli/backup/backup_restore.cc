@@ -459,7 +459,7 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
   if (flags.buckets.empty() && !(same_cluster && flags.merge)) BringCaches(context, then, state);
   for (size_t i = 0; i < step.buckets.size(); ++i) {
     const auto into = static_cast<RestoreInto>(step.buckets[i].into);
-    const absl::Status made = BringSettings(context, state, (*wanted)[i], into);
+    const absl::Status made = BringSettings(context, then, state, (*wanted)[i], into);
     if (!made.ok()) return context.Fail(made);
     if (into == RestoreInto::kNew) buckets.created.push_back(step.buckets[i].to);
     buckets.all_same = buckets.all_same && into == RestoreInto::kSame;

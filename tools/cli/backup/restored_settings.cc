@@ -1,29 +1,27 @@
 #include "tools/cli/backup/restored_settings.h"
 
-#include <algorithm>
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
-#include "core/model/ring/replica_count.h"
 #include "core/model/tablets/tablet_choice.h"
+#include "tools/cli/common/bucket_quorums.h"
 #include "tools/cli/common/giving_way.h"
 #include "tools/cli/transfer/all_buckets.h"
 
 namespace henge::cli {
 namespace {
 
-// Returns the options that recreate the bucket. The quorums are capped at `replicas`, because this cluster may keep
-// fewer copies than the original.
-BucketOptions OptionsOfRestored(const WantedBucket& wanted, uint32_t replicas) {
+// Returns the options that recreate the bucket as it was.
+BucketOptions OptionsOfRestored(const WantedBucket& wanted) {
   HENGE_CHECK(wanted.from != nullptr);
   const Bucket& from = *wanted.from;
   BucketOptions options{.name = wanted.to,
                         .conflict = NameOf(from.conflict),
-                        .read_quorum = std::min(from.read_quorum, replicas),
-                        .write_quorum = std::min(from.write_quorum, replicas),
+                        .read_quorum = from.read_quorum,
+                        .write_quorum = from.write_quorum,
                         .mode = NameOf(from.mode),
                         .durability = NameOf(from.durability),
                         .ttl = std::chrono::milliseconds(static_cast<int64_t>(from.ttl_ms)),
@@ -54,8 +52,9 @@ absl::Status CheckNumberIsFree(Context& context, const ClusterState& now, const 
       keeper->name, " --redis-db none', or restore without it by --into ", wanted.to, "=NAME"));
 }
 
-absl::Status BringSettings(Context& context, const ClusterState& now, const WantedBucket& wanted, RestoreInto into) {
-  BucketOptions options = OptionsOfRestored(wanted, LeastReplicas(now));
+absl::Status BringSettings(Context& context, const ClusterState& then, const ClusterState& now,
+                           const WantedBucket& wanted, RestoreInto into) {
+  BucketOptions options = OptionsOfRestored(wanted);
   const bool renamed = wanted.to != wanted.from->name;
   const Bucket* there = now.FindBucket(wanted.to);
   const bool keeps_settings = into == RestoreInto::kSame || (into == RestoreInto::kEmpty && renamed);
@@ -64,7 +63,11 @@ absl::Status BringSettings(Context& context, const ClusterState& now, const Want
     context.Say(absl::StrCat("bucket ", wanted.to, " has no number on the Redis port: 'henge bucket set ", wanted.to,
                              " --redis-db N' gives it one"));
   }
-  if (keeps_settings) return absl::OkStatus();
+  if (keeps_settings) {
+    if (there != nullptr) WarnOfQuorumGap(context, now, *there);
+    return absl::OkStatus();
+  }
+  FitRestoredQuorums(context, then, now, &options);
   if (into == RestoreInto::kEmpty) return BringBucket(context, options);
   // An existing database without any record, even a deleted one, can be reused. If its placement matches the backup's,
   // it is kept instead of recreated, so its clients notice nothing.
@@ -80,7 +83,7 @@ void BringCaches(Context& context, const ClusterState& then, const ClusterState&
     const Bucket* there = now.FindBucket(bucket.name);
     if (!bucket.cache.has_value() || (there != nullptr && there->cache.has_value())) continue;
     const WantedBucket wanted{&bucket, bucket.name, HasAutomaticTablets(bucket.tablets, then)};
-    const absl::Status made = BringNewBucket(context, OptionsOfRestored(wanted, LeastReplicas(now)));
+    const absl::Status made = BringNewBucket(context, OptionsOfRestored(wanted));
     if (made.ok()) {
       context.Say(absl::StrCat("cache ", bucket.name, " was created; a backup has none of its keys"));
       continue;

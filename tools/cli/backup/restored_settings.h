@@ -25,8 +25,9 @@ struct WantedBucket {
 absl::Status CheckNumberIsFree(Context& context, const ClusterState& now, const WantedBucket& wanted);
 
 // Gives a new or empty bucket the settings from the backup. An empty bucket with a new name keeps its own settings,
-// because the operator created it for this restore.
-absl::Status BringSettings(Context& context, const ClusterState& now, const WantedBucket& wanted, RestoreInto into);
+// because the operator created it for this restore. `then` is the cluster state of the backup.
+absl::Status BringSettings(Context& context, const ClusterState& then, const ClusterState& now,
+                           const WantedBucket& wanted, RestoreInto into);
 
 // Creates, without keys, the backup's caches that the cluster lacks. Tells the user of each success and failure.
 void BringCaches(Context& context, const ClusterState& then, const ClusterState& now);

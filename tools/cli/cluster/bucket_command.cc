@@ -21,6 +21,7 @@
 #include "henge/admin.h"
 #include "tools/cli/cluster/convert_command.h"
 #include "tools/cli/cluster/tablet_list.h"
+#include "tools/cli/common/bucket_quorums.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/command_tree.h"
 #include "tools/cli/common/commands.h"
@@ -262,6 +263,14 @@ void WarnOfPerSlotDatabases(Context& context, const std::string& name) {
   }
 }
 
+void WarnOfQuorums(Context& context, const BucketFlags& flags, uint64_t version) {
+  if (!flags.read_quorum.has_value() && !flags.write_quorum.has_value() && flags.mode.empty()) return;
+  const absl::StatusOr<Ring> ring = FetchRing(context);
+  const Bucket* const bucket =
+      ring.ok() && ring->version().value() >= version ? ring->state().FindBucket(flags.name) : nullptr;
+  if (bucket != nullptr) WarnOfQuorumGap(context, ring->state(), *bucket);
+}
+
 ExitCode Change(Context& context, const BucketFlags& flags) {
   const std::optional<SitesView> sites = flags.action == "drop" ? SitesIfAny(context) : std::nullopt;
   const bool is_shared = flags.shared || (sites.has_value() && FindSharedBucket(*sites, flags.name) != nullptr);
@@ -278,6 +287,7 @@ ExitCode Change(Context& context, const BucketFlags& flags) {
   if (!version.ok()) return context.Fail(version.status());
   const std::vector<std::string> behind = Behind(context, *version);
   if (!flags.redis_db.empty() && flags.tablets.empty()) WarnOfPerSlotDatabases(context, flags.name);
+  WarnOfQuorums(context, flags, *version);
   Json json = {
       {"bucket", flags.name}, {"action", flags.action}, {"state_version", *version}, {"members_behind", behind}};
   if (is_shared) json["sites_behind"] = AwaitSameMap(context);

@@ -12,7 +12,6 @@
 #include "core/base/status_macros.h"
 #include "core/model/messages/key_events.h"
 #include "core/model/ring/cluster_state.h"
-#include "core/model/ring/replica_count.h"
 #include "core/model/tablets/tablet_choice.h"
 #include "henge/backups.h"
 #include "henge/sites.h"
@@ -213,16 +212,9 @@ absl::Status LeaveOutTakenNumber(Context& context, BucketOptions* bucket) {
   return absl::OkStatus();
 }
 
-absl::Status BringBucket(Context& context, BucketOptions bucket) {
+absl::Status BringBucket(Context& context, const BucketOptions& bucket) {
   const std::string& endpoints = context.flags().endpoints;
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
-  const uint32_t replicas = LeastReplicas(ring.state());
-  for (std::optional<uint32_t>* quorum : {&bucket.read_quorum, &bucket.write_quorum}) {
-    if (!quorum->has_value() || **quorum <= replicas) continue;
-    context.Say(absl::StrCat("bucket '", bucket.name, "' had a quorum of ", **quorum, ", and this cluster keeps ",
-                             replicas, replicas == 1 ? " copy" : " copies", " of a key: its quorum is ", replicas));
-    *quorum = replicas;
-  }
   HENGE_ASSIGN_OR_RETURN(const std::vector<BucketView> buckets, ListBuckets(endpoints, context.ForAdmin()));
   const auto present = std::find_if(buckets.begin(), buckets.end(),
                                     [&bucket](const BucketView& view) { return view.name == bucket.name; });

@@ -14,11 +14,10 @@ namespace henge::cli {
 // Writes all buckets to `file`, which appears whole or not at all; an empty name means standard output.
 ExitCode ExportAllBuckets(Context& context, const std::string& file, const WalkFlags& flags, ExportForm form);
 
-// Makes the bucket, or gives one that is there these settings. Returns once all members that answer know them. Lowers
-// quorums that a cluster with fewer replicas can't have, and says so.
+// Makes the bucket, or gives one that is there these settings. Returns once all members that answer know them.
 // FAILED_PRECONDITION if a bucket of this name has another conflict policy or kind. It keeps its placement.
 // Likewise if another one keeps its number on the Redis port. Empty databases give way (giving_way.h).
-absl::Status BringBucket(Context& context, BucketOptions bucket);
+absl::Status BringBucket(Context& context, const BucketOptions& bucket);
 // The same, but ALREADY_EXISTS if a bucket of this name is there and doesn't give way.
 absl::Status BringNewBucket(Context& context, const BucketOptions& bucket);
 // Adds `events` to the cluster's notify-keyspace-events. Those that it has stay, since its clients may need them.

@@ -20,6 +20,7 @@
 #include "core/model/messages/command_message.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
+#include "tools/cli/common/bucket_quorums.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/libraries.h"
@@ -205,6 +206,8 @@ absl::Status EnterBucketOfFile(Context& context, ImportRun& run, const ImportRec
   BucketOptions bucket = *start.bucket;
   HENGE_RETURN_IF_ERROR(LeaveOutTakenNumber(context, &bucket));
   end->lacks_number |= bucket.redis_db != start.bucket->redis_db;
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  FitImportedQuorums(context, ring.state(), &bucket);
   HENGE_RETURN_IF_ERROR(BringBucket(context, bucket));
   HENGE_RETURN_IF_ERROR(BringKeyEvents(context, start.key_events));
   return run.UseBucket(bucket);

@@ -77,7 +77,7 @@ TEST_F(BucketCommandTest, CreatesListsChangesAndDrops) {
                            "--mode", "strict", "--durability", "fsync"});
   EXPECT_EQ(created.code, ExitCode::kOk) << created.err;
   EXPECT_EQ(created.out, "created bucket 'cache', cluster state version 2\n");
-  EXPECT_EQ(created.err, "");
+  EXPECT_THAT(created.err, HasSubstr("will read 2 and write 1 of 3 copies"));
   CliResult listed = Run({"bucket", "list"});
   EXPECT_EQ(listed.code, ExitCode::kOk);
   EXPECT_THAT(listed.out, HasSubstr("default   1  siblings  majority  majority  sloppy  fsync         -"));
