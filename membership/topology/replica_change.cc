@@ -138,7 +138,7 @@ void JudgeCopies(const ClusterState& state, TopologyPlan* plan) {
   JudgeQuorums(state, before, MostCopiesIn(plan->owners), plan);
   if (before <= plan->replicas) return;
   if (plan->replicas == 1) {
-    plan->broken_rules.emplace_back(
+    plan->unkept_rules.emplace_back(
         "each key would have only one copy, so it can't be read while its member is down, and is lost with that "
         "member's disk: keep more with 'henge cluster replicas', or take a backup first");
   } else if (plan->replicas == 2) {

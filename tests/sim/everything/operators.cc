@@ -156,7 +156,7 @@ Task<void> ChangeReplicas(Stage* stage, EverythingPlan::ReplicaChange change) {
     } else {
       absl::StatusOr<TopologyPlan> plan = PlanTopology(state);
       if (!plan.ok()) co_return stage->Report("I47", absl::StrCat("no plan changes N: ", plan.status().message()));
-      const StateChange commit = CommitPlan(*std::move(plan), /*force=*/change.replicas == 1);
+      const StateChange commit = CommitPlan(*std::move(plan), /*force=*/false);
       const bool is_committed = co_await ProposeChange(stage, commit);
       stage->result.moves_committed += is_committed ? 1 : 0;
     }

@@ -83,14 +83,16 @@ TEST(PlanRisksTest, AReplacementThatMakesAZoneFatalIsRefused) {
   EXPECT_TRUE(After(JoinedIn(FiveCopies(), "c"), ReplaceMember("n3", "n6", /*lost=*/false)).ok());
 }
 
-TEST(PlanRisksTest, OneCopyNeedsForceAndTwoGetANote) {
+TEST(PlanRisksTest, OneOrTwoCopiesGetAWarning) {
   for (const ClusterState& state : {Members(3), Members(3, {"a"}), Members(3, {"a", "b", "c"})}) {
-    EXPECT_THAT(PlanTopology(Staged(state, 1))->broken_rules, ElementsAre(HasSubstr("only one copy")));
+    const TopologyPlan one = *PlanTopology(Staged(state, 1));
+    EXPECT_THAT(one.broken_rules, IsEmpty());
+    EXPECT_THAT(one.unkept_rules, Contains(HasSubstr("only one copy")));
     const TopologyPlan two = *PlanTopology(Staged(state, 2));
     EXPECT_THAT(two.broken_rules, IsEmpty());
     EXPECT_THAT(two.unkept_rules, Contains(HasSubstr("only two copies")));
   }
-  const ClusterState single = Moved(*Committed(Staged(Members(3), 1), /*force=*/true));
+  const ClusterState single = Moved(*Committed(Staged(Members(3), 1)));
   EXPECT_THAT(PlanTopology(Joined(single))->broken_rules, IsEmpty());
 }
 

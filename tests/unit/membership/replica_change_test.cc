@@ -48,7 +48,7 @@ ClusterState Sent(const absl::StatusOr<ClusterState>& state) {
 ClusterState Staged(const ClusterState& state, uint32_t replicas) { return Sent(After(state, SetReplicas(replicas))); }
 
 ClusterState Changed(const ClusterState& state, uint32_t replicas) {
-  return Sent(Moved(Sent(Committed(Staged(state, replicas), /*force=*/replicas == 1))));
+  return Sent(Moved(Sent(Committed(Staged(state, replicas)))));
 }
 
 // Takes `steps` steps of the moves of all partitions below `end`.
@@ -212,7 +212,7 @@ TEST(ReplicaChangeTest, P59AQuorumFromBeforeTheSwitchFitsTheNewOwners) {
   const Ring five(Stepped(Sent(Committed(Staged(Upgraded(5), 5))), /*steps=*/3));
   EXPECT_EQ(five.QuorumOfRound(kFirst, 2), 3) << "it may have been a majority of three";
   EXPECT_EQ(five.QuorumOfRound(kFirst, 1), 1);
-  const Ring one(Stepped(Sent(Committed(Staged(Upgraded(3), 1), /*force=*/true)), /*steps=*/3));
+  const Ring one(Stepped(Sent(Committed(Staged(Upgraded(3), 1))), /*steps=*/3));
   EXPECT_EQ(one.QuorumOfRound(kFirst, 2), 1);
 }
 
