@@ -144,7 +144,8 @@ struct SplitView {
   std::string waits_for;  // for people; empty = nothing
 };
 
-// A slot with nearly all bytes of a tablet that is above limits.tablet_size. No split can make that tablet smaller.
+// A slot that one hash tag has made large, so that no split or move can spread its data. It holds nearly all bytes of a
+// tablet that is above limits.tablet_size, or is a partition that is far larger than the others.
 struct LargeSlotView {
   std::string bucket;
   uint32_t slot = 0;
@@ -189,7 +190,7 @@ struct NodeStatus {
   bool splits_paused = false;
   std::map<uint32_t, uint64_t> tablet_bytes = {};  // estimated, by the partition of each tablet that it owns
   std::vector<uint32_t> shared_buckets = {};       // the ids of those that sites share, whose tablets never split
-  std::vector<LargeSlotView> large_slots = {};     // in the tablets of which it is the first owner
+  std::vector<LargeSlotView> large_slots = {};     // in the partitions that it owns
 
   // The value of the figure with this name, such as "henge_hints_delivered_total"; 0 if the node has none. Several with
   // this name are added up, or only those that have `label` as the value of a label.

@@ -825,7 +825,7 @@ type RingReply struct {
 	Version         uint64        `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`                                        // of the cluster state
 	Nodes           []*RingNode   `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`                                             // all members
 	Ranges          []*RingRange  `protobuf:"bytes,4,rep,name=ranges,proto3" json:"ranges,omitempty"`                                           // ascending, without gaps
-	Buckets         []*RingBucket `protobuf:"bytes,5,rep,name=buckets,proto3" json:"buckets,omitempty"`                                         // all
+	Buckets         []*RingBucket `protobuf:"bytes,5,rep,name=buckets,proto3" json:"buckets,omitempty"`                                         // all in which the caller has a role
 	Leases          bool          `protobuf:"varint,6,opt,name=leases,proto3" json:"leases,omitempty"`                                          // of several strict writes with `if_unchanged`, only one is taken
 	ReplacingWrites bool          `protobuf:"varint,7,opt,name=replacing_writes,json=replacingWrites,proto3" json:"replacing_writes,omitempty"` // the nodes heed Request.replace, and take leases for sloppy writes too
 	unknownFields   protoimpl.UnknownFields
@@ -1955,10 +1955,11 @@ func (x *SplitProgress) GetWaitsFor() string {
 	return ""
 }
 
-// A slot with nearly all bytes of a tablet that is above limits.tablet_size. No split can make that tablet smaller.
+// A slot that one hash tag has made large, so that no split or move can spread its data. It holds nearly all bytes of a
+// tablet that is above limits.tablet_size, or is a partition that is far larger than the others.
 type LargeSlot struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Bucket        string                 `protobuf:"bytes,1,opt,name=bucket,proto3" json:"bucket,omitempty"` // its name
+	Bucket        string                 `protobuf:"bytes,1,opt,name=bucket,proto3" json:"bucket,omitempty"` // its name; empty if it is unknown, or the caller may not read it
 	Slot          uint32                 `protobuf:"varint,2,opt,name=slot,proto3" json:"slot,omitempty"`    // from 0 to 16,383
 	Tag           []byte                 `protobuf:"bytes,3,opt,name=tag,proto3" json:"tag,omitempty"`       // the hash tag with most of its bytes; empty if the caller may not read the bucket
 	Bytes         uint64                 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`  // estimated, before compression
@@ -2059,7 +2060,7 @@ type NodeStatusReply struct {
 	SplitsPaused         bool              `protobuf:"varint,93,opt,name=splits_paused,json=splitsPaused,proto3" json:"splits_paused,omitempty"`                                                                         // by an operator
 	TabletBytes          map[uint32]uint64 `protobuf:"bytes,94,rep,name=tablet_bytes,json=tabletBytes,proto3" json:"tablet_bytes,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // estimated, by the partition of each tablet that it owns
 	SharedBuckets        []uint32          `protobuf:"varint,95,rep,packed,name=shared_buckets,json=sharedBuckets,proto3" json:"shared_buckets,omitempty"`                                                               // the ids of those that sites share, whose tablets never split
-	LargeSlots           []*LargeSlot      `protobuf:"bytes,96,rep,name=large_slots,json=largeSlots,proto3" json:"large_slots,omitempty"`                                                                                // in the tablets of which it is the first owner
+	LargeSlots           []*LargeSlot      `protobuf:"bytes,96,rep,name=large_slots,json=largeSlots,proto3" json:"large_slots,omitempty"`                                                                                // in the partitions that it owns
 	Upgrade              *UpgradeProgress  `protobuf:"bytes,100,opt,name=upgrade,proto3" json:"upgrade,omitempty"`                                                                                                       // as this node knows it
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache

@@ -1453,6 +1453,7 @@ type ScanEntry struct {
 	Fields []*HashField `protobuf:"bytes,7,rep,name=fields,proto3" json:"fields,omitempty"`
 	// The entry has none of the collection's members: read them with Execute. Set for each set, zset, list and stream,
 	// and for a hash of over 3 MiB, perhaps also after it has shrunk. The commands may find that no member is left.
+	// Also set for a string of over 3 MiB, whose entry has no value.
 	MembersOmitted bool `protobuf:"varint,8,opt,name=members_omitted,json=membersOmitted,proto3" json:"members_omitted,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
