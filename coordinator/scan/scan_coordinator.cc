@@ -17,6 +17,7 @@
 #include "core/model/ring/stored_key.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
+#include "redis/model/types/typed_record.h"
 
 namespace henge {
 namespace {
@@ -111,6 +112,7 @@ absl::StatusOr<ScanCoordinator::Scan> ScanCoordinator::Check(ScanQuery query) co
   HENGE_ASSIGN_OR_RETURN(scan.share, ScanShare::Of(query.part, query.prefix, bucket->tablets.is_together()));
   if (query.part.count > 1)
     HENGE_RETURN_IF_ERROR(CheckFeature("a parallel scan", kLevelOfRanges, ring_->state().level));
+  scan.exchange = bucket->exchange;
   scan.scope = ScanScope::Of(bucket->lasting_id(), query.prefix);
   HENGE_ASSIGN_OR_RETURN(const std::string_view sealed, WithoutScanScope(scan.scope, query.cursor));
   HENGE_ASSIGN_OR_RETURN(scan.cursor, OpenScanCursor(sealed, ring_->cluster(), query.part));
@@ -426,7 +428,13 @@ Task<void> ScanCoordinator::ReadPartition(Scan scan, PartitionId partition, std:
 
 std::optional<ScanRecord> ScanCoordinator::Show(const Scan& scan, const MergedRecord& record, int64_t now_ms) const {
   if (scan.typed) {
-    return ShowTyped(ReadTypedValue(record.object, now_ms).value_or(TypedValue()), now_ms, scan.with_expired);
+    VersionedValue read = ReadVersionedValue(record.object, now_ms, scan.exchange).value_or(VersionedValue());
+    std::optional<ScanRecord> typed = ShowTyped(std::move(read.value), now_ms, scan.with_expired);
+    if (!typed.has_value() || scan.keys_only) return typed;
+    const std::string_view key = std::string_view(record.key.key).substr(scan.tag.size());
+    typed->context =
+        SealContext({.hlc_max = static_cast<uint64_t>(read.version)}, ring_->cluster(), scan.scope.bucket, key);
+    return typed;
   }
   ScanRecord shown;
   if (scan.linearizable) {

@@ -116,8 +116,13 @@ Task<absl::Status> ScanCoordinator::FillHashes(const Scan* scan, ScanResultPage*
       if (!ends && whole->has_value() && ScannedBytesOf(**whole) <= kScannedValueBytesMax) {
         const int64_t now_ms = clock_.WallNow().time_since_epoch().count();
         if ((*whole)->expires_at_ms != 0) page->now_ms = now_ms;
+        // The context is older than the value, so a write in between fails a condition with it.
+        std::string context = std::move(shown->context);
         shown = ShowTyped(**std::move(whole), now_ms, scan->with_expired);
-        if (shown.has_value()) shown->key = stored.substr(scan->tag.size());
+        if (shown.has_value()) {
+          shown->key = stored.substr(scan->tag.size());
+          shown->context = std::move(context);
+        }
       }
     }
     if (shown.has_value()) bytes += WireBytesOf(*shown);

@@ -41,6 +41,7 @@ struct ScanCoordinator::Scan {
   bool typed = false;
   TabletMap tablets;
   uint32_t conversions = 0;
+  uint64_t exchange = 0;  // Bucket::exchange, which is a part of a typed key's version.
   // The hash tag of the tablet's partition, with which `prefix` and each stored key of the page begin. A page holds the
   // keys of only one tablet.
   std::string_view tag;

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/hash.h"
+#include "redis/model/types/typed_record.h"
 #include "sequencer/typed/job_keyspace.h"
 
 namespace henge {
@@ -28,23 +29,17 @@ int64_t JobKeyspace::VersionOf(std::string_view key) {
   return version.Encode();
 }
 
-// The version depends on the timestamps of all writers, not only on the newest timestamp, because a merge may bring a
-// write with an older one.
 int64_t JobKeyspace::PlainVersionOf(std::string_view key) {
   const LoadedKey& found = Read(key);
   const Head& head = Held(key).head;
-  // SWAPDB must change the version even if the keys of both databases have equal timestamps, so the bucket's exchange
-  // count is mixed in (T63).
-  const uint64_t salt = bucket_->exchange == 0 ? 0 : Hash64("exchange", bucket_->exchange);
   if (is_cache()) {
-    const uint64_t hash = Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas ^ salt);
+    const uint64_t hash =
+        Hash64(absl::StrCat(head.expires_at_ms()), found.marks.cas ^ SaltOfExchange(bucket_->exchange));
     return found.type() == KeyType::kNone ? 0 : static_cast<int64_t>(hash >> 1 | 1);
   }
   if (found.type() == KeyType::kNone) return static_cast<int64_t>(head.created.first << 2 >> 1);
-  uint64_t sum =
-      head.newest + head.expiry.first + (found.collection == nullptr ? 0 : found.collection->members().size());
-  for (const auto& [writer, stamp] : head.seen) sum = Hash64("writer", sum) + stamp;
-  return static_cast<int64_t>(Hash64("version", sum ^ salt) >> 1 | 1);
+  const size_t members = found.collection == nullptr ? 0 : found.collection->members().size();
+  return VersionOfPresentKey(head, members, bucket_->exchange);
 }
 
 AbsentVersion JobKeyspace::AbsentVersionOf(std::string_view key) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
 #include "core/model/versions/object_builder.h"
@@ -47,6 +48,28 @@ bool IsOfFormerLife(const Head& head, const Head& other, int64_t now_ms) {
   return head.written < other.born && head.pages == 0 && (head.type() == KeyType::kNone || head.HasExpired(now_ms));
 }
 
+// `head` is the merge of the siblings of `record`. It loses the parts that no client sees.
+TypedValue ValueOfHead(Head& head, const Object& record, int64_t now_ms) {
+  if (head.lapsed || head.type() == KeyType::kNone) return TypedValue{.pages = head.pages};
+  head.DropHiddenType();
+  TypedValue value{.type = head.type(), .text = std::string(head.string.text()), .expires_at_ms = head.expires_at_ms()};
+  value.pages = head.pages;
+  if (value.type == KeyType::kString) {
+    value.in_pieces = head.PagedType() == KeyType::kString;
+    return value;
+  }
+  if (value.type == KeyType::kHash && !head.HasExpired(now_ms) && !record.HasLiveValue(now_ms)) {
+    return TypedValue{.pages = head.pages};  // The hash's last field has expired.
+  }
+  std::erase_if(head.fields, [&](const Head::Fields::value_type& field) {
+    const int64_t at_ms = field.second.Expiry().at_ms;
+    value.fields_expire = value.fields_expire || at_ms > now_ms;
+    return at_ms != 0 && at_ms <= now_ms;
+  });
+  for (const auto& [name, text] : head.FieldsInOrder()) value.fields.emplace_back(name, text);
+  return value;
+}
+
 }  // namespace
 
 absl::Status TypedRecord::Absorb(const Object& record, int64_t now_ms) {
@@ -88,25 +111,25 @@ Object TypedRecord::Mint(const Dot& dot, std::span<const Element::Ptr> elements)
 absl::StatusOr<TypedValue> ReadTypedValue(const Object& record, int64_t now_ms) {
   TypedRecord joined;
   HENGE_RETURN_IF_ERROR(joined.Absorb(record, now_ms));
-  Head& head = joined.head;
-  if (head.lapsed || head.type() == KeyType::kNone) return TypedValue{.pages = head.pages};
-  head.DropHiddenType();
-  TypedValue value{.type = head.type(), .text = std::string(head.string.text()), .expires_at_ms = head.expires_at_ms()};
-  value.pages = head.pages;
-  if (value.type == KeyType::kString) {
-    value.in_pieces = head.PagedType() == KeyType::kString;
-    return value;
-  }
-  if (value.type == KeyType::kHash && !head.HasExpired(now_ms) && !record.HasLiveValue(now_ms)) {
-    return TypedValue{.pages = head.pages};  // The hash's last field has expired.
-  }
-  std::erase_if(head.fields, [&](const Head::Fields::value_type& field) {
-    const int64_t at_ms = field.second.Expiry().at_ms;
-    value.fields_expire = value.fields_expire || at_ms > now_ms;
-    return at_ms != 0 && at_ms <= now_ms;
-  });
-  for (const auto& [name, text] : head.FieldsInOrder()) value.fields.emplace_back(name, text);
-  return value;
+  return ValueOfHead(joined.head, record, now_ms);
+}
+
+absl::StatusOr<VersionedValue> ReadVersionedValue(const Object& record, int64_t now_ms, uint64_t exchange) {
+  TypedRecord joined;
+  HENGE_RETURN_IF_ERROR(joined.Absorb(record, now_ms));
+  VersionedValue read{.value = ValueOfHead(joined.head, record, now_ms)};
+  read.version = VersionOfPresentKey(joined.head, read.value.fields.size(), exchange);
+  return read;
+}
+
+uint64_t SaltOfExchange(uint64_t exchange) { return exchange == 0 ? 0 : Hash64("exchange", exchange); }
+
+// The version depends on the timestamps of all writers, not only on the newest timestamp, because a merge may bring a
+// write with an older one.
+int64_t VersionOfPresentKey(const Head& head, size_t members, uint64_t exchange) {
+  uint64_t sum = head.newest + head.expiry.first + members;
+  for (const auto& [writer, stamp] : head.seen) sum = Hash64("writer", sum) + stamp;
+  return static_cast<int64_t>(Hash64("version", sum ^ SaltOfExchange(exchange)) >> 1 | 1);
 }
 
 bool HasOnlyHeads(const Object& record) {

@@ -47,4 +47,18 @@ bool HoldsEmptyPages(const Object& head);
 // Returns whether the record has at least one sibling, and each sibling is a valid encoding of a Head.
 bool HasOnlyHeads(const Object& record);
 
+// Returns the version of a present key, as WATCH reports it: an odd number that changes with each write. `members`
+// counts those of a collection, and `exchange` is Bucket::exchange.
+int64_t VersionOfPresentKey(const Head& head, size_t members, uint64_t exchange);
+// Returns the number that makes the versions in a bucket differ from those before a SWAPDB, even if the keys of both
+// databases have equal timestamps (T63).
+uint64_t SaltOfExchange(uint64_t exchange);
+
+struct VersionedValue {
+  TypedValue value;
+  int64_t version = 0;  // As VersionOfPresentKey(). It differs from the sequencer's if members lie in further pages.
+};
+// As ReadTypedValue().
+absl::StatusOr<VersionedValue> ReadVersionedValue(const Object& record, int64_t now_ms, uint64_t exchange);
+
 }  // namespace henge

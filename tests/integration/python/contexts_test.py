@@ -33,6 +33,15 @@ class ContextCases(SdkTest):
                 self.context_of("write-if", bucket, f"passed=4={deleted.hex()}")
                 self.assertEqual(client.get("passed").values, [b"4"])
 
+    def test_the_context_of_a_scanned_key_is_a_condition(self) -> None:
+        for bucket in KINDS:
+            with self.subTest(bucket):
+                client = self.client.bucket(bucket)
+                client.put("scanned", b"1")
+                (item,) = client.scan(prefix="scanned")
+                self.context_of("write-if", bucket, f"scanned=2={item.context.hex()}")
+                self.assertRaises(henge.ConditionFailed, client.put_if, "scanned", b"3", context=item.context)
+
     def test_a_receipt_that_covers_no_value_replaces_none_in_the_other_sdk(self) -> None:
         self.client.put("touched", b"1", quorum=3)
         theirs = bytes.fromhex(self.context_of("touch", "default", "touched"))
