@@ -87,6 +87,27 @@ void AddFacts(OwnersSeen seen, bool deletes, ClientReply* reply) {
   reply->outcome = MutationOutcome::kUnknown;
 }
 
+// P65: a write with a context has met a version that this node didn't know. If a write that its client has seen has
+// minted that one since, the record goes to W nodes once more without it.
+Task<absl::Status> ReplaceReminted(CorePtr core, RecordKey key, OpId op_id, ShownVersions shown, WritePlan plan,
+                                   MonotonicTime deadline) {
+  const int majority = static_cast<int>(core->ring->Owners(key.partition).size()) / 2 + 1;
+  ReadPlan read{.needed = majority, .strict = plan.strict, .as_fallback = plan.as_fallback};
+  read.absent_hint_counts = plan.as_fallback;
+  read.patient = plan.patient;
+  if (!plan.strict) read.at_least = std::min(majority, plan.needed);
+  const absl::StatusOr<std::optional<FoundOp>> rest =
+      co_await DropRemintedVersions(core, key, op_id, std::move(shown), read, deadline);
+  if (!rest.ok()) co_return rest.status();
+  const std::optional<FoundOp>& found = *rest;
+  if (!found.has_value()) co_return absl::OkStatus();
+  core->env.tracer.Event(Severity::kDebug, "RemintedVersionDropped", {});
+  const std::shared_ptr<WriteRound> round =
+      WriteRound::Replicate(core, std::move(key), found->object, found->era, /*holders=*/{}, plan, deadline);
+  const WriteEnd end = co_await round->done();
+  co_return WriteReply(*core, *round, end).status;
+}
+
 Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan plan, MonotonicTime deadline,
                                 OwnersSeen seen = {}) {
   const RecordKey key = command.key;
@@ -128,6 +149,11 @@ Task<ClientReply> MintAndSpread(CorePtr core, MintCommand command, WritePlan pla
     if (minted.found) ++core->figures.op_id_hits;
     if (blind && !minted.found) ++core->figures.blind_writes;
     AddFacts(seen, deletes, &reply);
+    if (round->met_unknown_version()) {
+      const ShownVersions shown = round->context().shown.value_or(ShownVersions());
+      reply.status = co_await ReplaceReminted(core, key, op_id, shown, plan, deadline);
+      if (!reply.status.ok()) reply.outcome = MutationOutcome::kUnknown;
+    }
     if (!reply.status.ok()) co_return reply;
     reply.context = SealForClient(*core, key, ReceiptContext(*round, op_id, attempt, deletes, reply.facts));
     co_return reply;
@@ -180,8 +206,8 @@ Task<ClientReply> WriteAgain(CorePtr core, CheckedRequest checked, FoundOp found
   co_return reply;
 }
 
-// P63: the version `own` of a conditional mutation stands beside versions of others. The new one keeps its stamp, since
-// readers take the newest version for the one that has all acknowledged changes (P43).
+// P63: the version `own` of a conditional mutation stands beside older versions of others. The new one keeps its
+// stamp, so that it passes no version that nobody has seen yet (P43).
 Task<ClientReply> WriteAgainBesideOthers(CorePtr core, CheckedRequest checked, FoundOp found, Sibling own) {
   // The writer must see the other versions in its next read, or it would take its change for the only one.
   const ClientReply spread = co_await Spread(core, checked, std::move(found));
@@ -211,6 +237,14 @@ Task<ClientReply> ConfirmFound(CorePtr core, CheckedRequest checked, FoundOp fou
     found.object = std::make_shared<const std::string>(object->Encode());
     found.holders.clear();
     co_return co_await Spread(core, std::move(checked), std::move(found));
+  }
+  const auto is_later = [own](const Sibling& other) { return other.op_id != own->op_id && other.hlc > own->hlc; };
+  if (const auto rival = std::ranges::find_if(object->siblings(), is_later); rival != object->siblings().end()) {
+    // That write may have passed the same condition, while the version of this one was out of reach.
+    ClientReply refusal = ChangedReply(*core, checked);
+    NoteEarlierAttempt(&refusal);
+    refusal.may_redo = rival->IsLiveAt(WallMs(*core));
+    co_return refusal;
   }
   if (object->siblings().size() > 1) {
     co_return co_await WriteAgainBesideOthers(core, std::move(checked), std::move(found), *own);

@@ -7,6 +7,7 @@
 #include "coordinator/bounded_read.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
+#include "core/model/versions/object_builder.h"
 #include "core/model/versions/read_edge.h"
 
 namespace henge {
@@ -82,6 +83,30 @@ Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, Lookup
   }
   lookup.found = std::move(found);
   co_return lookup;
+}
+
+Task<absl::StatusOr<std::optional<FoundOp>>> DropRemintedVersions(CorePtr core, RecordKey key, OpId op_id,
+                                                                  ShownVersions shown, ReadPlan plan,
+                                                                  MonotonicTime deadline) {
+  BoundedRead read(core);
+  const absl::StatusOr<Verdict> ended = co_await read.Run(std::move(key), plan, deadline);
+  if (!ended.ok()) co_return ended.status();
+  const ReadRound* const round = read.round();
+  if (*ended != Verdict::kMet) {
+    co_return QuorumError(*ended == Verdict::kPending, /*needed=*/1,
+                          absl::StrCat("the write is durable, but the read of the versions beside it failed: ",
+                                       round->Describe(), "; retry with its op_id"));
+  }
+  Object object = round->merged();
+  // No mint is needed, since the write's own version stays. If that is gone, such a version may have replaced it.
+  if (object.FindOp(op_id) == nullptr) co_return std::nullopt;
+  const auto was_shown = [&shown](const Sibling& sibling) { return shown.Has(sibling.op_id); };
+  if (std::erase_if(ObjectBuilder::Siblings(object), was_shown) == 0) co_return std::nullopt;
+  FoundOp rest;
+  rest.object = std::make_shared<const std::string>(object.Encode());
+  rest.room = read.TakeRoom();
+  rest.era = round->era();
+  co_return rest;
 }
 
 }  // namespace henge

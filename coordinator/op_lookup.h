@@ -10,6 +10,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "coordinator/coordinator_core.h"
+#include "coordinator/read_round.h"
 #include "coordinator/request_checks.h"
 #include "core/base/ids.h"
 #include "core/model/versions/context.h"
@@ -55,5 +56,11 @@ struct Lookup {
 // as an answer then: without an owner no node knows more (P8). UNAVAILABLE or DEADLINE_EXCEEDED if too few nodes
 // answer. INVALID_ARGUMENT if the op_id belongs to another mutation.
 Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, LookupQuery query);
+
+// P65: reads the record after the write `op_id`, and drops the versions that the writes in `shown` have minted since
+// its client saw them. Returns the record without them, or none if there is nothing to drop.
+Task<absl::StatusOr<std::optional<FoundOp>>> DropRemintedVersions(CorePtr core, RecordKey key, OpId op_id,
+                                                                  ShownVersions shown, ReadPlan plan,
+                                                                  MonotonicTime deadline);
 
 }  // namespace henge

@@ -25,6 +25,14 @@ bool IsForAll(const absl::Status& status) {
   return absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status) || absl::IsAborted(status);
 }
 
+// P65: whether a write that the client has seen may have a further version, which the mint drops only if this node has
+// it. A replacing or a conditional write finds such a version by its second round or its read.
+bool MayMissRemintedVersion(const MintCommand& command, ConflictPolicy conflict) {
+  const std::optional<ShownVersions>& shown = command.context.shown;
+  return shown.has_value() && shown->has_value && !command.replace && !command.if_unchanged &&
+         conflict == ConflictPolicy::kSiblings;
+}
+
 int Candidates(const CoordinatorCore& core, const RecordKey& key, const WritePlan& plan) {
   return static_cast<int>(core.ring->Owners(key.partition).size()) + (plan.as_fallback ? 1 : 0);
 }
@@ -53,6 +61,9 @@ std::shared_ptr<WriteRound> WriteRound::Mint(CorePtr core, MintCommand command, 
     round->replacing_ = command.mutation.op_id;
     round->apply_by_ = command.deadline;
     round->client_ = command.client;
+  }
+  if (MayMissRemintedVersion(command, round->core_->ring->ConflictOf(command.key.bucket))) {
+    round->replacing_ = command.mutation.op_id;
   }
   round->own_is_final_ = true;  // a commit that fails ends the lifetime (P6)
   round->SetTimer(round, round->FirstDue());
@@ -240,7 +251,7 @@ void WriteRound::OnPeer(size_t index, absl::StatusOr<PeerReply> reply) {
     return;
   }
   if (attempt.first) core_->OnFirstAnswer(attempt.member, attempt.sent_at, work_);
-  if (plan_.reads > 0 && !finished_) {
+  if (!replacing_.IsNone() && !finished_) {
     const auto* const merge = std::get_if<MergeReply>(&*reply);
     const bool by_owner = merge != nullptr;
     NoteVersionsAt(attempt, by_owner ? merge->others : std::get<HintReply>(*reply).others,
@@ -262,6 +273,11 @@ void WriteRound::NoteVersionsAt(const Attempt& attempt, const std::optional<Cont
 
 // Whether a write that has its W copies waits for further owners, whose versions a read would see.
 bool WriteRound::AwaitsReaders() { return owners_seen() < plan_.reads && AwaitsMissing(kPatienceMin); }
+
+bool WriteRound::AcksNameUnknownVersion() const {
+  const absl::StatusOr<Object> sent = Object::Decode(*object_);
+  return !sent.ok() || !sent->vv().Covers(others_->vv);
+}
 
 void WriteRound::PlanSecondRound() {
   absl::StatusOr<MintCommand> command = CommandFrom(*object_);
@@ -424,7 +440,8 @@ void WriteRound::Finish(WriteEnd end) {
   CeaseToRepeat();
   if (minted_.has_value()) minted_->room.reset();  // a record that lingers has a limit of its own
   const bool met = end.verdict == Verdict::kMet && end.not_minted.ok() && !end.amnesia;
-  if (met && others_.has_value()) PlanSecondRound();
+  if (met && others_.has_value() && plan_.reads > 0) PlanSecondRound();
+  met_unknown_version_ = met && others_.has_value() && plan_.reads == 0 && AcksNameUnknownVersion();
   if (met && tally_.primaries() < tally_.needed()) {
     core_->env.tracer.Event(Severity::kDebug, "AckLeansOnHint",
                             {{"primaries", int64_t{tally_.primaries()}}, {"fallbacks", int64_t{tally_.fallbacks()}}});

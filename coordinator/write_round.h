@@ -70,6 +70,8 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   // After the first round of a replacing write has met its quorum: the command that replaces the other versions, if an
   // ack has named any. Once.
   std::optional<MintCommand> TakeSecondRound() { return std::exchange(second_round_, std::nullopt); }
+  // After a write with a context has met its quorum: whether an ack has named a version that this node doesn't know.
+  bool met_unknown_version() const { return met_unknown_version_; }
   // The owners whose versions that round has seen.
   int owners_seen() const { return static_cast<int>(owners_seen_.size()); }
   // The context that the version was minted with.
@@ -97,6 +99,7 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   void OnPeer(size_t index, absl::StatusOr<PeerReply> reply);
   void NoteVersionsAt(const Attempt& attempt, const std::optional<Context>& others, bool incomplete);
   bool AwaitsReaders();
+  bool AcksNameUnknownVersion() const;
   void PlanSecondRound();
   void StrikeFor(const Attempt& attempt, const absl::Status& error);
   void OnAck(size_t index, uint64_t minter_counter);
@@ -146,7 +149,9 @@ class WriteRound : public RequestRound, public std::enable_shared_from_this<Writ
   bool replaces_all_ = false;
   bool sending_ = false;  // there is a record: a later failure is "unknown", not "not applied"
   bool amnesia_ = false;
-  // The state of the first round of a replacing write.
+  bool met_unknown_version_ = false;
+  // The state of a round whose acks name the other versions: that of a write with a context, or the first one of a
+  // replacing write.
   OpId replacing_;  // its id; none in any other round
   MonotonicTime apply_by_;
   std::shared_ptr<const ClientPresence> client_;

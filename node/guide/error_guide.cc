@@ -56,7 +56,8 @@ constexpr ErrorRow kErrorRows[] = {
      "needs a step before it.",
      "Do first what the message names."},
     {Code::kAborted, "The key has changed since the read whose context the request carries.",
-     "Read the key, decide anew, and write with the new context."},
+     "Read the key, decide anew, and write with the new context. If the outcome is unknown, an earlier attempt may "
+     "count."},
     {Code::kOutOfRange, "The time at which the value was to expire has passed.", "Give a later time, or a TTL."},
     {Code::kUnimplemented, "The node's release doesn't know this call, or the port serves something else.",
      "Check the port. Bring all nodes to one release."},

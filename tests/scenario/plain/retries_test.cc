@@ -189,19 +189,63 @@ TEST(RetriesTest, P13ARefusedRetryIsUnknownAndTheNextWriteSupersedesIt) {
   EXPECT_EQ(AfterHeal(s), Values{"redone"});
 }
 
-TEST(RetriesTest, P63AConditionalRetryReplacesNoOtherVersionAndKeepsItsPlace) {
+TEST(RetriesTest, P63AConditionalRetryReplacesNoOtherVersion) {
   Scene s({.nodes = 3});
   Begin(s);
-  ClientRequest request = Numbered(IfUnchanged(s, "k", "mine", {.context = s.Get(1, "k").context, .quorum = 3}));
-  ASSERT_TRUE(Await(s, 1, request).status.ok());
+  s.Isolate(3);
+  ASSERT_TRUE(s.Put(3, "k", "older", {.quorum = 1}).status.ok());
   s.Run(milliseconds(50));
-  ASSERT_TRUE(s.Put(2, "k", "newer", {.quorum = 3}).status.ok());
+  ClientRequest request = Numbered(IfUnchanged(s, "k", "mine", {.context = s.Get(1, "k").context}));
+  ASSERT_TRUE(Await(s, 1, request).status.ok());
+  ASSERT_EQ(AfterHeal(s), (Values{"mine", "older"}));
   request.retry = true;
   request.attempt = 2;
   const ClientReply retry = Await(s, 3, request);
   ASSERT_TRUE(retry.status.ok()) << retry.status;
   EXPECT_EQ(retry.siblings, 2U);
-  EXPECT_EQ(AllValues(s, "k"), (Values{"newer", "mine"}));
+  EXPECT_EQ(AllValues(s, "k"), (Values{"mine", "older"}));
+}
+
+TEST(RetriesTest, P43OfTwoWritesWithOneContextOnlyOneSucceedsIfTheHealComesBeforeTheRetry) {
+  for (const ClientOp op : {ClientOp::kPut, ClientOp::kDelete}) {
+    Scene s({.nodes = 3});
+    Begin(s);
+    const std::string context = s.Put(2, "k", "old", {.quorum = 3}).context;
+    ClientRequest request = Numbered(IfUnchanged(s, "k", "cut off", {.context = context}));
+    MintUnseen(s, 1, &request);
+    ClientRequest rival = s.RequestOf(op, "k", op == ClientOp::kPut ? "rival" : "", {.context = context});
+    rival.if_unchanged = true;
+    ASSERT_TRUE(Await(s, 2, rival).status.ok());
+    AfterHeal(s);
+    const ClientReply retry = Await(s, 2, request);
+    EXPECT_TRUE(absl::IsAborted(retry.status)) << retry.status;
+    EXPECT_EQ(retry.outcome, MutationOutcome::kUnknown);
+    EXPECT_EQ(retry.may_redo, op == ClientOp::kPut);
+  }
+}
+
+// The reader has seen the first attempt. Its write goes to the owner that has missed the second one.
+TEST(RetriesTest, P65AContextReplacesTheRetryOfTheValueThatItHasSeen) {
+  for (const ClientOp op : {ClientOp::kPut, ClientOp::kDelete}) {
+    Scene s({.nodes = 3});
+    Begin(s);
+    ClientRequest request = Numbered(Replacing(s, "k", "retried"));
+    ASSERT_TRUE(Await(s, 1, request).status.ok());
+    const std::string context = s.Get(2, "k", {.quorum = 3}).context;
+    s.network().SetFilter([](auto /*from*/, auto to, const std::string& bytes) {
+      return to.host == 1 && bytes.find("retried") != std::string::npos;
+    });
+    request.retry = true;
+    request.attempt = 2;
+    ASSERT_TRUE(Await(s, 2, request).status.ok());
+    s.Run(milliseconds(10));
+    s.network().SetFilter(nullptr);
+    const Values wanted = op == ClientOp::kPut ? Values{"next"} : Values();
+    ASSERT_TRUE(Await(s, 1, s.RequestOf(op, "k", wanted.empty() ? "" : "next", {.context = context})).status.ok());
+    EXPECT_EQ(s.Count("RemintedVersionDropped"), 1);
+    EXPECT_EQ(s.Get(3, "k", {.strict = true}).values, wanted);
+    EXPECT_EQ(AfterHeal(s), wanted);
+  }
 }
 
 TEST(RetriesTest, P63AConditionalRetryBringsNothingBackThatWasBuiltOn) {

@@ -14,9 +14,9 @@ bool MustReplace(const JudgedKey& key, const JudgedWrite& later, const JudgedWri
   if (!WasAcked(later) || !WasAcked(earlier) || earlier.over > later.begun) return false;
   if (key.disk_lost) return false;
   if (later.saw.has_value()) {
-    // A read that meets no owner of the acknowledged version may show that of an earlier attempt.
-    const bool saw_last = !earlier.minted_twice || later.owners_read + earlier.facts.primaries > key.owners;
-    return saw_last && std::ranges::count(*later.saw, absl::StrCat(earlier.id)) > 0;
+    // The read may have shown an earlier version of the write, whose last one only its owners can tell of.
+    const bool meets_last = !earlier.minted_twice || later.facts.primaries + earlier.facts.primaries > key.owners;
+    return meets_last && std::ranges::count(*later.saw, absl::StrCat(earlier.id)) > 0;
   }
   if (!later.replaces_all) return later.deletes && later.follows == earlier.id;
   const uint32_t owners_seen = std::max<uint32_t>(later.facts.answered, later.deletes ? 1 : 0);

@@ -4,8 +4,8 @@
 // First, an acknowledged value stays, unless a write that may have come later has replaced it.
 //
 // Second, a value must be gone if a later acknowledged write has read from one of the owners that acknowledged the
-// value. An acknowledged delete always counts as having read from one owner. A conditional write replaces the values
-// that its client has read.
+// value. An acknowledged delete always counts as having read from one owner. A write with a read's context replaces the
+// values that its client has read.
 //
 // Third, a write that passes the context from the reply to an earlier write replaces no value of another writer.
 //
@@ -34,10 +34,9 @@ struct JudgedWrite {
   SimTime over{};  // No attempt begins after this time: the time of the ack or, without an ack, the deadline.
   MutationOutcome outcome = MutationOutcome::kUnknown;
   ReplyFacts facts;
-  bool minted_twice = false;  // Two nodes each made a version for this write.
-  // Set for a conditional write: the values of the read that began at `begun`, and gave the write its context.
+  bool minted_twice = false;  // This write has made several versions.
+  // Set for a write with the context of a read: the values of that read.
   std::optional<std::vector<std::string>> saw = {};
-  uint32_t owners_read = 0;  // The owners that answered that read.
 };
 
 struct JudgedRead {

@@ -115,8 +115,8 @@ void ReplaceWorkload::Write(RetryingClient& client) {
   ClientRequest request = Plan(*key, &write);
   --key->writes_left;
   ++key->writers;
-  const bool is_conditional = !key->by_receipts && !key->judged.writes.empty() && random_.OneIn(4);
-  if (is_conditional) return ReadThenWrite(client, key, write, std::move(request));
+  const bool reads_first = !key->by_receipts && !key->judged.writes.empty() && random_.OneIn(4);
+  if (reads_first) return ReadThenWrite(client, key, write, std::move(request));
   Send(client, key, write, std::move(request));
 }
 
@@ -129,12 +129,17 @@ void ReplaceWorkload::ReadThenWrite(RetryingClient& client, Key* key, JudgedWrit
       return Think(client);
     }
     write.saw = std::move(read.reply.values);
-    write.owners_read = read.reply.facts.primaries;
     request.replace = false;
-    request.if_unchanged = true;
+    request.if_unchanged = key->judged.last_writer_wins || !random_.OneIn(3);
     request.context = std::move(read.reply.context);
-    Send(client, key, write, std::move(request));
-    place_.scheduler.After(kRivalDelay, [this, key] { WriteAsRival(key); });
+    // A write that the read has shown may still be under way. Its retry then comes between the read and this write.
+    const Duration pause = key->writers > 1 ? random_.Between(Duration(0), options_.timeout / 2) : Duration(0);
+    place_.scheduler.After(pause, [this, &client, key, write, request]() mutable {
+      write.begun = place_.scheduler.now();
+      write.over = write.begun + options_.timeout;
+      if (request.if_unchanged) place_.scheduler.After(kRivalDelay, [this, key] { WriteAsRival(key); });
+      Send(client, key, write, std::move(request));
+    });
   };
   client.Start({.op = ClientOp::kGet, .bucket = key->bucket, .key = key->judged.key}, deadline, std::move(done));
 }
@@ -198,9 +203,7 @@ uint64_t ReplaceWorkload::Finish(bool disk_lost, Violations* violations) {
     judged.values = std::move(last->values);
     judged.disk_lost = disk_lost;
     for (JudgedWrite& write : judged.writes) {
-      const std::vector<Dot> dots = monitor_.DotsOf(write.id);
-      const auto is_of_another = [&dots](const Dot& dot) { return dot.actor.lifetime != dots.front().actor.lifetime; };
-      write.minted_twice = std::ranges::any_of(dots, is_of_another);
+      write.minted_twice = monitor_.DotsOf(write.id).size() > 1;
       acked += write.outcome == MutationOutcome::kApplied ? 1 : 0;
     }
     CheckReplacingWrites(judged, violations);

@@ -1,6 +1,7 @@
 // Simulates clients that put and delete without a context, as most programs do, in a sloppy, a strict and a
 // last-writer-wins bucket (I53). Some clients instead pass the context from the reply to their previous write, and so
-// must leave another writer's value in place. Some writes are conditional, and some are followed by a strict read.
+// must leave another writer's value in place. Some writes have the context of a read, mostly as a
+// condition, and some are followed by a strict read.
 //
 // Each key gets only a few writes, so that its final state still shows what each write did. A RetryingClient sends the
 // writes with the SDK's own retry decisions. Don't use the workload on a simulated network that duplicates requests: a
