@@ -99,7 +99,9 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 		due = now.Add(min(wait, r.validity(to)))
 	}
 	m.BudgetUs, m.AsksOthers = budgetUs(left, to.roundTrip), to.hasOthers
-	m.WantsMajority = r.passedOn < passedOnMax && to.hasUntriedOwner
+	// A conditional write may ask all nodes, since it would lose its lease on the wrong side.
+	mayPassOn := r.passedOn < passedOnMax || (m.IfUnchanged && r.passedOn < to.others)
+	m.WantsMajority = mayPassOn && to.hasUntriedOwner
 	if r.begun.IsZero() {
 		r.begun = now
 	}

@@ -122,6 +122,7 @@ func (h *health) noteSilence(now time.Time, timeout time.Duration) {
 type choice struct {
 	*link
 	isTrial, hasOthers, hasUntriedOwner bool
+	others                              int // The number of further nodes that are connected.
 	roundTrip, replaceTook              time.Duration
 }
 
@@ -164,7 +165,8 @@ func (c *cluster) choose(way route, tried *[]string, now time.Time) (choice, *fa
 	h := &best.health
 	reading, writing := h.latencies[reads].recent, h.latencies[writes].recent
 	roundTrip := min(cmp.Or(min(reading, writing), reading, writing, h.greeting), roundTripMax)
-	return choice{best, h.suspect, len(c.links) > 1, c.hasUntriedOwner(owners, *tried), roundTrip, h.usualReplace}, nil
+	others := len(c.links) - 1
+	return choice{best, h.suspect, others > 0, c.hasUntriedOwner(owners, *tried), others, roundTrip, h.usualReplace}, nil
 }
 
 // hasUntriedOwner reports whether an owner that the call has not tried is connected, and not suspected to be down. A

@@ -205,6 +205,11 @@ export class Cluster {
       (owners.some((address) => !this.#members.has(address)) && [...this.#members.keys()].some(isLeft));
   }
 
+  /** The number of nodes that the client dials. */
+  get size(): number {
+    return this.#members.size;
+  }
+
   whyNone(): Failure {
     const reasons = [...this.#members.values()].map((one) => one.failure?.message ?? `${one.address}: no answer yet`);
     return new Failure("unsent", "UNAVAILABLE", `no node is connected: ${reasons.join("; ")}`);

@@ -77,7 +77,9 @@ export class Call {
         attempts.throwIfEnded();
         const owners = cluster.ring.owners(message.bucket, message.key);
         const link = cluster.choose(owners, attempts.tried, message);
-        message.wantsMajority = this.#passedOn < PASSED_ON_MAX && cluster.hasUntriedOwner(owners, attempts.tried);
+        // A conditional write may ask all nodes, since it would lose its lease on the wrong side.
+        const passedOnMax = message.ifUnchanged ? Math.max(PASSED_ON_MAX, cluster.size - 1) : PASSED_ON_MAX;
+        message.wantsMajority = this.#passedOn < passedOnMax && cluster.hasUntriedOwner(owners, attempts.tried);
         const answer = link ? await this.#ask(link) : cluster.whyNone();
         if (!(answer instanceof Failure)) {
           attempts.succeed();

@@ -70,7 +70,7 @@ struct Call {
   Facts facts;                 // from the last node that tried a mutation and failed
 
   // The connections of this round of attempts, only for comparison: the next attempt prefers others.
-  std::array<const void*, 4> tried{};
+  std::array<const void*, 8> tried{};
   const void* tried_last = nullptr;
   SteadyDuration time_for_answer{0};  // Connection::TimeForAnswer() of the last attempt
   Lane* lane = nullptr;               // of its connection: where it waits or is in flight

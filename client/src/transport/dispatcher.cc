@@ -14,8 +14,12 @@ namespace {
 // A call that finds no token in the retry quota asks again after about this long.
 constexpr SteadyDuration kQuotaPause = std::chrono::milliseconds(50);
 
-// So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches.
-constexpr int kPassedOnMax = 3;
+// Returns how many of `nodes` may leave a call to the other owners. The next one serves it with the owners that it
+// reaches. A conditional write may ask them all, since it would lose its lease on the wrong side.
+int PassedOnMax(const Call& call, size_t nodes) {
+  constexpr int kUsualMax = 3;
+  return call.if_unchanged ? std::max(kUsualMax, static_cast<int>(nodes) - 1) : kUsualMax;
+}
 
 absl::Status Cancelled() { return absl::CancelledError("the client was closed while the call was in flight"); }
 
@@ -203,7 +207,7 @@ Connection* Dispatcher::Attempt(IoLoop& loop, CallPtr call, const RingView& view
     if (connection == nullptr || closed_.load(std::memory_order_relaxed)) break;
     NoteTried(*call, connection);
     call->asks_others = view.HasOther(*connection);
-    call->wants_majority = call->passed_on < kPassedOnMax && view.HasUntriedOwner(*call);
+    call->wants_majority = call->passed_on < PassedOnMax(*call, view.all().size()) && view.HasUntriedOwner(*call);
     if (connection->Send(call, now, when)) return connection;
   }
   if (closed_.load()) {

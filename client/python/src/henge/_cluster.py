@@ -223,6 +223,10 @@ class Cluster:
     def has_other(self, than: Node) -> bool:
         return any(node.link and node is not than for node in self._nodes.values())
 
+    def size(self) -> int:
+        """Returns the number of nodes that the client dials."""
+        return len(self._nodes)
+
     def has_untried_owner(self, owners: Sequence[Member], tried: list[str]) -> bool:
         """Returns whether an owner that the call has not tried is connected, and not suspected to be down.
 

@@ -77,7 +77,9 @@ class Request:
         while True:
             owners = cluster.ring.owners(self._scope.bucket, self._key)
             choice = cluster.choose(owners, attempts.tried, self.message)
-            self.message.wants_majority = (self._passed_on < PASSED_ON_MAX
+            # A conditional write may ask all nodes, since it would lose its lease on the wrong side.
+            passed_on_max = max(PASSED_ON_MAX, cluster.size() - 1) if self.message.if_unchanged else PASSED_ON_MAX
+            self.message.wants_majority = (self._passed_on < passed_on_max
                                            and cluster.has_untried_owner(owners, attempts.tried))
             answer = (yield from self._ask(*choice)) if choice else cluster.why_none()
             if not isinstance(answer, Failure):

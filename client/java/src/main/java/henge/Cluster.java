@@ -227,6 +227,11 @@ final class Cluster {
     return false;
   }
 
+  /** Returns the number of nodes that the client dials. */
+  int size() {
+    return nodes.size();
+  }
+
   Failure whyNone() {
     return new Failure(Cause.UNSENT, Code.UNAVAILABLE, nodes.entrySet().stream()
         .map(node -> node.getValue().failure == null ? node.getKey() + ": no answer yet"

@@ -80,8 +80,10 @@ final class KeyRequest extends Attempts<Reply> {
     // A write that waits for other sites does not fail over, because another node would have to wait just as long.
     double until = request.getSites() > 0 ? call.deadline() : Math.min(sent + patience, call.deadline());
     due = request.getReplace() ? Math.min(until, sent + validity()) : until;
+    // A conditional write may ask all nodes, since it would lose its lease on the wrong side.
+    int passedOnMax = request.getIfUnchanged() ? Math.max(PASSED_ON_MAX, cluster.size() - 1) : PASSED_ON_MAX;
     request.setBudgetUs(budgetUs(call.deadline() - sent)).setAsksOthers(cluster.hasOther(link))
-        .setWantsMajority(passedOn < PASSED_ON_MAX && cluster.hasUntriedOwner(owners, tried));
+        .setWantsMajority(passedOn < passedOnMax && cluster.hasUntriedOwner(owners, tried));
     if (writes) {
       request.setAttempt(count).setValidUntilUs(Math.max((long) (link.nodeTime(due) * 1e6), 1));
     }
