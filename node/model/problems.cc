@@ -64,7 +64,7 @@ void AddZones(const ClusterState& state, std::vector<Problem>* problems) {
   const size_t zones = CountZonesOfOwners(state);
   problems->push_back(
       {absl::StrCat("one zone (", names, ") holds several copies of ", Counted(partitions, "partition"),
-                    ", and its failure takes them all"),
+                    ", and they would fail together"),
        zones >= state.replicas
            ? "'henge cluster plan' and 'henge cluster commit' spread the copies over the zones"
            : absl::StrCat("the members are in ", zones, " zones, and each key has ", state.replicas,

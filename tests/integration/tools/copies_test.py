@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "resp"))
-from wire import HENGE, TIMEOUT_S, Nodes, PortTest  # noqa: E402
+from wire import HENGE, TIMEOUT_S, Nodes, PortTest
 
 MIB = 1 << 20
 BUCKETS = ("sure --mode strict --read-quorum 2 --write-quorum 2", "usual --read-quorum 2 --write-quorum 2",
@@ -44,7 +44,8 @@ class QuorumTest(PortTest):
             cls.exported = henge(nodes, "export --all-buckets").stdout
 
     def begin(self, replicas: int) -> None:
-        self.nodes = self.enterContext(Nodes(self.new_folder(), (*self.settings, f"--replicas={replicas}"), size=replicas))
+        settings = (*self.settings, f"--replicas={replicas}")
+        self.nodes = self.enterContext(Nodes(self.new_folder(), settings, size=replicas))
         self.nodes.await_state()
 
     def test_quorums_keep_their_overlap_among_more_copies(self) -> None:
@@ -94,7 +95,8 @@ class LargeTagTest(PortTest):
     def fill(self, bucket: str, keys: list[str], value_bytes: int, compresses: bool = False) -> None:
         def value() -> str:
             return "x" * value_bytes if compresses else base64.b64encode(os.urandom(value_bytes * 3 // 4)).decode()
-        henge(self.nodes, f"import --bucket {bucket}", "".join(json.dumps({"key": k, "value": value()}) + "\n" for k in keys))
+        lines = "".join(json.dumps({"key": k, "value": value()}) + "\n" for k in keys)
+        henge(self.nodes, f"import --bucket {bucket}", lines)
 
     def ask(self, name: str, *arguments: str) -> str:
         command = [HENGE, f"--endpoints={self.nodes.endpoints}", f"--token-file={self.folder / name}", *arguments]
@@ -115,7 +117,8 @@ class LargeTagTest(PortTest):
         for _ in range(2):
             found = self.ask("ops", "doctor")
             for bucket in kinds:
-                self.assertRegex(found, rf"partition \d+ of bucket {bucket} has about 6\.\d MiB, .* tag {{of-{bucket}}}")
+                self.assertRegex(found,
+                                 rf"partition \d+ of bucket {bucket} has about 6\.\d MiB, .* tag {{of-{bucket}}}")
             self.assertNotIn("whole", found)
             self.nodes.stop(0)
             self.nodes.bring_back(0)
@@ -131,7 +134,8 @@ class LargeTagTest(PortTest):
         first, second = self.run_henge("cluster plan")["members"]
         self.assertEqual(first["gives_bytes"], second["gains_bytes"])
         self.run_henge(f"cluster commit {self.run_henge('cluster plan')['plan']} --wait")
-        self.nodes.await_that("the keys", lambda: sum(self.nodes.figure(i, "henge_keys") for i in (0, 1)) == 48, TIMEOUT_S)
+        self.nodes.await_that("the keys", lambda: sum(self.nodes.figure(i, "henge_keys") for i in (0, 1)) == 48,
+                              TIMEOUT_S)
         gained = 12 * MIB if self.nodes.figure(1, "henge_keys") else 0
         self.assertAlmostEqual(second["gains_bytes"], gained, delta=3 * MIB)
 
