@@ -86,9 +86,9 @@ const (
 	Op_OP_GET         Op = 1 // reads the values and the context of a key
 	Op_OP_PUT         Op = 2 // writes a value in the place of those that `context` covers, or with `replace` of all
 	Op_OP_DELETE      Op = 3 // deletes the values that `context` covers; without a context, all of them, as with `replace`
-	// Gives all values of the key another expiry, and leaves them as they are. It makes no version, so contexts from
-	// before it stay good. A put or a delete at the same time replaces the values all the same. Of several touches the
-	// last one decides. With no value there, the code is 5 (NOT_FOUND).
+	// Gives all values of the key another expiry, and leaves them as they are. In a versioned bucket it makes no version,
+	// so contexts from before it stay good. A put or a delete at the same time replaces the values all the same. Of
+	// several touches the last one decides. With no value there, the code is 5 (NOT_FOUND).
 	Op_OP_TOUCH   Op = 4
 	Op_OP_PERSIST Op = 5 // as OP_TOUCH: the values never expire
 	// The rest is for linearizable buckets. If `condition` doesn't hold, the code is 10 (ABORTED), and the reply shows
@@ -435,9 +435,9 @@ type Request struct {
 	// began it late would replace later writes, so give it a `valid_until_us`. It needs cluster version 0.6
 	// (RingReply.replacing_writes); earlier nodes ignore it.
 	Replace bool `protobuf:"varint,27,opt,name=replace,proto3" json:"replace,omitempty"`
-	// Of a put or a delete: replace nothing but what `context` covers, in any kind of bucket. A bucket without siblings
-	// refuses the write with ABORTED if the key holds something else. Without a context, a put replaces nothing, and a
-	// delete is refused. Nodes before release 0.7 ignore it.
+	// Of a put or a delete: replace nothing but what `context` covers. A linearizable or typed bucket refuses the write
+	// with ABORTED if the key holds something else. In a last-writer-wins bucket the later write still wins. Without a
+	// context, a put replaces nothing, and a delete is refused. Nodes before release 0.7 ignore it.
 	KeepsUnseen bool `protobuf:"varint,31,opt,name=keeps_unseen,json=keepsUnseen,proto3" json:"keeps_unseen,omitempty"`
 	// Of a mutation: a number that grows with each attempt, from 1. 0 = not told: a retry then counts as the second
 	// attempt, and can't overrule another retry whose version is out of reach.
