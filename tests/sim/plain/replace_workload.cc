@@ -15,6 +15,8 @@ constexpr int kFirstReplacer = 130;  // The host number of this workload's first
 constexpr uint64_t kFirstReplacerId = uint64_t{5} * 1000 * 1000 * 1000 * 1000;
 // A conditional write that takes this long has met a fault, and is not retried yet.
 constexpr Duration kRivalDelay = std::chrono::milliseconds(100);
+// So many conditional puts of a run may be cut off after their mint.
+constexpr int kTrapsMax = 2;
 // Every simulated cluster has these buckets. The repeats make "default" more likely.
 constexpr const char* kReplacedBuckets[] = {"default", "default", "default", "strict", "lww"};
 
@@ -27,6 +29,7 @@ ReplaceWorkload::ReplaceWorkload(ReplaceWorkloadOptions options, uint64_t seed, 
       monitor_(monitor),
       random_(SimRandom(seed).Split("replaces")),
       tracer_(place_.scheduler, "world", place_.serious),
+      trap_(place_.scheduler, place_.network),
       next_id_(kFirstReplacerId) {
   tracer_.ShowLines(place_.show);
   const auto new_client = [this](int number, double elsewhere) {
@@ -48,6 +51,10 @@ ReplaceWorkload::ReplaceWorkload(ReplaceWorkloadOptions options, uint64_t seed, 
 }
 
 void ReplaceWorkload::Start() {
+  if (options_.clients > 0 && random_.OneIn(2)) {
+    trap_.Install();
+    traps_left_ = kTrapsMax;
+  }
   running_ = options_.clients;
   for (const auto& client : clients_) Think(*client);
 }
@@ -137,6 +144,10 @@ void ReplaceWorkload::ReadThenWrite(RetryingClient& client, Key* key, JudgedWrit
     place_.scheduler.After(pause, [this, &client, key, write, request]() mutable {
       write.begun = place_.scheduler.now();
       write.over = write.begun + options_.timeout;
+      if (request.if_unchanged && !write.deletes && traps_left_ > 0 && random_.OneIn(6)) {
+        --traps_left_;
+        trap_.Set(request.value);
+      }
       if (request.if_unchanged) place_.scheduler.After(kRivalDelay, [this, key] { WriteAsRival(key); });
       Send(client, key, write, std::move(request));
     });

@@ -1,7 +1,7 @@
 // Simulates clients that put and delete without a context, as most programs do, in a sloppy, a strict and a
 // last-writer-wins bucket (I53). Some clients instead pass the context from the reply to their previous write, and so
-// must leave another writer's value in place. Some writes have the context of a read, mostly as a
-// condition, and some are followed by a strict read.
+// must leave another writer's value in place. Some writes have the context of a read, mostly as a condition, and some
+// are followed by a strict read.
 //
 // Each key gets only a few writes, so that its final state still shows what each write did. A RetryingClient sends the
 // writes with the SDK's own retry decisions. Don't use the workload on a simulated network that duplicates requests: a
@@ -20,6 +20,7 @@
 #include "tests/sim/checkers/monitor.h"
 #include "tests/sim/checkers/replace_checker.h"
 #include "tests/sim/cluster/retrying_client.h"
+#include "tests/sim/plain/mint_trap.h"
 #include "tests/sim/workloads/update_workload.h"
 
 namespace henge::sim {
@@ -74,6 +75,8 @@ class ReplaceWorkload {
   const Monitor& monitor_;
   SimRandom random_;
   SimTracer tracer_;
+  MintTrap trap_;
+  int traps_left_ = 0;
   std::vector<std::unique_ptr<RetryingClient>> clients_;
   std::unique_ptr<RetryingClient> rival_;  // Writes only beside the conditional writes of the others.
   std::vector<Key> keys_;
