@@ -309,6 +309,8 @@ Context ContextOfMint(const ClientRequest& request, Context context, const Looku
     // P65: the read has shown no change, so nothing that it knows may count as one in this node's own record.
     context.vv.Join(lookup.context.vv);
     context.retried.Join(lookup.context.retried);
+    // A retry of what the client has seen may have a later stamp, and would win in a last-writer-wins bucket.
+    context.hlc_max = std::max(context.hlc_max, lookup.context.hlc_max);
   }
   return context;
 }

@@ -80,6 +80,12 @@ TEST(SeedsTest, I12AVersionThatNoStoreHasShownIsDurableByItsDot) {
   EXPECT_TRUE(result.violations.empty()) << Show(result);
 }
 
+// In a last-writer-wins bucket, a conditional put lost against the retry of the value that it had read (I53).
+TEST(SeedsTest, P65AConditionalPutPassesTheStampOfARetry) {
+  const RunResult result = RunWorld(WorldOptions::FromSeed(247, Profile::kPlainWrites));
+  EXPECT_TRUE(result.violations.empty()) << Show(result);
+}
+
 // A put was forwarded over a new connection, without a time limit, and replaced a put that came after its ack (I53).
 TEST(SeedsTest, P8APutWithoutATimeLimitIsNotForwardedLate) {
   const RunResult result = RunWorld(WorldOptions::FromSeed(57, Profile::kPlainWrites));
