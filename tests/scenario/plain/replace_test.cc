@@ -101,6 +101,20 @@ TEST(ReplaceTest, P51NoSecondRoundBeginsLateAndTheRetryMakesUpForIt) {
   EXPECT_EQ(AllValues(s, "k"), Values{"new"});
 }
 
+// A retry would overrule the late attempt (P62), so only a write without one shows what the time limit prevents.
+TEST(ReplaceTest, P51ALateWriteWithoutARetryErasesNoNewerOne) {
+  for (const PlantedBug planted : {PlantedBug::kNone, PlantedBug::kLateReplaces}) {
+    Scene s({.nodes = 3, .planted = planted});
+    Begin(s);
+    ASSERT_TRUE(absl::IsNotFound(s.Get(1, "k").status)) << "the client hears the node's clock";
+    s.network().Clog(ClientHost(1), 1, s.scheduler().now() + milliseconds(300));
+    EXPECT_FALSE(s.Call(1, Replacing(s, "k", "late"), milliseconds(100)).status.ok());
+    ASSERT_TRUE(Await(s, 2, Replacing(s, "k", "newer")).status.ok());
+    s.Run(milliseconds(1000));
+    EXPECT_EQ(AllValues(s, "k"), Values{planted == PlantedBug::kNone ? "newer" : "late"});
+  }
+}
+
 TEST(ReplaceTest, P52AChainOfReceiptsKeepsTheValueOfAnotherWriter) {
   Scene s({.nodes = 3});
   Begin(s);
@@ -181,8 +195,8 @@ TEST(ReplaceSeedsTest, I53PlainWritesUnderFaults) {
 
 TEST(ReplaceSeedsTest, I53PlantedBugsAreFound) {
   constexpr uint64_t kSeedsMax = 150;
-  for (const char* name : {"one-round-replaces", "late-replaces", "ownerless-deletes", "empty-receipts",
-                           "forgotten-attempts", "false-refusals"}) {
+  for (const char* name :
+       {"one-round-replaces", "ownerless-deletes", "empty-receipts", "forgotten-attempts", "false-refusals"}) {
     bool found = false;
     for (uint64_t seed = 1; seed <= kSeedsMax && !found; ++seed) {
       WorldOptions options = WorldOptions::FromSeed(seed, Profile::kPlainWrites);
