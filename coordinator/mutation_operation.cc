@@ -240,7 +240,7 @@ Task<ClientReply> ConfirmFound(CorePtr core, CheckedRequest checked, FoundOp fou
   }
   const auto is_later = [own](const Sibling& other) { return other.op_id != own->op_id && other.hlc > own->hlc; };
   if (const auto rival = std::ranges::find_if(object->siblings(), is_later); rival != object->siblings().end()) {
-    // That write may have passed the same condition, while the version of this one was out of reach.
+    // The rival may have passed the same condition while `own` was out of reach.
     ClientReply refusal = ChangedReply(*core, checked);
     NoteEarlierAttempt(&refusal);
     refusal.may_redo = rival->IsLiveAt(WallMs(*core));

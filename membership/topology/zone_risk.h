@@ -1,4 +1,5 @@
-// What the failure of one zone does to the partitions, so that a plan or a replacement can't make that worse unasked.
+// Describes the harm that the failure of one zone does to the partitions. A plan or a replacement must not add to that
+// harm unasked.
 //
 // A pure value. A member without a zone is one of its own.
 #pragma once

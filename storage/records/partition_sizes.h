@@ -1,6 +1,6 @@
 // Counts the bytes of the keys and records in each partition of a store, before compression. Plans of moves need them,
-// because one hash tag can make a partition far larger than the others, and RocksDB's tables don't tell the sizes of
-// the large values that they list.
+// because one hash tag can make a partition far larger than the others. RocksDB's tables can't supply them, since they
+// leave out the sizes of large values.
 //
 // Owned by the engine. Any thread may read and add. The counts are stored only now and then, so that a write costs no
 // further row. A crash therefore loses the last changes, and the counts remain estimates.

@@ -1,5 +1,5 @@
 // Cuts a node off just after it has minted a chosen value. A fault at a random time seldom falls between a write's
-// lease and its merges, so only this shows what becomes of a conditional write whose version nobody else has.
+// lease and its merges. The trap makes such cases: conditional writes whose version no other node has.
 //
 // It takes the network's filter, which the end of all faults removes. Runs on no loop.
 
