@@ -151,9 +151,7 @@ int Sequencer::FirstPending(PartitionId from) const { return parts_->settler.Fir
 
 bool Sequencer::DrainEntries(PartitionId partition, Era era) { return parts_->settler.Drain(partition, era); }
 
-void Sequencer::OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
-  parts_->core.publish = std::move(publish);
-}
+void Sequencer::SendMessagesTo(MessageOutlet outlet) { parts_->core.outlet = std::move(outlet); }
 
 void Sequencer::CountSubscribersWith(std::function<SubscriberCountsPtr()> latest) {
   parts_->core.subscribers = std::move(latest);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/model/messages/command_message.h"
+#include "core/model/messages/message_run.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/local_sequencer.h"
@@ -55,8 +56,9 @@ class Sequencer final : public LocalSequencer {
   // Stops serving the partition's typed keys from memory, because this replica may lack records that a majority has.
   // The next command begins a new term, which reads the records from the majority (T2).
   void EndTenure(PartitionId partition);
-  // Registers `publish`, which gets key events and the messages of scripts once their changes are replicated.
-  void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish);
+  // Registers `outlet`, which gets key events and the messages of scripts and transactions once their changes are
+  // replicated.
+  void SendMessagesTo(MessageOutlet outlet);
   // Registers `latest`, which returns the cluster's subscriptions for PUBLISH and PUBSUB in scripts.
   void CountSubscribersWith(std::function<SubscriberCountsPtr()> latest);
   // Prepares for shutdown: ends the waits for locks, and begins no further attempt.

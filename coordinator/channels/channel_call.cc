@@ -12,19 +12,6 @@ constexpr uint8_t kChannelsVersion = 1;
 
 }  // namespace
 
-template <>
-struct FieldCodec<ChannelMessagePtr> {
-  static void Write(const ChannelMessagePtr& message, ByteWriter* out) {
-    WriteFields(out, message->channel, message->payload, message->sharded, message->database + 1);
-  }
-  static void Read(ByteReader* in, ChannelMessagePtr& shared) {
-    auto message = std::make_shared<ChannelMessage>();
-    ReadFields(in, message->channel, message->payload, message->sharded);
-    message->database = static_cast<int>(in->VarintUpTo(kRedisDatabases)) - 1;
-    shared = std::move(message);
-  }
-};
-
 ControlRequest ChannelCall::Encode() const { return {ControlKind::kChannels, EncodeMessage(kChannelsVersion, *this)}; }
 
 absl::StatusOr<ChannelCall> ChannelCall::Decode(std::string_view bytes) {
@@ -37,6 +24,13 @@ absl::StatusOr<ChannelAnswer> ChannelAnswer::Decode(const absl::StatusOr<PeerRep
   if (!reply.ok()) return reply.status();
   return DecodeMessage<ChannelAnswer>(std::get<ControlReply>(*reply).body, kChannelsVersion,
                                       "an answer about channels");
+}
+
+std::string KeptAnswer::Encode() const { return EncodeMessage(kChannelsVersion, *this); }
+
+absl::StatusOr<KeptAnswer> KeptAnswer::Decode(const absl::StatusOr<PeerReply>& reply) {
+  if (!reply.ok()) return reply.status();
+  return DecodeMessage<KeptAnswer>(std::get<ControlReply>(*reply).body, kChannelsVersion, "a replica's kept messages");
 }
 
 }  // namespace henge

@@ -12,18 +12,11 @@
 #include "absl/status/statusor.h"
 #include "core/base/fields.h"
 #include "core/model/messages/command_message.h"
+#include "core/model/messages/message_run.h"
 #include "core/model/messages/messages.h"
 #include "redis/subscriber_counts.h"
 
 namespace henge {
-
-// All queues and subscribers of a node share one copy of a message.
-using ChannelMessagePtr = std::shared_ptr<const ChannelMessage>;
-
-// Returns the memory that `message` takes in a queue.
-inline size_t QueuedBytes(const ChannelMessage& message) {
-  return sizeof(message) + message.channel.size() + message.payload.size();
-}
 
 // A member's subscriber counts that have changed since its call with sequence number `base`. If `base` is 0, `counts`
 // starts afresh and replaces all earlier counts.
@@ -32,6 +25,51 @@ struct SubscriberNews {
   std::vector<ChannelCount> counts = {};
 
   static auto Fields(auto& m) { return std::tie(m.base, m.counts); }
+};
+
+// Identifies a message, and says how old it is.
+struct MessageStamp {
+  uint64_t stream = 0;  // As in MessageRun. If it is 0, the message has no number.
+  uint64_t number = 0;
+  uint32_t age_ms = 0;
+
+  static auto Fields(auto& m) { return std::tie(m.stream, m.number, m.age_ms); }
+};
+
+// Names the messages of a stream up to and including `number`.
+struct StreamMark {
+  PartitionId partition = {};
+  uint64_t stream = 0;
+  uint64_t number = 0;
+
+  static auto Fields(auto& m) { return std::tie(m.partition, m.stream, m.number); }
+};
+
+// Asks a replica for the messages that it keeps for a partition.
+struct KeptQuestion {
+  PartitionId partition = {};
+  std::vector<StreamMark> skipped = {};  // The messages that the answer leaves out, because earlier answers had them.
+
+  static auto Fields(auto& m) { return std::tie(m.partition, m.skipped); }
+};
+
+struct KeptAnswer {
+  struct AgedRun {
+    MessageRun run;
+    uint32_t age_ms = 0;
+
+    static auto Fields(auto& m) { return std::tie(m.run, m.age_ms); }
+  };
+
+  // False if the replica's process is so young that an earlier one may have kept messages that are still wanted.
+  bool remembers = false;
+  bool has_more = false;
+  std::vector<AgedRun> runs = {};
+  std::vector<StreamMark> delivered = {};  // How far the streams that the question names are known to be delivered.
+
+  std::string Encode() const;
+  static absl::StatusOr<KeptAnswer> Decode(const absl::StatusOr<PeerReply>& reply);
+  static auto Fields(auto& m) { return std::tie(m.remembers, m.has_more, m.runs, m.delivered); }
 };
 
 struct ChannelCall {
@@ -71,6 +109,10 @@ struct ChannelCall {
     kResetSlowLog = 18,
     kConfigure = 19,  // Applies the settings and values in `names`.
     kMonitor = 20,    // Returns the commands that have run since the client's last call.
+    // All operations below need kLevelOfKeptMessages.
+    kPublishStamped = 21,  // Acts like kPublish, with one of `stamps` for each message.
+    kDelivered = 22,       // Says that the messages up to `marks` are delivered, and that the sender works on the rest.
+    kFetchKept = 23,       // Asks `kept`. The answer is a KeptAnswer.
   };
 
   Op op = Op::kPublish;
@@ -82,15 +124,23 @@ struct ChannelCall {
   ChannelKind kind = ChannelKind::kPlain;
   std::vector<std::string> names = {};
   SubscriberNews news = {};
+  std::vector<MessageStamp> stamps = {};
+  std::vector<StreamMark> marks = {};
+  KeptQuestion kept = {};
 
   ControlRequest Encode() const;
   static absl::StatusOr<ChannelCall> Decode(std::string_view bytes);
   static auto Fields(auto& m) {
-    return field::List(field::Between(m.op, Op::kPublish, Op::kMonitor), field::Fixed(m.session), m.sequence,
+    return field::List(field::Between(m.op, Op::kPublish, Op::kFetchKept), field::Fixed(m.session), m.sequence,
                        m.messages, field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names,
-                       field::OnlyIf(m.op, Op::kSubscribers, m.news));
+                       field::OnlyIf(m.op, Op::kSubscribers, m.news),
+                       field::OnlyIf(m.op, Op::kPublishStamped, m.stamps), field::OnlyIf(m.op, Op::kDelivered, m.marks),
+                       field::OnlyIf(m.op, Op::kFetchKept, m.kept));
   }
-  bool IsWellFormed() const { return op != Op::kList || names.size() == 1; }
+  bool IsWellFormed() const {
+    if (op == Op::kPublishStamped) return stamps.size() == messages.size();
+    return op != Op::kList || names.size() == 1;
+  }
 };
 
 struct ChannelAnswer {

@@ -1,12 +1,21 @@
 #include "coordinator/channels/channel_hub.h"
 
 #include <algorithm>
+#include <chrono>
+#include <utility>
 
 #include "coordinator/channels/answer_round.h"
 #include "core/base/check.h"
 #include "redis/sessions/reserved_channels.h"
 
 namespace henge {
+namespace {
+
+// The value of kQuietTime in the members of release 0.6 and earlier.
+constexpr Duration kQuietTimeOfEarlierReleases = std::chrono::seconds(1);
+constexpr Duration kResubscribeTime = std::chrono::seconds(1);
+
+}  // namespace
 
 ChannelHub::ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring, std::function<bool(MemberId)> is_dead,
                        size_t subscription_bytes_max)
@@ -14,29 +23,48 @@ ChannelHub::ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring
       env_(environment),
       is_dead_(std::move(is_dead)),
       started_at_(env_.clock.Now()),
+      relay_(self_, env_,
+             [this](const KeptRun& kept, Closure delivered) {
+               auto done = [then = std::move(delivered)](const std::vector<int64_t>&) mutable { then(); };
+               Broadcast(kept, std::make_shared<Publication>(Publication{{}, std::move(done), /*of_client=*/false}));
+             }),
       directory_(self_, env_, subscription_bytes_max) {
   UpdateRing(std::move(ring));
 }
 
 void ChannelHub::UpdateRing(RingPtr ring) {
   const ClusterState& state = ring->state();
+  relay_.UpdateRing(ring);
+  stamps_messages_ = state.level >= kLevelOfKeptMessages;
+  for (const auto& [member, peer] : peers_) {
+    if (peer.link != nullptr && state.FindMember(member) == nullptr) peer.link->Close();
+  }
   std::erase_if(peers_, [&state](const auto& peer) { return state.FindMember(peer.first) == nullptr; });
   directory_.UpdateMembers(state);
   questions_.UpdateMembers(state);
   if (state.level < kLevelOfTerms) return;
   for (const Member& member : state.members) {
     // Before a restart, this node may have told the member that it has no subscribers. The member then forwards no
-    // messages for kQuietTime, so assume that this period began when this process started.
-    if (member.id != self_) peers_.try_emplace(member.id, Peer{nullptr, started_at_ + kQuietTime});
+    // messages for a while, so assume that this period began when this process started.
+    if (member.id != self_) peers_.try_emplace(member.id, Peer{nullptr, started_at_ + QuietTimeOfPeers()});
   }
 }
+
+Duration ChannelHub::QuietTimeOfPeers() const { return stamps_messages_ ? kQuietTime : kQuietTimeOfEarlierReleases; }
 
 void ChannelHub::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn reply) {
   const absl::StatusOr<ChannelCall> call = ChannelCall::Decode(body);
   if (!call.ok()) return reply(call.status());
   const auto peer = peers_.find(from);
   if (peer == peers_.end()) return reply(absl::UnavailableError("this node has an older cluster state: try again"));
-  if (call->op == ChannelCall::Op::kPublish) return reply(Receive(peer->second, *call).Encode());
+  if (call->op == ChannelCall::Op::kPublish || call->op == ChannelCall::Op::kPublishStamped) {
+    return reply(Receive(peer->second, *call).Encode());
+  }
+  if (call->op == ChannelCall::Op::kFetchKept) return reply(relay_.Answer(call->kept).Encode());
+  if (call->op == ChannelCall::Op::kDelivered) {
+    relay_.OnDelivered(call->marks);
+    return reply(ChannelAnswer().Encode());
+  }
   if (call->op == ChannelCall::Op::kSubscribers) {
     if (absl::Status taken = directory_.Receive(from, *call); !taken.ok()) return reply(std::move(taken));
     return reply(ChannelAnswer().Encode());
@@ -49,22 +77,41 @@ void ChannelHub::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn r
   reply(Answer(*call).Encode());
 }
 
+bool ChannelHub::Peer::TakeBatch(const ChannelCall& call) {
+  auto& [recent, former] = last_batches;
+  if (call.session != recent.session) std::swap(recent, former);
+  if (call.session == recent.session && call.sequence <= recent.sequence) return false;
+  recent = {call.session, call.sequence};
+  return true;
+}
+
 ChannelAnswer ChannelHub::Receive(Peer& peer, const ChannelCall& call) {
-  if (call.session == peer.session && call.sequence <= peer.sequence) return {};
-  peer.session = call.session;
-  peer.sequence = call.sequence;
-  if (table_.empty()) {
-    peer.spares_until = env_.clock.Now() + kQuietTime;
+  if (!peer.TakeBatch(call)) return {};
+  const MonotonicTime now = env_.clock.Now();
+  if (table_.empty() && now >= expects_subscriber_until_) {
+    peer.spares_until = now + QuietTimeOfPeers();
     return {.quiet = true};
   }
   ChannelAnswer answer;
-  for (const ChannelMessagePtr& message : call.messages) {
+  for (size_t i = 0; i < call.messages.size(); ++i) {
+    const ChannelMessagePtr& message = call.messages[i];
     // A member of release 0.5 forwards whatever its clients publish, even on reserved channels. Key events are the only
     // messages on such channels that a node itself sends to its peers.
     const bool is_forged = message->database < 0 && IsReservedChannel(message->channel);
-    answer.counts.push_back(is_forged ? 0 : Deliver(message));
+    const bool is_news = call.stamps.empty() || IsNews(call.stamps[i]);
+    answer.counts.push_back(is_news && !is_forged ? Deliver(message) : 0);
   }
   return answer;
+}
+
+// A message's age leaves out its time on the wire. So a message never seems older than it is.
+bool ChannelHub::IsNews(const MessageStamp& stamp) {
+  const MonotonicTime now = env_.clock.Now();
+  if (stamp.stream != 0) {
+    if (seen_.Has(stamp.stream, stamp.number)) return false;
+    seen_.Add(stamp.stream, stamp.number, stamp.number, now);
+  }
+  return now - std::chrono::milliseconds(stamp.age_ms) >= listens_since_;
 }
 
 uint32_t ChannelHub::Deliver(const ChannelMessagePtr& message) {
@@ -76,31 +123,49 @@ uint32_t ChannelHub::Deliver(const ChannelMessagePtr& message) {
 
 void ChannelHub::Publish(std::vector<ChannelMessage> messages, Publication::Done done) {
   figures_.published += messages.size();
-  std::vector<ChannelMessagePtr> shared;
-  std::vector<int64_t> receivers;
-  for (ChannelMessage& message : messages) {
-    shared.push_back(std::make_shared<const ChannelMessage>(std::move(message)));
-    receivers.push_back(Deliver(shared.back()));
+  Broadcast({MessageRun::Unnumbered(std::move(messages)), env_.clock.Now()},
+            std::make_shared<Publication>(Publication{{}, std::move(done)}));
+}
+
+void ChannelHub::PublishCommitted(MessageRun run) {
+  figures_.published += run.messages.size();
+  if (run.stream != 0) return relay_.Publish(std::move(run));
+  Broadcast({std::move(run), env_.clock.Now()}, nullptr);
+}
+
+void ChannelHub::Broadcast(const KeptRun& kept, const PublicationPtr& publication) {
+  const MessageRun& run = kept.run;
+  const auto age_ms = static_cast<uint32_t>((env_.clock.Now() - kept.born) / std::chrono::milliseconds(1));
+  for (size_t i = 0; i < run.messages.size(); ++i) {
+    const uint32_t receivers = IsNews({run.stream, run.first + i, age_ms}) ? Deliver(run.messages[i]) : 0;
+    if (publication != nullptr) publication->receivers.push_back(receivers);
   }
-  const auto publication =
-      done ? std::make_shared<Publication>(Publication{std::move(receivers), std::move(done)}) : nullptr;
   for (auto& [member, peer] : peers_) {
-    if (peer.link == nullptr) peer.link = std::make_shared<ChannelLink>(env_, member, figures_.dropped);
-    peer.link->Send(shared, publication);
+    if (peer.link == nullptr) {
+      const ChannelLinkParts parts{env_, directory_, figures_.dropped, full_links_, stamps_messages_};
+      peer.link = std::make_shared<ChannelLink>(parts, member);
+    }
+    peer.link->Send(run, kept.born, publication);
   }
   if (publication != nullptr) publication->Release();
 }
 
-void ChannelHub::Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
-                           std::vector<std::string> names, Done<absl::StatusOr<SubscriptionSteps>> done) {
+absl::StatusOr<SubscriptionSteps> ChannelHub::Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
+                                                        std::vector<std::string> names) {
   const bool is_first = table_.empty();
   absl::StatusOr<SubscriptionSteps> steps = table_.Add(subscriber, kind, std::move(names), directory_.bytes_left());
-  if (!steps.ok()) return done(std::move(steps));
+  if (!steps.ok()) return steps;
   NoteChanged(kind, *steps);
-  if (is_first) WakePeers();
-  Closure confirm = [done = std::move(done), steps = std::move(steps)]() mutable { done(std::move(steps)); };
-  if (waking_ == 0) return directory_.AwaitKnown(std::move(confirm));
-  confirmations_.push_back(std::move(confirm));
+  if (is_first) {
+    listens_since_ = env_.clock.Now();
+    WakePeers();
+  }
+  return steps;
+}
+
+void ChannelHub::AwaitKnown(Closure then) {
+  if (waking_ == 0) return directory_.AwaitKnown(std::move(then));
+  confirmations_.push_back(std::move(then));
 }
 
 void ChannelHub::WakePeers() {
@@ -123,6 +188,7 @@ void ChannelHub::OnAwake() {
 }
 
 SubscriptionSteps ChannelHub::Unsubscribe(uint64_t subscriber, ChannelKind kind, std::vector<std::string> names) {
+  if (!table_.empty()) expects_subscriber_until_ = env_.clock.Now() + kResubscribeTime;
   SubscriptionSteps steps = table_.Remove(subscriber, kind, std::move(names));
   NoteChanged(kind, steps);
   return steps;

@@ -3,11 +3,13 @@
 // A message goes to each member that may have subscribers. A member without subscribers answers "quiet", and the sender
 // then skips that member for kQuietTime. If the member gains a subscriber sooner, it tells the senders to resume before
 // it confirms the subscription. If a sender is unreachable, the member waits until kQuietTime has passed. Delivery
-// therefore needs no durable state about other members.
+// therefore needs no durable state about other members. docs/internals/design/0086-messages.md has the whole protocol.
 //
 // Owned by the node; control loop only. A callback may run inside the call, and must not call the hub.
 #pragma once
 
+#include <array>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -18,6 +20,7 @@
 #include <vector>
 
 #include "coordinator/channels/channel_link.h"
+#include "coordinator/channels/message_relay.h"
 #include "coordinator/channels/port_questions.h"
 #include "coordinator/channels/subscriber_directory.h"
 #include "coordinator/channels/subscriber_table.h"
@@ -79,15 +82,23 @@ class ChannelHub : public ControlService {
   const ChannelFigures& figures() const { return figures_; }
   SubscriberDirectory& directory() { return directory_; }
   PortQuestions& questions() { return questions_; }
+  MessageRelay& relay() { return relay_; }
+  // Returns false while publishers must wait for a member. Any thread may call it.
+  bool has_room() const { return full_links_.load(std::memory_order_relaxed) == 0; }
 
-  // Adds subscriptions to `names`. Once `done` has run, the subscriber gets every message published on a reachable
-  // member. It may get messages earlier.
-  void Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind, std::vector<std::string> names,
-                 Done<absl::StatusOr<SubscriptionSteps>> done);
+  // Adds subscriptions to `names`. They get messages at once, but only AwaitKnown() tells from when they miss none.
+  absl::StatusOr<SubscriptionSteps> Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
+                                              std::vector<std::string> names);
+  // Runs `then` once all members send their messages to the present subscribers, and all but the slow ones count them.
+  // The closures run in the order of the calls.
+  void AwaitKnown(Closure then);
   // Ends the subscriptions to `names`, or all subscriptions of `kind` if `names` is empty.
   SubscriptionSteps Unsubscribe(uint64_t subscriber, ChannelKind kind, std::vector<std::string> names);
   void Forget(uint64_t subscriber);
-  void Publish(std::vector<ChannelMessage> messages, Publication::Done done = nullptr);
+  // Publishes a client's messages. `done` runs once all but the slow members have them, and there is room for more.
+  void Publish(std::vector<ChannelMessage> messages, Publication::Done done);
+  // Publishes the messages of a sequencer of this node.
+  void PublishCommitted(MessageRun run);
 
   // Delivers `message` only to the subscribers of this node.
   void PublishHere(ChannelMessage message) { Deliver(std::make_shared<const ChannelMessage>(std::move(message))); }
@@ -123,12 +134,25 @@ class ChannelHub : public ControlService {
     std::shared_ptr<ChannelLink> link;  // Null until the first message is published.
     // Until this time the peer may send no messages, because this node has told the peer that it has no subscribers.
     MonotonicTime spares_until{};
-    // These two fields identify the last batch of messages received from the peer.
-    uint64_t session = 0;
-    uint64_t sequence = 0;
+    // The last batch received from each of the peer's last two processes, the more recent arrival first. A batch of a
+    // process that has ended may come late.
+    struct LastBatch {
+      uint64_t session = 0;
+      uint64_t sequence = 0;
+    };
+    std::array<LastBatch, 2> last_batches = {};
+
+    // Returns false if the batch has come before, or if a later one has overtaken it.
+    bool TakeBatch(const ChannelCall& call);
   };
 
+  // Delivers the run to the subscribers of this node, and queues it for all other members.
+  void Broadcast(const KeptRun& kept, const PublicationPtr& publication);
   ChannelAnswer Receive(Peer& peer, const ChannelCall& call);
+  // Returns true, and remembers the message, unless it has come before or is older than this node's subscribers.
+  bool IsNews(const MessageStamp& stamp);
+  // Returns the longest time for which any member skips this node after the answer "quiet".
+  Duration QuietTimeOfPeers() const;
   uint32_t Deliver(const ChannelMessagePtr& message);
   void WakePeers();
   void OnAwake();
@@ -143,7 +167,14 @@ class ChannelHub : public ControlService {
   const std::function<bool(MemberId)> is_dead_;
   const MonotonicTime started_at_;
   std::map<MemberId, Peer> peers_;  // The other members. Empty while the cluster version is too old for pub/sub.
+  bool stamps_messages_ = false;    // True from kLevelOfKeptMessages on.
+  std::atomic<int> full_links_ = 0;
   SubscriberTable table_;
+  MonotonicTime listens_since_;  // When the table has last ceased to be empty.
+  // Until this time the node doesn't answer "quiet". A client often subscribes again just after it has unsubscribed.
+  MonotonicTime expects_subscriber_until_;
+  MessageNumbers seen_;
+  MessageRelay relay_;
   SubscriberDirectory directory_;
   PortQuestions questions_{self_, env_, is_dead_};
   // The number of peers that are being told to resume sending, because this node has a subscriber again.

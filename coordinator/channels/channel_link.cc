@@ -1,34 +1,61 @@
 #include "coordinator/channels/channel_link.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "coordinator/channels/message_numbers.h"
 #include "core/base/check.h"
-#include "core/model/messages/expired_events.h"
 
 namespace henge {
 namespace {
 
+using std::chrono::milliseconds;
+
 constexpr size_t kChannelBatchBytes = size_t{1} << 20;
-// Timeout of one batch of messages. It is longer than the kChannelTimeout that publishers wait, so that a short pause
-// of the receiving member loses no message.
-constexpr Duration kChannelBatchTime = std::chrono::seconds(5);
-// After this many consecutive timeouts the member counts as failed rather than slow, and batches are not retried.
-constexpr int kChannelTimeoutsMax = 24;
+// The timeout of a batch doubles this often, so that a large message gets through a slow link in the end.
+constexpr int kBatchTimeDoublingsMax = 3;
+// A member also seems to have failed if its connection is broken for this long.
+constexpr Duration kReconnectTime = milliseconds(500);
+constexpr Duration kRetryPause = milliseconds(20);
+constexpr Duration kRetryPauseOfFailedMember = milliseconds(200);
 
 }  // namespace
 
-void ChannelLink::Send(const std::vector<ChannelMessagePtr>& messages,
-                       const std::shared_ptr<Publication>& publication) {
-  if (env_.clock.Now() < quiet_until_) return;
-  const bool awaited = publication != nullptr && !silent_;
-  for (size_t i = 0; i < messages.size(); ++i) {
-    if (!awaited && bytes_ >= kChannelQueueBytesMax) {
-      ++dropped_;
+bool ChannelLink::Awaits(const Publication& publication) const {
+  return publication.of_client ? health_ == Health::kAnswers : health_ != Health::kGone;
+}
+
+// The directory may be out of date, so a message for which it knows no subscriber is sent as well. But no publisher
+// waits for room for such a message: a slow member must not hold up the channels that nobody hears there.
+void ChannelLink::Send(const MessageRun& run, MonotonicTime born, const PublicationPtr& publication) {
+  HENGE_CHECK(!is_closed_);
+  if (env.clock.Now() < quiet_until_) return;
+  const bool is_awaited = publication != nullptr && Awaits(*publication);
+  const bool of_client = publication != nullptr && publication->of_client;
+  bool has_heard = false;
+  for (size_t i = 0; i < run.messages.size(); ++i) {
+    const ChannelMessage& message = *run.messages[i];
+    const bool is_heard = bytes_ >= kChannelBatchBytes && directory.MayHear(member_, message);
+    const size_t bytes_of_kind = is_heard ? heard_bytes_ : bytes_ - heard_bytes_;
+    const bool may_exceed = is_heard ? health_ < Health::kFailed : is_awaited && of_client;
+    if (bytes_of_kind >= kChannelQueueBytesMax && !may_exceed) {
+      if (is_heard || health_ >= Health::kFailed) ++dropped;
       continue;
     }
-    if (awaited) ++publication->holds;
-    queue_.push_back({messages[i], awaited ? publication : nullptr, i});
-    bytes_ += QueuedBytes(*messages[i]);
+    if (is_awaited) ++publication->holds;
+    if (of_client && !is_awaited && health_ == Health::kLate) {
+      publication->receivers[i] += directory.ReceiversAt(member_, message);
+    }
+    queue_.push_back({run.messages[i], run.stream, run.stream == 0 ? 0 : run.first + i, born,
+                      is_awaited ? publication : nullptr, i, is_heard});
+    bytes_ += QueuedBytes(message);
+    if (is_heard) heard_bytes_ += QueuedBytes(message);
+    has_heard = has_heard || is_heard;
+  }
+  UpdateRoom();
+  if (of_client && has_heard && is_full_) {
+    ++publication->holds;
+    awaiting_room_.push_back(publication);
   }
   SendBatch();
 }
@@ -38,63 +65,116 @@ void ChannelLink::Wake() {
   woken_ = true;
 }
 
+void ChannelLink::Close() {
+  is_closed_ = true;
+  in_flight_ = 0;
+  Pop(queue_.size(), {});
+}
+
 void ChannelLink::SendBatch() {
   if (in_flight_ > 0 || queue_.empty()) return;
   ++sequence_;
   for (size_t bytes = 0; in_flight_ < queue_.size() && bytes < kChannelBatchBytes; ++in_flight_) {
     bytes += QueuedBytes(*queue_[in_flight_].message);
   }
+  woken_ = false;
+  if (health_ == Health::kAnswers) unanswered_since_ = env.clock.Now();
   Transmit();
 }
 
-// Returns true if the batch has timed out and holds an `expired` event. A retry is safe, because the member recognizes
-// a repeated batch by its sequence number.
-bool ChannelLink::MustRepeat() const {
-  if (!silent_ || timeouts_ >= kChannelTimeoutsMax) return false;
-  for (size_t i = 0; i < in_flight_; ++i) {
-    if (IsExpiredEvent(*queue_[i].message)) return true;
-  }
-  return false;
-}
-
+// A retry is safe, because the member recognises a repeated batch by its sequence number.
 void ChannelLink::Transmit() {
+  if (is_closed_) return;
   HENGE_CHECK(in_flight_ > 0 && in_flight_ <= queue_.size());
+  const MonotonicTime now = env.clock.Now();
   ChannelCall call{.session = session_, .sequence = sequence_};
-  for (size_t i = 0; i < in_flight_; ++i) call.messages.push_back(queue_[i].message);
-  woken_ = false;
-  const MonotonicTime now = env_.clock.Now();
-  const TimerId timeout =
-      env_.executor.RunAt(now + kChannelTimeout, [self = shared_from_this()] { self->ReleasePublishers(); });
-  env_.transport.Call(member_, call.Encode(), now + kChannelBatchTime,
-                      [self = shared_from_this(), timeout, now](const absl::StatusOr<PeerReply>& reply) {
-                        self->env_.executor.Cancel(timeout);
-                        self->OnAnswer(ChannelAnswer::Decode(reply), now);
-                      });
+  size_t bytes = 0;
+  for (size_t i = 0; i < in_flight_; ++i) {
+    const Queued& queued = queue_[i];
+    const auto age_ms = static_cast<uint32_t>(std::min(now - queued.born, kMessageLife) / milliseconds(1));
+    call.messages.push_back(queued.message);
+    call.stamps.push_back({queued.stream, queued.number, age_ms});
+    // A numbered message proves that all members know stamps, even if this node's cluster state is behind.
+    if (stamps_messages || queued.stream != 0) call.op = ChannelCall::Op::kPublishStamped;
+    bytes += QueuedBytes(*queued.message);
+  }
+  const Duration timeout = (kChannelBatchTime + std::chrono::seconds(bytes >> 20)) *
+                           (int64_t{1} << std::min(timeouts_, kBatchTimeDoublingsMax));
+  const TimerId late =
+      env.executor.RunAt(now + wait_.For(bytes), [self = shared_from_this()] { self->Degrade(Health::kLate); });
+  env.transport.Call(member_, call.Encode(), now + timeout,
+                     [self = shared_from_this(), late, now](const absl::StatusOr<PeerReply>& reply) {
+                       self->env.executor.Cancel(late);
+                       self->OnAnswer(ChannelAnswer::Decode(reply), now);
+                     });
 }
 
 void ChannelLink::OnAnswer(const absl::StatusOr<ChannelAnswer>& answer, MonotonicTime sent_at) {
-  silent_ = absl::IsDeadlineExceeded(answer.status());
-  timeouts_ = silent_ ? timeouts_ + 1 : 0;
-  if (MustRepeat()) return Transmit();
-  if (!answer.ok()) dropped_ += in_flight_;
-  if (answer.ok() && answer->quiet && !woken_) quiet_until_ = sent_at + kQuietTime;
-  for (size_t i = 0; i < in_flight_; ++i) {
-    const Queued sent = std::move(queue_.front());
-    queue_.pop_front();
-    bytes_ -= QueuedBytes(*sent.message);
-    if (sent.publication == nullptr) continue;
-    if (answer.ok() && i < answer->counts.size()) sent.publication->receivers[sent.index] += answer->counts[i];
-    sent.publication->Release();
-  }
-  in_flight_ = 0;
+  if (is_closed_) return;
+  if (!answer.ok()) return OnFailure(answer.status());
+  wait_.NoteAnswer(env.clock.Now() - sent_at);
+  timeouts_ = 0;
+  health_ = Health::kAnswers;
+  if (answer->quiet && !woken_) quiet_until_ = sent_at + kQuietTime;
+  Pop(std::exchange(in_flight_, 0), answer->counts);
   SendBatch();
 }
 
-void ChannelLink::ReleasePublishers() {
-  silent_ = true;
-  for (Queued& queued : queue_) {
-    if (queued.publication != nullptr) std::exchange(queued.publication, nullptr)->Release();
+void ChannelLink::OnFailure(const absl::Status& why) {
+  const MonotonicTime now = env.clock.Now();
+  const bool has_timed_out = absl::IsDeadlineExceeded(why);
+  timeouts_ = has_timed_out ? timeouts_ + 1 : 0;
+  // Without stamps, a member that has restarted would hand old messages to its new subscribers. So a broken connection
+  // then costs the batch.
+  const bool gives_up = !stamps_messages && !has_timed_out;
+  size_t lost = gives_up ? in_flight_ : 0;
+  while (lost < queue_.size() && queue_[lost].born + kMessageLife <= now) ++lost;
+  if (lost > 0) {
+    // The member may have the batch, so the rest of it must not be sent again under a new sequence number.
+    lost = std::max(lost, std::exchange(in_flight_, 0));
+    dropped += lost;
+    Pop(lost, {});
+    return SendBatch();
   }
+  const Duration silence = now - unanswered_since_;
+  Degrade(has_timed_out || silence >= kReconnectTime ? Health::kFailed : Health::kLate);
+  if (silence >= kMemberGoneTime) Degrade(Health::kGone);
+  const Duration pause = health_ >= Health::kFailed ? kRetryPauseOfFailedMember : kRetryPause;
+  env.executor.RunAt(now + pause, [self = shared_from_this()] { self->Transmit(); });
+}
+
+void ChannelLink::Pop(size_t count, const std::vector<uint32_t>& receivers) {
+  for (size_t i = 0; i < count; ++i) {
+    const Queued sent = std::move(queue_.front());
+    queue_.pop_front();
+    bytes_ -= QueuedBytes(*sent.message);
+    if (sent.is_heard) heard_bytes_ -= QueuedBytes(*sent.message);
+    if (sent.publication == nullptr) continue;
+    if (i < receivers.size()) sent.publication->receivers[sent.index] += receivers[i];
+    sent.publication->Release();
+  }
+  UpdateRoom();
+}
+
+void ChannelLink::Degrade(Health health) {
+  if (health <= health_) return;
+  health_ = health;
+  for (Queued& queued : queue_) {
+    if (queued.publication == nullptr || Awaits(*queued.publication)) continue;
+    const PublicationPtr publication = std::exchange(queued.publication, nullptr);
+    if (publication->of_client) publication->receivers[queued.index] += directory.ReceiversAt(member_, *queued.message);
+    publication->Release();
+  }
+  UpdateRoom();
+}
+
+// Clients are released only once half of the queue is free. The jobs of sequencers, which poll for room, thus get their
+// turn as well.
+void ChannelLink::UpdateRoom() {
+  const bool is_full = heard_bytes_ >= kChannelQueueBytesMax && health_ < Health::kFailed;
+  if (std::exchange(is_full_, is_full) != is_full) full_links += is_full ? 1 : -1;
+  if (heard_bytes_ >= kChannelQueueBytesMax / 2 && health_ < Health::kFailed) return;
+  for (const PublicationPtr& publication : std::exchange(awaiting_room_, {})) publication->Release();
 }
 
 }  // namespace henge

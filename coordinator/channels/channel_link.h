@@ -1,8 +1,13 @@
-// ChannelLink sends this node's published messages to one other member: in order, at most once, one batch at a time.
+// ChannelLink sends this node's published messages to one other member: in order, one batch at a time, and each batch
+// until the member has answered (T67).
+//
+// A client waits only briefly for the member's answer. But once the queue is full, publishers wait for room. Only if
+// the member seems to have failed do they go on, and the messages that the queue can't take are then dropped.
 //
 // The ChannelHub and the call in flight share its ownership; control loop only.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -12,26 +17,33 @@
 
 #include "absl/functional/any_invocable.h"
 #include "coordinator/channels/channel_call.h"
+#include "coordinator/channels/member_wait.h"
+#include "coordinator/channels/subscriber_directory.h"
 #include "core/base/check.h"
 #include "core/base/figures.h"
 #include "core/runtime/environment.h"
 
 namespace henge {
 
-// How long a sender skips a member that has reported no subscribers, unless that member asks it to resume earlier.
-inline constexpr Duration kQuietTime = std::chrono::seconds(1);
-// How long a client waits for a member that doesn't answer.
-inline constexpr Duration kChannelTimeout = std::chrono::seconds(1);
-// Capacity of the queue to one member. A full queue accepts only messages whose publishers wait for the delivery.
+// How long a sender skips a member that has reported no subscribers, unless that member asks it to resume earlier. It
+// is short, because the member's next subscriber has to wait it out if the sender is slow.
+inline constexpr Duration kQuietTime = kMemberWaitMin;
+// Publishers wait while this many bytes are queued for the subscribers of one member.
 inline constexpr size_t kChannelQueueBytesMax = size_t{16} << 20;
+// A member seems to have failed if it doesn't answer a batch within this time, and one more second for each MiB.
+inline constexpr Duration kChannelBatchTime = std::chrono::seconds(5);
+// A member is gone if it has answered no batch for this long.
+inline constexpr Duration kMemberGoneTime = std::chrono::seconds(10);
 
-// Sums the receivers of one publisher's messages over all members. `holds` is a reference count: one for the publisher,
-// and one for each awaited delivery. `done` runs when Release() brings it to 0.
+// Follows some messages to all members, and sums their receivers. `holds` is a reference count: one for the publisher,
+// and one for each thing that it waits for. `done` runs when Release() brings it to 0.
 struct Publication {
   using Done = absl::AnyInvocable<void(std::vector<int64_t> receivers)>;
 
   std::vector<int64_t> receivers;
   Done done;
+  // True if a client waits, which must not take long. Otherwise `done` waits for every member that is not gone.
+  bool of_client = true;
   size_t holds = 1;
 
   void Release() {
@@ -39,48 +51,78 @@ struct Publication {
     if (--holds == 0) done(std::move(receivers));
   }
 };
+using PublicationPtr = std::shared_ptr<Publication>;
 
-class ChannelLink : public std::enable_shared_from_this<ChannelLink> {
+// The parts that all links of a hub share. They outlive the loop.
+struct ChannelLinkParts {
+  ShardEnvironment env;
+  const SubscriberDirectory& directory;
+  Counter& dropped;
+  std::atomic<int>& full_links;  // Counts the links whose publishers must wait for room.
+  const bool& stamps_messages;   // True from kLevelOfKeptMessages on.
+};
+
+class ChannelLink : ChannelLinkParts, public std::enable_shared_from_this<ChannelLink> {
  public:
-  // `dropped` must outlive the loop.
-  ChannelLink(ShardEnvironment environment, MemberId member, Counter& dropped)
-      : env_(environment), member_(member), session_(env_.random.Next64()), dropped_(dropped) {}
+  ChannelLink(const ChannelLinkParts& parts, MemberId member)
+      : ChannelLinkParts(parts), member_(member), session_(env.random.Next64()) {}
 
-  // Queues `messages`, unless the member has recently reported that it has no subscribers. `publication` is null if no
-  // publisher waits for the numbers of receivers.
-  void Send(const std::vector<ChannelMessagePtr>& messages, const std::shared_ptr<Publication>& publication);
+  // Queues the messages of `run`, which were published at `born`, unless the member has recently reported that it has
+  // no subscribers. `publication` is null if nothing waits for them.
+  void Send(const MessageRun& run, MonotonicTime born, const PublicationPtr& publication);
   // Resumes sending, because the member has a subscriber again.
   void Wake();
+  // Drops the queue, because the member has left the cluster.
+  void Close();
 
  private:
+  enum class Health : uint8_t {
+    kAnswers,
+    kLate,    // Clients don't wait for the member's answer, but they do wait for room.
+    kFailed,  // No publisher waits for the member. The replicas still keep its messages.
+    kGone,    // Nothing waits for the member.
+  };
   struct Queued {
     ChannelMessagePtr message;
-    std::shared_ptr<Publication> publication;
-    size_t index;  // The message's position in `publication->receivers`.
+    uint64_t stream;
+    uint64_t number;
+    MonotonicTime born;
+    PublicationPtr publication;
+    size_t index;   // The message's position in `publication->receivers`.
+    bool is_heard;  // True if the message counts in `heard_bytes_`.
   };
 
+  bool Awaits(const Publication& publication) const;
   void SendBatch();
   // Sends the current batch, for the first time or as a retry.
   void Transmit();
-  bool MustRepeat() const;
   void OnAnswer(const absl::StatusOr<ChannelAnswer>& answer, MonotonicTime sent_at);
-  void ReleasePublishers();
+  void OnFailure(const absl::Status& why);
+  // Removes the first `count` messages. `receivers` are the member's counts for them, as far as it has sent any.
+  void Pop(size_t count, const std::vector<uint32_t>& receivers);
+  // Lowers the health, and releases the publications that don't wait for such a member.
+  void Degrade(Health health);
+  void UpdateRoom();
 
-  ShardEnvironment env_;
   const MemberId member_;
   const uint64_t session_;
-  Counter& dropped_;
   uint64_t sequence_ = 0;
   std::deque<Queued> queue_;
   size_t bytes_ = 0;
-  size_t in_flight_ = 0;  // The number of messages in the current batch. They are at the front of `queue_`.
-  int timeouts_ = 0;      // The number of consecutive calls that have timed out.
+  // The part of `bytes_` that has a subscriber at the member. A short queue leaves it uncounted, to save the lookups.
+  size_t heard_bytes_ = 0;
+  size_t in_flight_ = 0;              // The number of messages in the current batch. They are at the front of `queue_`.
+  MonotonicTime unanswered_since_{};  // When the first batch since the member's last answer was sent.
+  int timeouts_ = 0;                  // The number of consecutive calls that have timed out.
+  Health health_ = Health::kAnswers;
+  MemberWait wait_;
+  bool is_full_ = false;  // True while this link counts in `full_links`.
+  std::vector<PublicationPtr> awaiting_room_;
   MonotonicTime quiet_until_{};
-  // True if Wake() was called after the current batch was sent. If the batch's answer reports no subscribers, that
-  // report may be out of date.
+  // True if Wake() was called after the current batch was first sent. If the batch's answer reports no subscribers,
+  // that report may be out of date.
   bool woken_ = false;
-  // True while the member's answer is overdue. Publishers don't wait for the member until it answers again.
-  bool silent_ = false;
+  bool is_closed_ = false;
 };
 
 }  // namespace henge

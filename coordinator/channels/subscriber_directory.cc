@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "coordinator/channels/channel_link.h"
 #include "coordinator/channels/subscriber_table.h"
+#include "redis/glob.h"
 
 namespace henge {
 namespace {
@@ -27,6 +27,24 @@ void SubscriberDirectory::Greet() {
     feed.due = true;
     Send(member, feed);
   }
+}
+
+uint32_t SubscriberDirectory::ReceiversAt(MemberId member, const ChannelMessage& message) const {
+  const auto heard = heard_.find(member);
+  if (heard == heard_.end()) return 0;
+  const Counts& counts = heard->second.counts;
+  const auto named = counts.find({message.sharded ? ChannelKind::kSharded : ChannelKind::kPlain, message.channel});
+  uint32_t receivers = named == counts.end() ? 0 : named->second;
+  if (message.sharded) return receivers;
+  int64_t steps = 0;
+  for (auto pattern = counts.lower_bound({ChannelKind::kPattern, ""});
+       pattern != counts.end() && pattern->first.first == ChannelKind::kPattern && steps <= kChannelMatchStepsMax;
+       ++pattern) {
+    Glob glob(pattern->first.second);
+    if (glob.Matches(message.channel)) receivers += pattern->second;
+    steps += glob.steps();
+  }
+  return receivers;
 }
 
 void SubscriberDirectory::SetOwn(std::vector<ChannelCount> counts) {
@@ -53,7 +71,7 @@ void SubscriberDirectory::AwaitKnown(Closure then) {
 void SubscriberDirectory::ReleaseWaiters() {
   uint64_t known = version_;
   for (const auto& [member, feed] : feeds_) {
-    if (!feed.failing) known = std::min(known, feed.known_version);
+    if (!feed.failing && !feed.is_late) known = std::min(known, feed.known_version);
   }
   while (!waiters_.empty() && waiters_.front().first <= known) {
     Closure then = std::move(waiters_.front().second);
@@ -81,16 +99,28 @@ void SubscriberDirectory::Send(MemberId member, Feed& feed) {
   TickLater();
   // Nobody waits for a member whose last call failed, so the retry gets a timeout long enough for a slow link.
   const Duration timeout = feed.failing ? kDirectorySilentTicksMax * kDirectoryTick : kChannelTimeout;
-  env_.transport.Call(member, feed.call->Encode(), env_.clock.Now() + timeout,
-                      [this, member](const absl::StatusOr<PeerReply>& reply) { OnAnswer(member, reply.status()); });
+  const MonotonicTime now = env_.clock.Now();
+  const TimerId late = env_.executor.RunAt(now + feed.wait.For(0), [this, member] { OnLate(member); });
+  env_.transport.Call(member, feed.call->Encode(), now + timeout,
+                      [this, member, late, now](const absl::StatusOr<PeerReply>& reply) {
+                        env_.executor.Cancel(late);
+                        OnAnswer(member, reply.status(), now);
+                      });
 }
 
-void SubscriberDirectory::OnAnswer(MemberId member, const absl::Status& status) {
+void SubscriberDirectory::OnLate(MemberId member) {
+  if (const auto feed = feeds_.find(member); feed != feeds_.end()) feed->second.is_late = true;
+  ReleaseWaiters();
+}
+
+void SubscriberDirectory::OnAnswer(MemberId member, const absl::Status& status, MonotonicTime sent_at) {
   const auto at = feeds_.find(member);
   if (at == feeds_.end()) return;
   Feed& feed = at->second;
   feed.in_flight = false;
+  feed.is_late = false;
   feed.failing = !status.ok();
+  if (status.ok()) feed.wait.NoteAnswer(env_.clock.Now() - sent_at);
   if (status.ok() && feed.call.has_value()) {
     feed.base = feed.call->sequence;
     feed.known_version = feed.sent_version;

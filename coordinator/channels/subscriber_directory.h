@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "coordinator/channels/channel_call.h"
+#include "coordinator/channels/member_wait.h"
 #include "core/model/ring/ring.h"
 #include "core/runtime/environment.h"
 
@@ -48,8 +49,16 @@ class SubscriberDirectory {
   // Returns the latest snapshot of the cluster's counts. Any thread may call it.
   SubscriberCountsPtr latest() const { return latest_.load(std::memory_order_acquire); }
 
+  // Returns how many subscribers of `member` would get `message`, as far as this node has heard.
+  uint32_t ReceiversAt(MemberId member, const ChannelMessage& message) const;
+  // Returns false if `member` has told of no subscriber for `message`. Below kLevelOfSharedClients it can't tell.
+  bool MayHear(MemberId member, const ChannelMessage& message) const {
+    return feeds_.empty() || ReceiversAt(member, message) > 0;
+  }
+
   void SetOwn(std::vector<ChannelCount> counts);
-  // Runs `then` once all members have this node's current counts. It doesn't wait for a member whose last call failed.
+  // Runs `then` once all members have this node's current counts. It doesn't wait for a member whose answer is late, or
+  // whose last call failed.
   void AwaitKnown(Closure then);
   absl::Status Receive(MemberId from, const ChannelCall& call);
 
@@ -65,6 +74,8 @@ class SubscriberDirectory {
     bool in_flight = false;
     bool due = false;  // True if a call must be sent even without changes.
     bool failing = false;
+    bool is_late = false;  // True if the call in flight has taken longer than clients wait.
+    MemberWait wait;
   };
   // The counts received from one member.
   struct Heard {
@@ -75,7 +86,8 @@ class SubscriberDirectory {
   };
 
   void Send(MemberId member, Feed& feed);
-  void OnAnswer(MemberId member, const absl::Status& status);
+  void OnAnswer(MemberId member, const absl::Status& status, MonotonicTime sent_at);
+  void OnLate(MemberId member);
   void ReleaseWaiters();
   void Flush();
   void TickLater();

@@ -121,6 +121,9 @@ inline constexpr ReleaseLevel kLevelOfBoundedReports{6};
 inline constexpr ReleaseLevel kLevelOfAttempts{7};
 // From this level on, no context is empty, and that of a versioned key says what its client was shown (P65).
 inline constexpr ReleaseLevel kLevelOfWholeContexts{7};
+// From this level on, a batch carries the messages of its jobs, and the replicas keep them until they are delivered
+// (T65).
+inline constexpr ReleaseLevel kLevelOfKeptMessages{7};
 
 // From this level on, a scan's cursor names its bucket and its prefix, and a range's cursor may hold two keys.
 inline constexpr ReleaseLevel kLevelOfBucketScans{7};

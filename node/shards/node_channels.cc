@@ -77,11 +77,16 @@ void Node::StartChannels() {
       std::make_unique<ChannelHub>(self(), environment_.shards[0], ring(), is_dead, options_.subscription_bytes_max);
   control_plane_.Register(ControlKind::kChannels, *channels_);
   channels_->questions().CountKeysWith(std::bind_front(&CountDatabases, this, &environment_));
+  const auto publish = [this](MessageRun run) {
+    control().Post([this, run = std::move(run)]() mutable { channels_->PublishCommitted(std::move(run)); });
+  };
+  const auto keep = [this](MessageRun run) {
+    control().Post([this, run = std::move(run)]() mutable { channels_->relay().Keep(std::move(run)); });
+  };
+  const MessageOutlet outlet{publish, keep, [this] { return channels_->has_room(); }};
   for (const std::unique_ptr<Shard>& shard : shards_) {
     shard->sequencer().CountSubscribersWith([this] { return channels_->directory().latest(); });
-    shard->OnPublish([this](std::vector<ChannelMessage> messages) {
-      control().Post([this, messages = std::move(messages)]() mutable { channels_->Publish(std::move(messages)); });
-    });
+    shard->SendMessagesTo(outlet);
   }
 }
 

@@ -102,10 +102,8 @@ class Shard : public PeerHandler {
   // As CacheHolder::Start.
   void HoldCaches(std::shared_ptr<CacheMemory> memory);
   CacheHolder& caches() { return sequencer_->caches(); }
-  // As Sequencer::OnPublish.
-  void OnPublish(std::function<void(std::vector<ChannelMessage>)> publish) {
-    sequencer_->OnPublish(std::move(publish));
-  }
+  // As Sequencer::SendMessagesTo.
+  void SendMessagesTo(MessageOutlet outlet) { sequencer_->SendMessagesTo(std::move(outlet)); }
   // Its part in a conversion or a split (shard_copies.cc). `done` runs once, perhaps inside.
   using SwapDone = absl::AnyInvocable<void(absl::StatusOr<SwapAnswer>)>;
   void ServeSwap(const SwapCall& call, SwapDone done);

@@ -86,7 +86,7 @@ Task<absl::Status> TenureEntries::Append(Addition addition, RoundOptions options
   const auto sent = std::make_shared<Sent>();
   Entry& entry = sent->message.entry;
   entry.header = last_.Next(tenure_.terms.NextBallot(tenure_.partition()));
-  if (!addition.stored.records.empty() || !addition.stored.results.empty()) {
+  if (addition.stored.HasContent()) {
     entry.header.batch = {entry.header.ballot, addition.era};
     entry.body = addition.stored.Encode();
   }

@@ -10,6 +10,7 @@
 #include "core/model/messages/ballots.h"
 #include "core/model/versions/read_edge.h"
 #include "sequencer/linearizable/register_job.h"
+#include "sequencer/model/job_failures.h"
 
 namespace henge {
 namespace {
@@ -95,7 +96,7 @@ Task<absl::Status> KeyTurn::Run() {
   }
   if (votes.status.ok()) {
     NoteQuorum(votes);
-    if (!messages_.empty()) core_.publish(std::move(messages_));
+    if (!messages_.empty()) core_.outlet.publish(MessageRun::Unnumbered(std::move(messages_)));
   } else {
     // Give up the term as sequencer, because this node may now hold a record from that term that no quorum has, and
     // must not serve that record.
@@ -192,12 +193,18 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
 CommandResult KeyTurn::Apply(const SequencedCall& call, const CommandContext& context) {
   if (!IsJobOp(call.request.op)) return RunCommand(call.request, context, &state_);
   absl::Status admitted = core_.local.AdmitWrite(/*tombstone=*/false);
-  if (!admitted.ok()) {
-    // On a full disk, only a trial run can tell whether the job stores a value.
+  const bool has_room = core_.outlet.has_room();
+  if (!admitted.ok() || !has_room) {
+    // Only a trial run can tell whether the job stores a value on a full disk, or publishes without room.
     KeyState trial = state_;
     std::vector<ChannelMessage> unsent;
     RunRegisterJob(call, context, core_.runner, core_.subscribers(), &trial, &unsent);
-    if (trial.version == context.version) return {NotRun(std::move(admitted))};
+    if (!admitted.ok() && trial.version == context.version) return {NotRun(std::move(admitted))};
+    if (!has_room && !unsent.empty()) {
+      CommandResult refused{NotRun(NoRoomForMessagesError())};
+      refused.reply.retry_after_ms = kNoRoomRetryAfter.count();
+      return refused;
+    }
   }
   return RunRegisterJob(call, context, core_.runner, core_.subscribers(), &state_, &messages_);
 }

@@ -9,6 +9,7 @@ namespace {
 
 constexpr size_t kBatchKeyBytesMin = 3;
 constexpr uint8_t kArrivedBatchFlag = 2;
+constexpr uint8_t kPublishingBatchFlag = 4;
 constexpr size_t kBatchItemHeaderBytes = 24;
 
 void WriteBatchKey(const RecordKey& key, ByteWriter* out) {
@@ -31,14 +32,15 @@ absl::StatusOr<Message> IfReadWhole(const ByteReader& in, Message message) {
 }  // namespace
 
 std::string RecordBatch::Encode() const {
-  size_t size = kBatchItemHeaderBytes * (1 + records.size() + results.size());
+  size_t size = kBatchItemHeaderBytes * (1 + records.size() + results.size()) + published.Bytes();
   for (const ScannedRecord& record : records) size += record.key.key.size() + record.object.size();
   for (const auto& [id, result] : results) size += result.size();
   std::string bytes;
   bytes.reserve(size);
   ByteWriter out(&bytes);
   out.Varint(number);
-  out.Byte((stores ? 1 : 0) + (arrived ? kArrivedBatchFlag : 0));
+  const bool publishes = !published.messages.empty();
+  out.Byte((stores ? 1 : 0) + (arrived ? kArrivedBatchFlag : 0) + (publishes ? kPublishingBatchFlag : 0));
   out.Varint(records.size());
   for (const ScannedRecord& record : records) {
     WriteBatchKey(record.key, &out);
@@ -50,6 +52,7 @@ std::string RecordBatch::Encode() const {
     out.Fixed64(id.low);
     out.String(result);
   }
+  if (publishes) published.Write(&out);
   if (!caches.writes.empty()) caches.Write(&out);
   return bytes;
 }
@@ -57,9 +60,9 @@ std::string RecordBatch::Encode() const {
 absl::StatusOr<RecordBatch> RecordBatch::Decode(std::string_view bytes, PartitionId partition) {
   ByteReader in(bytes);
   RecordBatch batch{.number = in.Varint()};
-  const uint64_t flags = in.VarintUpTo(1 + kArrivedBatchFlag);
+  const uint64_t flags = in.VarintUpTo(1 + kArrivedBatchFlag + kPublishingBatchFlag);
   batch.stores = flags % kArrivedBatchFlag == 1;
-  batch.arrived = flags >= kArrivedBatchFlag;
+  batch.arrived = (flags & kArrivedBatchFlag) != 0;
   const size_t records = in.Count(kBatchItemHeaderBytes);
   // Reserve one more place, because the receiver appends the entry record, in which it stores the batch itself.
   if (records > 0) batch.records.reserve(records + 1);
@@ -69,6 +72,10 @@ absl::StatusOr<RecordBatch> RecordBatch::Decode(std::string_view bytes, Partitio
   for (auto& [id, result] : batch.results) {
     id = {in.Fixed64(), in.Fixed64()};
     result = in.String();
+  }
+  if ((flags & kPublishingBatchFlag) != 0) {
+    batch.published.ReadInPlace(&in);
+    if (batch.published.partition != partition) in.Fail();
   }
   if (in.remaining() > 0) batch.caches = CacheBatch::Read(partition, &in);
   return IfReadWhole(in, std::move(batch));

@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/fields.h"
+#include "core/model/messages/message_run.h"
 #include "core/model/messages/messages.h"
 #include "sequencer/model/cache/cache_message.h"
 
@@ -31,7 +32,12 @@ struct RecordBatch {
   CacheBatch caches = {};
   // True if the records come from another site. Each key's main record then precedes the key's pages (S31).
   bool arrived = false;
+  // What the batch's jobs have published (T65). It has no messages below kLevelOfKeptMessages.
+  MessageRun published = {};
 
+  bool HasContent() const {
+    return !records.empty() || !results.empty() || !caches.writes.empty() || !published.messages.empty();
+  }
   std::string Encode() const;
   static absl::StatusOr<RecordBatch> Decode(std::string_view bytes, PartitionId partition);
 };

@@ -1,6 +1,8 @@
 // Functions that classify the failure of a job, to decide whether a later attempt may succeed.
 #pragma once
 
+#include <chrono>
+
 #include "absl/status/status.h"
 #include "absl/strings/cord.h"
 
@@ -12,6 +14,13 @@ inline bool IsPassing(const absl::Status& why) { return absl::IsUnavailable(why)
 inline absl::Status StillLoadingError() {
   return absl::DeadlineExceededError("a large key is still being loaded into memory: try again in a moment");
 }
+
+inline absl::Status NoRoomForMessagesError() {
+  return absl::ResourceExhaustedError(
+      "too many published messages wait for a member with subscribers, and nothing was changed: retry after the delay");
+}
+// How long a client waits after NoRoomForMessagesError().
+inline constexpr std::chrono::milliseconds kNoRoomRetryAfter(20);
 
 // Flags the failure of a job that no owner has ever run without a majority (T7). A strict retry can then still learn
 // from a majority whether the job took effect. The flag is never sent to another node.

@@ -36,6 +36,7 @@ struct SequencerCore {
         reach(environment.transport),
         lists(environment.executor, environment.transport) {
     voter.AskWhoIsBusy([this](MemberId member) { return large.IsBusy(member); });
+    voter.entries().KeepMessagesWith([this](MessageRun run) { outlet.keep(std::move(run)); });
   }
 
   // Returns whether the client has given up on `call`. Unlike IsAbandoned(), it also covers a forwarded call.
@@ -76,7 +77,7 @@ struct SequencerCore {
   size_t unstored_hint_bytes = 0;
   bool draining = false;
   CommandRunner runner{[this] { return env.clock.Now(); }};
-  std::function<void(std::vector<ChannelMessage>)> publish = [](const auto&) {};
+  MessageOutlet outlet;
   std::function<SubscriberCountsPtr()> subscribers = [] { return std::make_shared<const SubscriberCounts>(); };
   // Runs when a partition's Tenure queues or sends a batch, or ends. It must not call the sequencer.
   std::function<void(PartitionId)> on_tenure_change = [](PartitionId) {};

@@ -9,10 +9,15 @@
 #include "core/model/messages/expired_events.h"
 #include "core/model/ring/stored_key.h"
 #include "core/runtime/timer_await.h"
+#include "sequencer/model/job_failures.h"
 
 namespace henge {
 namespace {
 
+// After this long a job without room goes back to its client's node and waits there, because that node would take a
+// longer silence for a failure of the sequencer.
+constexpr Duration kRoomWaitMax = std::chrono::milliseconds(100);
+constexpr Duration kRoomPollInterval = std::chrono::milliseconds(2);
 constexpr Duration kReceiptTimeout = std::chrono::seconds(5);
 constexpr Duration kReceiptPause = std::chrono::milliseconds(200);
 // FindReceipt() stops asking whether a batch took effect after this time, because owners that don't answer for so long
@@ -39,13 +44,33 @@ SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
 
 }  // namespace
 
+// A blocking command never waits, because it would lose its turn. It only pops what other jobs have pushed, and those
+// do wait.
+bool BatchEvents::LacksRoom(TypedJob* job, const JobKeyspace& run) const {
+  if (!run.has_messages() || job->commands().wait.has_value() || core_.outlet.has_room()) return false;
+  job->stage = TypedJob::Stage::kLacksRoom;
+  job->awaits_room_until = std::min(job->awaits_room_until, job->PauseUntil(core_.env.clock.Now(), kRoomWaitMax));
+  return true;
+}
+
+Task<absl::Status> BatchEvents::AwaitRoom(TypedJob* job) {
+  while (core_.env.clock.Now() < job->awaits_room_until) {
+    co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kRoomPollInterval);
+    if (core_.outlet.has_room()) co_return absl::OkStatus();
+  }
+  job->client_delay = kNoRoomRetryAfter;
+  co_return NoRoomForMessagesError();
+}
+
 void BatchEvents::Add(Tenure& tenure, const JobKeyspace& run, std::vector<ChannelMessage> messages) {
   const auto written =
       std::ranges::find_if(run.used(), [&run](const JobKeyspace::Use& use) { return run.HasWritten(*use.key); });
-  if (!run.is_cache() && written != run.used().end() && std::ranges::any_of(messages, IsExpiredEvent)) {
+  const bool needs_receipt = !tenure.keeps_messages() && !run.is_cache() && written != run.used().end();
+  if (needs_receipt && std::ranges::any_of(messages, IsExpiredEvent)) {
     std::ranges::copy_if(messages, std::back_inserter(ExpiriesOf(tenure, *written->key).events), IsExpiredEvent);
   }
-  tasks_.Spawn(PublishOnCommit(tenure.Commit(), std::move(messages)));
+  MessageRun added = tenure.AddMessages(std::move(messages), run.is_cache());
+  tasks_.Spawn(PublishOnCommit(tenure.Commit(), std::move(added)));
 }
 
 BatchEvents::Expiries& BatchEvents::ExpiriesOf(Tenure& tenure, const LoadedKey& written) {
@@ -60,9 +85,9 @@ BatchEvents::Expiries& BatchEvents::ExpiriesOf(Tenure& tenure, const LoadedKey& 
 
 // Publishes the messages in a task of their own, because the job's attempt may time out before the commit, and a retry
 // finds only the result.
-Task<void> BatchEvents::PublishOnCommit(StatusCompletion committed, std::vector<ChannelMessage> messages) {
+Task<void> BatchEvents::PublishOnCommit(StatusCompletion committed, MessageRun messages) {
   const absl::Status status = co_await committed;
-  if (status.ok()) core_.publish(std::move(messages));
+  if (status.ok()) core_.outlet.publish(std::move(messages));
 }
 
 Task<void> BatchEvents::PublishIfGivenUp(StatusCompletion committed, BatchName name) {
@@ -73,7 +98,7 @@ Task<void> BatchEvents::PublishIfGivenUp(StatusCompletion committed, BatchName n
   // FindReceipt() need not check that.
   bool counts = expiries.alone;
   if (!counts) counts = co_await FindReceipt(expiries.question);
-  if (counts) core_.publish(std::move(expiries.events));
+  if (counts) core_.outlet.publish(MessageRun::Unnumbered(std::move(expiries.events)));
 }
 
 Task<bool> BatchEvents::FindReceipt(SequencedRequest question) {

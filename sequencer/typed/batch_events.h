@@ -1,9 +1,11 @@
-// Publishes the messages of jobs once their batch is committed.
+// Publishes the messages of jobs once their batch is committed, and makes jobs wait for room for them (T67).
 //
 // A batch may take effect although its sequencer has stopped waiting for it, for example when the owners are short of
-// CPU time. The keys that the batch expired are then gone, and nothing would ever publish their `expired` events. So a
-// batch with such events also carries a *receipt*: a tombstone with a random key. If a read in a later term finds the
-// receipt, the batch has taken effect, and the events are published.
+// CPU time. The replicas then publish the messages that they have kept (T65).
+//
+// They keep none below kLevelOfKeptMessages, or without a majority. The keys that such a batch expired are gone, and
+// nothing would ever publish their `expired` events. So a batch with such events carries a *receipt*: a tombstone with
+// a random key. If a read in a later term finds the receipt, the batch has taken effect, and the events are published.
 //
 // Owned by the TypedSequencer, on its loop.
 #pragma once
@@ -16,6 +18,7 @@
 #include <vector>
 
 #include "sequencer/typed/job_keyspace.h"
+#include "sequencer/typed/typed_job.h"
 
 namespace henge {
 
@@ -28,6 +31,10 @@ class BatchEvents {
   // Must be called before the first job.
   void UseRoute(Route route) { route_ = std::move(route); }
 
+  // Returns whether `run` has published messages for which there is no room. The job must then await room.
+  bool LacksRoom(TypedJob* job, const JobKeyspace& run) const;
+  // Returns OK once there is room, or else an error that tells the client's node to send the job again.
+  Task<absl::Status> AwaitRoom(TypedJob* job);
   // Publishes `messages` once the open batch commits. The changes of `run` must already be in that batch.
   void Add(Tenure& tenure, const JobKeyspace& run, std::vector<ChannelMessage> messages);
 
@@ -42,7 +49,7 @@ class BatchEvents {
   };
 
   Expiries& ExpiriesOf(Tenure& tenure, const LoadedKey& written);
-  Task<void> PublishOnCommit(StatusCompletion committed, std::vector<ChannelMessage> messages);
+  Task<void> PublishOnCommit(StatusCompletion committed, MessageRun messages);
   Task<void> PublishIfGivenUp(StatusCompletion committed, BatchName name);
   Task<bool> FindReceipt(SequencedRequest question);
 

@@ -35,10 +35,6 @@ constexpr Duration kApplyDelay = std::chrono::milliseconds(2);
 // get it sooner.
 constexpr Duration kRestDelay = std::chrono::seconds(10);
 
-bool HasContent(const RecordBatch& batch) {
-  return !batch.records.empty() || !batch.results.empty() || !batch.caches.writes.empty();
-}
-
 bool KeepsEntries(const Ring& ring) { return ring.state().level >= kLevelOfWholeBatches; }
 
 }  // namespace
@@ -152,6 +148,32 @@ void Tenure::AddResult(OpId id, const std::string& result, bool of_cache) {
   core.voter.batches().NoteRun(id, trace, this->id(), kept, core.env.clock.Now());
 }
 
+bool Tenure::keeps_messages() const { return uses_entries_ && core.ring->state().level >= kLevelOfKeptMessages; }
+
+// A replica applies the changes of caches on arrival, and all others only after the commit. So the messages of the two
+// kinds are numbered in separate streams.
+MessageRun Tenure::AddMessages(std::vector<ChannelMessage> messages, bool of_cache) {
+  HENGE_CHECK(!messages.empty());
+  MessageRun run = MessageRun::Unnumbered(std::move(messages));
+  if (!keeps_messages()) return run;
+  MessageStream& stream = of_cache ? cache_messages_ : stored_messages_;
+  if (stream.id == 0) stream.id = core.env.random.Next64() | 1U;
+  run.stream = stream.id;
+  run.first = stream.count + 1;
+  run.partition = partition_;
+  run.position = {term_, pipeline_.open_batch()};
+  run.wall_ms = std::max<int64_t>(core.env.clock.WallNow().time_since_epoch().count(), 0);
+  stream.count += run.messages.size();
+  MessageRun& of_batch = (of_cache ? open_.message : open_.pending).published;
+  if (of_batch.messages.empty()) {
+    of_batch = run;
+  } else {
+    of_batch.messages.insert(of_batch.messages.end(), run.messages.begin(), run.messages.end());
+  }
+  open_.bytes += run.Bytes();
+  return run;
+}
+
 StatusCompletion Tenure::Commit() {
   HENGE_CHECK(!pipeline_.has_ended());
   StatusCompletion committed = open_.waiting.emplace_back();
@@ -219,7 +241,7 @@ void Tenure::SendOpenBatch() {
   open_.era = writer().era;
   const auto batch = std::make_shared<Batch>(std::exchange(open_, {}));
   MintRecords(batch.get());
-  batch->needs_entry = batch->needs_entry || HasContent(batch->pending);
+  batch->needs_entry = batch->needs_entry || batch->pending.HasContent();
   batch->message.caches = caches.TakeBatch(batch->keys);
   tasks.Spawn(Replicate(shared_from_this(), batch));
 }
@@ -303,12 +325,12 @@ absl::AnyInvocable<void(bool)> Tenure::AwaitOwnWrite(std::shared_ptr<Batch> batc
 
 Task<absl::Status> Tenure::SendEntry(const std::shared_ptr<Batch>& batch) {
   HENGE_CHECK(uses_entries_ && batch->message.records.empty());
-  if (HasContent(batch->pending) || HasContent(batch->message)) ++core.metrics.batches;
+  if (batch->pending.HasContent() || batch->message.HasContent()) ++core.metrics.batches;
   CancelRest();
   TenureEntries::Addition addition{
       .stored = std::move(batch->pending), .minted = std::move(batch->minted), .era = batch->era, .keys = batch};
   RoundOptions options{.own_answer = AwaitOwnWrite(batch), .lacks_pages = caches.RefillerFor(batch->message.caches)};
-  if (HasContent(batch->message)) addition.caches = std::exchange(batch->message, {}).Encode();
+  if (batch->message.HasContent()) addition.caches = std::exchange(batch->message, {}).Encode();
   if (awaiting_apply_.has_value()) options.required.push_back(core.self);
   return entries.Append(std::move(addition), std::move(options));
 }
@@ -336,7 +358,7 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
   VoteRequest request = Vote(VoteKind::kConfirm);
   RoundOptions options;
   std::shared_ptr<MissedBatch> missed;
-  if (!batch->keys.empty() || HasContent(batch->message)) {
+  if (!batch->keys.empty() || batch->message.HasContent()) {
     // Where log entries are in use, records for the disk must travel in them, and never in a kBatch (T41).
     HENGE_CHECK(!uses_entries_ || batch->message.records.empty());
     request.kind = VoteKind::kBatch;
@@ -414,6 +436,7 @@ absl::Status Tenure::CheckInvariants() const {
   }
   for (const RecordBatch* part : {&open_.message, &open_.pending}) {
     for (const auto& [job, result] : part->results) bytes += sizeof(job) + result.size();
+    bytes += part->published.Bytes();
   }
   HENGE_INVARIANT(bytes == open_.bytes);
   return absl::OkStatus();

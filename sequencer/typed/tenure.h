@@ -101,6 +101,11 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   void AddKey(const LoadedKeyPtr& key, bool stores);
   // Adds the result of a job to the open batch, so that a retry of the job finds it.
   void AddResult(OpId id, const std::string& result, bool of_cache);
+  // Returns whether the replicas keep the messages of this tenure's jobs until they are delivered (T65).
+  bool keeps_messages() const;
+  // Numbers `messages` and adds them to the open batch, if keeps_messages(). Returns them as a run, which the caller
+  // publishes after the commit.
+  MessageRun AddMessages(std::vector<ChannelMessage> messages, bool of_cache);
   // Completes with OK once a majority has the open batch and all earlier ones, and with CANCELLED if the batch will
   // never be sent. The tenure must not have ended.
   StatusCompletion Commit();
@@ -165,7 +170,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
     // The changed keys, each of them once. The batch keeps them loaded.
     std::vector<LoadedKeyPtr> keys;
     std::vector<MintedRecord> minted;
-    // The estimated size of the records and results.
+    // The estimated size of the records, results and published messages.
     size_t bytes = 0;
     Era era;
     // Delays the rounds of tombstone collection after `era` until the batch is done (P21). Null until the batch gets
@@ -174,6 +179,11 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
     // Tells the peers that this node is busy (T50). It is null for a batch of ordinary size.
     LargeWork::Token large;
     StatusCompletions waiting;
+  };
+
+  struct MessageStream {
+    uint64_t id = 0;  // 0 until the first message
+    uint64_t count = 0;
   };
 
   bool HasOpenWork() const { return !open_.keys.empty() || !open_.waiting.empty() || open_.needs_entry; }
@@ -207,6 +217,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   const bool uses_entries_;
   // The number of record versions that this tenure has created as `actor_`, over all keys.
   uint64_t mints_ = 0;
+  MessageStream stored_messages_;
+  MessageStream cache_messages_;
 
   BatchPipeline pipeline_;
   // The batch that jobs add to. It has no keys and no waiters once the tenure has ended.

@@ -27,6 +27,7 @@ struct TypedJob {
     kHasOverdue,      // the expired fields of the keys in `overdue` must be removed
     kIsLong,          // the job may begin to run as a long job, which yields to the loop
     kGivesWay,        // one of the job's keys is reserved for a blocked command, so the job waits for `awaited`
+    kLacksRoom,       // the job publishes, and too many messages wait for a member (T67)
     kHasResult,       // the job needs no run, and may be answered once all earlier batches are committed
     kAwaitsMajority,  // the job has run, and may be answered once `awaited` completes
     kEnded,           // the job may be answered at once
@@ -59,6 +60,8 @@ struct TypedJob {
   LargeWork::Token large = {};  // Announces large work once a long run has used many keys.
   bool has_long_turn = false;
   Duration client_delay{0};  // The client's node delays the reply (T61), or a retry, by this long.
+  // The job waits for room for its messages until this time, which is set when it first lacks room.
+  MonotonicTime awaits_room_until = MonotonicTime::max();
   // The last three fields serve the queues of blocked commands (WaitingLines).
   // Set if the job reruns a blocked command. While it lives, the command keeps its turn in the queue.
   std::shared_ptr<void> claim = {};

@@ -105,6 +105,7 @@ Task<absl::Status> TypedSequencer::AwaitNextRun(Job* job) {
   if (job->stage == Stage::kAwaitsCut) return AwaitCut(job);
   if (job->stage == Stage::kHasOverdue) return RemoveOverdueFields(job);
   if (job->stage == Stage::kIsLong) return RunLong(job);
+  if (job->stage == Stage::kLacksRoom) return events_.AwaitRoom(job);
   HENGE_CHECK(job->stage == Stage::kLacksCapacity);
   return Await(job->loader->tenure().NextCapacity(), job);
 }
@@ -306,7 +307,7 @@ absl::Status TypedSequencer::KeepOrUndo(Job* job, JobKeyspace& keys) {
   const bool needs_disk = keys.wrote() && !keys.lacks_keys() && !keys.is_cache();
   absl::Status admitted = needs_disk ? core_.local.AdmitWrite(!keys.stores()) : absl::OkStatus();
   if (needs_disk && admitted.ok()) admitted = CheckThrottle(job, keys);
-  if (!keys.lacks_keys() && admitted.ok() && !GivesWay(job, keys)) {
+  if (!keys.lacks_keys() && admitted.ok() && !events_.LacksRoom(job, keys) && !GivesWay(job, keys)) {
     EndRun(job, keys);
     return absl::OkStatus();
   }
@@ -459,7 +460,7 @@ void TypedSequencer::Reply(Job* job, const absl::Status& status) {
   } else {
     reply.facts.answered = owners;
   }
-  if (!job->messages.empty()) core_.publish(std::move(job->messages));
+  if (!job->messages.empty()) core_.outlet.publish(MessageRun::Unnumbered(std::move(job->messages)));
 }
 
 }  // namespace henge

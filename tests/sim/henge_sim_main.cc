@@ -12,6 +12,7 @@
 //   henge-sim ... --profile collections      the same, on sets, sorted sets, lists and streams
 //   henge-sim ... --profile caches           the same, on a cache that evicts
 //   henge-sim ... --profile everything       all kinds of bucket, operators' tasks and faults meet, and bytes take time
+//   henge-sim ... --profile messages         clients publish, also in transactions, and each node has a subscriber
 //   henge-sim ... --plant BUG                plants a bug: the sweep must then report violations
 //   henge-sim ... --plant BUG --find N       runs the seeds that can show it, in its profile, until N have
 //   henge-sim --bugs                         lists the bugs
@@ -44,6 +45,7 @@
 #include "platform/os/usable_cpu.h"
 #include "tests/sim/everything/everything.h"
 #include "tests/sim/hazard_marks.h"
+#include "tests/sim/messages/messages.h"
 #include "tests/sim/search/bug_habitat.h"
 #include "tests/sim/search/shrink.h"
 #include "tests/sim/world.h"
@@ -129,6 +131,7 @@ std::optional<Profile> ParseProfile(std::string_view name) {
   if (name == "caches") return Profile::kCaches;
   if (name == "swaps") return Profile::kSwaps;
   if (name == "everything") return Profile::kEverything;
+  if (name == "messages") return Profile::kMessages;
   return std::nullopt;
 }
 
@@ -182,11 +185,13 @@ WorldOptions OptionsOf(const Arguments& args, uint64_t seed) {
 }
 
 RunResult RunProfile(const WorldOptions& options, std::function<void(const std::string&)> show = nullptr) {
+  if (options.is_messages) return RunMessages(MessagesPlan::FromSeed(options.seed, options.bug), std::move(show));
   if (!options.is_everything) return RunWorld(options, std::move(show));
   return RunEverything(EverythingPlan::FromSeed(options.seed, options.bug), std::move(show));
 }
 
 std::string Describe(const WorldOptions& options) {
+  if (options.is_messages) return MessagesPlan::FromSeed(options.seed, options.bug).Describe();
   return options.is_everything ? EverythingPlan::FromSeed(options.seed, options.bug).Describe() : options.Describe();
 }
 
@@ -393,7 +398,12 @@ int Sweep(const Arguments& args) {
   const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
   std::printf("%lu of %lu seeds in %.1f s: %.1f seeds/s on %d jobs\n", all.seeds, args.last - args.first + 1, took,
               static_cast<double>(all.seeds) / took, args.jobs);
-  const int missed = ParseProfile(args.profile) == Profile::kEverything ? ShowEverything(all) : ShowTotals(all);
+  int missed = 0;
+  if (ParseProfile(args.profile) == Profile::kMessages) {
+    std::printf("%lu of %lu messages acknowledged; %lu events\n", all.acked, all.mutations, all.events);
+  } else {
+    missed = ParseProfile(args.profile) == Profile::kEverything ? ShowEverything(all) : ShowTotals(all);
+  }
   std::printf("seeds with violations: %lu, not deterministic: %lu, crashed: %lu\n", all.violations,
               all.nondeterministic, all.crashed);
   if (all.crashed > 0) return kExitCrash;
@@ -471,12 +481,13 @@ int Main(int argc, char** argv) {
   if (argc == 2 && argv[1] == std::string_view("--bugs")) return std::puts(PlantedBugNames().c_str()) < 0;
   Arguments args;
   if (!Parse(argc, argv, &args)) {
-    std::fprintf(stderr,
-                 "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] [--profile churn|"
-                 "hot-keys|updates|ranges|plain-writes|linearizable|typed|collections|caches|swaps|everything] "
-                 "[--plant BUG [--find N]] [--require-coverage] [--reduce NAMES]\n"
-                 "       henge-sim --seed N ... --shrink\n  BUG: %s\n",
-                 PlantedBugNames().c_str());
+    std::fprintf(
+        stderr,
+        "usage: henge-sim --seed N | --seeds A..B [--jobs J] [--seconds S] [--verbose] [--profile churn|"
+        "hot-keys|updates|ranges|plain-writes|linearizable|typed|collections|caches|swaps|everything|messages] "
+        "[--plant BUG [--find N]] [--require-coverage] [--reduce NAMES]\n"
+        "       henge-sim --seed N ... --shrink\n  BUG: %s\n",
+        PlantedBugNames().c_str());
     return kExitUsage;
   }
   if (args.single) args.jobs = 1;

@@ -68,6 +68,7 @@ enum class Profile : uint8_t {
   kCaches,        // the same on a cache that evicts (I35)
   kSwaps,         // the same while buckets are converted and flushed, with long jobs, bitmaps and fields that expire
   kEverything,    // all kinds of bucket, tasks and faults at once: RunEverything, which takes only the seed and the bug
+  kMessages,      // clients publish and subscribe (I57): RunMessages, which takes only the seed and the bug
 };
 
 struct WorldOptions {
@@ -99,6 +100,7 @@ struct WorldOptions {
   bool inspect_images = true;  // at some acks, read the version back from the disks' durable images (I12)
 
   bool is_everything = false;
+  bool is_messages = false;
 
   static WorldOptions FromSeed(uint64_t seed, Profile profile = Profile::kDrawn);
   // Whether partitions may move.

@@ -298,7 +298,8 @@ WorldOptions WorldOptions::FromSeed(uint64_t seed, Profile profile) {
   WorldOptions o;
   o.seed = seed;
   o.is_everything = profile == Profile::kEverything;
-  if (o.is_everything) return o;
+  o.is_messages = profile == Profile::kMessages;
+  if (o.is_everything || o.is_messages) return o;
   const bool calm = random.Chance(0.5);
   // With more nodes than owners there are fallbacks.
   SimRandom nodes = SimRandom(seed).Split("nodes");

@@ -27,6 +27,9 @@ struct PortCall {
   std::optional<std::string> answer = {};  // Inside EXEC, the reply that the sequencer has already given.
   std::string digest = {};                 // The original SHA-1, if an EVALSHA was rewritten to EVAL.
 
+  bool is_for_subscribers() const {
+    return command != nullptr && (command->traits & PortCommand::kForSubscribers) != 0;
+  }
   // Returns word `at` as the client sent it, or "(redacted)" if it may be a token. `command` must not be null.
   std::string_view ShownWord(size_t at) const {
     HENGE_CHECK(command != nullptr);
@@ -61,7 +64,7 @@ struct ClientSubscriptions {
   // True while keyspace notifications are held back until a slot map tells which slots this node reports.
   bool awaits_slots = false;
   bool as_guest = false;  // True if the subscriptions are in SentinelWatch::guests() and not in the ChannelHub.
-  // True while a subscription is in flight. Messages wait, so that none precedes its confirmation.
+  // True while a subscription is on its way to the hub. Messages wait, so that none precedes its confirmation.
   bool changing = false;
 
   bool any() const { return counts != SubscriptionCounts{}; }

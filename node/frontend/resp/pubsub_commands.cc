@@ -133,18 +133,25 @@ void ConfirmOutcomes(RespSession& session, ChannelKind kind, const SubscriptionO
   }
 }
 
-// Collects the outcomes of a group of subscriptions, which arrive in any order. Runs on the control loop.
-struct PendingSubscriptions {
-  SubscriptionOutcomes outcomes;
-  absl::AnyInvocable<void(SubscriptionOutcomes)> done;
-  size_t ended = 0;
-
-  void End(size_t call, absl::StatusOr<SubscriptionSteps> steps) {
-    HENGE_CHECK(call < outcomes.size());
-    outcomes[call] = std::move(steps);
-    if (++ended == outcomes.size()) done(std::move(outcomes));
-  }
-};
+// Runs `change` at the hub, and then `confirm` with its outcomes. The confirmations reach the client only once the
+// other members know of the change. But the session goes on at once, so that a slow member doesn't keep the client's
+// next subscription from taking effect (T68).
+template <class Change, class Confirm>
+void ChangeSubscriptions(RespSession& session, Change change, Confirm confirm) {
+  auto changed = session.Await<SubscriptionOutcomes>(
+      [confirm = std::move(confirm)](RespSession& caller, const SubscriptionOutcomes& outcomes) {
+        caller.HoldOutput();
+        confirm(caller, outcomes);
+      });
+  Closure known = [&host = session.host(), id = session.facts().id] {
+    host.Resume(id, StepOf<RespSession>([](RespSession& caller) { caller.ReleaseOutput(); }));
+  };
+  session.port().WithChannels(
+      [change = std::move(change), changed = std::move(changed), known = std::move(known)](ChannelHub& hub) mutable {
+        changed(change(hub));
+        hub.AwaitKnown(std::move(known));
+      });
+}
 
 template <ChannelKind kKind>
 void AnswerSubscribe(RespSession& session, CommandWords& words) {
@@ -160,38 +167,27 @@ void AnswerSubscribe(RespSession& session, CommandWords& words) {
   own.as_guest = is_guest;
   own.database = session.state().database;
   own.changing = true;
-  std::vector<CommandWords> calls = TakeNamesOfCalls(session, words);
-  const auto pending = std::make_shared<PendingSubscriptions>();
-  pending->outcomes.resize(calls.size());
-  pending->done = session.Await<SubscriptionOutcomes>([](RespSession& caller, const SubscriptionOutcomes& outcomes) {
+  auto subscribe = [&sentinel = session.port().sentinel, is_guest, mailbox = own.mailbox,
+                    calls = TakeNamesOfCalls(session, words)](ChannelHub& hub) mutable {
+    const auto hears = [](const std::string& name) { return HearsSentinelEvents(kKind, name); };
+    SubscriptionOutcomes outcomes;
+    for (CommandWords& names : calls) {
+      if (std::ranges::any_of(names, hears)) sentinel.AddListener(mailbox->id(), kKind);
+      outcomes.push_back(is_guest ? sentinel.guests().Add(mailbox, kKind, std::move(names))
+                                  : hub.Subscribe(mailbox, kKind, std::move(names)));
+    }
+    return outcomes;
+  };
+  ChangeSubscriptions(session, std::move(subscribe), [](RespSession& caller, const SubscriptionOutcomes& outcomes) {
     caller.state().subscriptions.changing = false;
     ConfirmOutcomes(caller, kKind, outcomes);
-  });
-  session.port().WithChannels([&sentinel = session.port().sentinel, is_guest, mailbox = own.mailbox,
-                               calls = std::move(calls), pending](ChannelHub& hub) mutable {
-    const auto hears = [](const std::string& name) { return HearsSentinelEvents(kKind, name); };
-    for (size_t i = 0; i < calls.size(); ++i) {
-      if (std::ranges::any_of(calls[i], hears)) sentinel.AddListener(mailbox->id(), kKind);
-      if (is_guest) {
-        pending->End(i, sentinel.guests().Add(mailbox, kKind, std::move(calls[i])));
-      } else {
-        hub.Subscribe(mailbox, kKind, std::move(calls[i]), std::bind_front(&PendingSubscriptions::End, pending, i));
-      }
-    }
   });
 }
 
 template <ChannelKind kKind>
 void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
-  std::vector<CommandWords> calls = TakeNamesOfCalls(session, words);
-  auto done = session.Await<SubscriptionOutcomes>([](RespSession& caller, const SubscriptionOutcomes& outcomes) {
-    if (caller.state().subscriptions.any())
-      WriteLetters(caller, caller.at_cluster_port() ? caller.port().slots.Last() : nullptr);
-    ConfirmOutcomes(caller, kKind, outcomes);
-  });
-  session.port().WithChannels([&sentinel = session.port().sentinel, is_guest = session.state().subscriptions.as_guest,
-                               id = session.facts().id, calls = std::move(calls),
-                               done = std::move(done)](ChannelHub& hub) mutable {
+  auto unsubscribe = [&sentinel = session.port().sentinel, is_guest = session.state().subscriptions.as_guest,
+                      id = session.facts().id, calls = TakeNamesOfCalls(session, words)](ChannelHub& hub) mutable {
     SubscriptionOutcomes outcomes;
     for (CommandWords& names : calls) {
       SubscriptionSteps steps = is_guest ? sentinel.guests().Remove(id, kKind, std::move(names))
@@ -199,8 +195,12 @@ void AnswerUnsubscribe(RespSession& session, CommandWords& words) {
       if (!steps.empty() && steps.back().after == SubscriptionCounts{}) sentinel.RemoveListener(id);
       outcomes.emplace_back(std::move(steps));
     }
-    hub.directory().AwaitKnown(
-        [done = std::move(done), outcomes = std::move(outcomes)]() mutable { done(std::move(outcomes)); });
+    return outcomes;
+  };
+  ChangeSubscriptions(session, std::move(unsubscribe), [](RespSession& caller, const SubscriptionOutcomes& outcomes) {
+    if (caller.state().subscriptions.any())
+      WriteLetters(caller, caller.at_cluster_port() ? caller.port().slots.Last() : nullptr);
+    ConfirmOutcomes(caller, kKind, outcomes);
   });
 }
 

@@ -136,7 +136,7 @@ std::string RespSession::CheckRole(const KnownCommand& command, int database) {
 bool RespSession::Advance(size_t capacity) {
   // A changed access file may now accept the client's certificate.
   if (stranger_ && IsAuthenticated()) stranger_ = false;
-  for (int step = 0; phase_ == Phase::kOpen; ++step) {
+  for (int step = 0; phase_ == Phase::kOpen && !held_output_.is_full(); ++step) {
     if (!waiting_ && elements_.empty()) in_exec_ = false;
     if (!in_exec_ && state_.subscriptions.any() && !state_.subscriptions.changing) WriteMessages(*this);
     if (!in_exec_ && (!waiting_ || blocked_)) WriteInvalidations(*this);
@@ -152,6 +152,7 @@ bool RespSession::Advance(size_t capacity) {
       elements_bytes_ -= MemoryOfCall(call);
       Run(std::move(call));
     } else if (Peek()) {
+      if (!held_output_.empty() && !next_->is_for_subscribers()) break;
       Dispatch();
     } else if (parser_.error().empty()) {
       if (parser_.unparsed_bytes() == 0) pipeline_has_run_ = false;
@@ -220,7 +221,7 @@ std::string RespSession::CheckState(const PortCall& call) {
   if (state_.transaction.has_value() && command.HasFlag("no_multi")) {
     return "ERR Command not allowed inside a transaction";
   }
-  if (!state_.only_listens() || (command.traits & PortCommand::kForSubscribers) != 0) return "";
+  if (!state_.only_listens() || call.is_for_subscribers()) return "";
   return absl::StrCat("ERR Can't execute '", AbslText(command.spec.name),
                       "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
 }
@@ -482,7 +483,7 @@ void RespSession::Emit(std::string_view reply) {
     ++tally_.figures.errors;
     port_.stats.NoteError(reply);
   }
-  if (!muted_) output_.append(reply);
+  if (!muted_) next_output().append(reply);
 }
 
 }  // namespace henge

@@ -22,6 +22,7 @@
 #include "core/model/messages/bucket_sight.h"
 #include "core/runtime/client_wait.h"
 #include "node/frontend/resp/client_state.h"
+#include "node/frontend/resp/held_output.h"
 #include "node/frontend/resp/parsing/request_parser.h"
 #include "node/frontend/resp/port_context.h"
 #include "node/frontend/sockets/port_session.h"
@@ -47,6 +48,7 @@ class RespSession final : public PortSession {
   bool Advance(size_t capacity) override;
   void OnReply(CommandReply reply) override;
   bool blocked() const override { return blocked_; }
+  bool waiting() const override { return waiting_ || !held_output_.empty(); }
   bool is_spared() const override { return state_.no_evict; }
   bool StopWait(ClientWait::Reason why) override { return wait_ != nullptr && wait_->Stop(why); }
   std::shared_ptr<ClientWait> TakeDelivery() override { return std::exchange(delivery_, nullptr); }
@@ -71,7 +73,11 @@ class RespSession final : public PortSession {
 
   ReplyWriter reply() { return {state_.protocol, &reply_}; }
   // Returns a writer for push messages, which the client gets even after CLIENT REPLY OFF.
-  ReplyWriter push() { return {state_.protocol, &output_}; }
+  ReplyWriter push() { return {state_.protocol, &next_output()}; }
+  // Holds back all output from now on, until the matching call of ReleaseOutput(). Meanwhile only the commands of
+  // subscribers run. Each call of ReleaseOutput() ends the oldest hold.
+  void HoldOutput() { held_output_.Begin(); }
+  void ReleaseOutput() { output_.append(held_output_.End()); }
   // Answers the running command with an error that clients retry. `why` is the temporary condition that prevents it.
   void RefuseForNow(const absl::Status& why);
   // Restarts the running command's timer, so that the time it has waited doesn't count for the slow log.
@@ -146,6 +152,7 @@ class RespSession final : public PortSession {
   // `are_all` is true if no further commands are running.
   void LogIfSlow(size_t count, Duration time, bool are_all);
   void Emit(std::string_view reply);
+  std::string& next_output() { return held_output_.empty() ? output_ : held_output_.newest(); }
   void LeaveChannels();
 
   PortContext& port_;
@@ -159,6 +166,7 @@ class RespSession final : public PortSession {
   std::shared_ptr<ClientWait> delivery_;
   bool pipeline_has_run_ = false;  // True if a key command may have run since the input was last empty.
   size_t last_batch_size_ = 1;
+  HeldOutput held_output_;
 
   // The members below describe the running command or batch.
   const KnownCommand* command_ = nullptr;

@@ -127,7 +127,8 @@ class PortSession {
   // Returns the buffered replies. The connection sends and removes them.
   std::string& output() { return output_; }
   Phase phase() const { return phase_; }
-  bool waiting() const { return waiting_; }
+  // Returns true while the session has yet to output the reply to a command that it has begun.
+  virtual bool waiting() const { return waiting_; }
   SessionHost& host() { return host_; }
   const ConnectionFacts& facts() const { return facts_; }
   const std::shared_ptr<ClientPresence>& client() const { return client_; }

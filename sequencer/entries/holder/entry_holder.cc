@@ -284,12 +284,14 @@ absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
     };
   }
   merges->admit = [this, partition, era = committed.name.era, index = committed.index,
-                   results = std::move(batch.results), admit = std::move(merges->admit)]() mutable {
+                   results = std::move(batch.results), published = std::move(batch.published),
+                   admit = std::move(merges->admit)]() mutable {
     if (era < place_.reaping.eras.Of(partition).floor) {
       return absl::OutOfRangeError("stale era: deleted records may have been erased since the batch was made");
     }
     HENGE_RETURN_IF_ERROR(admit());
     log_.NoteCommitted(std::move(results), clock_.Now());
+    KeepMessages(std::move(published));
     NoteKnown(partition, index);
     return absl::OkStatus();
   };

@@ -17,6 +17,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/partition_table.h"
+#include "core/model/messages/message_run.h"
 #include "core/runtime/clock.h"
 #include "sequencer/entries/holder/entry_message.h"
 #include "sequencer/entries/holder/voter_place.h"
@@ -46,6 +47,13 @@ class EntryHolder {
   };
   void LinkLoadedKeys(LoadedKeysLink link) { loaded_keys_ = std::move(link); }
   const LoadedKeysLink& loaded_keys() const { return loaded_keys_; }
+  // Registers `keep`, which gets the published messages of each batch that is applied (T65). It must not call the
+  // store.
+  void KeepMessagesWith(std::function<void(MessageRun)> keep) { keep_messages_ = std::move(keep); }
+  // Passes on the messages of a batch that is being applied, if it has any.
+  void KeepMessages(MessageRun published) const {
+    if (!published.messages.empty()) keep_messages_(std::move(published));
+  }
 
   // Notes that a repair, a move or another writer is writing one of the two records that store a partition's entries.
   // `record` is empty for an erasure.
@@ -171,6 +179,7 @@ class EntryHolder {
   BatchLog& log_;
   std::vector<std::function<void(PartitionId)>> listeners_;
   LoadedKeysLink loaded_keys_;
+  std::function<void(MessageRun)> keep_messages_ = [](const MessageRun&) {};
   PartitionTable<Partition> partitions_;
   // One element for each partition while batches are tracked. It is out of date from `follows_until_` on.
   std::vector<Followed> followed_;

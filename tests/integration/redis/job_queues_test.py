@@ -5,7 +5,9 @@ jobs, and ends once the library has given it all their results. The libraries ar
 """
 
 import shutil
+import signal
 import sys
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -68,6 +70,33 @@ class UndisturbedTest(unittest.TestCase):
 class KilledSequencerTest(UndisturbedTest):
     def disturb(self, nodes, sequencer):
         nodes.kill(sequencer)
+
+
+class CeleryResultsTest(unittest.TestCase):
+    def test_each_get_returns_through_pauses_and_kills_of_nodes_that_no_client_uses(self):
+        pool, nodes = self.enterContext(ThreadPoolExecutor(1)), self.enterContext(three_nodes())
+        self.enterContext(Connection(nodes.resp_port(0))).call("SET", "first", 1)
+        sequencer, ran = sequencer_of(nodes), Path(nodes.folder, "ran")
+        used, follower = (i for i in range(nodes.size) if i != sequencer)
+        ran.touch()
+        workers = processes.Processes()
+        self.addCleanup(workers.stop, 0)
+        workers.start([*PROGRAMS["celery"], "work", str(nodes.resp_port(used))], f"{ran}.log", cwd=nodes.folder)
+        caller = pool.submit(run, *PROGRAMS["celery"], "call", nodes.resp_port(used), JOBS, timeout=RUN_S)
+        for turn, node in enumerate([follower] * 4 + [sequencer, follower, sequencer, follower, sequencer]):
+            wanted = len(ran.read_text().split()) + 10
+            nodes.await_that("further jobs", lambda n=wanted: caller.done() or len(ran.read_text().split()) >= n,
+                             RUN_S, 0.01)
+            if caller.done():
+                self.fail(f"the caller has ended before the faults: {caller.result()}")
+            if turn < 6:
+                nodes.freeze(node)
+                time.sleep(0.2 * (1 + turn))
+                nodes.nodes[node].send_signal(signal.SIGCONT)
+            else:
+                nodes.kill(node)
+                nodes.bring_back(node)
+        caller.result()
 
 
 if __name__ == "__main__":

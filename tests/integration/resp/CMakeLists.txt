@@ -1,7 +1,8 @@
 # The Redis and Memcached ports of real nodes, by plain sockets. Each NAME_test.py is the test resp.NAME.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 foreach(name access bad_input blocking cache_collections caches cluster cluster_port convert large moves newer operators memcached restore outage long_outage
-             budgets left_clients one_redis swaps swapdb slow_links splits tablets tool_results trust forced_home sentinel_port counts)
+             budgets left_clients one_redis swaps swapdb slow_links splits tablets tool_results trust forced_home sentinel_port counts
+             messages)
   add_test(NAME resp.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(resp.${name} PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 endforeach()

@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "redis"))
-from redis_nodes import BUILD, TIMEOUT_S, FixedPortNodes, RedisNodes  # noqa: F401
+from redis_nodes import BUILD, TIMEOUT_S, FixedPortNodes, RedisNodes, sequencer_of  # noqa: F401
 
 HENGED = str(Path(BUILD, "bin", "henged"))
 HENGE = str(Path(BUILD, "bin", "henge"))

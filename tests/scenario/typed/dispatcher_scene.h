@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "coordinator/channels/channel_hub.h"
 #include "core/model/messages/key_events.h"
 #include "core/model/messages/resp_value.h"
 #include "core/model/ring/databases.h"
@@ -74,21 +75,39 @@ class DispatcherScene : public ::testing::Test {
     return {reply, wait};
   }
 
-  // Enables the key events in `letters`. Returns a list that gets "CHANNEL PAYLOAD" for each event that a sequencer
-  // publishes.
+  // Subscribes at `node` to the channels that match `pattern`. Returns a list that gets "CHANNEL PAYLOAD" for each
+  // message.
+  std::shared_ptr<std::vector<std::string>> Listen(int node, const std::string& pattern) {
+    struct Recorder : Subscriber {
+      uint64_t id() const override { return number; }
+      void Deliver(const ChannelMessagePtr& message, const std::string* /*pattern*/) override {
+        lines->push_back(message->channel + " " + message->payload);
+      }
+
+      uint64_t number = 0;
+      std::shared_ptr<std::vector<std::string>> lines = std::make_shared<std::vector<std::string>>();
+    };
+    const auto recorder = std::make_shared<Recorder>();
+    recorder->number = ++listeners_;
+    const auto is_known = std::make_shared<bool>(false);
+    ChannelHub& hub = scene_.node(node).node().channels();
+    scene_.node(node).node().executor(0).Post([&hub, recorder, pattern, is_known] {
+      EXPECT_TRUE(hub.Subscribe(recorder, ChannelKind::kPattern, {pattern}).ok());
+      hub.AwaitKnown([is_known] { *is_known = true; });
+    });
+    EXPECT_TRUE(scene_.Until([&] { return *is_known; }, kPatience));
+    return recorder->lines;
+  }
+  // Enables the key events in `letters`, and listens to them at a node that is not an owner.
   std::shared_ptr<std::vector<std::string>> RecordKeyEvents(std::string_view letters) {
-    auto events = std::make_shared<std::vector<std::string>>();
-    for (int i = 0; i < 2 * scene_.size(); ++i) {
-      scene_.node(1 + i / 2).node().shard(i % 2).OnPublish([events](const std::vector<ChannelMessage>& messages) {
-        for (const ChannelMessage& message : messages) events->push_back(message.channel + " " + message.payload);
-      });
-    }
+    auto events = Listen(other_, "__key*");
     scene_.node(1).node().SetKeyEvents(*ParseKeyEvents(letters),
                                        [](const absl::Status& set) { EXPECT_TRUE(set.ok()) << set; });
     scene_.Run(std::chrono::seconds(1));
     return events;
   }
 
+  uint64_t listeners_ = 0;
   std::string planned_alarm_;
   // Set by a test that copies a record to a second key, so that its duplicate version id is not reported.
   bool copies_records_ = false;

@@ -23,8 +23,8 @@ class SubscriberCountsScenario : public DispatcherScene {
     const auto confirmed = std::make_shared<bool>(false);
     Node& node = scene_.node(other_).node();
     node.executor(0).Post([this, &node, confirmed, names = std::move(names)] {
-      node.channels().Subscribe(subscriber_, ChannelKind::kPlain, names,
-                                [confirmed](const auto& steps) { *confirmed = steps.ok(); });
+      EXPECT_TRUE(node.channels().Subscribe(subscriber_, ChannelKind::kPlain, names).ok());
+      node.channels().AwaitKnown([confirmed] { *confirmed = true; });
     });
     ASSERT_TRUE(scene_.Until([&] { return *confirmed; }, kPatience));
   }

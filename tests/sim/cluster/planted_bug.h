@@ -77,6 +77,9 @@ enum class PlantedBug : uint8_t {
   kLocalDeletes,         // other holders of a cache get no deletes (T27 absent)
   kLocalFlushes,         // the same for flushes
   kBlindPatches,         // a holder puts the changed pages of a cache's collection into any copy (T64 absent)
+  kHastyReports,         // a sender tells the replicas that all messages of its streams are delivered (T65 absent)
+  kUnstampedMessages,    // messages travel without their numbers (T65 absent)
+  kUnsoughtMessages,     // a search for kept messages finds none at other replicas (T66 absent)
   kLostSignals,          // other nodes' signals name no keys (T28 absent)
   kUnnoticedGaps,        // a broken subscription is not renewed (T29 absent)
   kRepeatedWrites,       // a retry is taken for a new write (T8 absent)

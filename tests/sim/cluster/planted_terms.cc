@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "coordinator/channels/channel_call.h"
 #include "coordinator/model/signal_message.h"
 #include "core/model/messages/list_items.h"
 #include "core/model/ring/stored_key.h"
@@ -53,6 +54,19 @@ ItemList GrantedWhole(const ItemList& answers) {
     AddVoteAnswer(one, vote, &spoiled);
   });
   return spoiled;
+}
+
+void SpoilChannelCall(PlantedBug bug, ControlRequest* request) {
+  if (bug < PlantedBug::kHastyReports || bug > PlantedBug::kUnsoughtMessages) return;
+  ChannelCall call = *ChannelCall::Decode(request->body);
+  for (StreamMark& mark : call.marks) {
+    if (bug == PlantedBug::kHastyReports) mark.number = UINT32_MAX;
+  }
+  for (MessageStamp& stamp : call.stamps) {
+    if (bug == PlantedBug::kUnstampedMessages) stamp.stream = 0;
+  }
+  if (bug == PlantedBug::kUnsoughtMessages) call.kept.partition = PartitionId(call.kept.partition.value() ^ 1U);
+  *request = call.Encode();
 }
 
 }  // namespace
@@ -226,7 +240,8 @@ void PlantedTermsTransport::Call(MemberId to, PeerRequest request, MonotonicTime
     };
   }
   if (SkipsCopy(to, request)) return loop_.Post([done = std::move(done)]() mutable { done(PeerReply(MergeReply())); });
-  const auto* control = std::get_if<ControlRequest>(&request);
+  auto* const control = std::get_if<ControlRequest>(&request);
+  if (control != nullptr && control->kind == ControlKind::kChannels) SpoilChannelCall(bug_, control);
   if (control != nullptr && control->kind == ControlKind::kSignals && bug_ == PlantedBug::kLostSignals) {
     done = [done = std::move(done)](absl::StatusOr<PeerReply> reply) mutable {
       std::string* const body = reply.ok() ? &std::get<ControlReply>(*reply).body : nullptr;

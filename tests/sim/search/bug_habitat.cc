@@ -21,6 +21,10 @@ Profile ProfileFor(PlantedBug bug) {
     case kIgnoredDepartures:
     case kUncutBackups:
       return Profile::kEverything;
+    case kHastyReports:
+    case kUnstampedMessages:
+    case kUnsoughtMessages:
+      return Profile::kMessages;
     case kHastyMoves:
     case kUngatheredCopies:
     case kDropUnsent:

@@ -19,7 +19,7 @@ struct Inbox : Subscriber {
 // Member 1 publishes, and member 2 has the subscriber. The test itself delivers each call between the two.
 class ChannelHubTest : public ::testing::Test {
  protected:
-  ChannelHubTest() { loop_.Pass(kQuietTime); }
+  ChannelHubTest() { loop_.Pass(kChannelTimeout); }
 
   ChannelHub Hub(uint32_t member, ReleaseLevel level = kLevelOfTerms) {
     ClusterState state = coordinator_test::MakeRing(2)->state();
@@ -33,7 +33,8 @@ class ChannelHubTest : public ::testing::Test {
     one_.Publish({{"news", payload}}, [this](const std::vector<int64_t>& counts) { counts_.push_back(counts.at(0)); });
   }
   void Subscribe(ChannelHub& hub) {
-    hub.Subscribe(inbox_, ChannelKind::kPlain, {"news"}, [this](const auto& steps) { confirmed_ = steps.ok(); });
+    EXPECT_TRUE(hub.Subscribe(inbox_, ChannelKind::kPlain, {"news"}).ok());
+    hub.AwaitKnown([this] { confirmed_ = true; });
   }
   PeerReply Arrive(size_t call) {
     const bool to_one = wire_.sent.at(call).to == MemberId(1);
@@ -60,7 +61,7 @@ class ChannelHubTest : public ::testing::Test {
 TEST_F(ChannelHubTest, NothingIsSentWhileIdleOrBelowTheLevel) {
   ChannelHub old = Hub(1, kLevelOfLeases);
   Subscribe(old);
-  old.Publish({{"news", "a"}});
+  old.PublishCommitted(MessageRun::Unnumbered({{"news", "a"}}));
   old.FindAddresses([](const RespAddresses&) {});
   EXPECT_TRUE(wire_.sent.empty());
   EXPECT_FALSE(loop_.has_timers());
@@ -112,40 +113,84 @@ TEST_F(ChannelHubTest, AfterARestartAndALostWakeTheQuietTimeHasToPass) {
   ASSERT_EQ(wire_.sent.size(), 2U);
   wire_.Answer(1, absl::UnavailableError("broken"));
   EXPECT_FALSE(confirmed_);
-  loop_.Pass(kQuietTime);
+  loop_.Pass(kChannelTimeout);
   EXPECT_TRUE(confirmed_);
   Publish("b");
   EXPECT_EQ(wire_.sent.size(), 3U);
 }
 
-TEST_F(ChannelHubTest, ASilentMemberDelaysPublishersOnceAndItsQueueIsBounded) {
+TEST_F(ChannelHubTest, ASilentMemberDelaysAPublisherOnceUntilItsQueueIsFull) {
   Subscribe(two_);
   Publish("a");
   EXPECT_TRUE(counts_.empty());
-  loop_.Pass(kChannelTimeout);
+  loop_.Pass(kMemberWaitMin);
+  EXPECT_EQ(counts_.size(), 1U);
   for (int i = 0; i < 6; ++i) Publish(std::string(kChannelQueueBytesMax / 4, 'x'));
-  EXPECT_EQ(counts_, std::vector<int64_t>(7, 0));
-  EXPECT_EQ(one_.figures().dropped, 2U);
+  EXPECT_EQ(counts_.size(), 5U);
+  EXPECT_FALSE(one_.has_room());
   for (size_t call = 0; call < wire_.sent.size(); ++call) Carry(call);
-  EXPECT_EQ(inbox_->payloads.size(), 5U);
+  EXPECT_EQ(counts_.size(), 7U);
+  EXPECT_TRUE(one_.has_room());
+  EXPECT_EQ(inbox_->payloads.size(), 7U);
+  EXPECT_EQ(one_.figures().dropped, 0U);
 }
 
-TEST_F(ChannelHubTest, ExpiredEventsGoAgainToASlowMemberAndArriveOnce) {
-  const std::string channel = "__keyevent@0__:expired";
-  two_.Subscribe(inbox_, ChannelKind::kPlain, {channel}, [](const auto&) {});
-  one_.Publish({{.channel = channel, .payload = "k", .database = 0}});
+TEST_F(ChannelHubTest, NobodyWaitsForAFailedMemberAndItsQueueIsBounded) {
+  Publish("a");
+  for (int i = 0; i < 5; ++i) Publish(std::string(kChannelQueueBytesMax / 4, 'x'));
+  EXPECT_FALSE(one_.has_room());
   wire_.Answer(0, absl::DeadlineExceededError("late"));
-  ASSERT_EQ(wire_.sent.size(), 2U);
-  Arrive(1);
-  wire_.Answer(1, absl::DeadlineExceededError("late"));
+  EXPECT_TRUE(one_.has_room());
+  Publish("b");
+  EXPECT_EQ(counts_.size(), 7U);
+  EXPECT_EQ(one_.figures().dropped, 1U);
+}
+
+TEST_F(ChannelHubTest, ABatchGoesAgainToASlowMemberAndArrivesOnce) {
+  Subscribe(two_);
+  Publish("a");
+  for (size_t call = 0; call < 2; ++call) {
+    if (call == 1) Arrive(call);
+    wire_.Answer(call, absl::DeadlineExceededError("late"));
+    loop_.Pass(kChannelTimeout);
+  }
   Carry(2);
-  EXPECT_THAT(inbox_->payloads, ElementsAre("k"));
+  EXPECT_THAT(inbox_->payloads, ElementsAre("a"));
   EXPECT_EQ(one_.figures().dropped, 0U);
+}
+
+TEST_F(ChannelHubTest, ARepeatedBatchDoesNotReachTheSubscribersOfARestartedMember) {
+  ChannelHub sender = Hub(1, kLevelOfKeptMessages);
+  sender.PublishCommitted(MessageRun::Unnumbered({{"news", "old"}}));
+  wire_.Answer(0, absl::UnavailableError("refused"));
+  clock_.now += kChannelTimeout;
+  Subscribe(two_);
+  loop_.Pass(kChannelTimeout);
+  ASSERT_EQ(wire_.sent.size(), 2U);
+  Carry(1);
+  sender.PublishCommitted(MessageRun::Unnumbered({{"news", "new"}}));
+  Carry(2);
+  EXPECT_THAT(inbox_->payloads, ElementsAre("new"));
+}
+
+TEST(MessageNumbersTest, RemembersRangesInAnyOrderAndForgetsIdleStreams) {
+  MessageNumbers numbers;
+  const MonotonicTime now;
+  numbers.Add(1, 5, 6, now);
+  numbers.Add(1, 1, 2, now);
+  numbers.Add(1, 9, 9, now);
+  numbers.Add(1, 4, 8, now);
+  for (uint64_t number = 0; number <= 10; ++number) {
+    EXPECT_EQ(numbers.Has(1, number), number != 0 && number != 3 && number != 10) << number;
+  }
+  EXPECT_EQ(numbers.Last(1), 9U);
+  numbers.Add(2, 1, 1, now + 2 * MessageNumbers::kStreamLife);
+  EXPECT_EQ(numbers.Last(1), 0U);
 }
 
 // The sender stands for a member of release 0.5, which lets its clients publish even on reserved channels.
 TEST_F(ChannelHubTest, AClientsMessageOnAReservedChannelIsNotTakenFromAMember) {
-  two_.Subscribe(inbox_, ChannelKind::kPattern, {"*"}, [](const auto&) {});
+  ASSERT_TRUE(two_.Subscribe(inbox_, ChannelKind::kPattern, {"*"}).ok());
   one_.Publish({{"+switch-master", "false"},
                 {"__keyevent@0__:del", "false"},
                 {.channel = "__keyevent@0__:del", .payload = "key", .database = 0},

@@ -1,4 +1,4 @@
-"""Arguments: `work PORT`, `feed PORT`, or `add PORT JOBS`."""
+"""Arguments: `work PORT`, `feed PORT`, `add PORT JOBS`, or `call PORT JOBS`, which awaits each result in turn."""
 
 import sys
 
@@ -13,6 +13,9 @@ if sys.argv[1] == "work":
     app.worker_main(["worker", "--pool=solo", f"--hostname=worker@{sys.argv[2]}"])
 elif sys.argv[1] == "feed":
     feed(task.delay, (celery.exceptions.OperationalError, redis.RedisError, RuntimeError))
+elif sys.argv[1] == "call":
+    for number in range(int(sys.argv[3])):
+        assert task.delay(number).get(timeout=20) == 2 * number
 else:
     results = [task.delay(number) for number in range(int(sys.argv[3]))]
     for number, result in enumerate(results):

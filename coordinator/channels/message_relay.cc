@@ -1,0 +1,205 @@
+#include "coordinator/channels/message_relay.h"
+
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+
+#include "coordinator/channels/member_wait.h"
+#include "core/base/check.h"
+#include "core/model/messages/ballots.h"
+
+namespace henge {
+namespace {
+
+using std::chrono::milliseconds;
+
+// A replica may apply a batch long after its commit, for example after a restart. Only the sequencer's wall clock then
+// tells the age of the messages. So much of that age is put down to clocks that disagree.
+constexpr Duration kClockSlack = std::chrono::seconds(2);
+// After this many delivered bytes the replicas are told before the next tick, so that they keep little.
+constexpr size_t kUnreportedBytesMax = size_t{4} << 20;
+// A replica that has restarted may have forgotten messages that only a minority still keeps. So if a majority needs the
+// answer of a young process, a search waits this long for the other replicas, too.
+constexpr Duration kWaitForAllReplicas = milliseconds(50);
+constexpr Duration kSearchPause = milliseconds(50);
+// The timeout of one question, and the time after which a search without a majority asks no more.
+constexpr Duration kSearchTimeout = std::chrono::seconds(5);
+
+}  // namespace
+
+void MessageRelay::Publish(MessageRun run) {
+  HENGE_CHECK(run.stream != 0);
+  PublishInTurn({std::move(run), env_.clock.Now()});
+}
+
+void MessageRelay::PublishInTurn(KeptRun own) {
+  const PartitionId id = own.run.partition;
+  const Term term = own.run.position.first;
+  Partition& partition = partitions_[id];
+  if (partition.search == nullptr && term <= partition.opened) return Send(own);
+  partition.waiting.push_back(std::move(own));
+  if (partition.search == nullptr) BeginSearch(id, {term, 0}, /*opens_term=*/true);
+}
+
+void MessageRelay::Keep(MessageRun run) {
+  const int64_t wall_ms = std::max<int64_t>(env_.clock.WallNow().time_since_epoch().count(), 0);
+  if (wall_ms - run.wall_ms >= kMessageLife / milliseconds(1)) return;
+  const Duration age = milliseconds(std::max<int64_t>(wall_ms - run.wall_ms, 0));
+  kept_.Keep({std::move(run), env_.clock.Now() - std::max(age - kClockSlack, Duration{0})});
+  TickLater();
+}
+
+// Sends those messages of the run that this node has not sent yet, and that are not known to be delivered.
+void MessageRelay::Send(const KeptRun& kept) {
+  const MessageRun& run = kept.run;
+  uint64_t from = std::max(run.first - 1, std::min(kept_.Delivered(run.stream), run.last())) + 1;
+  while (from <= run.last() && sent_.Has(run.stream, from)) ++from;
+  if (from > run.last()) return;
+  sent_.Add(run.stream, from, run.last(), env_.clock.Now());
+  const std::pair name(run.partition, run.stream);
+  Outgoing& outgoing = outgoing_[name];
+  outgoing.sent = std::max(outgoing.sent, run.last());
+  outgoing.undelivered.insert(from);
+  TickLater();
+  const KeptRun rest{run.Slice(from, run.last() - from + 1), kept.born};
+  broadcast_(rest, [this, name, from, bytes = rest.run.Bytes()] {
+    outgoing_[name].undelivered.erase(from);
+    unreported_bytes_ += bytes;
+    if (unreported_bytes_ >= kUnreportedBytesMax) ReportDeliveries();
+  });
+}
+
+// A lost report does no harm. The replicas then send the messages again, and the receivers recognise them.
+void MessageRelay::ReportDeliveries() {
+  unreported_bytes_ = 0;
+  std::map<MemberId, std::vector<StreamMark>> reports;
+  std::vector<StreamMark> own;
+  for (const auto& [name, outgoing] : outgoing_) {
+    const uint64_t delivered = outgoing.undelivered.empty() ? outgoing.sent : *outgoing.undelivered.begin() - 1;
+    own.push_back({name.first, name.second, delivered});
+    for (const MemberId replica : HoldersOf(*ring_, name.first)) {
+      if (replica != self_) reports[replica].push_back(own.back());
+    }
+  }
+  std::erase_if(outgoing_, [](const auto& stream) { return stream.second.undelivered.empty(); });
+  OnDelivered(own);
+  for (auto& [replica, marks] : reports) {
+    const ChannelCall report{.op = ChannelCall::Op::kDelivered, .marks = std::move(marks)};
+    env_.transport.Call(replica, report.Encode(), env_.clock.Now() + kChannelTimeout,
+                        [](const absl::StatusOr<PeerReply>&) {});
+  }
+}
+
+void MessageRelay::OnDelivered(const std::vector<StreamMark>& marks) {
+  for (const StreamMark& mark : marks) {
+    kept_.NoteDelivered(mark, env_.clock.Now());
+    kept_.NoteSender(mark);
+  }
+}
+
+KeptAnswer MessageRelay::Answer(const KeptQuestion& question) const {
+  KeptAnswer answer = kept_.Answer(question, env_.clock.Now());
+  answer.remembers = remembers();
+  return answer;
+}
+
+// A majority has applied every batch before one that is committed (T41). So the replicas of any majority together keep
+// all undelivered runs before a run that this node has committed or applied.
+void MessageRelay::BeginSearch(PartitionId partition, MessageRun::Position end, bool opens_term) {
+  const auto search = std::make_shared<Search>(Search{partition, end, opens_term, env_.clock.Now()});
+  HENGE_CHECK(partitions_[partition].search == nullptr);
+  partitions_[partition].search = search;
+  search->answered.push_back(self_);
+  if (remembers()) search->remembering.push_back(self_);
+  env_.executor.RunAt(search->began_at + kWaitForAllReplicas, [this, search] {
+    search->awaits_all = false;
+    if (search->asking > 0) Review(search);
+  });
+  AskReplicas(search);
+}
+
+void MessageRelay::AskReplicas(const SearchPtr& search) {
+  if (!IsRunning(search)) return;
+  // The question names this node's own streams, so that the answers say how far those are delivered.
+  std::map<uint64_t, uint64_t> streams;
+  for (const KeptRun& kept : kept_.Of(search->partition)) streams.emplace(kept.run.stream, 0);
+  ++search->asking;
+  for (const MemberId replica : HoldersOf(*ring_, search->partition)) {
+    if (std::ranges::count(search->answered, replica) > 0) continue;
+    ++search->asking;
+    Ask(search, replica, streams);
+  }
+  --search->asking;
+  Review(search);
+}
+
+void MessageRelay::Ask(const SearchPtr& search, MemberId replica, std::map<uint64_t, uint64_t> skipped) {
+  ChannelCall call{.op = ChannelCall::Op::kFetchKept, .kept = {.partition = search->partition}};
+  for (const auto& [stream, number] : skipped) call.kept.skipped.push_back({search->partition, stream, number});
+  env_.transport.Call(replica, call.Encode(), env_.clock.Now() + kSearchTimeout,
+                      [this, search, replica, skipped = std::move(skipped)](const absl::StatusOr<PeerReply>& reply) {
+                        OnAnswer(search, replica, skipped, KeptAnswer::Decode(reply));
+                      });
+}
+
+void MessageRelay::OnAnswer(const SearchPtr& search, MemberId replica, std::map<uint64_t, uint64_t> skipped,
+                            absl::StatusOr<KeptAnswer> answer) {
+  if (!IsRunning(search)) return;
+  if (answer.ok()) {
+    const MonotonicTime now = env_.clock.Now();
+    for (const StreamMark& mark : answer->delivered) kept_.NoteDelivered(mark, now);
+    for (auto& [run, age_ms] : answer->runs) {
+      const bool is_wanted = run.partition == search->partition && run.position < search->end;
+      // A stream's later runs have later positions, so the next question skips them all.
+      skipped[run.stream] = is_wanted ? run.last() : UINT64_MAX;
+      if (is_wanted) search->found.push_back({std::move(run), now - milliseconds(age_ms)});
+    }
+    if (answer->has_more && !answer->runs.empty()) return Ask(search, replica, std::move(skipped));
+    search->answered.push_back(replica);
+    if (answer->remembers) search->remembering.push_back(replica);
+  }
+  --search->asking;
+  Review(search);
+}
+
+void MessageRelay::Review(const SearchPtr& search) {
+  if (!IsRunning(search)) return;
+  const bool takes_young = search->asking == 0 || !search->awaits_all;
+  const std::vector<MemberId>& witnesses = takes_young ? search->answered : search->remembering;
+  if (IsQuorum(*ring_, search->partition, witnesses, witnesses)) return EndSearch(search, /*is_complete=*/true);
+  if (search->asking > 0) return;
+  const MonotonicTime now = env_.clock.Now();
+  if (now >= search->began_at + kSearchTimeout) return EndSearch(search, /*is_complete=*/false);
+  env_.executor.RunAt(now + kSearchPause, [this, search] { AskReplicas(search); });
+}
+
+// An incomplete search sends nothing that it has found, because earlier runs may be missing. A replica searches again
+// later. A sequencer sends its own runs all the same: they are better out of order than never.
+void MessageRelay::EndSearch(const SearchPtr& search, bool is_complete) {
+  std::vector<KeptRun> runs = std::exchange(search->found, {});
+  std::ranges::copy_if(kept_.Of(search->partition), std::back_inserter(runs),
+                       [&search](const KeptRun& kept) { return kept.run.position < search->end; });
+  std::ranges::stable_sort(runs, {}, [](const KeptRun& kept) { return std::tie(kept.run.position, kept.run.first); });
+  if (!is_complete) runs.clear();
+  for (const KeptRun& kept : runs) Send(kept);
+  Partition& partition = partitions_[search->partition];
+  partition.search = nullptr;
+  if (search->opens_term) partition.opened = search->end.first;
+  for (KeptRun& own : std::exchange(partition.waiting, {})) PublishInTurn(std::move(own));
+}
+
+void MessageRelay::TickLater() {
+  if (!std::exchange(ticking_, true)) env_.executor.RunAt(env_.clock.Now() + kRelayTick, [this] { Tick(); });
+}
+
+void MessageRelay::Tick() {
+  ticking_ = false;
+  ReportDeliveries();
+  for (const auto& [partition, newest] : kept_.Tick(env_.clock.Now())) {
+    if (partitions_[partition].search != nullptr) continue;
+    BeginSearch(partition, {newest.first, newest.second + 1}, /*opens_term=*/false);
+  }
+  if (!kept_.empty() || !outgoing_.empty()) TickLater();
+}
+
+}  // namespace henge

@@ -1,0 +1,103 @@
+// MessageRelay sees to it that the messages of committed batches reach the subscribers in order, even if their
+// sequencer fails (T65, T66; docs/internals/design/0086-messages.md).
+//
+// On a sequencer's node it sends the messages, and tells the partition's replicas how far they are delivered. Before
+// the first messages of a term, it sends what the replicas still keep of earlier terms. On a replica's node it keeps
+// the messages, and sends them itself once nobody else works on them.
+//
+// Owned by the ChannelHub; control loop only.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "coordinator/channels/kept_messages.h"
+#include "core/model/ring/ring.h"
+#include "core/runtime/environment.h"
+
+namespace henge {
+
+inline constexpr Duration kRelayTick = std::chrono::milliseconds(250);
+
+class MessageRelay {
+ public:
+  // Hands a run to the subscribers of this node and queues it for the other members. It calls `delivered` once all
+  // members in reach have the run, perhaps before it returns.
+  using Broadcast = std::function<void(const KeptRun&, Closure delivered)>;
+
+  MessageRelay(MemberId self, ShardEnvironment environment, Broadcast broadcast)
+      : self_(self), env_(environment), broadcast_(std::move(broadcast)), started_at_(env_.clock.Now()) {}
+
+  void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
+  // Sends a numbered run that this node has committed as the sequencer.
+  void Publish(MessageRun run);
+  // Keeps a run that this node has applied as a replica.
+  void Keep(MessageRun run);
+
+  // These two serve the calls of other members.
+  void OnDelivered(const std::vector<StreamMark>& marks);
+  KeptAnswer Answer(const KeptQuestion& question) const;
+
+ private:
+  // The search among a partition's replicas for the runs before the position `end`.
+  struct Search {
+    PartitionId partition = {};
+    MessageRun::Position end = {};
+    bool opens_term = false;  // True if this node is the sequencer, and `end` is the beginning of its term.
+    MonotonicTime began_at = {};
+    std::vector<KeptRun> found = {};
+    std::vector<MemberId> answered = {};
+    std::vector<MemberId> remembering = {};  // Those of `answered` whose answers have `remembers` set.
+    size_t asking = 0;                       // The replicas that have neither answered nor failed.
+    bool awaits_all = true;  // False once the search has waited long enough for replicas beyond a majority.
+  };
+  using SearchPtr = std::shared_ptr<Search>;
+  struct Partition {
+    Term opened;                   // The last term before whose runs this node has sent those of earlier terms.
+    SearchPtr search;              // Null unless a search is running.
+    std::vector<KeptRun> waiting;  // The runs that this node has committed during the search.
+  };
+  // A stream of which this node has sent runs whose delivery it has yet to report.
+  struct Outgoing {
+    uint64_t sent = 0;
+    std::set<uint64_t> undelivered;  // The first number of each such run.
+  };
+
+  void PublishInTurn(KeptRun own);
+  void Send(const KeptRun& kept);
+  void ReportDeliveries();
+
+  void BeginSearch(PartitionId partition, MessageRun::Position end, bool opens_term);
+  void AskReplicas(const SearchPtr& search);
+  void Ask(const SearchPtr& search, MemberId replica, std::map<uint64_t, uint64_t> skipped);
+  void OnAnswer(const SearchPtr& search, MemberId replica, std::map<uint64_t, uint64_t> skipped,
+                absl::StatusOr<KeptAnswer> answer);
+  void Review(const SearchPtr& search);
+  void EndSearch(const SearchPtr& search, bool is_complete);
+  bool IsRunning(const SearchPtr& search) { return partitions_[search->partition].search == search; }
+  bool remembers() const { return env_.clock.Now() >= started_at_ + kMessageLife; }
+
+  void TickLater();
+  void Tick();
+
+  const MemberId self_;
+  ShardEnvironment env_;
+  const Broadcast broadcast_;
+  const MonotonicTime started_at_;
+  RingPtr ring_;
+  KeptMessages kept_;
+  MessageNumbers sent_;
+  std::map<PartitionId, Partition> partitions_;
+  std::map<std::pair<PartitionId, uint64_t>, Outgoing> outgoing_;
+  size_t unreported_bytes_ = 0;  // The size of the runs that were delivered since the last report.
+  bool ticking_ = false;
+};
+
+}  // namespace henge

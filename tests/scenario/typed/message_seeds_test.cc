@@ -1,0 +1,40 @@
+// I57 under drawn faults: correct clusters are clean, and the checker finds a bug that is planted in each rule.
+// `henge-sim --profile messages --seed N --verbose` shows the log of a seed.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "tests/sim/messages/messages.h"
+
+namespace henge::sim::message_seeds_test {
+
+bool SomeSeedShows(PlantedBug bug, const std::string& what, uint64_t first_seed) {
+  const auto shows = [&what](const Violation& found) { return absl::StrContains(found.what, what); };
+  for (uint64_t seed = first_seed; seed < first_seed + 100; ++seed) {
+    if (std::ranges::any_of(RunMessages(MessagesPlan::FromSeed(seed, bug)).violations, shows)) return true;
+  }
+  return false;
+}
+
+TEST(MessageSeedsTest, CorrectClustersAreClean) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    const RunResult result = RunMessages(MessagesPlan::FromSeed(seed));
+    for (const Violation& v : result.violations) ADD_FAILURE() << seed << ": " << v.invariant << ": " << v.what;
+    EXPECT_GT(result.acked, result.mutations / 2) << seed;
+  }
+}
+
+TEST(MessageSeedsTest, T65HastyReportsAreFound) { EXPECT_TRUE(SomeSeedShows(PlantedBug::kHastyReports, "lacks", 1)); }
+
+TEST(MessageSeedsTest, T65UnstampedMessagesAreFound) {
+  EXPECT_TRUE(SomeSeedShows(PlantedBug::kUnstampedMessages, "twice", 1));
+}
+
+TEST(MessageSeedsTest, T66UnsoughtMessagesAreFound) {
+  EXPECT_TRUE(SomeSeedShows(PlantedBug::kUnsoughtMessages, "out of order", 1));
+}
+
+}  // namespace henge::sim::message_seeds_test
