@@ -3,7 +3,8 @@
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
-set(HENGE_SDK_TARGETS henge_client henge_client_decisions henge_tls henge_model henge_base henge_proto_grpc henge_proto)
+set(HENGE_SDK_TARGETS henge_client henge_client_decisions henge_tls henge_names henge_model henge_base henge_proto_grpc
+    henge_proto)
 set_target_properties(henge_client PROPERTIES EXPORT_NAME client)
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/henge)
 

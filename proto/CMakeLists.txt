@@ -1,6 +1,6 @@
 # henge_proto: the messages; henge_proto_grpc: the services. Generated code is compiled without our warnings.
 find_program(HENGE_GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
-set(HENGE_PROTOS client peer admin console sites)
+set(HENGE_PROTOS client peer admin console sites relay)
 set(out ${CMAKE_BINARY_DIR}/proto_gen)
 file(MAKE_DIRECTORY ${out})
 foreach(p ${HENGE_PROTOS})
@@ -24,7 +24,7 @@ target_link_libraries(henge_proto_grpc PUBLIC henge_proto gRPC::grpc++)
 target_compile_options(henge_proto_grpc PRIVATE -w)
 target_precompile_headers(henge_proto REUSE_FROM henge_grpc_pch)
 target_precompile_headers(henge_proto_grpc REUSE_FROM henge_grpc_pch)
-set(cold admin.pb.cc console.pb.cc admin.grpc.pb.cc console.grpc.pb.cc)
+set(cold admin.pb.cc console.pb.cc admin.grpc.pb.cc console.grpc.pb.cc relay.pb.cc relay.grpc.pb.cc)
 list(TRANSFORM cold PREPEND ${out}/henge/v1/)
 set_source_files_properties(${cold} PROPERTIES COMPILE_OPTIONS "${HENGE_COLD_OPTIONS}")
 # Generated files define the same names for themselves.

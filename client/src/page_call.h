@@ -71,9 +71,9 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
         [this](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
           node_->Introduce(context);
           if constexpr (kIsRange) {
-            return node_->kv().AsyncRange(context, request_, cq);
+            return node_->stubs()->kv->AsyncRange(context, request_, cq);
           } else {
-            return node_->kv().AsyncScan(context, request_, cq);
+            return node_->stubs()->kv->AsyncScan(context, request_, cq);
           }
         },
         [self = this->shared_from_this()](absl::Status transport, Reply& reply) {

@@ -62,7 +62,7 @@ void StartExecute(sdk::IoLoop& loop, sdk::Connection& node, const v1::ExecuteReq
                   ExecuteCall::Done done) {
   const auto start = [&](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
     node.Introduce(context);
-    return node.kv().AsyncExecute(context, request, cq);
+    return node.stubs()->kv->AsyncExecute(context, request, cq);
   };
   ExecuteCall::Run(loop, time, start, std::move(done));
 }

@@ -17,6 +17,8 @@
 #include "henge/v1/peer.grpc.pb.h"
 #include "node/rpc/channel_settings.h"
 #include "node/rpc/status_convert.h"
+#include "platform/names/name_lookup.h"
+#include "platform/net/host_port.h"
 #include "platform/tls/credentials.h"
 
 namespace henge {
@@ -68,10 +70,15 @@ absl::Status Stopped(StopEvent& stop) {
 absl::StatusOr<Newcomer> AskToJoin(const std::string& seed, const v1::JoinRequest& request,
                                    const std::shared_ptr<grpc::ChannelCredentials>& credentials, Duration time,
                                    StopEvent& stop) {
-  // A new channel each time, which resolves the name again.
-  const auto stub = v1::Peer::NewStub(MakePeerChannel(seed, "", credentials));
+  const auto deadline = std::chrono::system_clock::now() + time;
+  const NameLookup lookup(seed);
+  while (!lookup.Await(kStopCheck) && std::chrono::system_clock::now() < deadline) {
+    HENGE_RETURN_IF_ERROR(Stopped(stop));
+  }
+  HENGE_ASSIGN_OR_RETURN(const std::string target, lookup.target());
+  const auto stub = v1::Peer::NewStub(MakePeerChannel(target, SplitHostPort(seed).host, credentials));
   grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + time);
+  context.set_deadline(deadline);
   v1::JoinReply reply;
   std::promise<grpc::Status> answered;
   std::future<grpc::Status> answer = answered.get_future();

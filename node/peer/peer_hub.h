@@ -96,7 +96,7 @@ class PeerHub : private PeerLinkEvents {
   // Whether there is a connection to `member`. Any thread; cheap.
   bool IsConnected(MemberId member) const;
 
-  // For gRPC calls beside the sockets; null: there is no such peer. Any thread.
+  // For gRPC calls beside the sockets; null: there is no such peer, or its address is not known. Any thread.
   std::shared_ptr<grpc::Channel> ChannelTo(MemberId member) const;
 
   // UNAVAILABLE while a peer reports another live process of this member, and for a few seconds after its last report.

@@ -9,6 +9,7 @@
 #include "core/model/ring/fence.h"
 #include "core/runtime/transport.h"
 #include "node/rpc/channel_settings.h"
+#include "platform/names/name_lookup.h"
 
 namespace henge {
 namespace {
@@ -115,7 +116,11 @@ void PeerLink::Stop() {
 
 std::shared_ptr<grpc::Channel> PeerLink::channel() {
   std::lock_guard lock(mutex_);
-  if (std::exchange(channel_is_stale_, false)) channel_ = MakePeerChannel(Place(), options_.name, options_.credentials);
+  if (!std::exchange(channel_is_stale_, false)) return channel_;
+  std::vector<SocketAddress> known = NumericAddressOf(Place());
+  if (known.empty()) known = reached_;
+  if (known.empty()) return channel_;
+  channel_ = MakePeerChannel(GrpcTargetOf({&known.front().storage, 1}), options_.name, options_.credentials);
   return channel_;
 }
 
@@ -184,6 +189,7 @@ void PeerLink::OnUp(SocketConnection& connection, const v1::PeerFrame& frame) {
     HENGE_CHECK(dialling_.get() == &connection);
     current_ = std::move(dialling_);
     address = Place();
+    reached_ = {connection.address()};
     pause_ = options_.pause_min;
     // A channel that has failed to connect may wait long before it tries again.
     channel_is_stale_ = true;

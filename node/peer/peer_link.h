@@ -85,7 +85,8 @@ class PeerLink : private SocketConnection::Owner {
   void Stop();
 
   const PeerLinkOptions& options() const { return options_; }
-  // For gRPC calls beside the sockets. Another member may answer there if the peer has moved. Any thread.
+  // For gRPC calls beside the sockets. Another member may answer there if the peer has moved. A name is not looked up
+  // again: the channel leads where it has led the last connection, and is null before the first one. Any thread.
   std::shared_ptr<grpc::Channel> channel();
   bool connected() const { return current_number_.load(std::memory_order_acquire) != 0; }
   // Bytes that wait behind the write in flight; 0 without a connection.
@@ -149,6 +150,7 @@ class PeerLink : private SocketConnection::Owner {
   // Protected by mutex_:
   std::shared_ptr<grpc::Channel> channel_;
   bool channel_is_stale_ = true;
+  std::vector<SocketAddress> reached_;  // the address of the last connection, if there was one
   RemoteClock peer_clock_;
   bool renews_ = false;  // the attempt under way was given up for a new one
   size_t place_ = 0;     // 0: `address`, else the number of another address

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "node/rpc/channel_settings.h"
+#include "platform/names/name_lookup.h"
 #include "platform/tls/authorities.h"
 #include "platform/tls/credentials.h"
 #include "platform/tls/tls_copy.h"
@@ -23,23 +24,49 @@ constexpr char kHowToReplace[] =
     "To replace the authority, first add the new one to tls.peer_ca on all members, then issue new certificates, and "
     "remove the old authority last";
 
+constexpr auto kProbeLookInterval = std::chrono::milliseconds(5);
+
+struct Probe {
+  const ProbedPeer* peer;
+  NameLookup lookup;
+  std::shared_ptr<grpc::Channel> channel = nullptr;  // once the look-up has found an address
+  bool ended = false;
+};
+
+// gRPC works on all channels while a thread waits for one of them.
+void PauseFor(const std::vector<Probe>& probes) {
+  for (const Probe& probe : probes) {
+    if (probe.channel == nullptr) continue;
+    const grpc_connectivity_state state = probe.channel->GetState(/*try_to_connect=*/true);
+    probe.channel->WaitForStateChange(state, std::chrono::system_clock::now() + kProbeLookInterval);
+    return;
+  }
+  probes.front().lookup.Await(kProbeLookInterval);
+}
+
 // The names of those `peers` to which a new connection comes up.
 absl::StatusOr<std::set<std::string>> ReachedWith(const TlsFiles& files, const std::vector<ProbedPeer>& peers) {
   HENGE_ASSIGN_OR_RETURN(const auto credentials, MakeChannelCredentials(files));
-  std::vector<std::shared_ptr<grpc::Channel>> channels;
-  for (const ProbedPeer& peer : peers) {
-    channels.push_back(MakePeerChannel(peer.address, peer.name, credentials));
-    channels.back()->GetState(/*try_to_connect=*/true);
-  }
-  const auto deadline = std::chrono::system_clock::now() + kHandshakeTime;
+  std::vector<Probe> probes;
+  probes.reserve(peers.size());
+  for (const ProbedPeer& peer : peers) probes.push_back({&peer, NameLookup(peer.address)});
+  const auto deadline = std::chrono::steady_clock::now() + kHandshakeTime;
   std::set<std::string> found;
-  for (size_t i = 0; i < peers.size(); ++i) {
-    grpc_connectivity_state state = channels[i]->GetState(/*try_to_connect=*/true);
-    while (state != GRPC_CHANNEL_READY && state != GRPC_CHANNEL_TRANSIENT_FAILURE &&
-           channels[i]->WaitForStateChange(state, deadline)) {
-      state = channels[i]->GetState(/*try_to_connect=*/true);
+  const auto has_ended = [&](Probe& probe) {
+    if (probe.channel == nullptr) {
+      const absl::StatusOr<std::string> target = probe.lookup.target();
+      if (!target.ok()) return !absl::IsDeadlineExceeded(target.status());
+      probe.channel = MakePeerChannel(*target, probe.peer->name, credentials);
     }
-    if (state == GRPC_CHANNEL_READY) found.insert(peers[i].name);
+    const grpc_connectivity_state state = probe.channel->GetState(/*try_to_connect=*/true);
+    if (state == GRPC_CHANNEL_READY) found.insert(probe.peer->name);
+    return state == GRPC_CHANNEL_READY || state == GRPC_CHANNEL_TRANSIENT_FAILURE;
+  };
+  for (;;) {
+    for (Probe& probe : probes) probe.ended = probe.ended || has_ended(probe);
+    std::erase_if(probes, [](const Probe& probe) { return probe.ended; });
+    if (probes.empty() || std::chrono::steady_clock::now() >= deadline) break;
+    PauseFor(probes);
   }
   return found;
 }

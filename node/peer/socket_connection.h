@@ -71,6 +71,8 @@ class SocketConnection final : public std::enable_shared_from_this<SocketConnect
   void Start();
   // Returns true if the last dial reached nobody.
   bool FindsNobody() const { return finds_nobody_; }
+  // Returns where the peer has answered. Must be called in or after OnUp().
+  const SocketAddress& address() const { return address_; }
   // Queues `fragment` for sending. Must be called after OnUp(), on the loop of `shard`.
   FrameSender::Result Append(int shard, std::string_view fragment);
   // Acts as Append(), but later fragments may overtake this one. Consumes `*fragment` only if it returns kOk.
@@ -113,7 +115,7 @@ class SocketConnection final : public std::enable_shared_from_this<SocketConnect
   std::atomic<size_t> large_waiting_bytes_ = 0;
   std::atomic<size_t> greeted_ = 0;
   std::atomic<bool> finds_nobody_ = false;
-  // Only the Handshaker's loop uses address_ and pause_.
+  // Only the Handshaker's loop uses pause_ and sets address_.
   SocketAddress address_;
   Duration pause_;
 

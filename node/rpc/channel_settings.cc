@@ -15,8 +15,6 @@ constexpr int kKeepaliveTimeMs = 10'000;
 constexpr int kDialPauseMinMs = 50;
 constexpr int kDialPauseMaxMs = 1'000;
 constexpr int kDialTimeMinMs = 2'000;
-// A member may come back under its name at another address. gRPC by default asks again only after half a minute.
-constexpr int kResolveAgainMs = 2'000;
 
 template <class Arguments>
 void ShareArguments(Arguments&& set) {
@@ -29,10 +27,10 @@ void ShareArguments(Arguments&& set) {
 
 }  // namespace
 
-std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& address, const std::string& name,
+std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& target, const std::string& name,
                                                const std::shared_ptr<grpc::ChannelCredentials>& credentials) {
   grpc::ChannelArguments arguments;
-  if (!name.empty()) arguments.SetSslTargetNameOverride(name);
+  arguments.SetSslTargetNameOverride(name);
   ShareArguments([&arguments](const char* name, int value) { arguments.SetInt(name, value); });
   // Without it the window of the connection stays at 64 KiB, and each page of a copy waits for a round trip.
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 1);
@@ -41,10 +39,9 @@ std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& address, const
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kDialTimeMinMs);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kDialPauseMaxMs);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kResolveAgainMs);
   arguments.SetMaxReceiveMessageSize(static_cast<int>(kPeerFrameBytesMax));
   arguments.SetMaxSendMessageSize(static_cast<int>(kPeerFrameBytesMax));
-  return grpc::CreateCustomChannel(address, credentials, arguments);
+  return grpc::CreateCustomChannel(target, credentials, arguments);
 }
 
 void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int streams_max, ReceiveWindow window) {

@@ -13,10 +13,10 @@ namespace henge {
 
 inline constexpr uint32_t kPeerProtocol = 1;
 
-// A channel of its own to a peer. It dials forever, with pauses that grow up to about a second, and resolves the name
-// again. With encryption, the peer's certificate must be valid for its `name`, wherever it listens. An empty name is
-// that of `address`.
-std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& address, const std::string& name,
+// A channel of its own to a peer. It dials forever, with pauses that grow up to about a second. `target` has IP
+// addresses, as NameLookup gives them. With encryption, the peer's certificate must be valid for its `name`, wherever
+// it listens.
+std::shared_ptr<grpc::Channel> MakePeerChannel(const std::string& target, const std::string& name,
                                                const std::shared_ptr<grpc::ChannelCredentials>& credentials);
 
 // How much a caller may send before it waits for the server. Only a window that grows fills a link between sites.

@@ -13,7 +13,7 @@ file(GLOB STREAM_SOURCES CONFIGURE_DEPENDS ../rpc/*.cc ../peer/*.cc ../frontend/
 list(FILTER STREAM_SOURCES EXCLUDE REGEX "/peer_framing[.]cc$")
 file(GLOB COMPAT_SOURCES CONFIGURE_DEPENDS ../grpc_compat/*.cc)
 henge_library(henge_node_streams PCH henge_grpc_pch SOURCES ${COMPAT_SOURCES} ${STREAM_SOURCES}
-  DEPS henge_frontend henge_peer_framing henge_proto_grpc gRPC::grpc++ PRIVATE_DEPS nlohmann_json::nlohmann_json)
+  DEPS henge_frontend henge_names henge_peer_framing henge_proto_grpc gRPC::grpc++ PRIVATE_DEPS nlohmann_json::nlohmann_json)
 
 # The links to other sites.
 file(GLOB LINK_SOURCES CONFIGURE_DEPENDS ../peer/links/*.cc)
@@ -21,8 +21,8 @@ henge_library(henge_node_links PCH henge_grpc_pch SOURCES ${LINK_SOURCES} DEPS h
   PRIVATE_DEPS PkgConfig::ZSTD)
 
 # The operators' calls, and the code that assembles the process.
-file(GLOB PROCESS_SOURCES CONFIGURE_DEPENDS ../frontend/grpc/*.cc ../frontend/grpc/orders/*.cc startup/*.cc health/*.cc
-     process/*.cc)
+file(GLOB PROCESS_SOURCES CONFIGURE_DEPENDS ../frontend/grpc/*.cc ../frontend/grpc/orders/*.cc ../frontend/grpc/relay/*.cc
+     startup/*.cc health/*.cc process/*.cc)
 list(REMOVE_ITEM PROCESS_SOURCES ${STREAM_SOURCES})
 henge_library(henge_node_grpc COLD PCH henge_grpc_pch SOURCES ${PROCESS_SOURCES}
   DEPS henge_node_streams henge_node_links henge_node_backup henge_config henge_guide henge_http henge_resp

@@ -7,7 +7,7 @@ from .tree import Finding
 # Folder -> the directorys that it may include besides itself. A file belongs to the longest prefix that matches. A directory
 # in a row stands for its subdirectorys too, unless they have rows of their own. Tests may include anything.
 CORE = ("core/base", "core/model", "core/runtime")
-PLATFORM = ("platform/os", "platform/net", "platform/tls", "platform/runtime", "platform/s3")
+PLATFORM = ("platform/os", "platform/net", "platform/names", "platform/tls", "platform/runtime", "platform/s3")
 STORES = ("storage/model", "storage/records", "storage/hints", "storage/backup", "storage/rocksdb")
 REDIS = ("redis", "redis/model")
 # A directory named model holds the pure part of its mechanism, which others may use without the rest.
@@ -34,6 +34,7 @@ LAYERS = {
     "proto/codec": ("core/base", "core/model", "proto"),
     "platform/os": ("core/base", "core/model"),
     "platform/net": ("core/base", "core/model", "platform/os"),
+    "platform/names": (),
     "platform/tls": ("core/base",),
     "platform/runtime": (*CORE, "platform/os"),
     "platform/s3": (*CORE, "platform/os"),
@@ -69,7 +70,7 @@ LAYERS = {
                             "node/frontend/resp", "node/frontend/memcached", "storage/backup"),
     "node/server/henged": (*PLATFORM, "node/shards", "node/config", "node/guide", "node/server/startup",
                            "node/server/process", "node/frontend/resp"),
-    "client": ("core/base", "core/model", "platform/tls", "proto"),
+    "client": ("core/base", "core/model", "platform/names", "platform/tls", "proto"),
     "tools/bench": ("core/base", "client", "proto"),
     "tools/autoscale": ("core/base",),
     "tools/resp": (*PURE, "platform/os", "platform/net", "client"),

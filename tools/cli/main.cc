@@ -9,7 +9,6 @@
 
 #include "absl/synchronization/mutex.h"
 #include "henge/client.h"
-#include "platform/net/name_lookup.h"
 #include "platform/os/standard_streams.h"
 #include "tools/cli/run_cli.h"
 
@@ -28,7 +27,6 @@ bool OutputHasNoReader() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  henge::LookNamesUpBySystem();
   henge::SilenceGrpcLog();
   // Debian's Abseil looks for deadlocks each time gRPC takes a lock, which costs time.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);

@@ -37,6 +37,16 @@ struct AdminOptions {
   // It is the cluster's first id, which a recovery keeps. FAILED_PRECONDITION if only others answer. 0 = any cluster.
   uint64_t cluster = 0;
   bool hot_keys = false;  // a node's status names them
+
+  // Makes the call one for this member, and `endpoint` its own address. If that is empty or doesn't connect soon, a
+  // node of `relays` passes the call on. That works for FetchNodeStatus. From cluster version 0.7 on it also works for
+  // FetchClusterState, CompareReplicas, DiagnoseNode, OrderBackup and GetBackups.
+  struct Member {
+    uint32_t id = 0;      // 0 = the call is for whichever node answers
+    uint64_t origin = 0;  // the first id of its cluster
+  };
+  Member member;
+  std::string relays;  // endpoints, separated by commas
 };
 
 // A node's view of one peer.
@@ -191,6 +201,7 @@ struct NodeStatus {
   std::map<uint32_t, uint64_t> tablet_bytes = {};  // estimated, by the partition of each tablet that it owns
   std::vector<uint32_t> shared_buckets = {};       // the ids of those that sites share, whose tablets never split
   std::vector<LargeSlotView> large_slots = {};     // in the partitions that it owns
+  std::string relay = {};  // the endpoint that has passed the call on; empty: the node was asked directly
 
   // The value of the figure with this name, such as "henge_hints_delivered_total"; 0 if the node has none. Several with
   // this name are added up, or only those that have `label` as the value of a label.

@@ -140,11 +140,11 @@ absl::Status CompareReplicas(std::string_view endpoint, const AdminOptions& opti
 absl::StatusOr<NodeStatus> FetchNodeStatus(std::string_view endpoint, const AdminOptions& options) {
   v1::NodeStatusRequest request;
   request.set_hot_keys(options.hot_keys);
+  NodeStatus status;
   auto reply = sdk::AskFirst(
       endpoint, sdk::AdminMethod<v1::NodeStatusRequest, v1::NodeStatusReply>(&v1::Admin::Stub::GetNodeStatus), request,
-      options);
+      options, sdk::Repeat::kQuestion, &status.relay);
   if (!reply.ok()) return reply.status();
-  NodeStatus status;
   status.member = reply->member();
   status.name = reply->name();
   status.cluster = reply->cluster();

@@ -24,14 +24,16 @@ absl::StatusOr<ClusterId> OriginAt(const std::shared_ptr<grpc::Channel>& channel
   return state.origin();
 }
 
-}  // namespace
-
+// FAILED_PRECONDITION if the node belongs to another cluster than `cluster`, or the reason why it can't tell. Nodes
+// don't check that for calls of operators, so the client asks first, on the connection that the call will use.
 absl::Status CheckClusterOf(const std::shared_ptr<grpc::Channel>& channel, uint64_t cluster, SteadyTime deadline,
                             const Credentials& credentials) {
   HENGE_ASSIGN_OR_RETURN(const ClusterId theirs, OriginAt(channel, deadline, credentials));
   return theirs == ClusterId(cluster) ? absl::OkStatus() : OtherCluster(theirs, ClusterId(cluster));
 }
 
+// FAILED_PRECONDITION if the endpoints that can be reached belong to different clusters. A change would else be made in
+// one of them, by chance.
 absl::Status CheckOneCluster(const std::vector<std::string>& endpoints, SteadyTime deadline,
                              const Credentials& credentials) {
   if (endpoints.size() == 1) return absl::OkStatus();
@@ -41,6 +43,7 @@ absl::Status CheckOneCluster(const std::vector<std::string>& endpoints, SteadyTi
   ClusterId cluster;
   for (size_t i = 0; i < endpoints.size(); ++i) {
     const Dials::Dial& node = dials.Next();
+    if (node.channel == nullptr) continue;
     const absl::StatusOr<ClusterId> origin = OriginAt(node.channel, until, credentials);
     if (!origin.ok()) continue;
     if (first.empty()) {
@@ -53,6 +56,49 @@ absl::Status CheckOneCluster(const std::vector<std::string>& endpoints, SteadyTi
     }
   }
   return absl::OkStatus();
+}
+
+}  // namespace
+
+SteadyTime InsistUntil(Repeat repeat, SteadyTime deadline) {
+  return repeat == Repeat::kChange ? std::min(deadline, SteadyClock::now() + kInsistence) : SteadyTime::min();
+}
+
+Attempt AskNode(const Dials::Dial& node, const AdminCall& call, uint64_t cluster, SteadyTime deadline,
+                const Credentials& credentials) {
+  if (node.channel == nullptr) return {node.unfound};
+  const bool connected = node.connected();
+  if (cluster != 0) {
+    if (absl::Status ours = CheckClusterOf(node.channel, cluster, deadline, credentials); !ours.ok()) return {ours};
+  }
+  grpc::ClientContext context;
+  context.set_deadline(ToGprTime(deadline));
+  credentials.Show(&context);
+  return {FromGrpc(call.send(node.channel, &context)), connected || cluster != 0};
+}
+
+absl::Status AskInTurn(std::string_view endpoints, const AdminCall& call, const AdminOptions& options) {
+  HENGE_ASSIGN_OR_RETURN(auto list, ParseEndpoints(endpoints));
+  HENGE_ASSIGN_OR_RETURN(const Credentials credentials, CredentialsOf(options.tls, options.token_file));
+  const SteadyTime deadline = SteadyClock::now() + options.timeout;
+  const bool is_change = call.repeat == Repeat::kChange;
+  if (is_change && options.cluster == 0) HENGE_RETURN_IF_ERROR(CheckOneCluster(list, deadline, credentials));
+  Dials dials(list, deadline, InsistUntil(call.repeat, deadline), credentials);
+  std::vector<std::string> errors;
+  absl::StatusCode code = absl::StatusCode::kUnavailable;
+  for (size_t left = list.size(); left > 0; --left) {
+    const Dials::Dial& node = dials.Next();
+    const SteadyTime now = SteadyClock::now();
+    const bool shares = node.connected() && left > 1 && !is_change;
+    const auto [why, sent] =
+        AskNode(node, call, options.cluster, shares ? now + (deadline - now) / 2 : deadline, credentials);
+    if (why.ok()) return why;
+    code = why.code();
+    errors.push_back(absl::StrCat(node.endpoint, ": ", why.message()));
+    if (is_change && sent && (absl::IsDeadlineExceeded(why) || absl::IsUnavailable(why))) break;
+  }
+  const std::string joined = absl::StrJoin(errors, "; ");
+  return {code, absl::StrCat(joined, AdviceOn(joined, credentials.tls))};
 }
 
 }  // namespace henge::sdk

@@ -104,7 +104,7 @@ absl::StatusOr<v1::Reply> LockWait::Send(Connection& node, const v1::Request& re
   node.Introduce(&context);
   v1::Reply reply;
   grpc::Status end;
-  const auto call = node.kv().AsyncLock(&context, request, &queue);
+  const auto call = node.stubs()->kv->AsyncLock(&context, request, &queue);
   call->Finish(&reply, &end, &reply);
   void* tag = nullptr;
   bool ok = false;

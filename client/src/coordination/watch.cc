@@ -81,7 +81,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     heard_ = sdk::SteadyClock::now();
     silent_ = false;
     engine_.loop().Register(this);
-    stream_ = node_->kv().AsyncWatch(context_.get(), request_, &engine_.loop().cq(), Next(Step::kStart));
+    stream_ = node_->stubs()->kv->AsyncWatch(context_.get(), request_, &engine_.loop().cq(), Next(Step::kStart));
     if (!std::exchange(listens_, true)) Listen();
   }
 

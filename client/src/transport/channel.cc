@@ -1,9 +1,7 @@
 #include "client/src/transport/channel.h"
 
-#include <arpa/inet.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/support/channel_arguments.h>
-#include <netinet/in.h>
 
 #include <algorithm>
 #include <utility>
@@ -19,10 +17,6 @@ namespace {
 
 constexpr SteadyDuration kFirstPause = std::chrono::milliseconds(100);
 constexpr SteadyDuration kLaterPause = std::chrono::milliseconds(200);
-constexpr int kResolveIntervalMs = 1000;
-// gRPC's own resolver asks DNS for IPv6 addresses even of names that /etc/hosts has. If the server is silent for so
-// long, the resolver uses what it has found. `henge` asks the C library instead (platform/net/name_lookup.h).
-constexpr int kResolveTimeMaxMs = 1500;
 // A blocking command may have no deadline. Only a ping then finds that its node has vanished.
 constexpr int kNodePingMs = 20'000;
 
@@ -51,29 +45,17 @@ absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::stri
   return credentials;
 }
 
-std::string DialTarget(const std::string& address) {
-  const std::string host = address.substr(0, address.rfind(':'));
-  in_addr ipv4{};
-  if (inet_pton(AF_INET, host.c_str(), &ipv4) == 1) return absl::StrCat("ipv4:", address);
-  const bool bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
-  in6_addr ipv6{};
-  if (bracketed && inet_pton(AF_INET6, host.substr(1, host.size() - 2).c_str(), &ipv6) == 1) {
-    return absl::StrCat("ipv6:", address);
-  }
-  return address;
-}
-
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, SteadyDuration connect_timeout,
-                                           const Credentials& credentials, AfterFailure then) {
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const std::string& target,
+                                           SteadyDuration connect_timeout, const Credentials& credentials,
+                                           AfterFailure then) {
   const bool dials = then == AfterFailure::kDials;
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, ToMs(dials ? kFirstPause : kReconnectPauseMax));
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, ToMs(dials ? kLaterPause : kReconnectPauseMax));
   // The time limit of one attempt to connect is this or the present pause, whichever is longer.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, std::max(ToMs(connect_timeout), 1));
-  arguments.SetInt(GRPC_ARG_DNS_ARES_QUERY_TIMEOUT_MS, kResolveTimeMaxMs);
-  // A node that has moved is found soon: its name is looked up again.
-  arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kResolveIntervalMs);
+  // The node's certificate must be valid for this.
+  arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, address);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kNodePingMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kNodePingMs);
@@ -84,7 +66,7 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, SteadyDur
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   arguments.SetMaxReceiveMessageSize(static_cast<int>(kPeerFrameBytesMax));
   arguments.SetMaxSendMessageSize(static_cast<int>(kPeerFrameBytesMax));
-  return grpc::CreateCustomChannel(DialTarget(address), credentials.channel, arguments);
+  return grpc::CreateCustomChannel(target, credentials.channel, arguments);
 }
 
 }  // namespace henge::sdk

@@ -37,12 +37,10 @@ enum class AfterFailure : uint8_t {
   kWaits,  // for ChannelResetConnectionBackoff(); without that it dials every few seconds
 };
 
-// What gRPC dials for "host:port". After a failure gRPC looks a name up again. Version 1.51 then also sets up TLS anew,
-// with all certificates. An IP address needs no look-up.
-std::string DialTarget(const std::string& address);
-
+// `target` is the result of a NameLookup of `address`.
 // Doesn't connect yet. Two channels never share a connection, so that two clients of one process fail independently.
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, SteadyDuration connect_timeout,
-                                           const Credentials& credentials, AfterFailure then);
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const std::string& target,
+                                           SteadyDuration connect_timeout, const Credentials& credentials,
+                                           AfterFailure then);
 
 }  // namespace henge::sdk

@@ -9,6 +9,7 @@
 #include "client/src/calls/wire.h"
 #include "client/src/transport/channel.h"
 #include "core/base/backoff.h"
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/model/messages/cluster_header.h"
 #include "core/model/messages/frame_size.h"
@@ -26,6 +27,9 @@ constexpr size_t kSpareFrames = 2;
 // How often a connection that waits looks around. While no other node is connected, it dials each time, since calls
 // wait for the first node that is back.
 constexpr SteadyDuration kReconnectLookMax = std::chrono::milliseconds(200);
+// The pauses while the node's name is being looked up for the first time.
+constexpr SteadyDuration kLookupPauseFirst = std::chrono::milliseconds(1);
+constexpr int kLookupPauseDoublingsMax = 7;
 constexpr SteadyDuration kAvoidance = std::chrono::milliseconds(100);
 // A struck node gets one trial call per interval, which waits this long for an answer, besides the round trip.
 constexpr SteadyDuration kTrialInterval = std::chrono::milliseconds(1000);
@@ -57,9 +61,7 @@ Connection::Connection(IoLoop& loop, CallSink& sink, RandomIds& random, std::str
       patience_(options.retry.patience > Millis(0) ? SteadyDuration(options.retry.patience) : SteadyDuration::max()),
       retries_freely_(options.retry.attempts_max == 0),
       credentials_(credentials),
-      channel_(MakeChannel(address_, options.connect_timeout, credentials_, AfterFailure::kWaits)),
-      kv_(v1::Kv::NewStub(channel_)),
-      admin_(v1::Admin::NewStub(channel_)) {}
+      channel_(address_, options.connect_timeout, credentials_) {}
 
 void Connection::Start(ClusterId origin) {
   if (std::exchange(started_, true)) return;
@@ -70,17 +72,48 @@ void Connection::Start(ClusterId origin) {
   });
 }
 
-void Connection::Dial() { grpc::experimental::ChannelResetConnectionBackoff(channel_.get()); }
+absl::StatusOr<NodeStubsPtr> Connection::Dial() {
+  channel_.LookAgain();
+  absl::StatusOr<NodeStubsPtr> stubs = channel_.Get();
+  if (stubs.ok()) grpc::experimental::ChannelResetConnectionBackoff((*stubs)->channel.get());
+  return stubs;
+}
 
-bool Connection::IsDialled() const { return channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY; }
+NodeStubsPtr Connection::stubs() {
+  absl::StatusOr<NodeStubsPtr> stubs = channel_.Get();
+  HENGE_CHECK(stubs.ok());
+  return *std::move(stubs);
+}
+
+bool Connection::IsDialled() {
+  const absl::StatusOr<NodeStubsPtr> stubs = channel_.Get();
+  return stubs.ok() && (*stubs)->IsConnected();
+}
 
 // While gRPC dials after a failure, it fails the session at once. Reconnect() sees when it has succeeded.
 void Connection::Connect() {
   dials_ = !IsDialled();
-  Dial();
+  const absl::StatusOr<NodeStubsPtr> stubs = Dial();
+  if (!stubs.ok()) return AwaitAddress(stubs.status());
   std::lock_guard lock(mutex_);
   if (closed_ || session_ != nullptr) return;
-  session_ = Session::Start(loop_, *kv_, shared_from_this(), cluster_, credentials_, connect_timeout_);
+  session_ = Session::Start(loop_, *(*stubs)->kv, shared_from_this(), cluster_, credentials_, connect_timeout_);
+}
+
+void Connection::AwaitAddress(const absl::Status& why) {
+  {
+    std::lock_guard lock(mutex_);
+    if (closed_) return;
+    last_error_ = absl::UnavailableError(absl::StrCat(address_, ": ", why.message()));
+  }
+  if (absl::IsDeadlineExceeded(why)) {
+    const SteadyDuration pause = BackoffAfter(lookup_waits_++, kLookupPauseFirst, kLookupPauseDoublingsMax);
+    loop_.RunAt(SteadyClock::now() + pause, [self = shared_from_this()] { self->Connect(); });
+    return;
+  }
+  tried_.store(true, std::memory_order_release);
+  Reconnect(SteadyClock::now() + ReconnectPause(++failures_, random_.Next()));
+  sink_.OnReadiness();
 }
 
 void Connection::Close() {
@@ -367,6 +400,7 @@ void Connection::OnEnded(Session& session, absl::Status why) {
   tried_.store(true, std::memory_order_release);
   give_up_at_ = SteadyTime::max();
   ++failures_;
+  channel_.LookAgain();
   Reconnect(SteadyClock::now() + ReconnectPause(failures_, random_.Next()));
   sink_.OnReadiness();
   for (CallPtr& call : lost) sink_.OnLost(std::move(call), *this, error);

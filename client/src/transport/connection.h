@@ -20,11 +20,11 @@
 #include "client/src/calls/replace_validity.h"
 #include "client/src/transport/channel.h"
 #include "client/src/transport/io_loop.h"
+#include "client/src/transport/node_channel.h"
 #include "client/src/transport/recent_latency.h"
 #include "client/src/transport/session.h"
 #include "client/src/transport/tls_advice.h"
 #include "core/base/remote_clock.h"
-#include "henge/v1/admin.grpc.pb.h"
 
 namespace henge::sdk {
 
@@ -118,10 +118,12 @@ class Connection final : public SessionOwner,
   bool Send(CallPtr& call, SteadyTime now, When when);
   void Flush() override;
 
-  // Makes gRPC dial now if it pauses after a failure.
-  void Dial();
-  v1::Kv::Stub& kv() { return *kv_; }
-  v1::Admin::Stub& admin() { return *admin_; }
+  // Makes gRPC dial now if it pauses after a failure. Returns what NodeChannel::Get() does.
+  absl::StatusOr<NodeStubsPtr> Dial();
+  // Whether the node's name has ever led to an address. That of a connection that has been ready has.
+  bool IsFound() { return channel_.Get().ok(); }
+  // For a single call. The node must be found.
+  NodeStubsPtr stubs();
 
   SteadyTime Sweep(SteadyTime now) override;
 
@@ -138,8 +140,10 @@ class Connection final : public SessionOwner,
   bool Useless(SteadyTime now, SteadyDuration patience) const;
   // Makes calls prefer other nodes until one succeeds here.
   void Strike(SteadyTime now);
-  bool IsDialled() const;  // whether gRPC has a connection to the node
+  bool IsDialled();  // whether gRPC has a connection to the node
   void Connect();
+  // Goes on connecting while the node's name has led to no address, for the reason `why`.
+  void AwaitAddress(const absl::Status& why);
   // Connects at `due`, or within moments once no other node is connected.
   void Reconnect(SteadyTime due);
   // These are called with mutex_ held.
@@ -166,9 +170,7 @@ class Connection final : public SessionOwner,
   const SteadyDuration patience_;
   const bool retries_freely_;  // only the deadline ends the attempts of a call
   const Credentials credentials_;
-  const std::shared_ptr<grpc::Channel> channel_;
-  const std::unique_ptr<v1::Kv::Stub> kv_;
-  const std::unique_ptr<v1::Admin::Stub> admin_;
+  NodeChannel channel_;
   bool started_ = false;  // the pool's lock guards it
   std::string cluster_;   // set once, before the first session
   std::atomic<bool> ready_{false};
@@ -180,8 +182,9 @@ class Connection final : public SessionOwner,
   RecentLatency write_latency_;
 
   // On the loop's thread only.
-  int failures_ = 0;    // connections that have ended since the node's last answer
-  bool dials_ = false;  // gRPC had to dial for the last session, and may be at it still
+  int failures_ = 0;      // connections that have ended since the node's last answer
+  bool dials_ = false;    // gRPC had to dial for the last session, and may be at it still
+  int lookup_waits_ = 0;  // pauses for the first look-up of the name
   bool dirty_ = false;
   SteadyTime heard_at_ = SteadyTime::min();
   SteadyTime succeeded_at_ = SteadyTime::min();

@@ -17,6 +17,8 @@ constexpr SteadyDuration kFetchTimeout = std::chrono::seconds(2);
 constexpr SteadyDuration kFetchAgain = std::chrono::milliseconds(50);
 // If Bootstrap can't connect to a node, it asks again after this pause: the node may be starting.
 constexpr SteadyDuration kAskAgain = std::chrono::milliseconds(200);
+// It asks again after this pause while the node's name is being looked up.
+constexpr SteadyDuration kAwaitLookup = std::chrono::milliseconds(2);
 // How long Bootstrap waits for members beyond the first.
 constexpr SteadyDuration kSettleTime = std::chrono::milliseconds(250);
 
@@ -134,10 +136,12 @@ void Topology::OnStateVersion(uint64_t version) {
 void Topology::FetchFirst(std::shared_ptr<Connection> from, SteadyTime deadline,
                           std::function<void(absl::Status)> done) {
   Fetch(from, deadline - SteadyClock::now(), [this, from, deadline, done](absl::Status status) {
-    const SteadyTime again = SteadyClock::now() + kAskAgain;
+    const bool looks_up = absl::IsDeadlineExceeded(status);  // or else the time is up
+    const SteadyTime again = SteadyClock::now() + (looks_up ? kAwaitLookup : kAskAgain);
     const bool learned = view()->ring() != nullptr;  // from another endpoint
-    if (!absl::IsUnavailable(status) || again >= deadline || learned) return done(std::move(status));
-    from->Dial();  // now, since a call fails at once while gRPC dials after a failure
+    if (!(looks_up || absl::IsUnavailable(status)) || again >= deadline || learned) return done(std::move(status));
+    // Now, since a call fails at once while gRPC dials after a failure.
+    from->Dial().IgnoreError();  // discarded: the next fetch gets the same error
     loop_.RunAt(again, [this, from, deadline, done] {
       if (Closed()) return done(absl::CancelledError("the client was closed"));
       FetchFirst(from, deadline, done);
@@ -157,12 +161,16 @@ void Topology::FetchNewer() {
 
 void Topology::Fetch(const std::shared_ptr<Connection>& from, SteadyDuration timeout,
                      absl::AnyInvocable<void(absl::Status)> done) {
-  from->Dial();
+  const absl::StatusOr<NodeStubsPtr> stubs = from->Dial();
+  if (!stubs.ok()) {
+    loop_.Post([done = std::move(done), why = stubs.status()]() mutable { done(why); });
+    return;
+  }
   UnaryCall<v1::ClusterStateReply>::Run(
       loop_, timeout,
       [&](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
         from->ShowToken(context);
-        return from->admin().AsyncGetClusterState(context, StateRequest(), cq);
+        return (*stubs)->admin->AsyncGetClusterState(context, StateRequest(), cq);
       },
       [this, done = std::move(done)](absl::Status status, v1::ClusterStateReply& reply) mutable {
         if (status.ok()) status = Install(reply.state(), ReleaseLevel(reply.level()));
@@ -211,8 +219,9 @@ std::shared_ptr<Connection> Topology::AnyNode() {
   const SteadyTime now = SteadyClock::now();
   if (auto node = find([now](const Connection& c) { return c.Serves(now); })) return node;
   if (auto node = find([](Connection& c) { return c.ready(); })) return node;
-  if (auto node = find([](Connection& c) { return c.foreign_cluster().empty(); })) return node;
-  return all[start % all.size()];
+  if (auto node = find([](Connection& c) { return c.IsFound() && c.foreign_cluster().empty(); })) return node;
+  // The endpoint that has answered Bootstrap stays found.
+  return find([](Connection& c) { return c.IsFound(); });
 }
 
 std::string Topology::WhyNone() const {

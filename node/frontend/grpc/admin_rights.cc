@@ -66,6 +66,7 @@ std::string OrderText(const v1::ChangeTopologyRequest& request) {
 
 Need NeedOf(const v1::RingRequest&) { return {"GetRing"}; }
 Need NeedOf(const v1::ClusterStateRequest&) { return {"GetClusterState"}; }
+Need NeedOf(const v1::NodeStatusRequest&) { return {"GetNodeStatus"}; }
 Need NeedOf(const v1::PlanRequest&) { return {"GetPlan"}; }
 
 Need NeedOf(const v1::CompareReplicasRequest&) { return {"CompareReplicas", Role::kRead}; }
@@ -133,9 +134,7 @@ StateChange WithinRights(const Door& door, const grpc::CallbackServerContext& co
   };
 }
 
-bool MaySeeStatus(const Door& door, const grpc::CallbackServerContext& context) {
-  ClientIdentity client(ProofOf(context), "unary");
-  const Caller& caller = client.By(door);
+bool MaySeeStatus(const Door& door, const Caller& caller) {
   return caller.lapsed.empty() && (door.rules() == nullptr || caller.principal != nullptr);
 }
 

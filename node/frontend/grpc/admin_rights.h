@@ -15,6 +15,7 @@ namespace henge {
 
 Need NeedOf(const v1::RingRequest& request);
 Need NeedOf(const v1::ClusterStateRequest& request);
+Need NeedOf(const v1::NodeStatusRequest& request);  // for the whole status
 Need NeedOf(const v1::CompareReplicasRequest& request);
 Need NeedOf(const v1::ExplainRequest& request);
 Need NeedOf(const v1::ChangeBucketRequest& request);
@@ -44,7 +45,7 @@ StateChange WithinRights(const Door& door, const grpc::CallbackServerContext& co
 
 // Whether the client may see the whole status of a node. Supervisors have no credentials: everybody may see the rest,
 // which says whether the node serves.
-bool MaySeeStatus(const Door& door, const grpc::CallbackServerContext& context);
+bool MaySeeStatus(const Door& door, const Caller& caller);
 void KeepHealth(v1::NodeStatusReply* status);
 
 }  // namespace henge

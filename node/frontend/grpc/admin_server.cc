@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/hash.h"
 #include "henge/v1/admin.grpc.pb.h"
 #include "membership/state/bucket_order.h"
 #include "node/backup/backup_service.h"
@@ -13,7 +12,6 @@
 #include "node/frontend/grpc/explain_proto.h"
 #include "node/frontend/grpc/hidden_buckets.h"
 #include "node/frontend/grpc/hot_key_report.h"
-#include "node/frontend/grpc/orders/backup_calls.h"
 #include "node/frontend/grpc/orders/conversion_call.h"
 #include "node/frontend/grpc/orders/recovery_calls.h"
 #include "node/frontend/grpc/orders/site_calls.h"
@@ -127,43 +125,15 @@ class AdminServer::Service : public v1::Admin::CallbackService {
   grpc::ServerUnaryReactor* GetClusterState(grpc::CallbackServerContext* context,
                                             const v1::ClusterStateRequest* request,
                                             v1::ClusterStateReply* reply) override {
-    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
-    const RingPtr ring = server_.node_.ring();
-    const BucketSight sight = SightOf(server_.node_.door(), *context);
-    reply->set_state(sight.is_total() ? server_.Encoded(ring, *request)
-                                      : EncodeForClients(WithShownBuckets(sight, ring->state()), *request));
-    reply->set_version(ring->version().value());
-    // The digest of the whole state would let a client test guesses about the hidden buckets.
-    reply->set_digest(sight.is_total() ? ring->digest() : Hash64(reply->state()));
-    reply->set_level(ring->state().level.value());
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    reactor->Finish(grpc::Status::OK);
-    return reactor;
+    return Serve(context, *request, reply);
   }
 
   grpc::ServerUnaryReactor* GetNodeStatus(grpc::CallbackServerContext* context, const v1::NodeStatusRequest* request,
                                           v1::NodeStatusReply* reply) override {
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    const bool whole = MaySeeStatus(server_.node_.door(), *context);
-    const BucketFilter readable =
-        ReadableBuckets(server_.node_.door(), ClientIdentity(ProofOf(*context), "unary").By(server_.node_.door()));
-    Fill(reply, whole, request->hot_keys(), readable,
-         [this, reply, whole, readable, finish = Finisher(*context, reactor, reply)]() mutable {
-           if (!whole) {
-             KeepHealth(reply);
-             return finish();
-           }
-           server_.large_tags_.Find(
-               [reply, readable, finish = std::move(finish)](const std::vector<LargeSlot>& slots) mutable {
-                 ReportLargeSlots(slots, readable, reply);
-                 finish();
-               });
-         });
-    return reactor;
+    return Serve(context, *request, reply);
   }
 
-  // As AdminServer::GetStatus. Without `whole`, for strangers, it leaves out the figures that take long to read: they
-  // would keep the thread from all other connections.
+  // As AdminServer::FillStatus.
   void Fill(v1::NodeStatusReply* reply, bool whole, bool with_hot_keys, BucketFilter readable, Closure done) {
     auto fill = [this, reply, with_hot_keys, readable = std::move(readable),
                  done = std::move(done)](const NodeFigures& figures) mutable {
@@ -182,12 +152,8 @@ class AdminServer::Service : public v1::Admin::CallbackService {
 
   grpc::ServerUnaryReactor* CompareReplicas(grpc::CallbackServerContext* context,
                                             const v1::CompareReplicasRequest* request,
-                                            v1::CompareReplicasReply*) override {
-    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
-    server_.node_.CompareReplicas();
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    reactor->Finish(grpc::Status::OK);
-    return reactor;
+                                            v1::CompareReplicasReply* reply) override {
+    return Serve(context, *request, reply);
   }
 
   grpc::ServerUnaryReactor* Explain(grpc::CallbackServerContext* context, const v1::ExplainRequest* request,
@@ -279,31 +245,17 @@ class AdminServer::Service : public v1::Admin::CallbackService {
 
   grpc::ServerUnaryReactor* OrderBackup(grpc::CallbackServerContext* context, const v1::BackupRequest* request,
                                         v1::BackupReply* reply) override {
-    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    OrderBackupOf(*server_.backups_, *request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
-    return reactor;
+    return Serve(context, *request, reply);
   }
 
   grpc::ServerUnaryReactor* GetBackups(grpc::CallbackServerContext* context, const v1::BackupsRequest* request,
                                        v1::BackupsReply* reply) override {
-    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    GetBackupsOf(*server_.backups_, *request, reply, Finisher(*context, reactor, reply));
-    return reactor;
+    return Serve(context, *request, reply);
   }
 
   grpc::ServerUnaryReactor* Diagnose(grpc::CallbackServerContext* context, const v1::DiagnoseRequest* request,
                                      v1::DiagnoseReply* reply) override {
-    if (auto* refused = Refuse(server_.node_.door(), context, *request)) return refused;
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    const bool taken = server_.diagnosis_.Answer(*request, reply, [reactor] { reactor->Finish(grpc::Status::OK); });
-    if (!taken) {
-      reactor->Finish({grpc::StatusCode::RESOURCE_EXHAUSTED,
-                       "too many diagnoses of this node are under way: repeat the command; if that goes on, its disk "
-                       "doesn't answer"});
-    }
-    return reactor;
+    return Serve(context, *request, reply);
   }
 
   grpc::ServerUnaryReactor* OrderUpgrade(grpc::CallbackServerContext* context, const v1::UpgradeRequest* request,
@@ -360,6 +312,15 @@ class AdminServer::Service : public v1::Admin::CallbackService {
   }
 
  private:
+  template <class Request, class Reply>
+  grpc::ServerUnaryReactor* Serve(grpc::CallbackServerContext* context, const Request& request, Reply* reply) {
+    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    ClientIdentity client(ProofOf(*context), "unary");
+    server_.Answer(client.By(server_.node_.door()), request, reply,
+                   [reactor](const absl::Status& status) { reactor->Finish(ToGrpc(status)); });
+    return reactor;
+  }
+
   // Returns a callback that ends a call, without the buckets in which its client has no role.
   template <class Reply>
   Closure Finisher(const grpc::CallbackServerContext& context, grpc::ServerUnaryReactor* reactor, Reply* reply) {
@@ -456,6 +417,11 @@ void AdminServer::Collect(absl::AnyInvocable<void(NodeFigures)> done) {
 void AdminServer::GetStatus(v1::NodeStatusReply* reply, Closure done) {
   service_->Fill(
       reply, /*whole=*/true, /*with_hot_keys=*/true, [](std::string_view) { return true; }, std::move(done));
+}
+
+void AdminServer::FillStatus(v1::NodeStatusReply* reply, bool whole, bool with_hot_keys, BucketFilter readable,
+                             Closure done) {
+  service_->Fill(reply, whole, with_hot_keys, std::move(readable), std::move(done));
 }
 
 void AdminServer::Describe(const KeyExplanation& explanation, v1::ExplainReply* reply) {

@@ -59,11 +59,25 @@ class AdminServer {
   // Fills in what this node tells of a key. Any thread.
   void Describe(const KeyExplanation& explanation, v1::ExplainReply* reply);
 
+  // The calls that only this member can answer. Each checks the right of `caller`, which need not outlive the function.
+  // The messages live until `done` has run, on any thread. Any thread but that of a loop.
+  using Done = absl::AnyInvocable<void(absl::Status)>;
+  void Answer(const Caller& caller, const v1::ClusterStateRequest& request, v1::ClusterStateReply* reply, Done done);
+  void Answer(const Caller& caller, const v1::NodeStatusRequest& request, v1::NodeStatusReply* reply, Done done);
+  void Answer(const Caller& caller, const v1::CompareReplicasRequest& request, v1::CompareReplicasReply* reply,
+              Done done);
+  void Answer(const Caller& caller, const v1::BackupRequest& request, v1::BackupReply* reply, Done done);
+  void Answer(const Caller& caller, const v1::BackupsRequest& request, v1::BackupsReply* reply, Done done);
+  void Answer(const Caller& caller, const v1::DiagnoseRequest& request, v1::DiagnoseReply* reply, Done done);
+
   void SetDraining() { draining_.store(true, std::memory_order_relaxed); }
 
  private:
   class Service;
 
+  // As GetStatus(). Without `whole`, for strangers, it leaves out the figures that take long to read: they would keep
+  // the thread from all other connections.
+  void FillStatus(v1::NodeStatusReply* reply, bool whole, bool with_hot_keys, BucketFilter readable, Closure done);
   void CollectQuickly(absl::AnyInvocable<void(NodeFigures)> done);
   std::string Encoded(const RingPtr& ring, const v1::ClusterStateRequest& request);
   void NoteCounters();

@@ -33,9 +33,11 @@ grpc::ServerUnaryReactor* RefuseCall(const Door& door, grpc::CallbackServerConte
   return reactor;
 }
 
+BucketSight SightOf(const Door& door, const Caller& caller) { return {door.rules() != nullptr, caller.principal}; }
+
 BucketSight SightOf(const Door& door, const grpc::CallbackServerContext& context) {
   ClientIdentity client(ProofOf(context), "unary");
-  return {door.rules() != nullptr, client.By(door).principal};
+  return SightOf(door, client.By(door));
 }
 
 void DropSuggestion(const Door& door, std::string* message) {

@@ -19,6 +19,7 @@ ClientProof ProofOf(const grpc::CallbackServerContext& context);
 grpc::ServerUnaryReactor* RefuseCall(const Door& door, grpc::CallbackServerContext* context, const Need& need);
 
 // Returns the buckets of which the client may learn anything.
+BucketSight SightOf(const Door& door, const Caller& caller);
 BucketSight SightOf(const Door& door, const grpc::CallbackServerContext& context);
 
 // The error for an unknown bucket suggests the nearest name, which may be that of a bucket in which the client has no

@@ -23,7 +23,6 @@ constexpr char kNoLinkPort[] = "is none: give the address of a node's site_liste
 // Maps a substring of gRPC's error message to an explanation for the operator.
 constexpr std::pair<const char*, const char*> kDialFailures[] = {
     {"Connection refused", "refuses connections: check that a node runs there, with this address as its site_listen"},
-    {"DNS resolution failed", "can't be found, because the name of its host is not known: check the address"},
     {"wrong version number",
      "doesn't encrypt, and this node does: give the nodes of all sites tls.site_cert, tls.site_key and tls.site_ca"},
     {"alert internal error", "has too many connections: its node's log has ConnectionsRefused"},
@@ -90,11 +89,10 @@ class LinkConnection::Verifier final : public grpc::experimental::ExternalCertif
   const std::shared_ptr<Verdict> verdict_;
 };
 
-LinkConnection::LinkConnection(const LinkTarget& to, std::optional<TlsTexts> tls)
+LinkConnection::LinkConnection(const std::string& site, const std::string& target, std::optional<TlsTexts> tls)
     : tls_(std::move(tls)),
       verdict_(std::make_shared<Verdict>()),
-      // Without the scheme, gRPC would read a site's address such as "unix:7403" as the name of a file.
-      channel_(MakePeerChannel("dns:///" + to.address, to.site, Credentials(to.site))),
+      channel_(MakePeerChannel(target, site, Credentials(site))),
       stub_(v1::Link::NewStub(channel_)) {}
 
 std::shared_ptr<grpc::ChannelCredentials> LinkConnection::Credentials(const std::string& site) const {

@@ -19,8 +19,8 @@ namespace henge {
 
 class LinkConnection {
  public:
-  // `tls` is nullopt for a link without encryption. The first call dials.
-  LinkConnection(const LinkTarget& to, std::optional<TlsTexts> tls);
+  // `target` is the result of a NameLookup. `tls` is nullopt for a link without encryption. The first call dials.
+  LinkConnection(const std::string& site, const std::string& target, std::optional<TlsTexts> tls);
 
   v1::Link::Stub& stub() { return *stub_; }
   bool IsUp() const { return channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY; }

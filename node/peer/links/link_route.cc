@@ -14,6 +14,8 @@ namespace {
 // A dial that fails within this time counts as refused, and the waiting calls fail with it. A dial that fails later
 // counts as unanswered, whatever gRPC reports, and the calls wait for the next dial.
 constexpr Duration kRefusalTimeMax = std::chrono::milliseconds(1500);
+// A route checks this often whether the name of its address has been looked up.
+constexpr Duration kLookupLookInterval = std::chrono::milliseconds(10);
 
 // Returns a deadline on the monotonic clock, because the wall clock may jump.
 gpr_timespec GrpcDeadlineIn(Duration time) {
@@ -116,12 +118,24 @@ absl::StatusOr<std::string> LinkRoute::ResultOf(Exchange& call, const grpc::Stat
 // ---- Dials ----
 
 void LinkRoute::BeginDial() {
+  if (!lookup_.has_value()) lookup_.emplace(to_.address);
+  const absl::StatusOr<std::string> target = lookup_->target();
+  if (absl::IsDeadlineExceeded(target.status())) {
+    dials_from_ = thread_.Now() + kLookupLookInterval;
+    return;
+  }
+  lookup_.reset();
+  dials_from_ = thread_.Now() + kLinkDialInterval;
+  if (!target.ok()) {
+    const absl::string_view why = target.status().message();
+    return FailWaiting(
+        absl::UnavailableError(AboutPort(absl::StrCat("can't be found, because ", why, ": check the address"))));
+  }
   const auto dial = dials_.emplace(dials_.end());
   dial->begun = thread_.Now();
-  dials_from_ = dial->begun + kLinkDialInterval;
   if (!dialling_since_.has_value()) dialling_since_ = dial->begun;
-  dial->connection =
-      std::make_shared<LinkConnection>(to_, security_.texts ? std::optional(security_.texts()) : std::nullopt);
+  dial->connection = std::make_shared<LinkConnection>(
+      to_.site, *target, security_.texts ? std::optional(security_.texts()) : std::nullopt);
   dial->context.set_deadline(GrpcDeadlineIn(kLinkDialTimeMax));
   dial->connection->stub().async()->Probe(&dial->context, &dial->request, &dial->reply, [this, dial](grpc::Status end) {
     thread_.Post([this, dial, end = std::move(end)] { OnDialled(dial, end); });

@@ -19,6 +19,7 @@
 #include "node/peer/links/link_connection.h"
 #include "node/peer/links/link_security.h"
 #include "node/peer/links/link_thread.h"
+#include "platform/names/name_lookup.h"
 
 namespace henge {
 
@@ -94,6 +95,7 @@ class LinkRoute {
   std::list<Exchange> waiting_;                // The calls that wait for a connection.
   std::list<Exchange> sent_;                   // The calls in flight, including those on former connections.
   std::list<Dial> dials_;
+  std::optional<NameLookup> lookup_;             // The look-up of the address for the next dial.
   std::optional<MonotonicTime> dialling_since_;  // The start of the first dial since any connection last answered.
   MonotonicTime dials_from_{};                   // The earliest time for the next dial.
   MonotonicTime used_at_;

@@ -26,7 +26,7 @@ std::string HashOfToken(std::string_view authorization) {
 ClientIdentity::ClientIdentity(ClientProof proof, std::string_view protocol)
     : address_(std::move(proof.address)),
       name_(std::move(proof.name)),
-      token_hash_(proof.authorization.has_value() ? HashOfToken(*proof.authorization) : ""),
+      token_hash_(proof.authorization.has_value() ? HashOfToken(*proof.authorization) : std::move(proof.token_hash)),
       chain_(std::move(proof.chain)) {
   caller_ = {protocol, address_, name_};
 }

@@ -17,6 +17,7 @@ struct ClientProof {
   std::string name = {};                  // the common name of its certificate; empty: none
   std::optional<std::string> chain = {};  // as for Door::CheckCertificate; none: its port has no TLS of ours
   std::optional<std::string_view> authorization = {};  // a token, bare or after "Bearer "
+  std::string token_hash = {};  // in place of `authorization`, if another member has passed the call on
 };
 
 class ClientIdentity {
@@ -30,6 +31,8 @@ class ClientIdentity {
   const Caller& By(const Door& door);
   // For protocols whose clients send a token on the open connection. It replaces the certificate and an earlier token.
   void ShowToken(std::string_view token);
+  // Empty if the client has shown no token.
+  const std::string& token_hash() const { return token_hash_; }
 
  private:
   std::string address_;

@@ -18,7 +18,6 @@
 #include "node/guide/event_guide.h"
 #include "node/server/process/run_node.h"
 #include "node/server/startup/start_check.h"
-#include "platform/net/name_lookup.h"
 #include "platform/os/read_text_file.h"
 #include "platform/os/standard_streams.h"
 #include "platform/os/usable_memory.h"
@@ -129,7 +128,6 @@ int Main(int argc, char** argv) {
 }  // namespace henge
 
 int main(int argc, char** argv) {
-  henge::LookNamesUpBySystem();
   // Abseil as it is packaged looks for deadlocks at each of gRPC's locks.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   return henge::Main(argc, argv);

@@ -22,6 +22,7 @@
 #include "node/frontend/grpc/client_server.h"
 #include "node/frontend/grpc/console_data.h"
 #include "node/frontend/grpc/member_reports.h"
+#include "node/frontend/grpc/relay/relay_server.h"
 #include "node/frontend/memcached/memcached_server.h"
 #include "node/frontend/resp/resp_server.h"
 #include "node/grpc_compat/poller_limit.h"
@@ -144,6 +145,7 @@ class NodeProcess::Impl {
   std::unique_ptr<Vitals> vitals_;
   std::unique_ptr<AdminServer> admin_;
   std::unique_ptr<MemberReports> reports_;
+  std::unique_ptr<RelayServer> relay_;
   std::unique_ptr<ConsoleData> console_;
   std::unique_ptr<grpc::Server> peer_listener_;
   std::unique_ptr<grpc::Server> client_listener_;
@@ -347,6 +349,7 @@ void NodeProcess::Impl::MakeServers() {
   };
   admin_->OnFigures(add_ports, add_process);
   reports_ = std::make_unique<MemberReports>(*node_, *admin_, *hub_, *peers_, clock_);
+  relay_ = std::make_unique<RelayServer>(*node_, *admin_, *hub_, *peers_, !config_.tls.authorities.empty());
   const bool encrypted = !config_.tls.empty();
   console_ =
       std::make_unique<ConsoleData>(*node_, *admin_, *reports_, clock_,
@@ -363,6 +366,7 @@ absl::Status NodeProcess::Impl::Listen() {
   LimitMemory(&peers, config_.network_memory_bytes_max);
   peers_->Register(&peers);
   reports_->Register(&peers);
+  relay_->RegisterForPeers(&peers);
   HENGE_ASSIGN_OR_RETURN(peer_listener_, StartServer(&peers, *ports_.peer, kPeerFrameBytesMax, security_.peer_tls()));
 
   grpc::ServerBuilder clients;
@@ -371,6 +375,7 @@ absl::Status NodeProcess::Impl::Listen() {
   LimitMemory(&clients, config_.network_memory_bytes_max);
   clients_->Register(&clients);
   admin_->Register(&clients);
+  relay_->RegisterForClients(&clients);
   // With an access file a client may bring a token instead. The door refuses those that have neither.
   const bool tokens = node_->door().rules() != nullptr;
   HENGE_ASSIGN_OR_RETURN(client_listener_,
@@ -467,8 +472,6 @@ void NodeProcess::Impl::StopLoops() {
   for (auto& loop : loops_) loop->Join();
 }
 
-// ---- NodeProcess ----
-
 NodeProcess::NodeProcess(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 NodeProcess::~NodeProcess() = default;
 
@@ -484,14 +487,12 @@ absl::StatusOr<std::unique_ptr<NodeProcess>> NodeProcess::Start(const NodeConfig
 const std::string& NodeProcess::client_listen() const { return impl_->config().client_listen; }
 const std::string& NodeProcess::peer_listen() const { return impl_->config().peer_listen; }
 const std::string& NodeProcess::resp_listen() const { return impl_->config().resp_listen; }
-
 const std::string& NodeProcess::resp_cluster_listen() const { return impl_->config().resp_cluster_listen; }
 const std::string& NodeProcess::resp_sentinel_listen() const { return impl_->config().resp_sentinel_listen; }
 const std::string& NodeProcess::memcached_listen() const { return impl_->config().memcached_listen; }
 const std::string& NodeProcess::site_listen() const { return impl_->config().site_listen; }
 std::string NodeProcess::client_address() const { return ReachableAddress(client_listen()); }
 std::string NodeProcess::peer_address() const { return ReachableAddress(peer_listen()); }
-
 NodeView NodeProcess::View() { return impl_->View(); }
 void NodeProcess::SetRates(const BackgroundBudgetOptions& rates) { impl_->node().SetRates(rates); }
 bool NodeProcess::Shutdown(Duration patience) { return impl_->Shutdown(patience); }

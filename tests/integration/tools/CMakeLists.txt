@@ -16,3 +16,11 @@ add_test(NAME tools.copies COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOUR
 set_tests_properties(tools.copies PROPERTIES LABELS cluster TIMEOUT 300 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
 add_test(NAME tools.collections COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/collections_test.py)
 set_tests_properties(tools.collections PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")
+add_library(henge-test-names MODULE names_preload.cc)
+target_link_libraries(henge-test-names PRIVATE ${CMAKE_DL_LIBS})
+target_compile_options(henge-test-names PRIVATE -fno-sanitize=all)
+set_target_properties(henge-test-names PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/tests)
+# A script's test has no target of its own, and those of this directory are built with the command.
+add_dependencies(henge henge-test-names)
+add_test(NAME tools.reach COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/reach_test.py)
+set_tests_properties(tools.reach PROPERTIES LABELS cluster TIMEOUT 300 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

@@ -108,6 +108,7 @@ class FakeNode::AdminService final : public v1::Admin::Service {
   grpc::Status GetNodeStatus(grpc::ServerContext*, const v1::NodeStatusRequest*, v1::NodeStatusReply* reply) override {
     std::lock_guard lock(node_.mutex_);
     *reply = node_.status_;
+    if (reply->state_version() == 0) reply->set_state_version(node_.version_);
     return grpc::Status::OK;
   }
 

@@ -15,12 +15,6 @@ std::string TextOf(const std::string& message) {
   return std::string(FromGrpc(grpc::Status(grpc::StatusCode::UNAVAILABLE, message)).message());
 }
 
-TEST(GrpcStatusTest, ANameThatLeadsNowhereIsSaidInPlainWords) {
-  const std::string failed = "DNS resolution failed for nowhere.test:7400: UNKNOWN: ";
-  EXPECT_EQ(TextOf(failed + "Name or service not known"), "the name of the host is not known");
-  EXPECT_EQ(TextOf(failed + "Temporary failure in name resolution"), "the name of the host can't be looked up now");
-}
-
 // gRPC's texts for each way in which TLS may fail.
 TEST(GrpcStatusTest, AConnectionThatFailsBecauseOfEncryptionNamesTheOptionToLookAt) {
   const std::string failed = "failed to connect to all addresses; last error: UNKNOWN: ipv4:127.0.0.1:7400: ";

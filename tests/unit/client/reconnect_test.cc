@@ -53,12 +53,6 @@ TEST(ReconnectPauseTest, TheClientsOfARestartedNodeComeBackSpread) {
   }
 }
 
-TEST(DialTargetTest, OnlyNamesAreLookedUp) {
-  EXPECT_EQ(DialTarget("127.0.0.1:7400"), "ipv4:127.0.0.1:7400");
-  EXPECT_EQ(DialTarget("[::1]:7400"), "ipv6:[::1]:7400");
-  for (const char* name : {"n1:7400", "10.example:7400", "[fe80::1%eth0]:7400"}) EXPECT_EQ(DialTarget(name), name);
-}
-
 // Takes each connection and ends it at once, as a node that is going does.
 class ClosingPort {
  public:
@@ -124,8 +118,10 @@ void Poll(grpc::Channel& channel) {
 TEST(ReconnectTest, AChannelThatFailedWaitsUntilItIsTold) {
   ClosingPort eager_port, patient_port;
   const Credentials credentials = *CredentialsOf({}, "");
-  const auto eager = MakeChannel(eager_port.address(), seconds(3), credentials, AfterFailure::kDials);
-  const auto patient = MakeChannel(patient_port.address(), seconds(3), credentials, AfterFailure::kWaits);
+  const auto eager =
+      MakeChannel(eager_port.address(), "ipv4:" + eager_port.address(), seconds(3), credentials, AfterFailure::kDials);
+  const auto patient = MakeChannel(patient_port.address(), "ipv4:" + patient_port.address(), seconds(3), credentials,
+                                   AfterFailure::kWaits);
   while (eager_port.dials() < 3 || patient_port.dials() < 1) {
     Poll(*eager);
     Poll(*patient);

@@ -104,7 +104,12 @@ bool IsOwnAnswer(const MemberAnswer& answer, const ClusterState& state) {
          MemberId(answer.status->member) == answer.member->id;
 }
 
-bool StillAnswers(const autoscale::Change& change, const AdminOptions& options) {
+bool StillAnswers(const autoscale::Change& change, const std::vector<MemberAnswer>& answers,
+                  const AdminOptions& options) {
+  const auto is_it = [&change](const MemberAnswer& one) {
+    return one.status.ok() && one.status->store == change.store;
+  };
+  if (std::ranges::any_of(answers, is_it)) return true;
   const absl::StatusOr<NodeStatus> status = FetchNodeStatus(change.address, options);
   return status.ok() && status->store == change.store;
 }
@@ -171,7 +176,7 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
     if (IsOwnAnswer(answer, state)) {
       node.totals = TotalsOf(*answer.status, state);
       if (member.status == MemberStatus::kMember) {
-        AppendTo(&known, member.client_address);
+        if (answer.status->relay.empty()) AppendTo(&known, member.client_address);
         AppendTo(&seeds, member.peer_address);
       }
     }
@@ -180,7 +185,7 @@ absl::StatusOr<ClusterLook> AutoscaleCluster::Look(const autoscale::Change* endi
   known_ = std::move(known);
   seeds_ = std::move(seeds);
   origin_ = state.origin().value();
-  if (ending != nullptr) look.ending_answers = StillAnswers(*ending, options_);
+  if (ending != nullptr) look.ending_answers = StillAnswers(*ending, answers, options_);
   look.paused = std::ranges::any_of(state.moves, [](const auto& one) { return one.second.paused; });
   if (look.moving > 0) return look;
   HENGE_ASSIGN_OR_RETURN(PlanView plan, GetPlan(Endpoints(), options_));

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "storage/model/backup_set.h"
+#include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/progress.h"
 
 namespace henge::cli {
@@ -39,6 +40,10 @@ BackupNodes::BackupNodes(Context& context, const ClusterState& state) : context_
   }
 }
 
+AdminOptions BackupNodes::To(const Node& node, AdminOptions options) const {
+  return ForMember(std::move(options), ClusterId(context_.cluster()), node.id);
+}
+
 AdminOptions BackupNodes::OptionsFor(BackupStep::Action action) const {
   AdminOptions options = context_.ForAdmin();
   options.timeout = action == BackupStep::Action::kHold
@@ -53,7 +58,8 @@ void BackupNodes::KeepGoing(const std::vector<std::optional<BackupStep>>& steps)
   std::vector<std::future<absl::StatusOr<BackupsView>>> looks;  // their end waits for the answers
   for (size_t i = 0; i < nodes_.size(); ++i) {
     if (!steps[i].has_value()) continue;
-    looks.push_back(std::async(std::launch::async, GetBackups, nodes_[i].address, std::nullopt, options));
+    looks.push_back(
+        std::async(std::launch::async, GetBackups, nodes_[i].address, std::nullopt, To(nodes_[i], options)));
   }
 }
 
@@ -61,8 +67,8 @@ std::vector<absl::Status> BackupNodes::Order(const std::vector<std::optional<Bac
   std::vector<std::future<absl::Status>> pending;
   for (size_t i = 0; i < nodes_.size(); ++i) {
     if (steps[i].has_value()) {
-      pending.push_back(
-          std::async(std::launch::async, OrderBackup, nodes_[i].address, *steps[i], OptionsFor(steps[i]->action)));
+      pending.push_back(std::async(std::launch::async, OrderBackup, nodes_[i].address, *steps[i],
+                                   To(nodes_[i], OptionsFor(steps[i]->action))));
     } else {
       pending.push_back(std::async(std::launch::deferred, [] { return absl::OkStatus(); }));
     }
@@ -83,7 +89,7 @@ std::vector<absl::Status> BackupNodes::OrderAll(const std::vector<size_t>& wante
 
 ClusterState BackupNodes::WithBucketLines(ClusterState state) const {
   for (const Node& node : nodes_) {
-    const absl::StatusOr<BackupsView> view = GetBackups(node.address, std::nullopt, context_.ForAdmin());
+    const absl::StatusOr<BackupsView> view = GetBackups(node.address, std::nullopt, To(node, context_.ForAdmin()));
     if (!view.ok()) continue;
     for (const SuccessorView& successor : view->successors) {
       const auto bucket = std::ranges::find(state.buckets, BucketId(successor.id), &Bucket::id);
@@ -103,12 +109,12 @@ absl::StatusOr<std::vector<SeenPart>> BackupNodes::Find(const std::string& name)
   reaching.timeout = std::max(reaching.timeout, Bounded(kReachingTime, context_.flags()));
   listing.timeout = std::max(listing.timeout, Bounded(kListingTime, context_.flags()));
   // Only a node that responds is worth the longer wait.
-  const auto find = [=](const std::string& address) -> absl::StatusOr<BackupsView> {
-    absl::Status reached = FetchClusterState(address, reaching).status();
+  const auto find = [=, this](const Node& node) -> absl::StatusOr<BackupsView> {
+    absl::Status reached = FetchClusterState(node.address, To(node, reaching)).status();
     if (absl::IsUnavailable(reached) || absl::IsDeadlineExceeded(reached)) return reached;
-    return GetBackups(address, name, listing);
+    return GetBackups(node.address, name, To(node, listing));
   };
-  for (const Node& node : nodes_) pending.push_back(std::async(std::launch::async, find, node.address));
+  for (const Node& node : nodes_) pending.push_back(std::async(std::launch::async, find, node));
   std::map<std::pair<std::string, std::string>, SeenPart> found;
   absl::Status last;
   std::set<std::string> reasons;
@@ -156,8 +162,9 @@ std::vector<BackupWorkView> BackupNodes::Await(const std::vector<size_t>& nodes,
     std::vector<std::future<absl::StatusOr<BackupsView>>> pending(nodes.size());
     for (size_t i = 0; i < nodes.size(); ++i) {
       if (!works[i].running) continue;
+      const Node& node = nodes_[nodes[i]];
       pending[i] =
-          std::async(std::launch::async, GetBackups, nodes_[nodes[i]].address, std::nullopt, context_.ForAdmin());
+          std::async(std::launch::async, GetBackups, node.address, std::nullopt, To(node, context_.ForAdmin()));
     }
     double share = 0;
     uint64_t records = 0, bytes = 0;

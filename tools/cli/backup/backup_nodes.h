@@ -48,6 +48,8 @@ class BackupNodes {
   std::vector<BackupWorkView> Await(const std::vector<size_t>& nodes, const std::string& name) const;
 
  private:
+  // Returns `options` for a call to `node`.
+  AdminOptions To(const Node& node, AdminOptions options) const;
   AdminOptions OptionsFor(BackupStep::Action action) const;
   // Looks at the nodes that have a step. Those that have begun would else stop while another one is slow.
   void KeepGoing(const std::vector<std::optional<BackupStep>>& steps) const;

@@ -56,11 +56,13 @@ absl::StatusOr<BucketOptions> LikeBucket(Context& context, const std::string& na
 }
 
 // Waits until all members know the bucket, or the time is up: those that don't refuse it.
-void AwaitSpread(const CommonFlags& flags, const Client& client, uint64_t version) {
+void AwaitSpread(const Context& context, const Client& client, uint64_t version) {
+  const CommonFlags& flags = context.flags();
   const auto until = std::chrono::steady_clock::now() + flags.timeout;
   for (const NodeAddress& node : client.Nodes()) {
     while (std::chrono::steady_clock::now() < until) {
-      const auto theirs = FetchClusterState(node.address, flags.ForAdmin());
+      const auto theirs = FetchClusterState(
+          node.address, ForMember(flags.ForAdmin(), ClusterId(context.cluster()), MemberId(node.member)));
       if (!theirs.ok() || theirs->version >= version) break;
       std::this_thread::sleep_for(kSpreadPause);
     }
@@ -118,7 +120,7 @@ ExitCode Bench(Context& context, const bench::BenchFlags& flags) {
   absl::Status status;
   std::ostringstream results;
   if (auto client = context.Connect(); client.ok()) {
-    AwaitSpread(common, *client, *version);
+    AwaitSpread(context, *client, *version);
     status = RunOn(context, flags, name, *std::move(client), results);
   } else {
     status = client.status();

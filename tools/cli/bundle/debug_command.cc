@@ -28,8 +28,8 @@ ExitCode WriteBundle(Context& context, const DebugFlags& flags) {
   const auto ring = FetchRing(context);
   if (!ring.ok()) return context.Fail(ring.status());
   const std::vector<MemberAnswer> answers = AskMembers(ring->state(), context.ForAdmin());
-  const MemberDiagnoses diagnoses =
-      DiagnoseMembers(answers, {.log_bytes_max = flags.log_bytes, .time_disk = true}, context.ForAdmin());
+  const MemberDiagnoses diagnoses = DiagnoseMembers(
+      ring->state(), answers, {.log_bytes_max = flags.log_bytes, .time_disk = true}, context.ForAdmin());
   const auto now = std::chrono::system_clock::now();
   TarGz archive(std::chrono::duration_cast<std::chrono::seconds>(now.time_since_epoch()).count());
   for (const auto& [name, text] : MakeBundle(*ring, answers, diagnoses, now)) archive.Add(kFolder + name, text);

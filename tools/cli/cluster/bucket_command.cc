@@ -241,9 +241,9 @@ std::vector<std::string> Behind(Context& context, uint64_t version) {
   auto state = encoded.ok() ? ClusterState::Decode(encoded->state) : absl::StatusOr<ClusterState>(encoded.status());
   std::vector<std::string> behind;
   if (!state.ok() || context.flags().direct) return behind;
-  for (const Member& member : state->members) {
-    auto theirs = FetchClusterState(member.client_address, context.ForAdmin());
-    if (!theirs.ok() || theirs->version < version) behind.push_back(member.name);
+  for (const MemberAnswer& answer : AskMembers(*state, context.ForAdmin())) {
+    const bool is_behind = answer.status.ok() ? answer.status->state_version < version : !answer.is_alive();
+    if (is_behind) behind.push_back(answer.member->name);
   }
   return behind;
 }

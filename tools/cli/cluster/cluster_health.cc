@@ -37,6 +37,7 @@ ClusterState WithClusterVersion(ClusterState state, const std::vector<MemberAnsw
 ClusterHealth HealthOf(const Ring& ring, const std::vector<MemberAnswer>& answers) {
   std::map<MemberId, ServingMember> serving;
   for (const MemberAnswer& answer : answers) {
+    if (!answer.seen_by.empty()) serving[answer.member->id] = {};
     if (!ServesOrWaits(answer, ring)) continue;
     const NodeStatus& status = *answer.status;
     ServingMember& abilities = serving[answer.member->id] =
@@ -47,7 +48,7 @@ ClusterHealth HealthOf(const Ring& ring, const std::vector<MemberAnswer>& answer
     }
   }
   const auto answering =
-      std::count_if(answers.begin(), answers.end(), [](const MemberAnswer& answer) { return answer.status.ok(); });
+      std::count_if(answers.begin(), answers.end(), [](const MemberAnswer& answer) { return answer.is_alive(); });
   return henge::HealthOf(Ring(WithClusterVersion(ring.state(), answers), ring.digest()), serving,
                          static_cast<int>(answering));
 }

@@ -175,7 +175,8 @@ absl::Status PromptComparisons(const ClusterState& state, const AdminOptions& op
   std::vector<std::future<absl::Status>> asked;
   asked.reserve(state.members.size());
   for (const Member& member : state.members) {
-    asked.push_back(std::async(std::launch::async, CompareReplicas, member.client_address, options));
+    asked.push_back(std::async(std::launch::async, CompareReplicas, member.client_address,
+                               ForMember(options, state.origin(), member.id)));
   }
   absl::Status refused;
   for (std::future<absl::Status>& one : asked) {

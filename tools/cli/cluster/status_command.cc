@@ -1,4 +1,4 @@
-// status: asks every member directly how it sees itself and the others.
+// status: asks every member how it sees itself and the others.
 #include <CLI/App.hpp>
 #include <algorithm>
 #include <chrono>
@@ -80,7 +80,7 @@ std::string HintsText(const ClusterState& state, const NodeStatus& status) {
 
 // The state of a member, in a word or two.
 std::string StateText(const MemberAnswer& answer, const std::vector<MemberAnswer>& answers) {
-  if (!answer.status.ok()) return "unreachable";
+  if (!answer.status.ok()) return answer.is_alive() ? "alive" : "unreachable";
   const std::string& state = answer.status->state;
   if (state == "second") return "second process";
   if (state == "stalled") return "disk stalled";
@@ -219,11 +219,28 @@ void SayUpgrade(Context& context, const std::vector<MemberAnswer>& answers) {
   if (knows != answers.end()) context.Say(UpgradeText(knows->status->upgrade));
 }
 
+// Names the members that this machine has not reached at their own addresses, although they are up.
+void SayDetours(Context& context, const std::vector<MemberAnswer>& answers) {
+  std::map<std::string, std::vector<std::string>> relayed;  // by endpoint
+  for (const MemberAnswer& answer : answers) {
+    const std::string& name = answer.member->name;
+    if (answer.status.ok() && !answer.status->relay.empty()) relayed[answer.status->relay].push_back(name);
+    if (answer.seen_by.empty()) continue;
+    context.Say(absl::StrCat(name, " counts as serving, since ", answer.seen_by,
+                             " reaches it. This machine doesn't: ", answer.status.status().message()));
+  }
+  for (const auto& [endpoint, names] : relayed) {
+    context.Say(
+        absl::StrCat("asked through ", endpoint, ", for want of a direct connection: ", absl::StrJoin(names, ", ")));
+  }
+}
+
 // Reports the problems that need an operator.
 void SayProblems(Context& context, const Ring& ring, const std::vector<MemberAnswer>& answers) {
   const MemberAnswer* first = nullptr;  // that answered
   for (const MemberAnswer& answer : answers) {
     const std::string& name = answer.member->name;
+    if (!answer.seen_by.empty()) continue;
     if (!answer.status.ok()) {
       const bool has_left = answer.member->status == MemberStatus::kRemoved;
       context.Say(has_left ? StoppedLeaverText(name)
@@ -231,11 +248,12 @@ void SayProblems(Context& context, const Ring& ring, const std::vector<MemberAns
       continue;
     }
     const NodeStatus& status = *answer.status;
-    if (status.cluster != ring.cluster().value()) {
-      context.Say(absl::StrCat(name, " answers for another cluster (", Hex(status.cluster), "): check its address"));
+    const MemberAnswer::Stranger there = answer.stranger.value_or(MemberAnswer::Stranger{status.name, status.cluster});
+    if (there.cluster != ring.cluster().value()) {
+      context.Say(absl::StrCat(name, " answers for another cluster (", Hex(there.cluster), "): check its address"));
     }
-    if (status.name != name) {
-      context.Say(absl::StrCat("at ", answer.member->client_address, " answers ", status.name, ", not ", name,
+    if (there.name != name) {
+      context.Say(absl::StrCat("at ", answer.member->client_address, " answers ", there.name, ", not ", name,
                                ": check the addresses of both"));
     }
     if (status.state == "waiting" || status.state == "stalled") {
@@ -328,8 +346,10 @@ void PrintJson(Context& context, const Ring& ring, const std::vector<MemberAnswe
                    {"reachable", answer.status.ok()}};
     if (answer.status.ok()) {
       member["status"] = StatusJson(*answer.status);
+      if (!answer.status->relay.empty()) member["asked_through"] = answer.status->relay;
     } else {
       member["error"] = std::string(answer.status.status().message());
+      if (!answer.seen_by.empty()) member["seen_by"] = answer.seen_by;
     }
     json["members"].push_back(std::move(member));
   }
@@ -343,6 +363,7 @@ ExitCode Show(Context& context, const Ring& ring, const std::vector<MemberAnswer
     PrintJson(context, ring, answers, health, sites);
   else
     PrintForPeople(context, ring, answers, health, sites, all_peers);
+  SayDetours(context, answers);
   SayProblems(context, ring, answers);
   for (const std::string& line : ProblemLines(ring.state(), answers)) context.Say(line);
   SayMissingCopies(context, ring.state());
@@ -371,7 +392,8 @@ ExitCode Status(Context& context, bool all_peers) {
   const std::vector<MemberAnswer> answers = AskMembers(ring->state(), context.ForAdmin());
   // A node that was removed knows only the members and owners of that time.
   if (const Member* const ahead = FindAhead(*ring, answers); ahead != nullptr) {
-    const auto newer = FetchRingFrom(ahead->client_address, context.ForAdmin());
+    const auto newer =
+        FetchRingFrom(ahead->client_address, ForMember(context.ForAdmin(), ring->state().origin(), ahead->id));
     if (newer.ok() && newer->cluster() == ring->cluster() && newer->version() > ring->version()) {
       return Show(context, *newer, AskMembers(newer->state(), context.ForAdmin()), all_peers);
     }

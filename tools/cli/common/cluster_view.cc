@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "client/src/admin/no_relay.h"
 #include "core/base/status_macros.h"
 
 namespace henge::cli {
@@ -26,13 +27,45 @@ bool IsForeign(const std::string& endpoint, const ClusterState& state, AdminOpti
   return theirs.ok() && theirs->origin() != state.origin();
 }
 
+bool IsOf(const NodeStatus& status, const ClusterState& state, const Member& member) {
+  return status.name == member.name && status.cluster == state.cluster.value();
+}
+
+MemberAnswer AskOneMember(const ClusterState& state, const Member& member, Ownership ownership,
+                          const AdminOptions& any) {
+  const AdminOptions options = ForMember(any, state.origin(), member.id);
+  MemberAnswer answer{&member, ownership, FetchNodeStatus(member.client_address, options)};
+  if (!answer.status.ok() || !answer.status->relay.empty() || IsOf(*answer.status, state, member)) return answer;
+  answer.stranger = MemberAnswer::Stranger{answer.status->name, answer.status->cluster};
+  if (absl::StatusOr<NodeStatus> own = FetchNodeStatus("", options); own.ok()) answer.status = std::move(own);
+  return answer;
+}
+
+// Nodes before release 0.7 pass no question on, but each tells of itself, and whom it reaches. It is asked only now,
+// so that it has had time to notice a member that hangs.
+void AskWitness(const ClusterState& state, const AdminOptions& options, std::vector<MemberAnswer>* answers) {
+  const auto is_unasked = [](const MemberAnswer& answer) { return sdk::HadNoRelay(answer.status.status()); };
+  if (std::ranges::none_of(*answers, is_unasked)) return;
+  absl::StatusOr<NodeStatus> witness = FetchNodeStatus(options.relays, options);
+  if (!witness.ok() || witness->cluster != state.cluster.value()) return;
+  witness->relay = options.relays;
+  for (MemberAnswer& answer : *answers) {
+    if (!is_unasked(answer)) continue;
+    if (IsOf(*witness, state, *answer.member)) {
+      answer.status = *witness;
+    } else if (answer.member->status != MemberStatus::kRemoved && ReachesMember(*witness, answer.member->id)) {
+      answer.seen_by = witness->name;
+    }
+  }
+}
+
+}  // namespace
+
 std::vector<std::string> EndpointsOf(const Context& context) {
   std::vector<std::string> endpoints = absl::StrSplit(context.flags().endpoints, ',', absl::SkipWhitespace());
   for (std::string& endpoint : endpoints) absl::StripAsciiWhitespace(&endpoint);
   return endpoints;
 }
-
-}  // namespace
 
 std::string ForeignEndpoint(const Context& context, const ClusterState& state) {
   const std::vector<std::string> endpoints = EndpointsOf(context);
@@ -95,18 +128,29 @@ std::vector<Ownership> CountOwnership(const ClusterState& state) {
   return counts;
 }
 
+AdminOptions ForMember(AdminOptions options, ClusterId origin, MemberId member) {
+  options.member = {.id = member.value(), .origin = origin.value()};
+  return options;
+}
+
+bool ReachesMember(const NodeStatus& status, MemberId member) {
+  return std::ranges::any_of(status.peers, [member](const PeerView& peer) {
+    return peer.member == member.value() && peer.connected && peer.liveness == "alive";
+  });
+}
+
 std::vector<MemberAnswer> AskMembers(const ClusterState& state, const AdminOptions& options) {
-  std::vector<std::future<absl::StatusOr<NodeStatus>>> pending;
-  pending.reserve(state.members.size());
-  for (const Member& member : state.members) {
-    pending.push_back(std::async(std::launch::async, FetchNodeStatus, member.client_address, options));
-  }
   const std::vector<Ownership> ownership = CountOwnership(state);
+  std::vector<std::future<MemberAnswer>> pending;
+  pending.reserve(state.members.size());
+  for (size_t i = 0; i < state.members.size(); ++i) {
+    pending.push_back(std::async(std::launch::async,
+                                 [&, i] { return AskOneMember(state, state.members[i], ownership[i], options); }));
+  }
   std::vector<MemberAnswer> answers;
   answers.reserve(pending.size());
-  for (size_t i = 0; i < pending.size(); ++i) {
-    answers.push_back({&state.members[i], ownership[i], pending[i].get()});
-  }
+  for (std::future<MemberAnswer>& answer : pending) answers.push_back(answer.get());
+  AskWitness(state, options, &answers);
   return answers;
 }
 

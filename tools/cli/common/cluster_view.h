@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,8 @@
 #include "tools/cli/output/json.h"
 
 namespace henge::cli {
+
+std::vector<std::string> EndpointsOf(const Context& context);
 
 // Of the cluster that --endpoint names. FAILED_PRECONDITION if it names nodes of two.
 absl::StatusOr<Ring> FetchRing(Context& context);
@@ -31,12 +34,29 @@ struct Ownership {
 };
 std::vector<Ownership> CountOwnership(const ClusterState& state);
 
+// Returns `options` for a call at the address of a member. If that address is of no use here, as behind a load
+// balancer, a node of --endpoint passes the call on. Each call that is meant for a certain member needs this.
+AdminOptions ForMember(AdminOptions options, ClusterId origin, MemberId member);
+
 // One member's report about itself.
 struct MemberAnswer {
   const Member* member;  // of the state that was given
   Ownership ownership;
   absl::StatusOr<NodeStatus> status;
+  // Of a member without a status, if the node that answers is too old to pass the question on: that node's name, if it
+  // reaches the member. Nothing then says that the member is down.
+  std::string seen_by = {};
+  // Another node that has answered at the member's address. `status` is its own only if no node reaches the member.
+  struct Stranger {
+    std::string name;
+    uint64_t cluster = 0;
+  };
+  std::optional<Stranger> stranger = {};
+
+  bool is_alive() const { return status.ok() || !seen_by.empty(); }
 };
+// Returns whether a node's status says that it reaches `member`.
+bool ReachesMember(const NodeStatus& status, MemberId member);
 // Asks all members at once: a member that hangs costs the others no time. In the order of the members.
 std::vector<MemberAnswer> AskMembers(const ClusterState& state, const AdminOptions& options);
 

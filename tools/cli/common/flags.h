@@ -47,7 +47,11 @@ struct CommonFlags {
   bool bucket_given = false;  // without --bucket, Redis commands go to a database
 
   // For the calls of henge/admin.h.
-  AdminOptions ForAdmin() const { return {timeout, tls, token_file}; }
+  AdminOptions ForAdmin() const {
+    AdminOptions options(timeout, tls, token_file);
+    options.relays = endpoints;
+    return options;
+  }
 };
 
 }  // namespace henge::cli

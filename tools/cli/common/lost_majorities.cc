@@ -13,11 +13,10 @@ void LostMajorities::Poll() {
   if (ring_.has_value()) return;
   absl::StatusOr<Ring> ring = FetchRing(context_);
   if (!ring.ok()) return;
-  for (const Member& member : ring->state().members) {
-    if (FetchClusterState(member.client_address, context_.ForAdmin()).ok()) answering_.insert(member.id);
+  for (const MemberAnswer& answer : AskMembers(ring->state(), context_.ForAdmin())) {
+    if (answer.is_alive()) answering_.insert(answer.member->id);
   }
-  // If no member answered, draw no conclusion. The cluster may be behind a load balancer, where no member can be
-  // reached at its own address.
+  // If no member has answered, the fault may be this machine's, so nothing follows for the keys.
   if (!answering_.empty()) ring_.emplace(*std::move(ring));
 }
 

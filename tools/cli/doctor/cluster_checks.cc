@@ -35,30 +35,47 @@ Remedy RemedyOf(const ExaminedCluster& cluster) {
                                [](const MemberAnswer& answer) { return answer.status.ok(); });
   const size_t members = cluster.answers.size();
   if (up == cluster.answers.end()) return {"henge", members};
-  return {absl::StrCat("henge -e ", up->member->client_address), members};
+  const std::string& relay = up->status->relay;
+  return {absl::StrCat("henge -e ", relay.empty() ? up->member->client_address : relay), members};
 }
 
-// Whether enough members answer to decide about the cluster: to remove one, for example.
+// Whether enough members are up to decide about the cluster: to remove one, for example. This machine may lack a way
+// to a member, so it also counts if another member reaches it.
 bool CanDecide(const ExaminedCluster& cluster) {
-  const auto up = std::count_if(cluster.answers.begin(), cluster.answers.end(),
-                                [](const MemberAnswer& answer) { return answer.status.ok(); });
-  return static_cast<size_t>(up) * 2 > cluster.answers.size();
+  const auto is_up = [&cluster](const MemberAnswer& answer) {
+    return answer.is_alive() || std::ranges::any_of(cluster.answers, [&answer](const MemberAnswer& other) {
+             return other.status.ok() && ReachesMember(*other.status, answer.member->id);
+           });
+  };
+  return static_cast<size_t>(std::ranges::count_if(cluster.answers, is_up)) * 2 > cluster.answers.size();
+}
+
+std::string FixOfQuorum(const ClusterHealth& health, bool can_decide, const Remedy& remedy) {
+  if (health.answering == 0) return "no member has told its status, so this may be wrong: try a longer --timeout";
+  if (health.answering == health.members) return "solve the problems of the members, as below";
+  if (can_decide) return "start the members that are down";
+  return absl::StrCat("start the members that are down. If most members are gone forever: ", remedy.henge,
+                      " cluster recover shows what the others can save");
 }
 
 void CheckReach(const ExaminedCluster& cluster, const Remedy& remedy, std::vector<Finding>* findings) {
   const ClusterHealth health = HealthOf(cluster.ring, cluster.answers);
   const bool can_decide = CanDecide(cluster);
   if (!health.whole()) {
-    findings->push_back({Urgency::kCritical, "cluster", Summary(health),
-                         health.answering == health.members ? "solve the problems of the members, as below"
-                         : can_decide
-                             ? "start the members that are down"
-                             : absl::StrCat("start the members that are down. If most members are gone forever: ",
-                                            remedy.henge, " cluster recover shows what the others can save")});
+    findings->push_back({Urgency::kCritical, "cluster", Summary(health), FixOfQuorum(health, can_decide, remedy)});
   }
   for (const MemberAnswer& answer : cluster.answers) {
     if (answer.status.ok()) continue;
     const std::string& name = answer.member->name;
+    if (answer.is_alive()) {
+      findings->push_back(
+          {Urgency::kWarning, name,
+           absl::StrCat(answer.seen_by, " reaches it, but it stays unchecked, since this machine doesn't: ",
+                        answer.status.status().message()),
+           absl::StrCat("run henge doctor where ", answer.member->client_address,
+                        " can be reached, or upgrade the cluster")});
+      continue;
+    }
     findings->push_back(
         {health.whole() ? Urgency::kWarning : Urgency::kCritical, name,
          absl::StrCat("it doesn't answer at ", answer.member->client_address, ": ", answer.status.status().message()),
@@ -89,11 +106,12 @@ void CheckService(const ExaminedCluster& cluster, std::vector<Finding>* findings
     if (!answer.status.ok()) continue;
     const NodeStatus& status = *answer.status;
     const std::string& name = answer.member->name;
-    if (status.name != name || status.cluster != cluster.ring.cluster().value()) {
+    const MemberAnswer::Stranger there = answer.stranger.value_or(MemberAnswer::Stranger{status.name, status.cluster});
+    if (there.name != name || there.cluster != cluster.ring.cluster().value()) {
       findings->push_back({Urgency::kCritical, name,
-                           absl::StrCat("at its address ", answer.member->client_address, " answers ", status.name,
-                                        " of cluster ", Hex(status.cluster)),
-                           status.name != name
+                           absl::StrCat("at its address ", answer.member->client_address, " answers ", there.name,
+                                        " of cluster ", Hex(there.cluster)),
+                           there.name != name
                                ? "start each node with its own client_listen and client_advertise"
                                : absl::StrCat("on ", name, ": give it the initial_cluster, cluster_token and data_dir ",
                                               "of this cluster, then systemctl restart henged. If the cluster was ",
@@ -274,6 +292,7 @@ void CheckSettings(const ExaminedCluster& cluster, std::vector<Finding>* finding
 void CheckDiagnosed(const ExaminedCluster& cluster, const Remedy& remedy, std::vector<Finding>* findings) {
   std::vector<std::string> silent;
   std::string why;
+  bool lacks_way = false;           // to a member that has told only its status through another node
   std::vector<milliseconds> leads;  // of the members' clocks before this machine's
   for (size_t i = 0; i < cluster.answers.size(); ++i) {
     const MemberAnswer& member = cluster.answers[i];
@@ -286,6 +305,7 @@ void CheckDiagnosed(const ExaminedCluster& cluster, const Remedy& remedy, std::v
     if (!cluster.diagnoses[i].ok()) {
       silent.push_back(member.member->name);
       why = std::string(cluster.diagnoses[i].status().message());
+      lacks_way = !member.status->relay.empty() && !absl::IsPermissionDenied(cluster.diagnoses[i].status());
       continue;
     }
     const NodeDiagnosis& diagnosis = *cluster.diagnoses[i];
@@ -299,7 +319,9 @@ void CheckDiagnosed(const ExaminedCluster& cluster, const Remedy& remedy, std::v
   if (!silent.empty()) {
     findings->push_back({Urgency::kWarning, absl::StrJoin(silent, ", "),
                          absl::StrCat("settings, disks and certificates stay unchecked: ", why),
-                         "use an administrator's --token-file or --tls-cert, and one version on all members"});
+                         lacks_way
+                             ? "run henge doctor where the members' own addresses can be reached"
+                             : "use an administrator's --token-file or --tls-cert, and one version on all members"});
   }
   std::sort(leads.begin(), leads.end());
   const bool most_agree = leads.size() * 2 > cluster.answers.size();

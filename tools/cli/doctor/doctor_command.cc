@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tools/cli/common/commands.h"
+#include "tools/cli/doctor/address_checks.h"
 #include "tools/cli/doctor/cluster_checks.h"
 #include "tools/cli/doctor/examination.h"
 #include "tools/cli/doctor/machine_checks.h"
@@ -59,8 +60,11 @@ Examination ExamineCluster(Context& context) {
     return {.cluster = ring.status(), .findings = {FindingOf(ring.status(), !context.flags().tls.ca.empty())}};
   }
   const std::vector<MemberAnswer> answers = AskMembers(ring->state(), context.ForAdmin());
-  const MemberDiagnoses diagnoses = DiagnoseMembers(answers, {.time_disk = true}, context.ForAdmin());
+  const MemberDiagnoses diagnoses = DiagnoseMembers(ring->state(), answers, {.time_disk = true}, context.ForAdmin());
   Examination examination = Examine({*ring, answers, diagnoses, std::chrono::system_clock::now()});
+  for (Finding& finding : CheckAddresses(answers, EndpointsOf(context), context.ForAdmin())) {
+    examination.findings.push_back(std::move(finding));
+  }
   ExamineSites(OrderOwnSite(context, {}).value_or(SitesView()), ring->state(), &examination.findings);
   if (const std::string foreign = ForeignEndpoint(context, ring->state()); !foreign.empty()) {
     examination.findings.insert(examination.findings.begin(),

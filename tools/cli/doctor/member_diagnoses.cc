@@ -4,16 +4,18 @@
 
 namespace henge::cli {
 
-MemberDiagnoses DiagnoseMembers(const std::vector<MemberAnswer>& answers, const DiagnosisOptions& wanted,
-                                const AdminOptions& options) {
+MemberDiagnoses DiagnoseMembers(const ClusterState& state, const std::vector<MemberAnswer>& answers,
+                                const DiagnosisOptions& wanted, const AdminOptions& options) {
   std::vector<std::future<absl::StatusOr<NodeDiagnosis>>> pending;
   pending.reserve(answers.size());
   for (const MemberAnswer& answer : answers) {
-    pending.push_back(std::async(std::launch::async, [&answer, &wanted, &options]() -> absl::StatusOr<NodeDiagnosis> {
+    pending.push_back(std::async(std::launch::async, [&]() -> absl::StatusOr<NodeDiagnosis> {
       if (!answer.status.ok()) return answer.status.status();
       DiagnosisOptions asked = wanted;
       asked.time_disk = wanted.time_disk && answer.status->state != "stalled";  // the node would hang with its disk
-      return DiagnoseNode(answer.member->client_address, asked, options);
+      const bool is_direct = answer.status->relay.empty() || !answer.stranger.has_value();
+      return DiagnoseNode(is_direct ? answer.member->client_address : "", asked,
+                          ForMember(options, state.origin(), answer.member->id));
     }));
   }
   MemberDiagnoses diagnoses;

@@ -12,7 +12,7 @@ namespace henge::cli {
 using MemberDiagnoses = std::vector<absl::StatusOr<NodeDiagnosis>>;
 
 // In the order of `answers`. All at once; whoever didn't answer for its status isn't asked again.
-MemberDiagnoses DiagnoseMembers(const std::vector<MemberAnswer>& answers, const DiagnosisOptions& wanted,
-                                const AdminOptions& options);
+MemberDiagnoses DiagnoseMembers(const ClusterState& state, const std::vector<MemberAnswer>& answers,
+                                const DiagnosisOptions& wanted, const AdminOptions& options);
 
 }  // namespace henge::cli

@@ -15,6 +15,9 @@ namespace {
 constexpr double kPercentile = 0.99;
 constexpr size_t kNameWidthMax = 14;
 constexpr char kUnreachable[] = "unreachable";
+constexpr char kOnlySeen[] = "alive";
+
+bool HasFigures(const TopLook::OfMember& member) { return member.state != kUnreachable && member.state != kOnlySeen; }
 
 struct OrderKey {
   char key;
@@ -93,7 +96,7 @@ std::string TimeText(double seconds) {
 
 std::string LineOf(const TopRow& row) {
   const TopLook::OfMember& member = *row.member;
-  if (member.state == kUnreachable) {
+  if (!HasFigures(member)) {
     return absl::StrFormat("%-14s %-11s %9s %9s %7s %10s %8s %5s", member.name.substr(0, kNameWidthMax), member.state,
                            "-", "-", "-", "-", "-", "-");
   }
@@ -109,7 +112,7 @@ constexpr size_t kTopHotKeys = 5;
 TopLook LookOf(const Ring& ring, const std::vector<MemberAnswer>& answers, std::chrono::steady_clock::time_point at) {
   TopLook look{.at = at, .summary = Summary(HealthOf(ring, answers)), .partitions_moving = ring.state().moves.size()};
   for (const MemberAnswer& answer : answers) {
-    TopLook::OfMember member{.name = answer.member->name, .state = kUnreachable};
+    TopLook::OfMember member{.name = answer.member->name, .state = answer.is_alive() ? kOnlySeen : kUnreachable};
     if (answer.status.ok()) {
       const NodeStatus& status = *answer.status;
       member.state = status.state;
@@ -148,7 +151,7 @@ std::vector<std::string> TopLines(const TopLook& before, const TopLook& now, Top
     const auto earlier = std::find_if(before.members.begin(), before.members.end(),
                                       [&member](const TopLook::OfMember& one) { return one.name == member.name; });
     // One that didn't answer then says nothing of its rates since.
-    const bool known = earlier != before.members.end() && earlier->state != kUnreachable;
+    const bool known = earlier != before.members.end() && HasFigures(*earlier);
     rows.push_back(RowOf(known ? &*earlier : nullptr, member, seconds));
     requests_per_s += rows.back().requests_per_s;
     hints += member.hints;

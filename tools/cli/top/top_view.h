@@ -18,7 +18,7 @@ namespace henge::cli {
 struct TopLook {
   struct OfMember {
     std::string name;
-    std::string state;  // "unreachable" if it didn't answer; all numbers are then 0
+    std::string state;  // "unreachable" or "alive" if it didn't answer; all numbers are then 0
     uint64_t requests = 0;
     std::map<double, uint64_t> durations;  // requests by the upper bound of their time, in seconds
     double cpu_seconds = 0;

@@ -33,7 +33,8 @@ bool AllKnow(Context& context, uint64_t version) {
       encoded.ok() ? ClusterState::Decode(encoded->state) : absl::StatusOr<ClusterState>(encoded.status());
   if (!state.ok()) return false;
   return std::all_of(state->members.begin(), state->members.end(), [&](const Member& member) {
-    const auto theirs = FetchClusterState(member.client_address, context.ForAdmin());
+    const auto theirs =
+        FetchClusterState(member.client_address, ForMember(context.ForAdmin(), state->origin(), member.id));
     return !theirs.ok() || theirs->version >= version;
   });
 }

@@ -164,6 +164,19 @@ TEST_F(AdminCommandsTest, AnUnreachableNodeIsShownWithTheReason) {
   EXPECT_THAT(document["members"][2]["error"].get<std::string>(), HasSubstr("refused"));
 }
 
+// Like those of release 0.6, the fake nodes pass no calls on.
+TEST_F(AdminCommandsTest, MembersThatAnOldNodeReachesCountAsServing) {
+  for (v1::PeerStatus& peer : *statuses_[0].mutable_peers()) peer.set_liveness("alive");
+  cluster_.node(0).SetStatus(statuses_[0]);
+  cluster_.node(1).Stop();
+  cluster_.node(2).Stop();
+  const CliResult status = Run({"status"});
+  EXPECT_EQ(status.code, ExitCode::kOk);
+  EXPECT_THAT(status.out, AllOf(HasSubstr("3 of 3 members serve"), HasSubstr(" alive ")));
+  EXPECT_THAT(status.err, HasSubstr("n2 counts as serving, since n1 reaches it"));
+  EXPECT_THAT(Run({"doctor"}).out, AllOf(HasSubstr("n1 reaches it"), Not(HasSubstr("cluster recover"))));
+}
+
 TEST_F(AdminCommandsTest, AMemberThatHasLeftAndStoppedIsForgottenSoon) {
   ClusterState state = cluster_.state();
   state.version = StateVersion(2);

@@ -113,6 +113,19 @@ TEST_F(ClusterChecksTest, OnlyWhatCanBeDoneIsAdvised) {
                              Each(Field(&Finding::fix, Not(HasSubstr("cluster recover"))))));
 }
 
+TEST_F(ClusterChecksTest, MembersThatOnlyThisMachineMissesNeedNoRecovery) {
+  for (size_t i : {0, 1}) {
+    answers_[i].status = absl::UnavailableError("no route");
+    diagnoses_[i] = absl::UnavailableError("no route");
+    answers_[2].status->peers.push_back(
+        {.member = answers_[i].member->id.value(), .connected = true, .liveness = "alive"});
+  }
+  EXPECT_THAT(Check(), Each(Field(&Finding::fix, Not(HasSubstr("cluster recover")))));
+  answers_[2].status = absl::UnavailableError("no route");
+  diagnoses_[2] = absl::UnavailableError("no route");
+  EXPECT_THAT(Check(), Each(Field(&Finding::fix, Not(HasSubstr("cluster recover")))));
+}
+
 TEST_F(ClusterChecksTest, WhatMembersReportOfEachOtherIsFound) {
   answers_[0].status->second_processes = {"n3"};
   SetGauge(*answers_[1].status, "henge_dot_collisions_total", 2);
