@@ -130,6 +130,8 @@ inline constexpr ReleaseLevel kLevelOfBucketScans{7};
 
 // From this level on, a store keeps the sizes of its partitions across restarts.
 inline constexpr ReleaseLevel kLevelOfTagSizes{7};
+// From this level on, a member passes an operator's calls on to another one, with what the client has shown.
+inline constexpr ReleaseLevel kLevelOfRelays{7};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

@@ -8,6 +8,7 @@
 #include <grpcpp/client_context.h>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/release_level.h"
 #include "henge/v1/console.grpc.pb.h"
 #include "henge/v1/relay.grpc.pb.h"
 #include "node/frontend/grpc/admin_rights.h"

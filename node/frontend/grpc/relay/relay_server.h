@@ -13,15 +13,12 @@
 
 #include <grpcpp/server_builder.h>
 
-#include "core/base/release_level.h"
 #include "node/frontend/grpc/admin_server.h"
 #include "node/peer/peer_hub.h"
 #include "node/peer/peer_server.h"
 #include "node/shards/node.h"
 
 namespace henge {
-
-inline constexpr ReleaseLevel kLevelOfRelays{7};
 
 // The calls that wait for other members may take so much memory. Each counts with its request and a fixed part.
 inline constexpr size_t kRelayedBytesMax = size_t{16} << 20;
