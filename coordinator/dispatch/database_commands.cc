@@ -16,6 +16,7 @@
 #include "redis/arguments.h"
 #include "redis/glob.h"
 #include "redis/keys/database_pair.h"
+#include "redis/model/types/short_cursor.h"
 #include "redis/reply_writer.h"
 #include "sequencer/model/swaps/swap_changes.h"
 
@@ -58,6 +59,9 @@ class KeyArray {
 };
 
 uint32_t SegmentOfCursor(uint64_t cursor, const Bucket& bucket) {
+  static_assert(uint64_t{kConversionCursorMark} * kConversionsOfCursor <= kShortCursorBase);
+  // A SCAN in a script or a transaction has another order. Going on from its cursor would skip keys.
+  if (IsShortCursor(cursor)) return 0;
   if (bucket.conversions > 0) {
     if (cursor / kConversionCursorMark != bucket.conversions % kConversionsOfCursor) return 0;
     cursor %= kConversionCursorMark;

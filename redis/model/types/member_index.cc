@@ -1,15 +1,14 @@
 #include "redis/model/types/member_index.h"
 
+#include <algorithm>
 #include <bit>
 
 #include "core/base/check.h"
 #include "core/base/hash.h"
+#include "redis/model/types/short_cursor.h"
 
 namespace henge {
 namespace {
-
-// A cursor must fit a double, because JavaScript and Lua keep only 53 bits of a number.
-constexpr int kCursorBits = 53;
 
 // Maps a score to an integer of the same order. 0 and -0 map to the same integer.
 uint64_t NumberOfScore(double score) {
@@ -23,7 +22,7 @@ uint64_t ExpiryNumberOf(const Element& member) { return static_cast<uint64_t>(me
 
 uint64_t MemberIndex::NumberOfName(std::string_view name) const {
   const bool is_ordered = type_ == KeyType::kList || type_ == KeyType::kStream || type_ == KeyType::kString;
-  if (!is_ordered) return Hash64(name) >> (64 - kCursorBits);
+  if (!is_ordered) return Hash64(name) >> (64 - kScanPositionBits);
   uint64_t number = 0;
   for (size_t i = 0; i < sizeof(number); ++i)
     number = number << 8 | (i < name.size() ? static_cast<uint8_t>(name[i]) : 0);
@@ -57,14 +56,20 @@ void MemberIndex::Walk(size_t rank, bool backwards, Visitor visit) const {
 
 uint64_t MemberIndex::Scan(uint64_t cursor, size_t count, std::vector<const Element*>* members) const {
   uint64_t next = 0;
+  uint64_t end = 0;
   size_t taken = 0;
-  by_name_.Walk(by_name_.CountBelow(cursor, ""), /*backwards=*/false, [&](const RankTree::Entry& entry) {
-    // Members with equal hashes go into one reply, because a cursor can't point between them.
-    if (taken++ >= count && entry.number != cursor) next = entry.number;
-    if (next == 0) members->push_back(entry.element);
-    cursor = entry.number;
-    return next == 0;
-  });
+  by_name_.Walk(by_name_.CountBelow(PositionOfCursor(cursor), ""), /*backwards=*/false,
+                [&](const RankTree::Entry& entry) {
+                  // Members with nearly equal hashes go into one reply, because a cursor can't point between them.
+                  if (taken >= std::max<size_t>(count, 1) && entry.number >= end) {
+                    next = CursorOfPageEnd(end);
+                    return false;
+                  }
+                  ++taken;
+                  members->push_back(entry.element);
+                  end = PageEndAfter(entry.number);
+                  return true;
+                });
   return next;
 }
 

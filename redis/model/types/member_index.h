@@ -40,7 +40,7 @@ class MemberIndex {
   void Walk(size_t rank, bool backwards, Visitor visit) const;
 
   // Appends about `count` members of a hash, set or sorted set, from `cursor` on. Returns the next cursor, or 0 at the
-  // end. A cursor is 53 bits of a name's hash, so it is valid on any node.
+  // end. A cursor comes from a name's hash (short_cursor.h), so it is valid on any node.
   uint64_t Scan(uint64_t cursor, size_t count, std::vector<const Element*>* members) const;
 
   // Returns how many fields of a hash have an expiry.

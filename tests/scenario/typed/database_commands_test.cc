@@ -26,8 +26,8 @@ class DatabaseScenario : public DispatcherScene {
   }
 
   // Runs SCAN to its end, and asks a different node for each page.
-  Keys Scan(int database, const CommandWords& options = {}) {
-    CommandWords words = {"SCAN", "0"};
+  Keys Scan(int database, const CommandWords& options = {}, const std::string& cursor = "0") {
+    CommandWords words = {"SCAN", cursor};
     words.insert(words.end(), options.begin(), options.end());
     Keys keys;
     pages_ = 0;
@@ -42,6 +42,13 @@ class DatabaseScenario : public DispatcherScene {
 
   int pages_ = 0;
 };
+
+TEST_F(DatabaseScenario, AScanOutsideOfAScriptSkipsNoKeyAfterTheCursorOfAScript) {
+  const Keys keys = Fill(0, 30);
+  const RespValue cursor = *ParseRespValue(Do(1, {"EVAL", "return tostring(redis.call('SCAN', 0)[1] + 0)", "0"}));
+  ASSERT_NE(cursor.text, "0");
+  EXPECT_EQ(Scan(0, {}, cursor.text), keys);
+}
 
 TEST_F(DatabaseScenario, EachKindOfBucketIsListedCountedAndFlushed) {
   Order({.name = "wide", .kind = "typed", .redis_db = 1, .tablets = "per-slot"});

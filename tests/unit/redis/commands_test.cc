@@ -2,8 +2,10 @@
 // with Redis.
 #include <set>
 
+#include "core/base/hash.h"
 #include "core/model/messages/key_events.h"
 #include "redis/command_spec.h"
+#include "redis/model/types/short_cursor.h"
 #include "tests/unit/redis/memory_keyspace.h"
 
 namespace henge::commands_test {
@@ -149,6 +151,51 @@ TEST_F(RedisCommands, HScanShowsEachFieldOnceWhileOthersGo) {
   }
   EXPECT_EQ(seen.size(), 300);
   EXPECT_GT(pages, 10);
+}
+
+// Lua prints 14 digits of a number.
+TEST_F(RedisCommands, AScanSeesAllNamesThroughCursorsOf14Digits) {
+  constexpr size_t kNames = 600;
+  for (size_t i = 0; i < kNames; ++i) {
+    const std::string name = std::to_string(i);
+    Words({"HSET", "h", name, "v"});
+    Words({"SADD", "s", name});
+    Words({"ZADD", "z", "1", name});
+    Words({"SET", "k" + name, "v"});
+  }
+  for (const auto& [command, options] : {std::pair("HSCAN h ", " NOVALUES"), std::pair("SSCAN s ", ""),
+                                         std::pair("ZSCAN z ", " NOSCORES"), std::pair("SCAN ", " MATCH k*")}) {
+    std::multiset<std::string> seen;
+    std::string cursor = "0";
+    do {
+      Line(command + cursor + options);
+      cursor = reply_.elements.at(0).text;
+      ASSERT_LE(cursor.size(), 14) << command;
+      for (const RespValue& name : reply_.elements.at(1).elements) seen.insert(name.text);
+    } while (cursor != "0");
+    EXPECT_EQ(seen.size(), kNames) << command;
+    EXPECT_EQ(std::set(seen.begin(), seen.end()).size(), kNames) << command;
+  }
+}
+
+// The cursor of release 0.6 is the position of the next member.
+TEST_F(RedisCommands, AScanThatPassesBetweenTheReleasesSkipsNoMember) {
+  std::set<uint64_t> positions;
+  for (int i = 0; i < 300; ++i) {
+    Words({"SADD", "s", std::to_string(i)});
+    positions.insert(Hash64(std::to_string(i)) >> (64 - kScanPositionBits));
+  }
+  size_t left = positions.size();
+  for (const uint64_t position : positions) {
+    Line("SSCAN s " + std::to_string(position) + " COUNT 1000");
+    EXPECT_EQ(reply_.elements.at(1).elements.size(), left--);
+  }
+  for (const uint64_t last : {uint64_t{0}, kShortCursorBase, *positions.begin(), *positions.rbegin()}) {
+    const uint64_t end = PageEndAfter(last);
+    EXPECT_EQ(PositionOfCursor(CursorOfPageEnd(end)), end);
+    EXPECT_LE(CursorOfPageEnd(end), end) << "as a position, the cursor must not lie ahead";
+  }
+  EXPECT_EQ(CursorOfPageEnd(PageEndAfter((uint64_t{1} << kScanPositionBits) - 1)), 0);
 }
 
 // The SDK has no command table. It recognizes blocking commands by WaitTimeOf, so the two must agree.
