@@ -213,6 +213,21 @@ size_t EntriesAfter(const StreamKey& stream, StreamId id) {
   return stream.Ranks(StreamPrefix(StreamMember::kEntry), StreamIdRange::After(id)).size();
 }
 
+// Returns the id of the last entry before `id`, or 0-0 if there is none.
+StreamId EntryBefore(const StreamKey& stream, StreamId id) {
+  const std::vector<StreamEntry> entries =
+      stream.Entries({kLeastStreamId, id.Previous().value_or(kLeastStreamId)}, 1, /*backwards=*/true);
+  return entries.empty() ? kLeastStreamId : entries.front().id;
+}
+
+// Release 0.6 put a cursor at the id just before a late entry, and stored it so in copies of the stream. That id may
+// end in 2^64 - 1, which clients with signed numbers can't parse. The entry before it is an equivalent position.
+GroupCursor WithReadableId(const StreamKey& stream, GroupCursor cursor) {
+  if (cursor.last.sequence == UINT64_MAX && stream.call().keys.others_write() && cursor.last < stream.Facts().last)
+    cursor.last = EntryBefore(stream, *cursor.last.Next());
+  return cursor;
+}
+
 // Recomputes the group's count of entries read after a merge, because each side of the network partition has counted
 // only its own deliveries. The group's lag is computed from this count once the per-entry delivery marks are gone.
 void RecountReadEntries(const ConsumerGroup& group) {
@@ -307,13 +322,13 @@ GroupCursor ShownCursor(const ConsumerGroup& group) {
 }
 
 GroupCursor CursorWithoutGaps(const ConsumerGroup& group) {
-  const GroupCursor cursor = ShownCursor(group);
+  const GroupCursor cursor = WithReadableId(group.stream(), ShownCursor(group));
   if (!HasMarks(group.stream())) return cursor;
   std::vector<StreamId> late = EntryMarks(group, StreamMember::kOwed).Ids({kLeastStreamId, group.Cursor().last}, 1);
   if (const std::optional<StreamIdRange> passed = PassedSinceStart(group); passed.has_value())
     FindMissed(group, *passed, late.size() + 1, &late);
   if (late.empty()) return cursor;
-  return {std::ranges::min(late).Previous().value_or(kLeastStreamId), std::nullopt};
+  return {EntryBefore(group.stream(), std::ranges::min(late)), std::nullopt};
 }
 
 std::optional<int64_t> ShownLag(const ConsumerGroup& group) {

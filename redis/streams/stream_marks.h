@@ -33,8 +33,8 @@ bool IsUndelivered(const ConsumerGroup& group, StreamId id);
 // Returns the group's cursor as clients see it. It includes the entries that were delivered during a network partition,
 // which don't move the stored cursor.
 GroupCursor ShownCursor(const ConsumerGroup& group);
-// Like ShownCursor, but moves back to just before the first entry that the cursor has passed without delivering it. A
-// copy of the group that keeps only this cursor thus gets some entries twice, but misses none.
+// Like ShownCursor, but moves back to the entry before the first one that the cursor has passed without delivering it.
+// A copy of the group that keeps only this cursor thus gets some entries twice, but misses none.
 GroupCursor CursorWithoutGaps(const ConsumerGroup& group);
 // Returns the group's lag as clients see it, or nullopt if it is unknown.
 std::optional<int64_t> ShownLag(const ConsumerGroup& group);

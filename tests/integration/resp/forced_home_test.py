@@ -57,9 +57,23 @@ class ForcedHomeTest(SitesCase):
         self.west("XREADGROUP", "GROUP", "new", "worker", "NOACK", "STREAMS", "orders", ">")
         self.sites.settle()
         self.assertEqual(self.west("XINFO", "GROUPS", "orders")[0][6:], [
-            "last-delivered-id", "2500-4", "entries-read", None, "lag", 1])
+            "last-delivered-id", "2500-1", "entries-read", None, "lag", 1])
         self.west("XTRIM", "orders", "MAXLEN", 0, "ACKED")
         self.assertEqual(delivered(self.west, "new"), ["late"])
+
+    def test_the_cursor_before_a_late_entry_is_an_id_that_signed_numbers_hold(self):
+        self.cut_after("XGROUP CREATE orders g 0 MKSTREAM", "XADD orders 1-0 first 1")
+        self.east("XADD", "orders", "5-0", "late", 1)
+        self.sites.west.order("bucket home jobs west --force")
+        self.west("XADD", "orders", "9-0", "last", 1)
+        self.assertEqual(delivered(self.west, "g"), ["first", "last"])
+        self.sites.settle()
+        # Release 0.6 has stored such a cursor in copies of the stream.
+        self.west.lines("COPY orders copy", f"XGROUP CREATE copy stored 4-{2**64 - 1}")
+        groups = self.west("XINFO", "GROUPS", "orders") + self.west("XINFO", "GROUPS", "copy")
+        self.assertEqual([group[7] for group in groups], ["1-0"] * 3)
+        self.assertEqual(self.west("XINFO", "STREAM", "orders", "FULL")[-1][0][2:4], ["last-delivered-id", "1-0"])
+        self.assertEqual(delivered(self.west, "g"), ["late"])
 
     def test_a_renewed_field_outlives_its_expiry_at_the_former_home(self):
         self.cut_after("HINCRBY quota user 10", "HEXPIRE quota 6 FIELDS 1 user")
