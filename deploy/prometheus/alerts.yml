@@ -242,6 +242,19 @@ groups:
         annotations:
           summary: "The loop of shard {{ $labels.shard }} on {{ $labels.instance }} is nearly always busy. Commands wait for it."
           runbook: docs/reference/runbooks.md#hengeloopbusy
+      - alert: HengeWritesThrottled
+        expr: max by (bucket) (henge_reaping_write_limit) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The writes of the bucket {{ $labels.bucket }} are throttled. Its keys are deleted or expire faster than they are erased."
+          runbook: docs/reference/runbooks.md#hengewritesthrottled
+      - alert: HengeWritesWaitForCopy
+        expr: max_over_time(henge_copy_write_delay_microseconds[1m]) > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} throttles writes, because they outrun the copy of a conversion or a split."
+          runbook: docs/reference/runbooks.md#hengewriteswaitforcopy
       - alert: HengeCollectionLarge
         expr: henge_typed_largest_collection_bytes / henge_typed_collection_limit_bytes > 0.8
         for: 5m

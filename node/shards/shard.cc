@@ -13,6 +13,12 @@
 namespace henge {
 namespace {
 
+struct CopyDelayFigure : FigureSet {
+  Gauge delay{this, "henge_copy_write_delay_microseconds",
+              "How long a write waits for each of its keys, so that a conversion or a split catches up.",
+              FigureKind::kGaugeMax};
+};
+
 std::unique_ptr<HintKeeper> MakeKeeper(MemberId self, ShardEnvironment environment, StoreEngine& engine, int shard,
                                        const ShardHints& hints, Replica& replica, const RingPtr& ring) {
   if (hints.store == nullptr) return nullptr;
@@ -454,6 +460,10 @@ NodeFigures Shard::Figures() {
   figures.figures.Add(former_->figures());
   figures.figures.Add(dropped_->figures());
   figures.figures.Add(reaping_figures_);
+  AddWriteLimits(books_, ring_->state(), &figures.figures);
+  CopyDelayFigure copy;
+  copy.delay = static_cast<uint64_t>(copies_.LongestDelay(clock_.Now()) / std::chrono::microseconds(1));
+  figures.figures.Add(copy);
   if (sites_ != nullptr) sites_->AddMetrics(&figures.figures);
   figures.hints = std::move(hints.pending);
   figures.peers = anti_entropy_->PeerFigures();

@@ -2,10 +2,24 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 
 #include "core/runtime/timer_await.h"
 
 namespace henge {
+namespace {
+
+struct WriteLimitFigure : FigureSet {
+  explicit WriteLimitFigure(const std::string& name) : bucket{"bucket", name} {}
+
+  FigureLabel bucket;
+  Gauge limit{
+      this, "henge_reaping_write_limit",
+      "Keys per second to which this node limits a bucket's writes, which outran the reaping. 0 or absent: none.",
+      bucket};
+};
+
+}  // namespace
 
 void BacklogWatch::Check() {
   if (is_watching_ || CountWatchedBuckets().empty()) return;
@@ -52,6 +66,18 @@ BacklogWatch::CountsOfBuckets BacklogWatch::CountWatchedBuckets() const {
     return one.second.surely_dead < WriteThrottle::kOverdueRecordsMin || find_reapable_(one.first) == nullptr;
   });
   return all;
+}
+
+// The first bucket is listed without a limit too, so that a healthy node shows that it has the metric.
+void AddWriteLimits(const ReapBooks& books, const ClusterState& state, FigureList* list) {
+  for (const Bucket& bucket : state.buckets) {
+    const WriteThrottle* const throttle = books.ThrottleOf(bucket.id);
+    const double rate = throttle == nullptr ? 0 : throttle->rate().value_or(0);
+    if (rate == 0 && &bucket != &state.buckets.front()) continue;
+    WriteLimitFigure figure(bucket.name);
+    figure.limit = static_cast<uint64_t>(rate);
+    list->Add(figure);
+  }
 }
 
 }  // namespace henge

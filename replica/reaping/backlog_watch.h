@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/model/ring/bucket.h"
+#include "core/model/ring/cluster_state.h"
 #include "core/runtime/environment.h"
 #include "core/runtime/task.h"
 #include "core/runtime/task_scope.h"
@@ -47,5 +48,8 @@ class BacklogWatch {
   bool is_watching_ = false;
   TaskScope scope_;
 };
+
+// Adds the limit of each bucket whose writes the shard throttles.
+void AddWriteLimits(const ReapBooks& books, const ClusterState& state, FigureList* list);
 
 }  // namespace henge

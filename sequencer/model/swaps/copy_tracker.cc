@@ -56,6 +56,16 @@ Duration CopyTracker::DelayOf(const ClusterState& state, const RecordKey& route,
   return copy != nullptr && now < copy->slows_until ? copy->delay : Duration{0};
 }
 
+Duration CopyTracker::LongestDelay(MonotonicTime now) const {
+  Duration longest{0};
+  const auto note = [&](const Copy& copy) {
+    if (now < copy.slows_until) longest = std::max(longest, copy.delay);
+  };
+  for (const auto& [bucket, copy] : conversions_) note(copy);
+  for (const auto& [partition, copy] : split_) note(copy);
+  return longest;
+}
+
 bool CopyTracker::Begin(const SwapCall& call) {
   if (const Copy* const known = Find(call); known != nullptr && known->changes.attempt() == call.number) return false;
   if (call.split.has_value()) {

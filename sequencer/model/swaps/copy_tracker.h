@@ -21,6 +21,8 @@ class CopyTracker {
   void Note(const ClusterState& state, const RecordKey& key);
   // Returns how long a client must wait for each record that it changes in the bucket and partition of `route`.
   Duration DelayOf(const ClusterState& state, const RecordKey& route, MonotonicTime now);
+  // Returns the greatest DelayOf() among all buckets and partitions.
+  Duration LongestDelay(MonotonicTime now) const;
   bool empty() const { return conversions_.empty() && split_.empty(); }
 
   // Serves SwapStep::kTrack. Returns false if this attempt is already tracked.

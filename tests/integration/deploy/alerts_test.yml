@@ -469,6 +469,34 @@ tests:
             exp_annotations:
               summary: "The loop of shard 0 on a is nearly always busy. Commands wait for it."
               runbook: docs/reference/runbooks.md#hengeloopbusy
+  - name: HengeWritesThrottled fires once for the bucket with a limit, and ends with it
+    interval: 1m
+    input_series:
+      - {series: 'henge_reaping_write_limit{instance="a",bucket="default"}', values: "0x20"}
+      - {series: 'henge_reaping_write_limit{instance="a",bucket="web"}', values: "1000x10 stale"}
+      - {series: 'henge_reaping_write_limit{instance="b",bucket="web"}', values: "2000x10 stale"}
+    alert_rule_test:
+      - {eval_time: 13m, alertname: HengeWritesThrottled, exp_alerts: []}
+      - eval_time: 5m
+        alertname: HengeWritesThrottled
+        exp_alerts:
+          - exp_labels: {severity: page, bucket: web}
+            exp_annotations:
+              summary: "The writes of the bucket web are throttled. Its keys are deleted or expire faster than they are erased."
+              runbook: docs/reference/runbooks.md#hengewritesthrottled
+  - name: HengeWritesWaitForCopy fires for one of two
+    interval: 1m
+    input_series:
+      - {series: 'henge_copy_write_delay_microseconds{instance="a"}', values: "500x20"}
+      - {series: 'henge_copy_write_delay_microseconds{instance="b"}', values: "0x20"}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: HengeWritesWaitForCopy
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a throttles writes, because they outrun the copy of a conversion or a split."
+              runbook: docs/reference/runbooks.md#hengewriteswaitforcopy
   - name: HengeCollectionLarge fires for one of two
     interval: 1m
     input_series:

@@ -56,6 +56,15 @@ TEST_F(ThrottledWritesScenario, AWriterWaitsForEachOfItsKeysAndAReaderDoesNot) {
   EXPECT_LT(TimeOf({{"EVAL", "return redis.call('GET', KEYS[1])", "1", "k"}}, "$1\r\n0\r\n"), milliseconds(200));
 }
 
+TEST_F(ThrottledWritesScenario, TheMetricsNameTheBucketAndItsLimit) {
+  Throttle("redis-0");
+  FigureList figures;
+  scene_.node(1).OnEachShard([&figures](Shard& shard) { figures = shard.Figures().figures; });
+  scene_.Run(milliseconds(1));
+  EXPECT_EQ(figures.Of("henge_reaping_write_limit", "redis-0"), WriteThrottle::kRateMin);
+  EXPECT_EQ(figures.Of("henge_reaping_write_limit", "default"), 0U);
+}
+
 TEST_F(ThrottledWritesScenario, ARefusedCommandIsRepeatedAndRunsOnce) {
   Throttle("redis-0", /*written=*/3000);
   const Pending increment = Send(1, {.commands = {{"INCR", "k"}}});

@@ -76,6 +76,35 @@ void AddDifferences(const NodeStatus& status, std::vector<Problem>* problems) {
        "'henge entropy' shows whether that shrinks; if not, raise background.rate"});
 }
 
+// Returns what most of the node's rounds of reaping wait for, as the end of a sentence, or "" if they only lack time.
+std::string ReapingWaitText(const NodeStatus& status) {
+  const auto most = std::ranges::max_element(status.reaping_waits, {}, &ReapingWaitView::partitions);
+  if (most == status.reaping_waits.end() || most->why == "next-round") return "";
+  return absl::StrCat(" (", Escape(most->text), ")");
+}
+
+void AddThrottles(const NodeStatus& status, std::vector<Problem>* problems) {
+  std::vector<std::string> limits;
+  for (const FigureView& figure : status.figures) {
+    const auto bucket = figure.labels.find("bucket");
+    if (figure.name != "henge_reaping_write_limit" || figure.value == 0 || bucket == figure.labels.end()) continue;
+    limits.push_back(absl::StrCat("bucket ", Escape(bucket->second), " to ", figure.value, " keys per second"));
+  }
+  // A node of 0.6 names no bucket, and no node names one in which the caller has no role.
+  if (limits.empty() && status.lately("henge_reaping_slowdowns_total") > 0) limits.emplace_back("a bucket just now");
+  for (const std::string& limit : limits) {
+    problems->push_back(
+        {absl::StrCat("throttles the writes of ", limit,
+                      ", as its keys are deleted or expire faster than reaping erases them", ReapingWaitText(status)),
+         "add cores or nodes, or write fewer short-lived keys; the limit ends by itself"});
+  }
+  if (const uint64_t delay_us = status.figure("henge_copy_write_delay_microseconds"); delay_us > 0) {
+    problems->push_back({absl::StrCat("throttles writes by ", delay_us,
+                                      " microseconds for each key, as they outrun the copy of a conversion or a split"),
+                         "that ends with the copy; write less meanwhile"});
+  }
+}
+
 }  // namespace
 
 MetricReader MetricsOf(const NodeStatus& status) {
@@ -95,6 +124,7 @@ std::vector<Problem> ProblemsOf(const std::string& name, const NodeStatus& statu
   AddHints(name, status, &problems);
   AddPeers(name, status, &problems);
   AddDifferences(status, &problems);
+  AddThrottles(status, &problems);
   if (const uint64_t alone = status.lately("henge_typed_replies_total", "false"); alone > 0) {
     problems.push_back({absl::StrCat("has served typed keys without a majority, ", alone, " times just now"),
                         "bring back the other owners; until then locks and rate limits hold for each side alone"});

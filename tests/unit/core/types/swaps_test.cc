@@ -107,7 +107,9 @@ TEST_F(SplitChangesTest, T61ABacklogSlowsWritesWhileTheLeaderAsks) {
     ASSERT_TRUE(tracker.NameChanges(call, now).ok());
     EXPECT_EQ(tracker.DelayOf(state_, key, now) > before, grows) << key.key;
   }
+  EXPECT_EQ(tracker.LongestDelay(now), tracker.DelayOf(state_, key, now));
   EXPECT_EQ(tracker.DelayOf(state_, key, now + std::chrono::seconds(10)), Duration{0});
+  EXPECT_EQ(tracker.LongestDelay(now + std::chrono::seconds(10)), Duration{0});
   tracker.UpdateState(*CancelSplit(state_, low_));
   EXPECT_TRUE(tracker.empty());
 }

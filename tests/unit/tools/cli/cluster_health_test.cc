@@ -71,6 +71,26 @@ TEST(ClusterHealthTest, AnOldDifferenceIsAProblemOnlyWithAnOwnerThatAnswers) {
             "has differed from a live owner for 2 h 0 min, so some writes lack a copy");
 }
 
+TEST(ClusterHealthTest, EachThrottleIsAProblemThatSaysWhy) {
+  NodeStatus status;
+  status.figures = {{.name = "henge_reaping_write_limit", .labels = {{"bucket", "web"}}},
+                    {.name = "henge_reaping_slowdowns_total", .value = 9},
+                    {.name = "henge_copy_write_delay_microseconds"}};
+  EXPECT_TRUE(ProblemsOf("n1", status).empty());
+  status.figures[1].lately = 2;
+  EXPECT_TRUE(ProblemsOf("n1", status).at(0).what.starts_with("throttles the writes of a bucket just now, as"));
+  status.figures[0].value = 1000;
+  status.figures[2].value = 50;
+  status.reaping_waits = {{.why = "hint", .text = "n2 keeps a hint for n3", .partitions = 1}};
+  const std::vector<Problem> problems = ProblemsOf("n1", status);
+  ASSERT_EQ(problems.size(), 2);
+  EXPECT_EQ(problems[0].what,
+            "throttles the writes of bucket web to 1000 keys per second, as its keys are deleted or expire faster than "
+            "reaping erases them (n2 keeps a hint for n3)");
+  EXPECT_EQ(problems[1].what,
+            "throttles writes by 50 microseconds for each key, as they outrun the copy of a conversion or a split");
+}
+
 TEST(ClusterHealthTest, ADefaultQuorumAboveTheNumberOfOwnersMeansAllOfThem) {
   ClusterState state = *MakeInitialState("test", 3, {{.name = "n1"}, {.name = "n2"}});
   state.buckets[0].read_quorum = state.buckets[0].write_quorum = 3;
