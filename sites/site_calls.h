@@ -66,6 +66,9 @@ AnswerTo<Call> ParseMemberAnswer(absl::StatusOr<PeerReply> reply) {
   return ParseAnswer<Call>(control == nullptr ? std::string() : std::move(control->body));
 }
 
+// A link whose writes take longer than this for a round trip holds the reaping up, just as one that is down.
+inline constexpr std::chrono::milliseconds kLinkLagMax = std::chrono::minutes(1);
+
 // The control loop's view of the link to one site, which it copies to the shards.
 struct LinkView {
   SiteId site;
@@ -78,6 +81,12 @@ struct LinkView {
   // Every write that this site made up to this time has made a full round trip: the other site has received it, and
   // this site has all writes that the other site made before receiving it.
   int64_t exchanged_until_ms = 0;
+  std::string hindrance = {};  // Heartbeat::Reply::hindrance, as the site has last reported it.
+
+  // Returns whether the link is too slow for the writes. A link that has just come up gets time to catch up.
+  bool Lags(MonotonicTime now, int64_t wall_ms) const {
+    return now - up_since > kLinkLagMax && wall_ms - exchanged_until_ms > kLinkLagMax.count();
+  }
 };
 
 }  // namespace henge

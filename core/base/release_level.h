@@ -128,6 +128,10 @@ inline constexpr ReleaseLevel kLevelOfKeptMessages{7};
 // From this level on, a scan's cursor names its bucket and its prefix, and a range's cursor may hold two keys.
 inline constexpr ReleaseLevel kLevelOfBucketScans{7};
 
+// Once all sites have this level, they tell each other what holds their reaping up, and compare their records in both
+// directions (S41, S42).
+inline constexpr ReleaseLevel kLevelOfSiteReports{7};
+
 // From this level on, a store keeps the sizes of its partitions across restarts.
 inline constexpr ReleaseLevel kLevelOfTagSizes{7};
 // From this level on, a member passes an operator's calls on to another one, with what the client has shown.

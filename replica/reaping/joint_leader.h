@@ -24,8 +24,9 @@ class JointLeader {
  public:
   virtual ~JointLeader() = default;
 
-  // Returns whether the links to all other sites are open.
-  virtual bool ReachesAllSites() const = 0;
+  // Returns whether no other site holds the rounds up: each is in reach, keeps up with the writes, and reports nothing
+  // that stops its own part.
+  virtual bool AreAllSitesReady() const = 0;
   // Returns whether a joint round is worth trying: this is the first site, which leads all such rounds, and all other
   // sites are reachable.
   virtual bool MayBegin() const = 0;

@@ -93,7 +93,7 @@ std::optional<ReapWait> Reaper::Hindrance(PartitionId partition) const {
 const Bucket* Reaper::FindReapable(BucketId bucket) const {
   const ClusterState& state = ring_->state();
   if (stopped_ || !state.moves.empty() || state.FindSwap(bucket) != nullptr) return nullptr;
-  if (state.FindShared(bucket) != nullptr && (joint_ == nullptr || !joint_->ReachesAllSites())) return nullptr;
+  if (state.FindShared(bucket) != nullptr && (joint_ == nullptr || !joint_->AreAllSitesReady())) return nullptr;
   for (const Member& member : state.members) {
     if (TakesPart(member) && liveness_->Of(member.id) == Liveness::kDead) return nullptr;
   }

@@ -71,6 +71,8 @@ class Reaper {
   // that has ended or a member that is back, nothing holds them up until their next round.
   const std::map<PartitionId, ReapWait>& waits() const { return waits_; }
   ReapOutlook OutlookOf(PartitionId partition) const;
+  // Returns the bucket if only the load can keep its records from being erased, and otherwise null.
+  const Bucket* FindReapable(BucketId bucket) const;
 
  private:
   using Records = std::vector<ReapRecord>;
@@ -133,8 +135,6 @@ class Reaper {
   bool Leads(PartitionId partition) const;
   // The reason why no round in the partition can end at present.
   std::optional<ReapWait> Hindrance(PartitionId partition) const;
-  // Returns the bucket if only the load can keep its records from being erased, and otherwise null.
-  const Bucket* FindReapable(BucketId bucket) const;
 
   const ReapingOptions options_;
   const AntiEntropyPlace place_;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "sites/agent/site_checks.h"
 
 namespace henge {
 namespace {
@@ -80,7 +81,7 @@ absl::Status LinkService::CheckCaller(const std::optional<std::string>& caller, 
       std::holds_alternative<CutShipment>(message.call) || std::holds_alternative<CallPiece>(message.call);
   if (needs_cuts) HENGE_RETURN_IF_ERROR(CheckFeature("a cut", kLevelOfSiteCuts, ring->state().level));
   if (!needs_cuts && !std::holds_alternative<Shipment>(message.call) &&
-      !std::holds_alternative<JointCall>(message.call))
+      !std::holds_alternative<JointCall>(message.call) && !std::holds_alternative<ReverseCheck>(message.call))
     return absl::OkStatus();
   if (sites.IsPaused(site->id)) {
     return absl::UnavailableError(
@@ -147,6 +148,12 @@ Task<LinkService::Bytes> LinkService::Answer(const Caller* /*from*/, JointCall c
   const auto asking = core_.AskMember(core_.ring()->Owners(call.partition).front(), call);
   const AnswerTo<JointCall> reply = co_await asking;
   if (!reply.ok()) co_return absl::UnavailableError("a member is down or does not answer");
+  co_return EncodeFields(*reply);
+}
+
+Task<LinkService::Bytes> LinkService::Answer(const Caller* from, ReverseCheck check) {
+  const AnswerTo<ReverseCheck> reply = co_await ServeReverseCheck(&core_, from->site, check);
+  if (!reply.ok()) co_return reply.status();
   co_return EncodeFields(*reply);
 }
 

@@ -44,6 +44,7 @@ class LinkService {
   Task<Bytes> Answer(const Caller* from, HomeChange change);
   Task<Bytes> Answer(const Caller* from, CutShipment shipment);
   Task<Bytes> Answer(const Caller* from, CallPiece piece);
+  Task<Bytes> Answer(const Caller* from, ReverseCheck check);
   // Records in the cluster state that the caller's site is upgraded, unless the state already says so (S6).
   Task<void> NoteLevel(LinkHeader header);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "core/runtime/timer_await.h"
 
 namespace henge {
@@ -119,6 +120,7 @@ void LinkWatch::NoteAnswer(Link& link, const Heartbeat::Reply& reply, Duration r
   link.heard_at = core_.now();
   link.error.clear();
   view.same_map = reply.map == core_.map_digest;
+  view.hindrance = reply.hindrance;
   link.theirs = reply.point;
   // After all members of this site have restarted, their disks may be outdated. A recovery point is then trusted only
   // if the other site computed it under the site map that records this restart, because only then has it first compared
@@ -142,6 +144,7 @@ void LinkWatch::NoteFailure(Link& link, const absl::Status& why) {
   if (!link.view.is_up || core_.now() < link.heard_at + kSilentHeartbeatsMax * core_.options.heartbeat) return;
   link.view.is_up = false;
   link.view.same_map = false;
+  link.view.hindrance.clear();
   core_.env.tracer.Event(Severity::kWarning, "SiteAway", {{"site", link.view.target.site}, {"why", link.error}});
   // The site may be lost for good, and its recovery point is then the only evidence of which writes are missing.
   StorePoints();
@@ -169,9 +172,30 @@ void LinkWatch::StorePoints() {
   core_.store.CommitMeta(kRecoveryPointsNote, EncodeFields(stored_), core_.env.executor, [](const absl::Status&) {});
 }
 
+// A member that is only suspected counts as up, as it does for the reaping of local buckets. The caller judges its own
+// link to this site.
+std::string LinkWatch::HindranceFor(SiteId caller) const {
+  const RingPtr ring = core_.ring();
+  const ClusterState& state = ring->state();
+  for (const MemberId member : core_.Members()) {
+    if (core_.is_dead(member)) return absl::StrCat(state.NameOf(member), " is down or does not answer");
+  }
+  if (!state.moves.empty()) return "partitions are moving";
+  for (const auto& [site, link] : core_.links_to) {
+    const std::string& name = link.view.target.site;
+    if (state.sites.IsPaused(site)) return absl::StrCat("the link to ", name, " is paused");
+    if (site == caller) continue;
+    if (core_.now() - link.heard_at > kLinkLagMax) return absl::StrCat(name, " is away");
+    if (link.view.is_up && link.view.Lags(core_.now(), core_.WallMs()))
+      return absl::StrCat("the link to ", name, " lags");
+  }
+  return "";
+}
+
 Heartbeat::Reply LinkWatch::Answer(SiteId caller) {
   Heartbeat::Reply reply{.map = core_.map_digest, .now_ms = core_.WallMs(), .point = {}, .floors = {}};
   if (const auto link = core_.links_to.find(caller); link != core_.links_to.end()) reply.point = link->second.ours;
+  if (core_.ring()->state().sites.level >= kLevelOfSiteReports) reply.hindrance = HindranceFor(caller);
   const uint32_t added = core_.ring()->state().sites.own().generation;
   uint32_t& next = next_floor_[caller];
   for (int checked = 0; checked < kPartitionCount && reply.floors.size() < kFloorsOfHeartbeat; ++checked) {

@@ -7,6 +7,7 @@
 // another member.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "core/runtime/task_scope.h"
@@ -38,6 +39,8 @@ class LinkWatch {
   Task<void> ExchangeMaps(SiteId site);
   Task<void> Leave();
   Task<void> AskForStamps(FloorOfPartition floor);
+  // Returns what keeps this site from its part in the reaping of shared buckets, or an empty string.
+  std::string HindranceFor(SiteId caller) const;
   void Aim(Link& link) const;
   void TellShards();
 

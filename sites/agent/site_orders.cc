@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
+#include "sites/agent/site_checks.h"
 #include "sites/agent/site_status.h"
 
 namespace henge {
@@ -35,6 +36,7 @@ Task<void> SiteOrders::RunReportLocally(absl::AnyInvocable<void(SiteReport)> don
 Task<void> SiteOrders::Run(Work work, Done done) {
   if (work.order.action == SiteOrder::Action::kLook) {
     SiteReport report = co_await ReportOnSites(&core_, /*asks_members=*/true);
+    if (work.order.both_ways) co_await AddReverseChecks(&core_, work.order.site, &report);
     co_return done(std::move(report));
   }
   absl::Status status = co_await Dispatch(&work);
@@ -104,26 +106,21 @@ Task<absl::Status> SiteOrders::SetAddress(Work* work) {
 Task<absl::Status> SiteOrders::Verify(Work* work) {
   const RingPtr ring = core_.ring();
   if (absl::Status is_site = CheckIsSite(ring->state()); !is_site.ok()) co_return is_site;
-  CheckCall call;
+  SiteId only;
   if (!work->order.site.empty()) {
     const absl::StatusOr<const Site*> site = FindSiteNamed(ring->state(), work->order.site);
     if (!site.ok()) co_return site.status();
-    call.site = (*site)->id;
-    if (!core_.IsLinked(call.site)) {
+    only = (*site)->id;
+    if (!core_.IsLinked(only)) {
       co_return absl::FailedPreconditionError(
           absl::StrCat("no records go to ", (*site)->name, ": name another site of 'henge site status'"));
     }
   }
-  std::vector<MemberId> members = core_.Members();
-  std::erase_if(members, [this](MemberId member) { return !core_.is_alive(member); });
-  Task<std::vector<AnswerTo<CheckCall>>> asking = core_.AskMembers(members, call);
-  const std::vector<AnswerTo<CheckCall>> replies = co_await asking;
-  for (size_t i = 0; i < members.size(); ++i) {
-    if (replies[i].ok()) continue;
-    co_return absl::UnavailableError(absl::StrCat(ring->state().NameOf(members[i]), " has not begun the check (",
-                                                  replies[i].status().message(), "): try again"));
+  if (work->order.both_ways) {
+    const absl::Status begun = co_await BeginReverseChecks(&core_, only);
+    if (!begun.ok()) co_return begun;
   }
-  co_return absl::OkStatus();
+  co_return co_await BeginCheck(&core_, only);
 }
 
 Task<absl::Status> SiteOrders::Share(Work* work) {

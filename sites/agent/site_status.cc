@@ -61,6 +61,8 @@ void DescribeSites(const AgentCore& core, const SiteState& sites, MemberBacklog*
                                                                .paused = sites.IsPaused(site->id)});
     const auto link = core.links_to.find(site->id);
     if (link != core.links_to.end()) DescribeLink(core, link->second, sum->Of(site->id), &status);
+    if (link != core.links_to.end() && !link->second.view.hindrance.empty())
+      report->reaping_waits_for = absl::StrCat("at ", site->name, ", ", link->second.view.hindrance);
     if (std::string why = HindranceOf(status); !why.empty()) report->reaping_waits_for = std::move(why);
   }
 }

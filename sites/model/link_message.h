@@ -46,7 +46,12 @@ struct Heartbeat : NoFields {
     // The joint floors of a few partitions, in rotation. Each names the last round of tombstone collection by all
     // sites. A caller that doesn't know that round has started from outdated disks (S19).
     std::vector<FloorOfPartition> floors;
-    static auto Fields(auto& m) { return std::tie(m.map, m.now_ms, m.point, m.floors); }
+    // What keeps the callee's site from its part in the erasure of tombstones, such as "n3 is down". It is empty if
+    // nothing does, and until all sites have kLevelOfSiteReports.
+    std::string hindrance = {};
+    static auto Fields(auto& m) {
+      return field::List(m.map, m.now_ms, m.point, m.floors, field::LastIfAny(m.hindrance));
+    }
   };
 };
 
@@ -242,6 +247,23 @@ struct HomeChange {
   static auto Fields(auto& m) { return std::tie(m.share, m.home, m.only_writer); }
 };
 
+// Asks how far the callee's site is with comparing its records with those of the caller's site (S41). It is sent only
+// once all sites have kLevelOfSiteReports.
+struct ReverseCheck {
+  // The counts are sums over the members that have answered, as in FeedReport.
+  struct Reply {
+    uint64_t marked_segments = 0;
+    uint64_t walked_records = 0;
+    uint64_t check_shipped = 0;
+    std::vector<std::string> silent_members = {};
+    static auto Fields(auto& m) {
+      return std::tie(m.marked_segments, m.walked_records, m.check_shipped, m.silent_members);
+    }
+  };
+  bool begins = false;  // True if the site is to begin a comparison of all records. The reply is then empty.
+  static auto Fields(auto& m) { return std::tie(m.begins); }
+};
+
 struct LinkHeader {
   ReleaseLevel level;  // The sender's release level (S6).
   SiteId from;
@@ -251,7 +273,9 @@ struct LinkHeader {
 
 struct LinkMessage {
   LinkHeader header;
-  std::variant<Probe, Heartbeat, MapExchange, Shipment, JointCall, ShareCheck, HomeChange, CutShipment, CallPiece> call;
+  std::variant<Probe, Heartbeat, MapExchange, Shipment, JointCall, ShareCheck, HomeChange, CutShipment, CallPiece,
+               ReverseCheck>
+      call;
   static auto Fields(auto& m) { return std::tie(m.header, m.call); }
 };
 

@@ -45,6 +45,17 @@ struct SiteOrder {
   std::optional<ShareWriters> writers = {};  // Defaults to kHome for a strict bucket, and otherwise to kAll.
   // If set, creates the bucket in the same change that shares it.
   std::function<absl::StatusOr<ClusterState>(const ClusterState&)> create = {};
+  // With kVerify, the other sites compare their records with this site's too. With kLook, `site` or all sites are asked
+  // how far they are with that.
+  bool both_ways = false;
+};
+
+// Another site's comparison of its records with this site's. The counts are as in SiteStatus.
+struct ReverseCheckStatus {
+  std::string error = {};  // Why the counts are unknown or incomplete. Empty if they are whole.
+  uint64_t marked_segments = 0;
+  uint64_t walked_records = 0;
+  uint64_t check_shipped = 0;
 };
 
 // The status of one site, as the answering site sees it. Times are Unix milliseconds, and 0 means unknown.
@@ -76,6 +87,7 @@ struct SiteStatus {
   uint64_t shipped_bytes = 0;
   uint64_t walked_records = 0;
   uint64_t check_shipped = 0;  // The number of records that a full comparison with the site found to differ.
+  std::optional<ReverseCheckStatus> reverse = {};  // Set only with SiteOrder::both_ways, if all sites know that call.
 };
 
 struct SharedBucketStatus {

@@ -29,6 +29,14 @@ bool JointRounds::ReachesAllSites() const {
       core_.feeds, [this](const auto& one) { return core_.IsOpen(*one.second) && one.second->link.same_map; });
 }
 
+bool JointRounds::AreAllSitesReady() const {
+  const int64_t wall_ms = core_.env.clock.WallNow().time_since_epoch().count();
+  return ReachesAllSites() && std::ranges::all_of(core_.feeds, [&](const auto& one) {
+           const LinkView& link = one.second->link;
+           return link.hindrance.empty() && !link.Lags(core_.now(), wall_ms);
+         });
+}
+
 bool JointRounds::MayBegin() const { return core_.sites().is_first() && ReachesAllSites(); }
 
 std::string JointRounds::WaitsFor() const { return core_.now() < failed_at_ + kFailureShownFor ? failure_ : ""; }

@@ -19,7 +19,7 @@ class JointRounds final : public JointLeader {
   // All arguments must outlive this object.
   JointRounds(ShardCore& core, JournalKeeper& keeper, JointPart& own) : core_(core), keeper_(keeper), own_(own) {}
 
-  bool ReachesAllSites() const override;
+  bool AreAllSitesReady() const override;
   bool MayBegin() const override;
   Task<JointEnd> Lead(PartitionId partition, std::vector<ReapRecord> records) override;
   void ShipAgain(const RecordKey& key, size_t bytes) override { keeper_.OfferAgain(key, bytes); }
@@ -30,6 +30,7 @@ class JointRounds final : public JointLeader {
  private:
   using Reply = JointCall::Reply;
 
+  bool ReachesAllSites() const;
   // Asks all `sites` to prove that their owners hold the call's records, and raises the call's round number until all
   // sites accept the number. Returns the indexes of the records that all sites hold, or nullopt after a failure.
   Task<std::optional<std::vector<uint32_t>>> Prove(std::vector<SiteId> sites, JointCall* call);

@@ -258,6 +258,13 @@ constexpr GoldenFormat kFormats[] = {
       map.Find(kWest)->cold_start_ms = 1'700'000'000'000;
       return MapExchange{map};
     }>("link-map-with-cold-start"),
+    Alone<[] {
+      return Heartbeat::Reply{4, 5, Point(), {}, "n3 is down"};
+    }>("link-heartbeat-reply-with-hindrance"),
+    OfLink<[] { return ReverseCheck{true}; }>("link-reverse-check"),
+    Alone<[] {
+      return ReverseCheck::Reply{3, 4, 5, {"n3"}};
+    }>("link-reverse-check-reply"),
     OfMember<[] { return StartCall(); }>("site-start"),
     Alone<[] {
       return StartCall::Reply{true, 1'700'000'000'000};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,11 +45,21 @@ struct SitesOrder {
   bool force = false;
   std::string bucket = {};
   std::string writers = {};  // "all" or "home". The default is "home" for a strict bucket, and otherwise "all".
+  // Without this, kVerify finds only the records that other sites lack. With it, they compare their records with this
+  // site's too, which needs cluster version 0.7 at all sites. kLook then asks `site`, or all sites, how far they are.
+  bool both_ways = false;
 };
 
 // All sites, as one of them sees them. Only the reply to kLook fills in `sites` and `buckets`. Points in time are Unix
 // milliseconds, or 0 if unknown.
 struct SitesView {
+  // Another site's comparison of its records with this site's. The counts are as in OfSite.
+  struct ReverseCheck {
+    std::string error = {};  // Why the counts are unknown or incomplete. Empty if they are whole.
+    uint64_t marked_segments = 0;
+    uint64_t walked_records = 0;
+    uint64_t check_shipped = 0;
+  };
   struct OfSite {
     std::string name;
     uint64_t id = 0;
@@ -79,6 +90,8 @@ struct SitesView {
     uint64_t walked_records = 0;  // The records that were compared with that site's.
     // The records that a verifying comparison found to differ at that site, even on a second look.
     uint64_t check_shipped = 0;
+    // Set only with SitesOrder::both_ways, and once all sites have cluster version 0.7.
+    std::optional<ReverseCheck> reverse = {};
   };
   struct OfBucket {
     std::string name;

@@ -8,6 +8,12 @@ namespace henge {
 inline namespace v0 {
 namespace {
 
+std::optional<SitesView::ReverseCheck> ReverseCheckOf(const v1::SitesReply::OfSite& in) {
+  if (!in.has_reverse()) return std::nullopt;
+  const v1::SitesReply::ReverseCheck& check = in.reverse();
+  return SitesView::ReverseCheck{check.error(), check.marked_segments(), check.walked_records(), check.check_shipped()};
+}
+
 SitesView::OfSite SiteViewOf(const v1::SitesReply::OfSite& in) {
   return {.name = in.name(),
           .id = in.id(),
@@ -30,7 +36,8 @@ SitesView::OfSite SiteViewOf(const v1::SitesReply::OfSite& in) {
           .shipped_records = in.shipped_records(),
           .shipped_bytes = in.shipped_bytes(),
           .walked_records = in.walked_records(),
-          .check_shipped = in.check_shipped()};
+          .check_shipped = in.check_shipped(),
+          .reverse = ReverseCheckOf(in)};
 }
 
 SitesView SitesViewOf(const v1::SitesReply& in) {
@@ -63,6 +70,7 @@ absl::StatusOr<SitesView> OrderSites(std::string_view endpoints, const SitesOrde
   request.set_force(order.force);
   request.set_bucket(order.bucket);
   request.set_writers(order.writers);
+  request.set_both_ways(order.both_ways);
   const sdk::AdminMethod<v1::SitesRequest, v1::SitesReply> method = &v1::Admin::Stub::OrderSites;
   // Every order is safe to repeat. Orders other than kLook still count as kChange, because AskFirst() then refuses a
   // list of endpoints that belong to different sites.

@@ -87,12 +87,12 @@ absl::StatusOr<std::vector<SitesView::OfSite>> LinkedSites(const SitesView& view
   return absl::NotFoundError(absl::StrCat("there is no site '", Escape(name), "': see 'henge site status'"));
 }
 
-absl::StatusOr<SitesView> AwaitSites(Context& context, const SitesCondition& missing) {
+absl::StatusOr<SitesView> AwaitSites(Context& context, const SitesCondition& missing, const SitesOrder& look) {
   const auto begun = std::chrono::steady_clock::now();
   auto next_line = begun + kSiteLinePause;
   Progress progress(context.terminal(), /*wanted=*/true);
   for (;; std::this_thread::sleep_for(kSitePollInterval)) {
-    absl::StatusOr<SitesView> view = OrderOwnSite(context, {});
+    absl::StatusOr<SitesView> view = OrderOwnSite(context, look);
     // A node may restart during a long wait.
     const bool passes = absl::IsUnavailable(view.status()) || absl::IsDeadlineExceeded(view.status());
     if (!view.ok() && !passes) return view;

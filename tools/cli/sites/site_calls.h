@@ -35,9 +35,10 @@ const SitesView::OfBucket* FindSharedBucket(const SitesView& view, const std::st
 absl::StatusOr<std::vector<SitesView::OfSite>> LinkedSites(const SitesView& view, const std::string& name = "");
 
 // AwaitSites polls the cluster of --endpoint until `missing` returns "", and returns the last view. Meanwhile it shows
-// the text that `missing` returns. An error from `missing` ends the wait, and so does --timeout.
+// the text that `missing` returns. An error from `missing` ends the wait, and so does --timeout. Each poll
+// sends `look`.
 using SitesCondition = std::function<absl::StatusOr<std::string>(const SitesView&)>;
-absl::StatusOr<SitesView> AwaitSites(Context& context, const SitesCondition& missing);
+absl::StatusOr<SitesView> AwaitSites(Context& context, const SitesCondition& missing, const SitesOrder& look = {});
 
 // Waits briefly until the connected sites have learnt of the latest change to the sites or their shared buckets. Prints
 // and returns the names of the sites that don't know of it yet.

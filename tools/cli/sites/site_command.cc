@@ -107,54 +107,123 @@ ExitCode WaitForSites(Context& context, const SiteFlags& flags) {
   return ExitCode::kOk;
 }
 
+// Returns why `view` can't show how far a comparison is, or "" if it can. Its counts omit the members that didn't
+// answer, so a count of 0 would prove nothing.
+absl::StatusOr<std::string> WhatCountsLack(const SitesView& view, const std::string& name) {
+  HENGE_RETURN_IF_ERROR(WhatSitesLack(view, name, 0).status());
+  HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
+  for (const SitesView::OfSite& site : sites) {
+    std::string trouble = LinkTroubleText(site);
+    if (site.state == "behind") return absl::FailedPreconditionError(trouble);
+    if (!trouble.empty()) return trouble;
+    if (site.reverse.has_value() && !site.reverse->error.empty())
+      return absl::StrCat("waiting for ", Escape(site.name), ": ", Escape(site.reverse->error));
+  }
+  if (view.silent_members.empty()) return "";
+  return "waiting for an answer of " + Escape(absl::StrJoin(view.silent_members, ", "));
+}
+
 // Returns what a comparison of the sites still waits for, or "" once it is done. Updates `marks_most`, the highest
 // number of segments seen waiting to be compared, which is the total for the progress bar.
 absl::StatusOr<std::string> WhatCheckLacks(const SitesView& view, const std::string& name, int64_t begun_ms,
                                            uint64_t& marks_most) {
-  HENGE_ASSIGN_OR_RETURN(std::string lacking, WhatSitesLack(view, name, begun_ms));
-  // The counts of segments left to compare omit the members that didn't answer, so a count of 0 would prove nothing.
-  if (!view.silent_members.empty())
-    return "waiting for an answer of " + Escape(absl::StrJoin(view.silent_members, ", "));
+  HENGE_ASSIGN_OR_RETURN(std::string unknown, WhatCountsLack(view, name));
+  if (!unknown.empty()) return unknown;
   HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(view, name));
   uint64_t marks = 0;
-  for (const SitesView::OfSite& site : sites) {
-    marks += site.marked_segments;
-    std::string trouble = LinkTroubleText(site);
-    if (site.state == "behind") return absl::FailedPreconditionError(trouble);
-    if (site.marked_segments > 0 && !trouble.empty()) return trouble;
-  }
+  for (const SitesView::OfSite& site : sites)
+    marks += site.marked_segments + (site.reverse.has_value() ? site.reverse->marked_segments : 0);
   marks_most = std::max(marks_most, marks);
-  return marks == 0 ? lacking : WalkBar(marks, marks_most) + "  comparing";
+  if (marks == 0) return WhatSitesLack(view, name, begun_ms);
+  return WalkBar(marks, marks_most) + "  comparing";
+}
+
+// What a comparison with one site has found.
+struct SiteDifferences {
+  std::string name;
+  bool both_ways = false;  // False if only this site's records were compared.
+  uint64_t compared = 0;
+  uint64_t sent = 0;
+  uint64_t received = 0;
+};
+
+SiteDifferences DifferencesBetween(const SitesView::OfSite& before, const SitesView::OfSite& after) {
+  // A counter may also have fallen, because a restarted member counts from 0 again.
+  const auto growth = [](uint64_t from, uint64_t to) { return to - std::min(from, to); };
+  SiteDifferences found{.name = after.name,
+                        .both_ways = before.reverse.has_value() && after.reverse.has_value(),
+                        .compared = growth(before.walked_records, after.walked_records),
+                        .sent = growth(before.check_shipped, after.check_shipped)};
+  if (!found.both_ways) return found;
+  found.compared = std::max(found.compared, growth(before.reverse->walked_records, after.reverse->walked_records));
+  found.received = growth(before.reverse->check_shipped, after.reverse->check_shipped);
+  return found;
+}
+
+// Compares this site with the site `name`, or with each other site, and waits for the end.
+absl::StatusOr<std::vector<SiteDifferences>> CompareSites(Context& context, const std::string& name) {
+  const SitesOrder look{.site = name, .both_ways = true};
+  const SitesCondition is_countable = [&](const SitesView& view) { return WhatCountsLack(view, name); };
+  HENGE_ASSIGN_OR_RETURN(const SitesView first, AwaitSites(context, is_countable, look));
+  HENGE_ASSIGN_OR_RETURN(const std::vector<SitesView::OfSite> sites, LinkedSites(first, name));
+  const bool both_ways = std::ranges::all_of(sites, [](const auto& site) { return site.reverse.has_value(); });
+  const SitesOrder verify{.action = SitesOrder::Action::kVerify, .site = name, .both_ways = both_ways};
+  HENGE_ASSIGN_OR_RETURN(const SitesView begun, OrderOwnSite(context, verify));
+  uint64_t marks_most = 0;
+  const SitesCondition is_done = [&](const SitesView& view) {
+    return WhatCheckLacks(view, name, std::max(first.now_ms, begun.now_ms), marks_most);
+  };
+  HENGE_ASSIGN_OR_RETURN(const SitesView last, AwaitSites(context, is_done, look));
+  std::vector<SiteDifferences> found;
+  for (const SitesView::OfSite& before : sites) {
+    const SitesView::OfSite* const after = FindSiteNamed(last, before.name);
+    if (after != nullptr && after->state != "removed") found.push_back(DifferencesBetween(before, *after));
+  }
+  return found;
+}
+
+void PrintDifferences(Context& context, const std::vector<SiteDifferences>& found) {
+  Json json = {{"ok", true}, {"sites", Json::array()}};
+  for (const SiteDifferences& site : found) {
+    const uint64_t differed = site.sent + site.received;
+    json["sites"].push_back({{"name", site.name},
+                             {"compared", site.compared},
+                             {"differed", differed},
+                             {"sent", site.sent},
+                             {"received", site.received},
+                             {"both_ways", site.both_ways}});
+    if (context.output() == Output::kJson) continue;
+    context.out() << Escape(site.name) << ": compared " << site.compared << " records; ";
+    if (differed > 0) {
+      context.out() << differed << " differed, and were shipped\n";
+    } else {
+      context.out() << (site.both_ways ? "none differed\n" : "it lacked none of them\n");
+    }
+  }
+  if (context.output() == Output::kJson) context.out() << PrettyJson(json) << '\n';
+  if (std::ranges::all_of(found, &SiteDifferences::both_ways)) return;
+  context.Say(
+      "this site may still lack records: until all sites have cluster version 0.7, a site compares only those that it "
+      "has, so run 'henge site verify' at the others too");
 }
 
 ExitCode VerifySites(Context& context, const SiteFlags& flags) {
-  const absl::StatusOr<SitesView> first = FetchLinks(context, flags.name);
-  if (!first.ok()) return context.Fail(first.status());
-  const absl::StatusOr<SitesView> begun =
-      OrderOwnSite(context, {.action = SitesOrder::Action::kVerify, .site = flags.name});
-  if (!begun.ok()) return context.Fail(begun.status());
-  const int64_t begun_ms = std::max(first->now_ms, begun->now_ms);
-  uint64_t marks_most = 0;
-  const absl::StatusOr<SitesView> last = AwaitSites(
-      context, [&](const SitesView& view) { return WhatCheckLacks(view, flags.name, begun_ms, marks_most); });
-  if (!last.ok()) return context.Fail(last.status());
-  Json json = {{"ok", true}, {"sites", Json::array()}};
-  const std::vector<SitesView::OfSite> sites = *LinkedSites(*last, flags.name);
-  for (const SitesView::OfSite& site : sites) {
-    const SitesView::OfSite* const before = FindSiteNamed(*first, site.name);
-    // Returns how much a counter has grown during the comparison. It may also have fallen, because a restarted member
-    // counts from 0 again.
-    const auto growth = [&](uint64_t SitesView::OfSite::*count) {
-      return site.*count - std::min(site.*count, before == nullptr ? 0 : before->*count);
-    };
-    const uint64_t compared = growth(&SitesView::OfSite::walked_records);
-    const uint64_t differed = growth(&SitesView::OfSite::check_shipped);
-    json["sites"].push_back({{"name", site.name}, {"compared", compared}, {"differed", differed}});
-    if (context.output() == Output::kJson) continue;
-    context.out() << Escape(site.name) << ": compared " << compared << " records; "
-                  << (differed == 0 ? "none differed" : absl::StrCat(differed, " differed, and were shipped")) << '\n';
+  if (const absl::Status linked = FetchLinks(context, flags.name).status(); !linked.ok()) return context.Fail(linked);
+  absl::StatusOr<std::vector<SiteDifferences>> found = CompareSites(context, flags.name);
+  if (!found.ok()) return context.Fail(found.status());
+  // A third site may lack the records that have just come, and no site passes arrivals on by itself (S10).
+  if (found->size() > 1 && std::ranges::any_of(*found, [](const SiteDifferences& site) { return site.received > 0; })) {
+    const absl::StatusOr<std::vector<SiteDifferences>> more = CompareSites(context, flags.name);
+    if (!more.ok()) return context.Fail(more.status());
+    for (const SiteDifferences& again : *more) {
+      const auto site = std::ranges::find(*found, again.name, &SiteDifferences::name);
+      if (site == found->end()) continue;
+      site->compared = std::max(site->compared, again.compared);
+      site->sent += again.sent;
+      site->received += again.received;
+    }
   }
-  if (context.output() == Output::kJson) context.out() << PrettyJson(json) << '\n';
+  PrintDifferences(context, *found);
   return ExitCode::kOk;
 }
 

@@ -4810,14 +4810,18 @@ func (x *UpgradeReply) GetProgress() *UpgradeProgress {
 
 // Each action may be repeated.
 type SitesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Action        SiteAction             `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.SiteAction" json:"action,omitempty"` // what to do
-	Site          string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`                               // its name
-	Addresses     []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`                     // of the site's link ports, as host:port; one is enough
-	Ticket        []byte                 `protobuf:"bytes,4,opt,name=ticket,proto3" json:"ticket,omitempty"`                           // from the reply to the step before; opaque
-	Force         bool                   `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`                            // without waiting for a site, whose last writes may then be lost or come late
-	Bucket        string                 `protobuf:"bytes,6,opt,name=bucket,proto3" json:"bucket,omitempty"`                           // its name
-	Writers       string                 `protobuf:"bytes,7,opt,name=writers,proto3" json:"writers,omitempty"`                         // all, home; empty = home for a strict bucket, otherwise all
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Action    SiteAction             `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.SiteAction" json:"action,omitempty"` // what to do
+	Site      string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`                               // its name
+	Addresses []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`                     // of the site's link ports, as host:port; one is enough
+	Ticket    []byte                 `protobuf:"bytes,4,opt,name=ticket,proto3" json:"ticket,omitempty"`                           // from the reply to the step before; opaque
+	Force     bool                   `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`                            // without waiting for a site, whose last writes may then be lost or come late
+	Bucket    string                 `protobuf:"bytes,6,opt,name=bucket,proto3" json:"bucket,omitempty"`                           // its name
+	Writers   string                 `protobuf:"bytes,7,opt,name=writers,proto3" json:"writers,omitempty"`                         // all, home; empty = home for a strict bucket, otherwise all
+	// Without this, SITE_ACTION_VERIFY finds only the records that other sites lack. With it, they compare their records
+	// with this site's too, which needs cluster version 0.7 at all sites. SITE_ACTION_LOOK then asks `site`, or all
+	// sites, how far they are.
+	BothWays      bool `protobuf:"varint,8,opt,name=both_ways,json=bothWays,proto3" json:"both_ways,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4899,6 +4903,13 @@ func (x *SitesRequest) GetWriters() string {
 		return x.Writers
 	}
 	return ""
+}
+
+func (x *SitesRequest) GetBothWays() bool {
+	if x != nil {
+		return x.BothWays
+	}
+	return false
 }
 
 // Only the reply to SITE_ACTION_LOOK has the sites and the buckets. Times are Unix milliseconds; 0 = unknown.
@@ -6099,39 +6110,109 @@ func (x *AcknowledgeLossReply_OfMember) GetPartitions() uint32 {
 	return 0
 }
 
+// Another site's comparison of its records with this site's. The counts are as in OfSite.
+type SitesReply_ReverseCheck struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Error          string                 `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`                                          // why the counts are unknown or incomplete; empty: they are whole
+	MarkedSegments uint64                 `protobuf:"varint,2,opt,name=marked_segments,json=markedSegments,proto3" json:"marked_segments,omitempty"` // that it has yet to compare
+	WalkedRecords  uint64                 `protobuf:"varint,3,opt,name=walked_records,json=walkedRecords,proto3" json:"walked_records,omitempty"`    // that it has compared
+	CheckShipped   uint64                 `protobuf:"varint,4,opt,name=check_shipped,json=checkShipped,proto3" json:"check_shipped,omitempty"`       // that it found different here
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SitesReply_ReverseCheck) Reset() {
+	*x = SitesReply_ReverseCheck{}
+	mi := &file_henge_v1_admin_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SitesReply_ReverseCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SitesReply_ReverseCheck) ProtoMessage() {}
+
+func (x *SitesReply_ReverseCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_henge_v1_admin_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SitesReply_ReverseCheck.ProtoReflect.Descriptor instead.
+func (*SitesReply_ReverseCheck) Descriptor() ([]byte, []int) {
+	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51, 0}
+}
+
+func (x *SitesReply_ReverseCheck) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *SitesReply_ReverseCheck) GetMarkedSegments() uint64 {
+	if x != nil {
+		return x.MarkedSegments
+	}
+	return 0
+}
+
+func (x *SitesReply_ReverseCheck) GetWalkedRecords() uint64 {
+	if x != nil {
+		return x.WalkedRecords
+	}
+	return 0
+}
+
+func (x *SitesReply_ReverseCheck) GetCheckShipped() uint64 {
+	if x != nil {
+		return x.CheckShipped
+	}
+	return 0
+}
+
 // The fields from `paused` on are only set for other sites that are not removed. Counts are sums over the members
 // that have answered.
 type SitesReply_OfSite struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Name            string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                                  // as in its certificates
-	Id              uint64                 `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`                                                    // a site that is added again gets a new one
-	Addresses       []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`                                        // of its link ports
-	State           string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`                                                // joining, member, leaving, behind, removed
-	IsSelf          bool                   `protobuf:"varint,5,opt,name=is_self,json=isSelf,proto3" json:"is_self,omitempty"`                               // the answering node belongs to it
-	IsFirst         bool                   `protobuf:"varint,6,opt,name=is_first,json=isFirst,proto3" json:"is_first,omitempty"`                            // the oldest site, which leads the reaping of shared buckets
-	Paused          bool                   `protobuf:"varint,7,opt,name=paused,proto3" json:"paused,omitempty"`                                             // an operator has stopped the shipments
-	Connected       bool                   `protobuf:"varint,8,opt,name=connected,proto3" json:"connected,omitempty"`                                       // some member has a working link to it
-	LinkError       string                 `protobuf:"bytes,9,opt,name=link_error,json=linkError,proto3" json:"link_error,omitempty"`                       // why the answering member has none, or why a shipment has failed lately
-	SameMap         bool                   `protobuf:"varint,10,opt,name=same_map,json=sameMap,proto3" json:"same_map,omitempty"`                           // it knows the same changes of sites and shared buckets as this site
-	SilentMs        uint64                 `protobuf:"varint,11,opt,name=silent_ms,json=silentMs,proto3" json:"silent_ms,omitempty"`                        // since its last answer, or since the start of the member
-	RoundTripUs     uint64                 `protobuf:"varint,12,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`             // of the link
-	ClockOffsetMs   int64                  `protobuf:"zigzag64,13,opt,name=clock_offset_ms,json=clockOffsetMs,proto3" json:"clock_offset_ms,omitempty"`     // its clock is so far ahead
-	RecoveryPointMs int64                  `protobuf:"varint,14,opt,name=recovery_point_ms,json=recoveryPointMs,proto3" json:"recovery_point_ms,omitempty"` // this site has all writes that it had acknowledged by then, by its clock
-	ShippedUntilMs  int64                  `protobuf:"varint,15,opt,name=shipped_until_ms,json=shippedUntilMs,proto3" json:"shipped_until_ms,omitempty"`    // it has all writes that this site had acknowledged by then
-	LagMs           uint64                 `protobuf:"varint,16,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`                                 // the age of the oldest change that it lacks
-	JournalEntries  uint64                 `protobuf:"varint,17,opt,name=journal_entries,json=journalEntries,proto3" json:"journal_entries,omitempty"`      // that wait for it
-	MarkedSegments  uint64                 `protobuf:"varint,18,opt,name=marked_segments,json=markedSegments,proto3" json:"marked_segments,omitempty"`      // whose records must be compared with its own
-	ShippedRecords  uint64                 `protobuf:"varint,19,opt,name=shipped_records,json=shippedRecords,proto3" json:"shipped_records,omitempty"`      // since the members have started
-	ShippedBytes    uint64                 `protobuf:"varint,20,opt,name=shipped_bytes,json=shippedBytes,proto3" json:"shipped_bytes,omitempty"`            // likewise
-	WalkedRecords   uint64                 `protobuf:"varint,21,opt,name=walked_records,json=walkedRecords,proto3" json:"walked_records,omitempty"`         // that were compared with its own, since the members have started
-	CheckShipped    uint64                 `protobuf:"varint,22,opt,name=check_shipped,json=checkShipped,proto3" json:"check_shipped,omitempty"`            // records that a check found different, since the members have started
+	state           protoimpl.MessageState   `protogen:"open.v1"`
+	Name            string                   `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                                  // as in its certificates
+	Id              uint64                   `protobuf:"fixed64,2,opt,name=id,proto3" json:"id,omitempty"`                                                    // a site that is added again gets a new one
+	Addresses       []string                 `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`                                        // of its link ports
+	State           string                   `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`                                                // joining, member, leaving, behind, removed
+	IsSelf          bool                     `protobuf:"varint,5,opt,name=is_self,json=isSelf,proto3" json:"is_self,omitempty"`                               // the answering node belongs to it
+	IsFirst         bool                     `protobuf:"varint,6,opt,name=is_first,json=isFirst,proto3" json:"is_first,omitempty"`                            // the oldest site, which leads the reaping of shared buckets
+	Paused          bool                     `protobuf:"varint,7,opt,name=paused,proto3" json:"paused,omitempty"`                                             // an operator has stopped the shipments
+	Connected       bool                     `protobuf:"varint,8,opt,name=connected,proto3" json:"connected,omitempty"`                                       // some member has a working link to it
+	LinkError       string                   `protobuf:"bytes,9,opt,name=link_error,json=linkError,proto3" json:"link_error,omitempty"`                       // why the answering member has none, or why a shipment has failed lately
+	SameMap         bool                     `protobuf:"varint,10,opt,name=same_map,json=sameMap,proto3" json:"same_map,omitempty"`                           // it knows the same changes of sites and shared buckets as this site
+	SilentMs        uint64                   `protobuf:"varint,11,opt,name=silent_ms,json=silentMs,proto3" json:"silent_ms,omitempty"`                        // since its last answer, or since the start of the member
+	RoundTripUs     uint64                   `protobuf:"varint,12,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`             // of the link
+	ClockOffsetMs   int64                    `protobuf:"zigzag64,13,opt,name=clock_offset_ms,json=clockOffsetMs,proto3" json:"clock_offset_ms,omitempty"`     // its clock is so far ahead
+	RecoveryPointMs int64                    `protobuf:"varint,14,opt,name=recovery_point_ms,json=recoveryPointMs,proto3" json:"recovery_point_ms,omitempty"` // this site has all writes that it had acknowledged by then, by its clock
+	ShippedUntilMs  int64                    `protobuf:"varint,15,opt,name=shipped_until_ms,json=shippedUntilMs,proto3" json:"shipped_until_ms,omitempty"`    // it has all writes that this site had acknowledged by then
+	LagMs           uint64                   `protobuf:"varint,16,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`                                 // the age of the oldest change that it lacks
+	JournalEntries  uint64                   `protobuf:"varint,17,opt,name=journal_entries,json=journalEntries,proto3" json:"journal_entries,omitempty"`      // that wait for it
+	MarkedSegments  uint64                   `protobuf:"varint,18,opt,name=marked_segments,json=markedSegments,proto3" json:"marked_segments,omitempty"`      // whose records must be compared with its own
+	ShippedRecords  uint64                   `protobuf:"varint,19,opt,name=shipped_records,json=shippedRecords,proto3" json:"shipped_records,omitempty"`      // since the members have started
+	ShippedBytes    uint64                   `protobuf:"varint,20,opt,name=shipped_bytes,json=shippedBytes,proto3" json:"shipped_bytes,omitempty"`            // likewise
+	WalkedRecords   uint64                   `protobuf:"varint,21,opt,name=walked_records,json=walkedRecords,proto3" json:"walked_records,omitempty"`         // that were compared with its own, since the members have started
+	CheckShipped    uint64                   `protobuf:"varint,22,opt,name=check_shipped,json=checkShipped,proto3" json:"check_shipped,omitempty"`            // records that a check found different, since the members have started
+	Reverse         *SitesReply_ReverseCheck `protobuf:"bytes,23,opt,name=reverse,proto3" json:"reverse,omitempty"`                                           // only with `both_ways`, and once all sites have cluster version 0.7
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SitesReply_OfSite) Reset() {
 	*x = SitesReply_OfSite{}
-	mi := &file_henge_v1_admin_proto_msgTypes[68]
+	mi := &file_henge_v1_admin_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6143,7 +6224,7 @@ func (x *SitesReply_OfSite) String() string {
 func (*SitesReply_OfSite) ProtoMessage() {}
 
 func (x *SitesReply_OfSite) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[68]
+	mi := &file_henge_v1_admin_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6156,7 +6237,7 @@ func (x *SitesReply_OfSite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesReply_OfSite.ProtoReflect.Descriptor instead.
 func (*SitesReply_OfSite) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51, 0}
+	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51, 1}
 }
 
 func (x *SitesReply_OfSite) GetName() string {
@@ -6313,6 +6394,13 @@ func (x *SitesReply_OfSite) GetCheckShipped() uint64 {
 	return 0
 }
 
+func (x *SitesReply_OfSite) GetReverse() *SitesReply_ReverseCheck {
+	if x != nil {
+		return x.Reverse
+	}
+	return nil
+}
+
 type SitesReply_OfBucket struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                   // equal at all sites
@@ -6328,7 +6416,7 @@ type SitesReply_OfBucket struct {
 
 func (x *SitesReply_OfBucket) Reset() {
 	*x = SitesReply_OfBucket{}
-	mi := &file_henge_v1_admin_proto_msgTypes[69]
+	mi := &file_henge_v1_admin_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6340,7 +6428,7 @@ func (x *SitesReply_OfBucket) String() string {
 func (*SitesReply_OfBucket) ProtoMessage() {}
 
 func (x *SitesReply_OfBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[69]
+	mi := &file_henge_v1_admin_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6353,7 +6441,7 @@ func (x *SitesReply_OfBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesReply_OfBucket.ProtoReflect.Descriptor instead.
 func (*SitesReply_OfBucket) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51, 1}
+	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51, 2}
 }
 
 func (x *SitesReply_OfBucket) GetName() string {
@@ -6957,7 +7045,7 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\fUpgradeReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x125\n" +
-	"\bprogress\x18\x03 \x01(\v2\x19.henge.v1.UpgradeProgressR\bprogress\"\xce\x01\n" +
+	"\bprogress\x18\x03 \x01(\v2\x19.henge.v1.UpgradeProgressR\bprogress\"\xeb\x01\n" +
 	"\fSitesRequest\x12,\n" +
 	"\x06action\x18\x01 \x01(\x0e2\x14.henge.v1.SiteActionR\x06action\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x1c\n" +
@@ -6965,8 +7053,8 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x06ticket\x18\x04 \x01(\fR\x06ticket\x12\x14\n" +
 	"\x05force\x18\x05 \x01(\bR\x05force\x12\x16\n" +
 	"\x06bucket\x18\x06 \x01(\tR\x06bucket\x12\x18\n" +
-	"\awriters\x18\a \x01(\tR\awriters\"\xd5\n" +
-	"\n" +
+	"\awriters\x18\a \x01(\tR\awriters\x12\x1b\n" +
+	"\tboth_ways\x18\b \x01(\bR\bbothWays\"\xae\f\n" +
 	"\n" +
 	"SitesReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
@@ -6983,7 +7071,12 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	" \x01(\tR\x0freapingWaitsFor\x12%\n" +
 	"\x0esilent_members\x18\v \x03(\tR\rsilentMembers\x12\x16\n" +
 	"\x06ticket\x18\f \x01(\fR\x06ticket\x12!\n" +
-	"\flink_address\x18\r \x01(\tR\vlinkAddress\x1a\xc6\x05\n" +
+	"\flink_address\x18\r \x01(\tR\vlinkAddress\x1a\x99\x01\n" +
+	"\fReverseCheck\x12\x14\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\x12'\n" +
+	"\x0fmarked_segments\x18\x02 \x01(\x04R\x0emarkedSegments\x12%\n" +
+	"\x0ewalked_records\x18\x03 \x01(\x04R\rwalkedRecords\x12#\n" +
+	"\rcheck_shipped\x18\x04 \x01(\x04R\fcheckShipped\x1a\x83\x06\n" +
 	"\x06OfSite\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x06R\x02id\x12\x1c\n" +
@@ -7008,7 +7101,8 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x0fshipped_records\x18\x13 \x01(\x04R\x0eshippedRecords\x12#\n" +
 	"\rshipped_bytes\x18\x14 \x01(\x04R\fshippedBytes\x12%\n" +
 	"\x0ewalked_records\x18\x15 \x01(\x04R\rwalkedRecords\x12#\n" +
-	"\rcheck_shipped\x18\x16 \x01(\x04R\fcheckShipped\x1a\xba\x01\n" +
+	"\rcheck_shipped\x18\x16 \x01(\x04R\fcheckShipped\x12;\n" +
+	"\areverse\x18\x17 \x01(\v2!.henge.v1.SitesReply.ReverseCheckR\areverse\x1a\xba\x01\n" +
 	"\bOfBucket\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\awriters\x18\x02 \x01(\tR\awriters\x12\x12\n" +
@@ -7113,7 +7207,7 @@ func file_henge_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_henge_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_henge_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+var file_henge_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_henge_v1_admin_proto_goTypes = []any{
 	(FigureKind)(0),                             // 0: henge.v1.FigureKind
 	(BucketAction)(0),                           // 1: henge.v1.BucketAction
@@ -7190,8 +7284,9 @@ var file_henge_v1_admin_proto_goTypes = []any{
 	(*DiagnoseReply_Setting)(nil),               // 72: henge.v1.DiagnoseReply.Setting
 	(*DiagnoseReply_Certificate)(nil),           // 73: henge.v1.DiagnoseReply.Certificate
 	(*AcknowledgeLossReply_OfMember)(nil),       // 74: henge.v1.AcknowledgeLossReply.OfMember
-	(*SitesReply_OfSite)(nil),                   // 75: henge.v1.SitesReply.OfSite
-	(*SitesReply_OfBucket)(nil),                 // 76: henge.v1.SitesReply.OfBucket
+	(*SitesReply_ReverseCheck)(nil),             // 75: henge.v1.SitesReply.ReverseCheck
+	(*SitesReply_OfSite)(nil),                   // 76: henge.v1.SitesReply.OfSite
+	(*SitesReply_OfBucket)(nil),                 // 77: henge.v1.SitesReply.OfBucket
 }
 var file_henge_v1_admin_proto_depIdxs = []int32{
 	10, // 0: henge.v1.RingBucket.tablets:type_name -> henge.v1.RingTablet
@@ -7238,48 +7333,49 @@ var file_henge_v1_admin_proto_depIdxs = []int32{
 	5,  // 41: henge.v1.UpgradeRequest.action:type_name -> henge.v1.UpgradeAction
 	23, // 42: henge.v1.UpgradeReply.progress:type_name -> henge.v1.UpgradeProgress
 	6,  // 43: henge.v1.SitesRequest.action:type_name -> henge.v1.SiteAction
-	75, // 44: henge.v1.SitesReply.sites:type_name -> henge.v1.SitesReply.OfSite
-	76, // 45: henge.v1.SitesReply.buckets:type_name -> henge.v1.SitesReply.OfBucket
+	76, // 44: henge.v1.SitesReply.sites:type_name -> henge.v1.SitesReply.OfSite
+	77, // 45: henge.v1.SitesReply.buckets:type_name -> henge.v1.SitesReply.OfBucket
 	4,  // 46: henge.v1.BackupsReply.Work.action:type_name -> henge.v1.BackupAction
-	7,  // 47: henge.v1.Admin.GetRing:input_type -> henge.v1.RingRequest
-	13, // 48: henge.v1.Admin.GetClusterState:input_type -> henge.v1.ClusterStateRequest
-	15, // 49: henge.v1.Admin.GetNodeStatus:input_type -> henge.v1.NodeStatusRequest
-	28, // 50: henge.v1.Admin.CompareReplicas:input_type -> henge.v1.CompareReplicasRequest
-	30, // 51: henge.v1.Admin.Explain:input_type -> henge.v1.ExplainRequest
-	35, // 52: henge.v1.Admin.ChangeBucket:input_type -> henge.v1.ChangeBucketRequest
-	39, // 53: henge.v1.Admin.Bootstrap:input_type -> henge.v1.BootstrapRequest
-	41, // 54: henge.v1.Admin.Recover:input_type -> henge.v1.RecoverRequest
-	43, // 55: henge.v1.Admin.GetPlan:input_type -> henge.v1.PlanRequest
-	45, // 56: henge.v1.Admin.ChangeTopology:input_type -> henge.v1.ChangeTopologyRequest
-	47, // 57: henge.v1.Admin.OrderBackup:input_type -> henge.v1.BackupRequest
-	49, // 58: henge.v1.Admin.GetBackups:input_type -> henge.v1.BackupsRequest
-	51, // 59: henge.v1.Admin.Diagnose:input_type -> henge.v1.DiagnoseRequest
-	55, // 60: henge.v1.Admin.OrderUpgrade:input_type -> henge.v1.UpgradeRequest
-	53, // 61: henge.v1.Admin.AcknowledgeLoss:input_type -> henge.v1.AcknowledgeLossRequest
-	37, // 62: henge.v1.Admin.ConvertBucket:input_type -> henge.v1.ConvertBucketRequest
-	57, // 63: henge.v1.Admin.OrderSites:input_type -> henge.v1.SitesRequest
-	12, // 64: henge.v1.Admin.GetRing:output_type -> henge.v1.RingReply
-	14, // 65: henge.v1.Admin.GetClusterState:output_type -> henge.v1.ClusterStateReply
-	27, // 66: henge.v1.Admin.GetNodeStatus:output_type -> henge.v1.NodeStatusReply
-	29, // 67: henge.v1.Admin.CompareReplicas:output_type -> henge.v1.CompareReplicasReply
-	34, // 68: henge.v1.Admin.Explain:output_type -> henge.v1.ExplainReply
-	36, // 69: henge.v1.Admin.ChangeBucket:output_type -> henge.v1.ChangeBucketReply
-	40, // 70: henge.v1.Admin.Bootstrap:output_type -> henge.v1.BootstrapReply
-	42, // 71: henge.v1.Admin.Recover:output_type -> henge.v1.RecoverReply
-	44, // 72: henge.v1.Admin.GetPlan:output_type -> henge.v1.PlanReply
-	46, // 73: henge.v1.Admin.ChangeTopology:output_type -> henge.v1.ChangeTopologyReply
-	48, // 74: henge.v1.Admin.OrderBackup:output_type -> henge.v1.BackupReply
-	50, // 75: henge.v1.Admin.GetBackups:output_type -> henge.v1.BackupsReply
-	52, // 76: henge.v1.Admin.Diagnose:output_type -> henge.v1.DiagnoseReply
-	56, // 77: henge.v1.Admin.OrderUpgrade:output_type -> henge.v1.UpgradeReply
-	54, // 78: henge.v1.Admin.AcknowledgeLoss:output_type -> henge.v1.AcknowledgeLossReply
-	38, // 79: henge.v1.Admin.ConvertBucket:output_type -> henge.v1.ConvertBucketReply
-	58, // 80: henge.v1.Admin.OrderSites:output_type -> henge.v1.SitesReply
-	64, // [64:81] is the sub-list for method output_type
-	47, // [47:64] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	75, // 47: henge.v1.SitesReply.OfSite.reverse:type_name -> henge.v1.SitesReply.ReverseCheck
+	7,  // 48: henge.v1.Admin.GetRing:input_type -> henge.v1.RingRequest
+	13, // 49: henge.v1.Admin.GetClusterState:input_type -> henge.v1.ClusterStateRequest
+	15, // 50: henge.v1.Admin.GetNodeStatus:input_type -> henge.v1.NodeStatusRequest
+	28, // 51: henge.v1.Admin.CompareReplicas:input_type -> henge.v1.CompareReplicasRequest
+	30, // 52: henge.v1.Admin.Explain:input_type -> henge.v1.ExplainRequest
+	35, // 53: henge.v1.Admin.ChangeBucket:input_type -> henge.v1.ChangeBucketRequest
+	39, // 54: henge.v1.Admin.Bootstrap:input_type -> henge.v1.BootstrapRequest
+	41, // 55: henge.v1.Admin.Recover:input_type -> henge.v1.RecoverRequest
+	43, // 56: henge.v1.Admin.GetPlan:input_type -> henge.v1.PlanRequest
+	45, // 57: henge.v1.Admin.ChangeTopology:input_type -> henge.v1.ChangeTopologyRequest
+	47, // 58: henge.v1.Admin.OrderBackup:input_type -> henge.v1.BackupRequest
+	49, // 59: henge.v1.Admin.GetBackups:input_type -> henge.v1.BackupsRequest
+	51, // 60: henge.v1.Admin.Diagnose:input_type -> henge.v1.DiagnoseRequest
+	55, // 61: henge.v1.Admin.OrderUpgrade:input_type -> henge.v1.UpgradeRequest
+	53, // 62: henge.v1.Admin.AcknowledgeLoss:input_type -> henge.v1.AcknowledgeLossRequest
+	37, // 63: henge.v1.Admin.ConvertBucket:input_type -> henge.v1.ConvertBucketRequest
+	57, // 64: henge.v1.Admin.OrderSites:input_type -> henge.v1.SitesRequest
+	12, // 65: henge.v1.Admin.GetRing:output_type -> henge.v1.RingReply
+	14, // 66: henge.v1.Admin.GetClusterState:output_type -> henge.v1.ClusterStateReply
+	27, // 67: henge.v1.Admin.GetNodeStatus:output_type -> henge.v1.NodeStatusReply
+	29, // 68: henge.v1.Admin.CompareReplicas:output_type -> henge.v1.CompareReplicasReply
+	34, // 69: henge.v1.Admin.Explain:output_type -> henge.v1.ExplainReply
+	36, // 70: henge.v1.Admin.ChangeBucket:output_type -> henge.v1.ChangeBucketReply
+	40, // 71: henge.v1.Admin.Bootstrap:output_type -> henge.v1.BootstrapReply
+	42, // 72: henge.v1.Admin.Recover:output_type -> henge.v1.RecoverReply
+	44, // 73: henge.v1.Admin.GetPlan:output_type -> henge.v1.PlanReply
+	46, // 74: henge.v1.Admin.ChangeTopology:output_type -> henge.v1.ChangeTopologyReply
+	48, // 75: henge.v1.Admin.OrderBackup:output_type -> henge.v1.BackupReply
+	50, // 76: henge.v1.Admin.GetBackups:output_type -> henge.v1.BackupsReply
+	52, // 77: henge.v1.Admin.Diagnose:output_type -> henge.v1.DiagnoseReply
+	56, // 78: henge.v1.Admin.OrderUpgrade:output_type -> henge.v1.UpgradeReply
+	54, // 79: henge.v1.Admin.AcknowledgeLoss:output_type -> henge.v1.AcknowledgeLossReply
+	38, // 80: henge.v1.Admin.ConvertBucket:output_type -> henge.v1.ConvertBucketReply
+	58, // 81: henge.v1.Admin.OrderSites:output_type -> henge.v1.SitesReply
+	65, // [65:82] is the sub-list for method output_type
+	48, // [48:65] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_henge_v1_admin_proto_init() }
@@ -7301,7 +7397,7 @@ func file_henge_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_henge_v1_admin_proto_rawDesc), len(file_henge_v1_admin_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   70,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

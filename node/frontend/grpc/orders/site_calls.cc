@@ -35,7 +35,8 @@ absl::StatusOr<SiteOrder> SiteOrderOf(const v1::SitesRequest& in) {
                    .ticket = in.ticket(),
                    .force = in.force(),
                    .bucket = in.bucket(),
-                   .writers = writers};
+                   .writers = writers,
+                   .both_ways = in.both_ways()};
 }
 
 void SiteToProto(const SiteStatus& site, v1::SitesReply::OfSite* out) {
@@ -61,6 +62,12 @@ void SiteToProto(const SiteStatus& site, v1::SitesReply::OfSite* out) {
   out->set_shipped_bytes(site.shipped_bytes);
   out->set_walked_records(site.walked_records);
   out->set_check_shipped(site.check_shipped);
+  if (!site.reverse.has_value()) return;
+  v1::SitesReply::ReverseCheck* const reverse = out->mutable_reverse();
+  reverse->set_error(WireText(site.reverse->error));
+  reverse->set_marked_segments(site.reverse->marked_segments);
+  reverse->set_walked_records(site.reverse->walked_records);
+  reverse->set_check_shipped(site.reverse->check_shipped);
 }
 
 void SharedBucketToProto(const SharedBucketStatus& bucket, v1::SitesReply::OfBucket* out) {

@@ -182,6 +182,44 @@ TEST_F(SiteCommandsTest, VerifyCountsOnlyWhatItsOwnCheckHasShipped) {
   EXPECT_THAT(orders_, ElementsAre("own VERIFY"));
 }
 
+TEST_F(SiteCommandsTest, VerifyWaitsForTheOtherSitesCheckAndCountsItToo) {
+  west().set_shipped_until_ms(kNowMs);
+  v1::SitesReply::ReverseCheck& reverse = *west().mutable_reverse();
+  reverse.set_check_shipped(5);
+  on_order_ = [](const v1::SitesRequest& order) { EXPECT_TRUE(order.both_ways()); };
+  on_look_ = [&](int looks) {
+    if (orders_.empty()) return;
+    reverse.set_marked_segments(looks == 1 ? 9 : 0);
+    reverse.set_error(looks == 2 ? "it has no answer of n3" : "");
+    reverse.set_check_shipped(looks < 3 ? 5 : 55);
+    reverse.set_walked_records(90);
+    west().set_walked_records(40);
+  };
+  EXPECT_EQ(Henge("site verify").out, "west: compared 90 records; 50 differed, and were shipped\n");
+}
+
+TEST_F(SiteCommandsTest, VerifyPassesWhatItHasReceivedOnToAThirdSite) {
+  v1::SitesReply::OfSite& north = AddSite(own_, "north", 3);
+  for (v1::SitesReply::OfSite* const site : {&west(), &north}) {
+    site->set_shipped_until_ms(kNowMs);
+    site->mutable_reverse();
+  }
+  on_order_ = [&](const v1::SitesRequest& /*order*/) {
+    orders_.size() == 1 ? west().mutable_reverse()->set_check_shipped(7) : north.set_check_shipped(7);
+  };
+  const json sites = json::parse(Henge("site verify -o json").out)["sites"];
+  EXPECT_EQ(sites[0]["received"], 7);
+  EXPECT_EQ(sites[1]["sent"], 7);
+}
+
+TEST_F(SiteCommandsTest, VerifySaysWhatItCannotSeeBeforeTheUpgrade) {
+  west().set_shipped_until_ms(kNowMs);
+  on_order_ = [](const v1::SitesRequest& order) { EXPECT_FALSE(order.both_ways()); };
+  const CliResult verified = Henge("site verify");
+  EXPECT_EQ(verified.out, "west: compared 0 records; it lacked none of them\n");
+  EXPECT_THAT(verified.err, HasSubstr("this site may still lack records"));
+}
+
 TEST_F(SiteCommandsTest, RemoveWaitsOrNeedsAConfirmation) {
   const CliResult asked = Henge("site remove west --force");
   EXPECT_EQ(asked.code, ExitCode::kUsage);

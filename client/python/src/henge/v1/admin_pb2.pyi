@@ -1066,7 +1066,7 @@ class SitesReply(_message.Message):
         writers: str
         def __init__(self, name: _Optional[str] = ..., writers: _Optional[str] = ..., home: _Optional[str] = ..., next_home: _Optional[str] = ..., loading: bool = ..., keys: _Optional[int] = ..., dead_records: _Optional[int] = ...) -> None: ...
     class OfSite(_message.Message):
-        __slots__ = ["addresses", "check_shipped", "clock_offset_ms", "connected", "id", "is_first", "is_self", "journal_entries", "lag_ms", "link_error", "marked_segments", "name", "paused", "recovery_point_ms", "round_trip_us", "same_map", "shipped_bytes", "shipped_records", "shipped_until_ms", "silent_ms", "state", "walked_records"]
+        __slots__ = ["addresses", "check_shipped", "clock_offset_ms", "connected", "id", "is_first", "is_self", "journal_entries", "lag_ms", "link_error", "marked_segments", "name", "paused", "recovery_point_ms", "reverse", "round_trip_us", "same_map", "shipped_bytes", "shipped_records", "shipped_until_ms", "silent_ms", "state", "walked_records"]
         ADDRESSES_FIELD_NUMBER: _ClassVar[int]
         CHECK_SHIPPED_FIELD_NUMBER: _ClassVar[int]
         CLOCK_OFFSET_MS_FIELD_NUMBER: _ClassVar[int]
@@ -1081,6 +1081,7 @@ class SitesReply(_message.Message):
         NAME_FIELD_NUMBER: _ClassVar[int]
         PAUSED_FIELD_NUMBER: _ClassVar[int]
         RECOVERY_POINT_MS_FIELD_NUMBER: _ClassVar[int]
+        REVERSE_FIELD_NUMBER: _ClassVar[int]
         ROUND_TRIP_US_FIELD_NUMBER: _ClassVar[int]
         SAME_MAP_FIELD_NUMBER: _ClassVar[int]
         SHIPPED_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -1103,6 +1104,7 @@ class SitesReply(_message.Message):
         name: str
         paused: bool
         recovery_point_ms: int
+        reverse: SitesReply.ReverseCheck
         round_trip_us: int
         same_map: bool
         shipped_bytes: int
@@ -1111,7 +1113,18 @@ class SitesReply(_message.Message):
         silent_ms: int
         state: str
         walked_records: int
-        def __init__(self, name: _Optional[str] = ..., id: _Optional[int] = ..., addresses: _Optional[_Iterable[str]] = ..., state: _Optional[str] = ..., is_self: bool = ..., is_first: bool = ..., paused: bool = ..., connected: bool = ..., link_error: _Optional[str] = ..., same_map: bool = ..., silent_ms: _Optional[int] = ..., round_trip_us: _Optional[int] = ..., clock_offset_ms: _Optional[int] = ..., recovery_point_ms: _Optional[int] = ..., shipped_until_ms: _Optional[int] = ..., lag_ms: _Optional[int] = ..., journal_entries: _Optional[int] = ..., marked_segments: _Optional[int] = ..., shipped_records: _Optional[int] = ..., shipped_bytes: _Optional[int] = ..., walked_records: _Optional[int] = ..., check_shipped: _Optional[int] = ...) -> None: ...
+        def __init__(self, name: _Optional[str] = ..., id: _Optional[int] = ..., addresses: _Optional[_Iterable[str]] = ..., state: _Optional[str] = ..., is_self: bool = ..., is_first: bool = ..., paused: bool = ..., connected: bool = ..., link_error: _Optional[str] = ..., same_map: bool = ..., silent_ms: _Optional[int] = ..., round_trip_us: _Optional[int] = ..., clock_offset_ms: _Optional[int] = ..., recovery_point_ms: _Optional[int] = ..., shipped_until_ms: _Optional[int] = ..., lag_ms: _Optional[int] = ..., journal_entries: _Optional[int] = ..., marked_segments: _Optional[int] = ..., shipped_records: _Optional[int] = ..., shipped_bytes: _Optional[int] = ..., walked_records: _Optional[int] = ..., check_shipped: _Optional[int] = ..., reverse: _Optional[_Union[SitesReply.ReverseCheck, _Mapping]] = ...) -> None: ...
+    class ReverseCheck(_message.Message):
+        __slots__ = ["check_shipped", "error", "marked_segments", "walked_records"]
+        CHECK_SHIPPED_FIELD_NUMBER: _ClassVar[int]
+        ERROR_FIELD_NUMBER: _ClassVar[int]
+        MARKED_SEGMENTS_FIELD_NUMBER: _ClassVar[int]
+        WALKED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+        check_shipped: int
+        error: str
+        marked_segments: int
+        walked_records: int
+        def __init__(self, error: _Optional[str] = ..., marked_segments: _Optional[int] = ..., walked_records: _Optional[int] = ..., check_shipped: _Optional[int] = ...) -> None: ...
     BUCKETS_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     JOURNAL_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -1141,9 +1154,10 @@ class SitesReply(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., site: _Optional[str] = ..., removed_as: _Optional[str] = ..., now_ms: _Optional[int] = ..., sites: _Optional[_Iterable[_Union[SitesReply.OfSite, _Mapping]]] = ..., buckets: _Optional[_Iterable[_Union[SitesReply.OfBucket, _Mapping]]] = ..., journal_bytes: _Optional[int] = ..., journal_bytes_max: _Optional[int] = ..., reaping_waits_for: _Optional[str] = ..., silent_members: _Optional[_Iterable[str]] = ..., ticket: _Optional[bytes] = ..., link_address: _Optional[str] = ...) -> None: ...
 
 class SitesRequest(_message.Message):
-    __slots__ = ["action", "addresses", "bucket", "force", "site", "ticket", "writers"]
+    __slots__ = ["action", "addresses", "both_ways", "bucket", "force", "site", "ticket", "writers"]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     ADDRESSES_FIELD_NUMBER: _ClassVar[int]
+    BOTH_WAYS_FIELD_NUMBER: _ClassVar[int]
     BUCKET_FIELD_NUMBER: _ClassVar[int]
     FORCE_FIELD_NUMBER: _ClassVar[int]
     SITE_FIELD_NUMBER: _ClassVar[int]
@@ -1151,12 +1165,13 @@ class SitesRequest(_message.Message):
     WRITERS_FIELD_NUMBER: _ClassVar[int]
     action: SiteAction
     addresses: _containers.RepeatedScalarFieldContainer[str]
+    both_ways: bool
     bucket: str
     force: bool
     site: str
     ticket: bytes
     writers: str
-    def __init__(self, action: _Optional[_Union[SiteAction, str]] = ..., site: _Optional[str] = ..., addresses: _Optional[_Iterable[str]] = ..., ticket: _Optional[bytes] = ..., force: bool = ..., bucket: _Optional[str] = ..., writers: _Optional[str] = ...) -> None: ...
+    def __init__(self, action: _Optional[_Union[SiteAction, str]] = ..., site: _Optional[str] = ..., addresses: _Optional[_Iterable[str]] = ..., ticket: _Optional[bytes] = ..., force: bool = ..., bucket: _Optional[str] = ..., writers: _Optional[str] = ..., both_ways: bool = ...) -> None: ...
 
 class SplitProgress(_message.Message):
     __slots__ = ["begun", "bucket", "first_slot", "last_slot", "share", "waits_for"]
