@@ -6,19 +6,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/backoff.h"
-#include "core/base/status_macros.h"
 #include "core/model/ring/fence.h"
 #include "core/runtime/timer_await.h"
 #include "membership/state/state_change.h"
+#include "membership/upgrade/hold_notes.h"
 
 namespace henge {
 namespace {
 
 using std::chrono::milliseconds;
-
-// The note is there while an operator holds the upgrade: byte 1. Empty: he doesn't any more.
-constexpr std::string_view kHoldNote = "upgrade-hold";
-constexpr std::string_view kHeld = "\x01";
 
 // A new cluster waits for this at its first start.
 constexpr Duration kFoundingPause = milliseconds(100);
@@ -67,21 +63,16 @@ struct UpgradeDriver::Gathering {
 };
 
 UpgradeDriver::UpgradeDriver(const UpgradeOptions& options, MemberId self, const ShardEnvironment& home,
-                             MetaStore& store, bool held, RingPtr ring, UpgradeHooks hooks)
+                             MetaStore& store, MemberHold hold, RingPtr ring, UpgradeHooks hooks)
     : options_(options),
       self_(self),
       home_(home),
       store_(store),
       hooks_(std::move(hooks)),
       ring_(std::move(ring)),
-      held_(held),
+      hold_(std::move(hold)),
       view_{.level = ring_->state().level},
       clock_(options.delay) {}
-
-absl::StatusOr<bool> UpgradeDriver::ReadHold(MetaStore& store) {
-  HENGE_ASSIGN_OR_RETURN(const std::optional<std::string> note, store.ReadMeta(kHoldNote));
-  return note.has_value() && !note->empty();
-}
 
 bool UpgradeDriver::GoesOn() const {
   if (ring_->version() == StateVersion(1)) return true;
@@ -90,7 +81,10 @@ bool UpgradeDriver::GoesOn() const {
 
 void UpgradeDriver::UpdateRing(RingPtr ring) {
   const ReleaseLevel before = ring_->state().level;
+  const bool has_other_members = ring->state().members != ring_->state().members;
   ring_ = std::move(ring);
+  // The members that know the order may all be gone before the next regular question.
+  if (has_other_members && hold_.order.number != 0 && !stopped_) tasks_.Spawn(SpreadHold());
   const ReleaseLevel level = ring_->state().level;
   if (level != before) {
     view_ = {.level = level};
@@ -109,7 +103,7 @@ Task<void> UpgradeDriver::Run() {
       co_await Found();
       pause = std::exchange(founding_pause, NextBackoff(founding_pause, kFoundingPauseMax));
     } else {
-      const std::shared_ptr<const LevelReports> reports = co_await Ask(LevelAsk::kTell);
+      const std::shared_ptr<const LevelReports> reports = co_await Survey();
       if (Look(*reports) == GateClock::Verdict::kDue && !stopped_) {
         const absl::Status raised = co_await Raise();
         if (!raised.ok()) home_.tracer.Event(Severity::kInfo, "UpgradeWaits", {{"why", std::string(raised.message())}});
@@ -153,6 +147,7 @@ Task<void> UpgradeDriver::Found() {
 }
 
 GateClock::Verdict UpgradeDriver::Look(const LevelReports& reports) {
+  if (!options_.levels.Has(LevelAfter(ring_->state().level))) return GateClock::Verdict::kClosed;
   view_ = LookAtGate(ring_->state(), reports, options_.levels);
   const MonotonicTime now = home_.clock.Now();
   const GateClock::Verdict verdict = clock_.Note(view_, now);
@@ -179,7 +174,7 @@ Task<void> UpgradeDriver::LookOnceAllKnow() {
   const MonotonicTime deadline = home_.clock.Now() + options_.answer_time;
   const auto knows = [this](const auto& report) { return report.second.version == ring_->version(); };
   for (;;) {
-    const std::shared_ptr<const LevelReports> reports = co_await Ask(LevelAsk::kTell);
+    const std::shared_ptr<const LevelReports> reports = co_await Survey();
     if (stopped_ || home_.clock.Now() >= deadline || std::ranges::all_of(*reports, knows)) {
       Look(*reports);
       co_return;
@@ -213,9 +208,52 @@ Task<absl::Status> UpgradeDriver::Raise() {
   co_return raised;
 }
 
+int64_t UpgradeDriver::WallMs() const { return home_.clock.WallNow().time_since_epoch().count(); }
+
+HoldOrder UpgradeDriver::NewOrder(LevelAsk ask) const {
+  return ask == LevelAsk::kHold ? HoldAfter(hold_.order, WallMs()) : ResumeOf(hold_.order, ring_->state().MemberIds());
+}
+
+Task<std::shared_ptr<const LevelReports>> UpgradeDriver::GiveOrder(LevelAsk ask) {
+  hold_ = {.order = LaterOf(hold_.order, NewOrder(ask))};
+  std::shared_ptr<const LevelReports> reports = co_await Survey(ask);
+  if (hold_.order.holds() == (ask == LevelAsk::kHold)) co_return reports;
+  // This node had missed an order, and knows it now.
+  hold_ = {.order = NewOrder(ask)};
+  co_return co_await Survey(ask);
+}
+
+Task<std::shared_ptr<const LevelReports>> UpgradeDriver::Survey(LevelAsk ask) {
+  const HoldOrder asked_with = hold_.order;
+  const std::shared_ptr<const LevelReports> told = co_await Ask(ask);
+  const MemberHold before = hold_;
+  // If an order has come meanwhile, a report from before it would pass for a later hold.
+  const bool is_current = hold_.order == asked_with;
+  if (is_current) hold_.Learn(LastHoldOrder(ring_->state(), *told, hold_.order, WallMs()), self_, WallMs());
+  for (const auto& [member, report] : *told) hold_.Learn(report.order, self_, WallMs());
+  if (hold_ != before) CommitHoldNotes(store_, hold_, home_.executor, [](const absl::Status&) {});
+  auto reports = std::make_shared<LevelReports>(*told);
+  for (auto& [member, report] : *reports) {
+    const bool holds = ShouldHold(hold_.order, member, report);
+    if (std::exchange(report.holds, holds) == holds || member == self_ || hold_.order.number == 0) continue;
+    // A member of an earlier release can't read the order, so it needs the matching kind of call.
+    const LevelCall call{.ask = holds ? LevelAsk::kHold : LevelAsk::kResume,
+                         .cluster = ring_->cluster(),
+                         .version = ring_->version(),
+                         .level = {},
+                         .order = hold_.order};
+    home_.transport.Call(member, ControlRequest{ControlKind::kLevels, call.Encode()},
+                         home_.clock.Now() + options_.answer_time, [](const absl::StatusOr<PeerReply>&) {});
+  }
+  co_return reports;
+}
+
+Task<void> UpgradeDriver::SpreadHold() { co_await Survey(); }
+
 Task<std::shared_ptr<const LevelReports>> UpgradeDriver::Ask(LevelAsk ask, ReleaseLevel level) {
   const RingPtr ring = ring_;
-  const LevelCall call{.ask = ask, .cluster = ring->cluster(), .version = ring->version(), .level = level};
+  const LevelCall call{
+      .ask = ask, .cluster = ring->cluster(), .version = ring->version(), .level = level, .order = hold_.order};
   std::vector<MemberId> members;
   for (const Member& member : ring->state().members) {
     if (member.status != MemberStatus::kRemoved) members.push_back(member.id);
@@ -244,26 +282,61 @@ void UpgradeDriver::Serve(MemberId from, std::string body, MonotonicTime, ReplyF
   if (absl::Status known = CheckPeerCluster(ring_->state(), call->cluster, from, call->version); !known.ok()) {
     return reply(std::move(known));
   }
+  if (call->ask == LevelAsk::kResume && call->order.number == 0) {
+    return ObeyUnnumberedResume(from, *call, std::move(reply));
+  }
   Obey(*call, [reply = std::move(reply)](const MemberLevels& levels) mutable { reply(levels.Encode()); });
+}
+
+// Such a call doesn't say which hold it ends. If it came late, it would end a later one at all members.
+void UpgradeDriver::ObeyUnnumberedResume(MemberId from, const LevelCall& call, ReplyFn reply) {
+  const LevelCall question{
+      .ask = LevelAsk::kTell, .cluster = ring_->cluster(), .version = ring_->version(), .level = {}};
+  auto obey = [this, alive = std::weak_ptr<bool>(alive_), call, asked_with = hold_.order.number,
+               reply = std::move(reply)](const absl::StatusOr<PeerReply>& answer) mutable {
+    if (alive.expired()) return;
+    const std::optional<MemberLevels> sender = LevelsIn(answer);
+    if (!sender.has_value() || sender->holds || hold_.order.number != asked_with) return reply(Own().Encode());
+    Obey(call, [reply = std::move(reply)](const MemberLevels& levels) mutable { reply(levels.Encode()); });
+  };
+  home_.transport.Call(from, ControlRequest{ControlKind::kLevels, question.Encode()},
+                       home_.clock.Now() + options_.answer_time, std::move(obey));
 }
 
 void UpgradeDriver::Obey(const LevelCall& call, absl::AnyInvocable<void(MemberLevels)> done) {
   auto told = [this, alive = std::weak_ptr<bool>(alive_), done = std::move(done)](const absl::Status&) mutable {
     if (!alive.expired()) done(Own());
   };
-  if (call.ask == LevelAsk::kMark) {
-    // A member that lacks a version may also lack the operator's change of mind.
-    const bool ready = !held_ && call.version == ring_->version() && options_.levels.Has(call.level);
-    if (ready) return store_.CommitLevel(call.level, home_.executor, std::move(told));
-  } else if (call.ask != LevelAsk::kTell) {
-    held_ = call.ask == LevelAsk::kHold;
-    return store_.CommitMeta(std::string(kHoldNote), std::string(held_ ? kHeld : ""), home_.executor, std::move(told));
+  const bool stores_hold = HearHold(call);
+  // A member that lacks a version may also lack the operator's change of mind.
+  const bool marks = call.ask == LevelAsk::kMark && !hold_.holds() && call.version == ring_->version() &&
+                     options_.levels.Has(call.level);
+  if (marks) {
+    if (stores_hold) CommitHoldNotes(store_, hold_, home_.executor, [](const absl::Status&) {});
+    return store_.CommitLevel(call.level, home_.executor, std::move(told));
   }
+  if (stores_hold) return CommitHoldNotes(store_, hold_, home_.executor, std::move(told));
   told(absl::OkStatus());
 }
 
+bool UpgradeDriver::HearHold(const LevelCall& call) {
+  const MemberHold before = hold_;
+  const bool is_order = call.ask == LevelAsk::kHold || call.ask == LevelAsk::kResume;
+  if (is_order) hold_.unnumbered = false;
+  if (is_order && call.order.number == 0) {
+    // The operator has asked a node of an earlier release. Each member numbers the order itself, and then they compare.
+    hold_.order = LaterOf(hold_.order, NewOrder(call.ask));
+    if (!stopped_) tasks_.Spawn(SpreadHold());
+  } else {
+    hold_.Learn(call.order, self_, WallMs());
+  }
+  return is_order || hold_ != before;
+}
+
 MemberLevels UpgradeDriver::Own() const {
-  MemberLevels own{.version = ring_->version(), .known = options_.levels, .mark = store_.level(), .holds = held_};
+  MemberLevels own{
+      .version = ring_->version(), .known = options_.levels, .mark = store_.level(), .holds = hold_.holds()};
+  own.order = hold_.order;
   if (clock_.since().has_value()) {
     const MonotonicTime now = home_.clock.Now();
     own.left_s = SecondsOf(*clock_.due() - now);
@@ -272,15 +345,17 @@ MemberLevels UpgradeDriver::Own() const {
   return own;
 }
 
-UpgradeProgress UpgradeDriver::progress() const {
-  UpgradeProgress progress{.level = view_.level, .next = view_.next};
-  for (const GateView::Hold& hold : view_.holds) {
-    std::string text = TextOf(hold, view_.next, ring_->state());
+UpgradeProgress UpgradeDriver::progress() const { return ProgressBy(view_); }
+
+UpgradeProgress UpgradeDriver::ProgressBy(const GateView& view) const {
+  UpgradeProgress progress{.level = view.level, .next = view.next};
+  for (const GateView::Hold& hold : view.holds) {
+    std::string text = TextOf(hold, view.next, ring_->state());
     // Each member says the same of an operator.
     const bool said = std::find(progress.holds.begin(), progress.holds.end(), text) != progress.holds.end();
     if (!said) progress.holds.push_back(std::move(text));
   }
-  if (const std::optional<MonotonicTime> due = clock_.due(); due.has_value() && view_.next != ReleaseLevel()) {
+  if (const std::optional<MonotonicTime> due = clock_.due(); due.has_value() && options_.levels.Has(view.next)) {
     // Another member may have a shorter delay.
     progress.left = std::max<Duration>(std::min(*due, told_due_.value_or(*due)) - home_.clock.Now(), Duration(0));
   }
@@ -299,25 +374,34 @@ void UpgradeDriver::Take(Order order, Done done) {
 }
 
 Task<void> UpgradeDriver::RunOrder(Order order, Done done) {
-  const LevelAsk ask = order == Order::kHold     ? LevelAsk::kHold
-                       : order == Order::kResume ? LevelAsk::kResume
-                                                 : LevelAsk::kTell;
-  const std::shared_ptr<const LevelReports> reports = co_await Ask(ask);
+  std::shared_ptr<const LevelReports> reports;
+  if (order == Order::kHold || order == Order::kResume) {
+    reports = co_await GiveOrder(order == Order::kHold ? LevelAsk::kHold : LevelAsk::kResume);
+  } else {
+    reports = co_await Survey();
+  }
   Look(*reports);
-  if (order != Order::kFinish) {
-    done(progress());
-    co_return;
+  const UpgradeProgress now = ProgressBy(LookAtGate(ring_->state(), *reports, options_.levels));
+  if (order == Order::kResume && !IsOfMajority(ring_->state(), *reports)) {
+    co_return done(absl::UnavailableError(
+        "most members don't answer, and may know of a later hold: repeat the command once they are back"));
   }
-  if (view_.next == ReleaseLevel()) {
-    done(absl::FailedPreconditionError(absl::StrCat("there is nothing to finish: the cluster version is ",
-                                                    ReleaseOf(view_.level), ", and this node knows no later one")));
-    co_return;
+  if (order != Order::kFinish) co_return done(now);
+  if (now.next == ReleaseLevel()) {
+    co_return done(absl::FailedPreconditionError(absl::StrCat("there is nothing to finish: the cluster version is ",
+                                                              ReleaseOf(now.level),
+                                                              ", and no member that answers knows a later one")));
   }
-  if (const UpgradeProgress now = progress(); !now.holds.empty()) {
-    done(absl::FailedPreconditionError(
+  if (!now.holds.empty()) {
+    co_return done(absl::FailedPreconditionError(
         absl::StrCat("the upgrade can't end yet, nothing was changed: ", absl::StrJoin(now.holds, "; "))));
-    co_return;
   }
+  absl::Status raised = co_await Finish();
+  if (!raised.ok()) co_return done(std::move(raised));
+  done(progress());
+}
+
+Task<absl::Status> UpgradeDriver::Finish() {
   absl::Status raised = co_await Raise();
   // A cluster that has skipped a release has further levels to go.
   while (raised.ok() && GoesOn()) {
@@ -325,11 +409,7 @@ Task<void> UpgradeDriver::RunOrder(Order order, Done done) {
     if (stopped_ || view_.next == ReleaseLevel() || !view_.holds.empty()) break;
     raised = co_await Raise();
   }
-  if (raised.ok()) {
-    done(progress());
-  } else {
-    done(std::move(raised));
-  }
+  co_return raised;
 }
 
 }  // namespace henge

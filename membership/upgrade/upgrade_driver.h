@@ -5,6 +5,10 @@
 // can be back at the older release when the cluster begins to use the newer one. If several nodes do this at once, the
 // level still rises once.
 //
+// Each question and each answer carries the last order to hold or resume the upgrade that its sender knows
+// (membership/model/upgrade/hold_order.h). So the order reaches the members that were down, have joined since, or have
+// lost their disks.
+//
 // A new cluster has nothing to go back to. Its members mark their stores before they are bound (P31), and it begins at
 // the newest level that all of them know.
 #pragma once
@@ -48,19 +52,16 @@ struct UpgradeFigures : FigureSet {
 // How far the upgrade is, for people.
 struct UpgradeProgress {
   ReleaseLevel level;              // of the cluster
-  ReleaseLevel next;               // none: this node knows no later one
+  ReleaseLevel next;               // none: no later one is known
   std::vector<std::string> holds;  // who or what holds it back, and the way out
   std::optional<Duration> left;    // until the level rises, if nobody holds it back
 };
 
 class UpgradeDriver : public ControlService {
  public:
-  // `held`: what ReadHold has returned.
-  UpgradeDriver(const UpgradeOptions& options, MemberId self, const ShardEnvironment& home, MetaStore& store, bool held,
-                RingPtr ring, UpgradeHooks hooks);
-
-  // Whether an operator has told this member to hold the upgrade. Blocks: for the start.
-  static absl::StatusOr<bool> ReadHold(MetaStore& store);
+  // `hold`: what ReadHoldNotes has returned.
+  UpgradeDriver(const UpgradeOptions& options, MemberId self, const ShardEnvironment& home, MetaStore& store,
+                MemberHold hold, RingPtr ring, UpgradeHooks hooks);
 
   // Takes a new cluster state. To be called once at the start, too.
   void UpdateRing(RingPtr ring);
@@ -82,7 +83,8 @@ class UpgradeDriver : public ControlService {
     kFinish,  // raise the level now
   };
   // Asks all members, and passes the order on to them. kFinish fails with FAILED_PRECONDITION if somebody holds the
-  // upgrade back, or if there is none; and with UNAVAILABLE if too few members take part.
+  // upgrade back, or if there is none; and with UNAVAILABLE if too few members take part. kResume
+  // fails with UNAVAILABLE if no majority has heard of it.
   using Done = absl::AnyInvocable<void(absl::StatusOr<UpgradeProgress>)>;
   void Take(Order order, Done done);
 
@@ -97,6 +99,18 @@ class UpgradeDriver : public ControlService {
   Duration PauseNow() const;
   Task<void> Found();
   Task<void> RunOrder(Order order, Done done);
+  Task<absl::Status> Finish();
+  // Gives all members a new order to hold or to resume, and returns their reports.
+  Task<std::shared_ptr<const LevelReports>> GiveOrder(LevelAsk ask);
+  // Asks all members, and has them agree on the hold. The reports say who holds once they have done so.
+  Task<std::shared_ptr<const LevelReports>> Survey(LevelAsk ask = LevelAsk::kTell);
+  Task<void> SpreadHold();
+  // Obeys the resume that a member of an earlier release has sent, unless that member holds again.
+  void ObeyUnnumberedResume(MemberId from, const LevelCall& call, ReplyFn reply);
+  // Takes in the order of a call. Returns whether that has to be stored before the answer.
+  bool HearHold(const LevelCall& call);
+  HoldOrder NewOrder(LevelAsk ask) const;
+  int64_t WallMs() const;
   // Asks all members, this one included.
   Task<std::shared_ptr<const LevelReports>> Ask(LevelAsk ask, ReleaseLevel level = {});
   // Does what a member asks for, and tells this one's levels then.
@@ -106,6 +120,7 @@ class UpgradeDriver : public ControlService {
   Task<absl::Status> Raise();
   Task<void> LookOnceAllKnow();
   MemberLevels Own() const;
+  UpgradeProgress ProgressBy(const GateView& view) const;
 
   const UpgradeOptions options_;
   const MemberId self_;
@@ -113,8 +128,8 @@ class UpgradeDriver : public ControlService {
   MetaStore& store_;
   const UpgradeHooks hooks_;
   RingPtr ring_;
-  bool held_;
-  GateView view_;
+  MemberHold hold_;
+  GateView view_;  // kept only while this program knows the next level
   GateClock clock_;
   std::optional<MonotonicTime> told_due_;  // when the first member raises the level, as of the last look
   std::optional<ReleaseLevel> founding_level_;

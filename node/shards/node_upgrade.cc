@@ -2,19 +2,20 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
+#include "membership/upgrade/hold_notes.h"
 #include "node/shards/node.h"
 
 namespace henge {
 
 absl::Status Node::StartUpgrades() {
-  HENGE_ASSIGN_OR_RETURN(const bool held, UpgradeDriver::ReadHold(environment_.engine));
+  HENGE_ASSIGN_OR_RETURN(MemberHold hold, ReadHoldNotes(environment_.engine));
   UpgradeHooks hooks;
   hooks.propose = [this](StateChange change, Duration budget, StateProposer::Done done) {
     keeper_->Propose(std::move(change), budget, std::move(done));
   };
   hooks.on_founding_level = [this] { keeper_->BindIfDue(); };
   upgrades_ = std::make_unique<UpgradeDriver>(options_.upgrade, self(), environment_.shards[0], environment_.engine,
-                                              held, ring(), std::move(hooks));
+                                              std::move(hold), ring(), std::move(hooks));
   control_plane_.Register(ControlKind::kLevels, *upgrades_);
   control().Post([this] { upgrades_->UpdateRing(ring()); });
   return absl::OkStatus();

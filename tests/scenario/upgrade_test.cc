@@ -9,6 +9,7 @@
 
 #include "core/model/ring/bucket_changes.h"
 #include "membership/topology/lost_member.h"
+#include "membership/topology/topology_changes.h"
 #include "tests/sim/cluster/scene.h"
 #include "tests/sim/world.h"
 
@@ -73,6 +74,11 @@ class UpgradeScenario : public ::testing::Test {
     });
     scene_.Until([&done] { return done; }, seconds(30));
     return result;
+  }
+
+  bool IsHeldAt(int node) {
+    const auto by_operator = [](const std::string& why) { return why.starts_with("an operator holds"); };
+    return std::ranges::any_of(Order(node, UpgradeDriver::Order::kLook)->holds, by_operator);
   }
 
   Scene scene_{Options()};
@@ -203,6 +209,74 @@ TEST_F(UpgradeScenario, AnOperatorDecidesWhen) {
   EXPECT_TRUE(scene_.Until([&other] { return other.ok(); }, seconds(30))) << other.status();
   EXPECT_EQ(finished->level, kKnownLevels.newest);
   EXPECT_EQ(finished->next, ReleaseLevel());
+}
+
+TEST_F(UpgradeScenario, ANodeOfTheFormerReleaseAnswersForTheCluster) {
+  ASSERT_TRUE(Restart(1, kKnownLevels).ok());
+  const absl::StatusOr<UpgradeProgress> at_former = Order(2, UpgradeDriver::Order::kLook);
+  ASSERT_TRUE(at_former.ok());
+  EXPECT_EQ(at_former->next, LevelAfter(kLevelFirst));
+  EXPECT_EQ(at_former->holds, Order(1, UpgradeDriver::Order::kLook)->holds);
+  EXPECT_EQ(Order(2, UpgradeDriver::Order::kFinish).status(), Order(1, UpgradeDriver::Order::kFinish).status());
+}
+
+TEST_F(UpgradeScenario, TheHoldOutlastsAllMembersThatHeardIt) {
+  UpgradeAll();
+  ASSERT_TRUE(Order(1, UpgradeDriver::Order::kHold).ok());
+  for (int n = 5; n <= 7; ++n) ASSERT_EQ(scene_.Join(1).value_or(0), n);
+  scene_.Run(seconds(5));
+  for (int n = 1; n <= 4; ++n) ASSERT_TRUE(scene_.Change(5, LetLeave(scene_.node(n).name())).ok());
+  const RingPtr staged = scene_.node(5).node().ring();
+  ASSERT_TRUE(scene_.Change(5, CommitPlan(*PlanTopology(staged->state()), /*force=*/false)).ok());
+  ASSERT_TRUE(scene_.Until([this] { return scene_.node(5).node().ring()->state().members.size() == 3; }, 10 * kDelay));
+  for (int n = 1; n <= 4; ++n) scene_.node(n).TakeAway();
+  EXPECT_THAT(Order(6, UpgradeDriver::Order::kFinish).status().message(), HasSubstr("an operator holds"));
+  ASSERT_TRUE(Order(7, UpgradeDriver::Order::kResume).ok());
+  EXPECT_TRUE(Order(5, UpgradeDriver::Order::kFinish).ok());
+}
+
+TEST_F(UpgradeScenario, TheHoldReachesAMemberThatWasDownAndOutlastsTheDisksOfAllOthers) {
+  UpgradeAll();
+  scene_.node(4).Kill();
+  ASSERT_TRUE(Order(1, UpgradeDriver::Order::kHold).ok());
+  scene_.Start(4);
+  for (int n = 1; n <= 3; ++n) {
+    scene_.Run(seconds(10));
+    scene_.node(n).Kill();
+    scene_.node(n).Wipe();
+    scene_.Start(n);
+  }
+  scene_.Run(3 * kDelay);
+  EXPECT_TRUE(AllWorkBy(kLevelFirst));
+  for (int n = 1; n <= 4; ++n) EXPECT_TRUE(IsHeldAt(n)) << n;
+}
+
+TEST_F(UpgradeScenario, AResumeReachesAMemberThatWasDown) {
+  UpgradeAll();
+  ASSERT_TRUE(Order(1, UpgradeDriver::Order::kHold).ok());
+  scene_.node(4).Kill();
+  ASSERT_TRUE(Order(2, UpgradeDriver::Order::kResume).ok());
+  scene_.Start(4);
+  EXPECT_TRUE(scene_.Until([this] { return AllWorkBy(kKnownLevels.newest); }, 3 * kDelay));
+}
+
+TEST_F(UpgradeScenario, ANodeThatHasMissedAnOrderGivesTheNextOne) {
+  UpgradeAll();
+  scene_.Isolate(4);
+  ASSERT_TRUE(Order(1, UpgradeDriver::Order::kHold).ok());
+  EXPECT_TRUE(absl::IsUnavailable(Order(4, UpgradeDriver::Order::kResume).status()));
+  scene_.Heal();
+  scene_.Run(seconds(10));
+  for (int n = 1; n <= 4; ++n) EXPECT_TRUE(IsHeldAt(n)) << n;
+
+  scene_.Isolate(4);
+  ASSERT_TRUE(Order(1, UpgradeDriver::Order::kResume).ok());
+  ASSERT_TRUE(Order(4, UpgradeDriver::Order::kHold).ok());
+  scene_.Heal();
+  scene_.Run(3 * kDelay);
+  EXPECT_TRUE(AllWorkBy(kLevelFirst));
+  ASSERT_TRUE(Order(4, UpgradeDriver::Order::kResume).ok());
+  for (int n = 1; n <= 4; ++n) EXPECT_FALSE(IsHeldAt(n)) << n;
 }
 
 TEST(UpgradeFoundingTest, ANewClusterBeginsAtTheNewestRelease) {

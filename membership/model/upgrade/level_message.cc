@@ -21,15 +21,31 @@ std::optional<uint32_t> ReadSeconds(ByteReader* in) {
   return seconds > 0 ? std::optional(static_cast<uint32_t>(seconds - 1)) : std::nullopt;
 }
 
+void WriteHoldOrder(const HoldOrder& order, ByteWriter* out) {
+  if (order.number != 0) WriteFields(out, order);
+}
+
+HoldOrder ReadHoldOrder(ByteReader* in) {
+  HoldOrder order;
+  if (in->ok() && !in->AtEnd()) ReadFields(in, order);
+  return order;
+}
+
 }  // namespace
 
-std::string LevelCall::Encode() const { return EncodeMessage(kLevelMessageVersion, *this); }
+std::string LevelCall::Encode() const {
+  std::string bytes = EncodeMessage(kLevelMessageVersion, *this);
+  ByteWriter out(&bytes);
+  WriteHoldOrder(order, &out);
+  return bytes;
+}
 
 absl::StatusOr<LevelCall> LevelCall::Decode(std::string_view bytes) {
   ByteReader in(bytes);
   HENGE_RETURN_IF_ERROR(ReadMessageVersion(in, kLevelMessageVersion, "a message about releases"));
   LevelCall call;
   ReadFields(&in, call);
+  call.order = ReadHoldOrder(&in);
   if (!in.ok()) return absl::InvalidArgumentError("a question about releases that is truncated or unknown");
   return call;
 }
@@ -45,6 +61,7 @@ std::string MemberLevels::Encode() const {
   out.Byte(holds ? 1 : 0);
   WriteSeconds(left_s, &out);
   WriteSeconds(waited_s, &out);
+  WriteHoldOrder(order, &out);
   return bytes;
 }
 
@@ -60,6 +77,7 @@ absl::StatusOr<MemberLevels> MemberLevels::Decode(std::string_view bytes) {
   levels.holds = holds == 1;
   levels.left_s = ReadSeconds(&in);
   levels.waited_s = ReadSeconds(&in);
+  levels.order = ReadHoldOrder(&in);
   if (!in.ok() || holds > 1 || levels.known.oldest > levels.known.newest) {
     return absl::InvalidArgumentError("an answer about releases that is truncated or corrupt");
   }

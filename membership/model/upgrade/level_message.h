@@ -14,6 +14,7 @@
 #include "core/base/fields.h"
 #include "core/base/ids.h"
 #include "core/base/release_level.h"
+#include "membership/model/upgrade/hold_order.h"
 
 namespace henge {
 
@@ -31,6 +32,8 @@ struct LevelCall {
   ClusterId cluster;
   StateVersion version;  // of the sender's cluster state; a member with another one marks nothing
   ReleaseLevel level;    // kMark
+  // The last one that the sender knows. It follows the other fields, if there is one. Releases before 0.7 send none.
+  HoldOrder order = {};
 
   bool operator==(const LevelCall&) const = default;
   std::string Encode() const;
@@ -52,6 +55,7 @@ struct MemberLevels {
   std::optional<uint32_t> left_s = std::nullopt;
   // How long it has known that all members are ready; none likewise.
   std::optional<uint32_t> waited_s = std::nullopt;
+  HoldOrder order = {};  // as in LevelCall
 
   bool operator==(const MemberLevels&) const = default;
   std::string Encode() const;

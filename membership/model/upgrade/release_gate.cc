@@ -5,11 +5,26 @@
 #include "absl/strings/str_cat.h"
 
 namespace henge {
+namespace {
+
+// Returns the level after that of the cluster, if this program or a member knows one. The answer about an upgrade is
+// then the same at the nodes of both releases.
+ReleaseLevel NextLevelOf(ReleaseLevel level, const LevelReports& reports, LevelRange known) {
+  ReleaseLevel newest = known.newest;
+  for (const auto& [member, report] : reports) newest = std::max(newest, report.known.newest);
+  if (newest <= level) return ReleaseLevel();
+  const ReleaseLevel next = LevelAfter(level);
+  return next == ReleaseLevel() ? newest : next;
+}
+
+bool HasUnnumberedHold(const MemberLevels& report) { return report.holds && !report.order.holds(); }
+
+}  // namespace
 
 GateView LookAtGate(const ClusterState& state, const LevelReports& reports, LevelRange known) {
   GateView view{.level = state.level};
-  const ReleaseLevel next = LevelAfter(state.level);
-  if (next == ReleaseLevel() || !known.Has(next)) return view;
+  const ReleaseLevel next = NextLevelOf(state.level, reports, known);
+  if (next == ReleaseLevel()) return view;
   view.next = next;
   view.marked = true;
   for (const Member& member : state.members) {
@@ -31,6 +46,26 @@ GateView LookAtGate(const ClusterState& state, const LevelReports& reports, Leve
     view.waited = std::min(view.waited.value_or(waited), waited);
   }
   return view;
+}
+
+bool IsOfMajority(const ClusterState& state, const LevelReports& reports) {
+  const auto stays = [](const Member& member) { return member.status != MemberStatus::kRemoved; };
+  return 2 * std::ssize(reports) > std::ranges::count_if(state.members, stays);
+}
+
+HoldOrder LastHoldOrder(const ClusterState& state, const LevelReports& reports, HoldOrder known, int64_t wall_ms) {
+  for (const auto& [member, report] : reports) known = LaterOf(known, report.order);
+  if (known.holds()) return known;
+  bool is_held_anew = false;
+  for (const auto& [member, report] : reports) {
+    is_held_anew = is_held_anew || ShouldHold(known, member, report);
+    if (!report.holds) std::erase(known.untold, member);
+  }
+  return is_held_anew && IsOfMajority(state, reports) ? HoldAfter(known, wall_ms) : known;
+}
+
+bool ShouldHold(const HoldOrder& order, MemberId member, const MemberLevels& report) {
+  return order.holds() || (HasUnnumberedHold(report) && !order.Ends(member));
 }
 
 std::string TextOf(const GateView::Hold& hold, ReleaseLevel next, const ClusterState& state) {

@@ -35,7 +35,7 @@ struct GateView {
     bool operator==(const Hold&) const = default;
   };
   ReleaseLevel level;       // of the cluster
-  ReleaseLevel next;        // none: this program knows no later one
+  ReleaseLevel next;        // none: no member that has answered knows a later one
   std::vector<Hold> holds;  // in the order of the members; empty: all of them are ready for `next`
   bool marked = false;      // every member's store is marked for `next` already, so nobody can go back
   // The shortest time for which a member has known that all are ready; none if no member has.
@@ -46,6 +46,16 @@ struct GateView {
 
 // A removed member holds the gate until the state no longer lists it. `known` are the levels of this node's program.
 GateView LookAtGate(const ClusterState& state, const LevelReports& reports, LevelRange known);
+
+// Returns whether more than half of the members have reported.
+bool IsOfMajority(const ClusterState& state, const LevelReports& reports);
+
+// Returns the last order about the hold, by `known` and the members' reports. An unnumbered hold that is later than all
+// of them gets a number. That needs the reports of a majority, since the others may know of its resume.
+HoldOrder LastHoldOrder(const ClusterState& state, const LevelReports& reports, HoldOrder known, int64_t wall_ms);
+
+// Returns whether `member` should hold the upgrade under `order`, which LastHoldOrder has returned.
+bool ShouldHold(const HoldOrder& order, MemberId member, const MemberLevels& report);
 
 // A sentence without its end: "n3 runs an older release: install 0.2 there".
 std::string TextOf(const GateView::Hold& hold, ReleaseLevel next, const ClusterState& state);

@@ -1,9 +1,12 @@
 #include "tools/cli/cluster/upgrade_command.h"
 
 #include <optional>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/status_macros.h"
+#include "tools/cli/common/cluster_version.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/output/encoding.h"
 
@@ -15,6 +18,43 @@ std::optional<UpgradeOrder> UpgradeOrderNamed(const std::string& name) {
   if (name == "resume") return UpgradeOrder::kResume;
   if (name == "finish") return UpgradeOrder::kFinish;
   return std::nullopt;
+}
+
+absl::StatusOr<UpgradeView> OrderAtEndpoint(Context& context, UpgradeOrder order) {
+  auto upgrade = OrderUpgrade(context.flags().endpoints, order, context.ForAdmin());
+  // A script ends each upgrade so, also one to a release without new formats.
+  if (order == UpgradeOrder::kFinish && absl::IsFailedPrecondition(upgrade.status()) && CheckOneCluster(context).ok()) {
+    auto now = OrderUpgrade(context.flags().endpoints, UpgradeOrder::kLook, context.ForAdmin());
+    if (now.ok() && now->next.empty()) return now;
+  }
+  return upgrade;
+}
+
+// A node of a release before 0.7 answers only for its own program. So if it knows of no upgrade, a member that does
+// gets the order too, and answers instead. A repeated order does no harm.
+absl::StatusOr<UpgradeView> OrderForCluster(Context& context, UpgradeOrder order) {
+  HENGE_ASSIGN_OR_RETURN(const UpgradeView upgrade, OrderAtEndpoint(context, order));
+  const ReleaseLevel level = LevelOfRelease(upgrade.release).value_or(kKnownLevels.newest);
+  if (!upgrade.next.empty() || level == kKnownLevels.newest) return upgrade;
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  std::vector<MemberId> silent;
+  for (const MemberAnswer& answer : AskMembers(ring.state(), context.ForAdmin())) {
+    if (answer.member->status == MemberStatus::kRemoved) continue;
+    if (!answer.status.ok()) {
+      silent.push_back(answer.member->id);
+    } else if (LevelOfRelease(answer.status->version).value_or(kKnownLevels.newest) > level) {
+      return OrderUpgrade(answer.member->client_address, order, context.ForAdmin());
+    }
+  }
+  if (silent.empty()) return upgrade;
+  const std::string doubt = absl::StrCat("no answer from ", ring.state().NamesOf(silent),
+                                         ", where a later release than ", upgrade.release, " may be installed");
+  if (order == UpgradeOrder::kFinish) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the upgrade can't end yet: ", doubt, ". Repeat the command once all members answer"));
+  }
+  context.Say(doubt);
+  return upgrade;
 }
 
 }  // namespace
@@ -49,14 +89,12 @@ ExitCode RunUpgrade(Context& context, const std::string& step) {
   if (*order == UpgradeOrder::kLook) {
     if (const absl::Status one = CheckOneCluster(context); !one.ok()) return context.Fail(one);
   }
-  auto upgrade = OrderUpgrade(context.flags().endpoints, *order, context.ForAdmin());
-  // A script ends each upgrade so, also one to a release without new formats.
-  if (*order == UpgradeOrder::kFinish && absl::IsFailedPrecondition(upgrade.status()) &&
-      CheckOneCluster(context).ok()) {
-    auto now = OrderUpgrade(context.flags().endpoints, UpgradeOrder::kLook, context.ForAdmin());
-    if (now.ok() && now->next.empty()) upgrade = std::move(now);
-  }
+  const absl::StatusOr<UpgradeView> upgrade = OrderForCluster(context, *order);
   if (!upgrade.ok()) return context.Fail(upgrade.status());
+  // The cluster was two releases behind, and only the first step was possible.
+  if (*order == UpgradeOrder::kFinish && !upgrade->next.empty()) {
+    return context.Fail(absl::FailedPreconditionError(UpgradeText(*upgrade)));
+  }
   if (context.output() == Output::kJson) {
     context.out() << PrettyJson(UpgradeJson(*upgrade)) << '\n';
   } else {

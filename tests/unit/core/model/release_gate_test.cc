@@ -108,6 +108,58 @@ TEST(ReleaseGateTest, WithoutALaterLevelThereIsNothingToOpen) {
   EXPECT_EQ(LookAtGate(state, {}, kKnownLevels), (GateView{.level = kKnownLevels.newest}));
 }
 
+TEST(ReleaseGateTest, BothReleasesSeeTheSameUpgrade) {
+  ClusterState state = Sample();
+  state.level = kKnownLevels.newest;
+  LevelReports reports = All({.known = kKnownLevels});
+  const ReleaseLevel later(kKnownLevels.newest.value() + 1);
+  reports[MemberId(2)].known.newest = later;
+  const GateView view = LookAtGate(state, reports, kKnownLevels);
+  EXPECT_EQ(view.next, later);
+  EXPECT_THAT(view.holds, ElementsAre(GateView::Hold{MemberId(1), GateHold::kOldRelease},
+                                      GateView::Hold{MemberId(3), GateHold::kOldRelease}));
+}
+
+TEST(HoldOrderTest, AResumeEndsOnlyTheHoldsThatItFollows) {
+  const HoldOrder first = HoldAfter({}, /*wall_ms=*/100);
+  const HoldOrder resumed = ResumeOf(first, Sample().MemberIds());
+  EXPECT_EQ(LaterOf(first, resumed), resumed);
+  EXPECT_TRUE(LaterOf(resumed, HoldAfter(resumed, /*wall_ms=*/5)).holds()) << "by a clock that is behind";
+  EXPECT_TRUE(LaterOf(resumed, HoldAfter({}, /*wall_ms=*/101)).holds()) << "at a node that has missed both";
+  EXPECT_THAT(LaterOf(resumed, ResumeOf(first, {MemberId(2)})).untold, ElementsAre(MemberId(2)));
+}
+
+// Member 3 runs a release that keeps only whether it holds.
+TEST(HoldOrderTest, AnUnnumberedHoldCountsUnlessItsMemberHasMissedTheResume) {
+  const ClusterState state = Sample();
+  const HoldOrder resumed = ResumeOf({.number = 100}, state.MemberIds());
+  LevelReports reports = All(Upgraded());
+  reports[MemberId(3)].holds = true;
+  const HoldOrder missed = LastHoldOrder(state, reports, resumed, /*wall_ms=*/200);
+  EXPECT_EQ(missed, ResumeOf(resumed, {MemberId(3)}));
+  EXPECT_FALSE(ShouldHold(missed, MemberId(3), reports[MemberId(3)]));
+
+  const HoldOrder heard = LastHoldOrder(state, All(Upgraded()), missed, /*wall_ms=*/200);
+  EXPECT_THAT(heard.untold, IsEmpty());
+  EXPECT_EQ(LastHoldOrder(state, reports, heard, /*wall_ms=*/200), HoldOrder{.number = 200});
+
+  const LevelReports alone = {{MemberId(3), reports[MemberId(3)]}};
+  EXPECT_EQ(LastHoldOrder(state, alone, {}, /*wall_ms=*/200), HoldOrder()) << "the others may know of a resume";
+  EXPECT_TRUE(ShouldHold({}, MemberId(3), reports[MemberId(3)]));
+}
+
+TEST(HoldOrderTest, AnUpgradedMemberKeepsItsUnnumberedHoldUnlessItHasMissedTheResume) {
+  const HoldOrder earlier{.number = 100};
+  MemberHold missed{.order = {}, .unnumbered = true};
+  missed.Learn(ResumeOf(earlier, {MemberId(3)}), MemberId(3), /*wall_ms=*/200);
+  EXPECT_FALSE(missed.holds());
+
+  MemberHold later{.order = {}, .unnumbered = true};
+  later.Learn(earlier, MemberId(3), /*wall_ms=*/200);
+  later.Learn(ResumeOf(earlier, {}), MemberId(3), /*wall_ms=*/200);
+  EXPECT_TRUE(later.holds());
+}
+
 class GateClockTest : public ::testing::Test {
  protected:
   GateClock::Verdict At(int hour, const LevelReports& reports) {
@@ -169,15 +221,22 @@ TEST_F(GateClockTest, WhereNobodyCanGoBackNobodyWaits) {
 
 // Later releases add fields to these messages.
 TEST(LevelMessageTest, FieldsOfLaterReleasesAreIgnored) {
+  const HoldOrder order = ResumeOf({.number = 5}, {MemberId(2), MemberId(300)});
   const LevelCall call{.ask = LevelAsk::kMark, .cluster = ClusterId(9), .version = StateVersion(300), .level = kNext};
   EXPECT_EQ(LevelCall::Decode(call.Encode()).value(), call);
-  EXPECT_EQ(LevelCall::Decode(call.Encode() + "more").value(), call);
+  LevelCall ordered = call;
+  ordered.order = order;
+  EXPECT_EQ(ordered.Encode(), call.Encode() + "\x05\x01\x02\x02\xac\x02") << "earlier releases ignore the order";
+  EXPECT_EQ(LevelCall::Decode(ordered.Encode() + "more").value(), ordered);
   MemberLevels levels = Upgraded();
   EXPECT_EQ(MemberLevels::Decode(levels.Encode()).value(), levels);
   levels.left_s = 0;
   levels.waited_s = 86'400;
   EXPECT_EQ(MemberLevels::Decode(levels.Encode()).value(), levels);
-  EXPECT_EQ(MemberLevels::Decode(levels.Encode() + "more").value(), levels);
+  MemberLevels with_order = levels;
+  with_order.order = order;
+  EXPECT_TRUE(with_order.Encode().starts_with(levels.Encode()));
+  EXPECT_EQ(MemberLevels::Decode(with_order.Encode() + "more").value(), with_order);
   for (size_t size = 0; size < call.Encode().size(); ++size) {
     EXPECT_FALSE(LevelCall::Decode(call.Encode().substr(0, size)).ok()) << size;
   }
