@@ -41,12 +41,6 @@ absl::Status CheckForgottenTablets(const Bucket& from, bool between, std::span<c
   return absl::OkStatus();
 }
 
-// Records that list retried writes must not enter a cluster that can still go back to a release without them (P62).
-absl::Status CheckLevelOfRecords(const Bucket& from, ReleaseLevel of_backup, ReleaseLevel of_cluster) {
-  if (from.typed || from.linearizable() || of_backup < kLevelOfAttempts) return absl::OkStatus();
-  return CheckFeature(absl::StrCat("the bucket ", from.name, " of this backup"), kLevelOfAttempts, of_cluster);
-}
-
 }  // namespace
 
 std::string_view NameOf(BackupOrder::Action action) {

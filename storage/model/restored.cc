@@ -45,6 +45,13 @@ bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& no
   });
 }
 
+absl::Status CheckLevelOfRecords(const Bucket& from, ReleaseLevel of_backup, ReleaseLevel of_cluster) {
+  const std::string bucket = absl::StrCat("the bucket ", from.name, " of this backup");
+  if (from.typed || from.linearizable()) return CheckFeature(bucket, kLevelOfTerms, of_cluster);
+  // Records that list retried writes must not enter a cluster that can still go back to a release without them (P62).
+  return of_backup < kLevelOfAttempts ? absl::OkStatus() : CheckFeature(bucket, kLevelOfAttempts, of_cluster);
+}
+
 bool MayBeConverted(const Bucket& from, const Bucket& to) {
   if (from.name != to.name || from.id == to.id || !from.typed || !to.typed || to.cache.has_value()) return false;
   const bool is_converted_in_line = to.first_id == from.lasting_id() && to.conversions != from.conversions;

@@ -36,6 +36,9 @@ Era RestoreStamp(RestoreInto into, Era read, Era now);
 // another one: none of its members has an old store.
 bool IsSameCluster(std::span<const BackupManifest> parts, const ClusterState& now);
 
+// FAILED_PRECONDITION if a cluster at the level `of_cluster` can't take the bucket `from` of a backup.
+absl::Status CheckLevelOfRecords(const Bucket& from, ReleaseLevel of_backup, ReleaseLevel of_cluster);
+
 // Whether `to` looks like the bucket `from` of a backup after one or more conversions. Without the line of `to`, only
 // other tablets show that.
 bool MayBeConverted(const Bucket& from, const Bucket& to);

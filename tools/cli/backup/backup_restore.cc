@@ -16,6 +16,7 @@
 #include "storage/model/restored.h"
 #include "tools/cli/backup/backup_nodes.h"
 #include "tools/cli/backup/backup_steps.h"
+#include "tools/cli/backup/restore_versions.h"
 #include "tools/cli/backup/restored_settings.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/giving_way.h"
@@ -437,7 +438,8 @@ ExitCode RestoreBackup(Context& context, const BackupFlags& flags) {
   auto routes = ChooseRoutes(context, state, *wanted, same_cluster, flags.merge);
   if (!routes.ok()) return context.Fail(routes.status());
   BackupStep step{.action = BackupStep::Action::kRestore, .name = flags.name, .buckets = *std::move(routes)};
-  const auto with_all = NodesWithAll(nodes, *parts);
+  auto with_all = NodesWithAll(nodes, *parts);
+  if (with_all.ok()) with_all = FitToUpgrade(context, nodes, *with_all, {then, state, *wanted, flags.undelete});
   if (!with_all.ok()) return context.Fail(with_all.status());
   const auto begun = std::chrono::steady_clock::now();
   const absl::Status sound = VerifyBytes(nodes, PartsAt(*parts, *with_all), flags.name);

@@ -21,6 +21,7 @@
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/databases.h"
 #include "tools/cli/common/bucket_quorums.h"
+#include "tools/cli/common/cluster_version.h"
 #include "tools/cli/common/cluster_view.h"
 #include "tools/cli/common/commands.h"
 #include "tools/cli/common/libraries.h"
@@ -35,6 +36,7 @@
 #include "tools/cli/transfer/record_source.h"
 #include "tools/cli/transfer/redis_source.h"
 #include "tools/cli/transfer/resume_file.h"
+#include "tools/cli/transfer/rules/record_level.h"
 
 namespace henge::cli {
 namespace {
@@ -291,6 +293,33 @@ absl::StatusOr<std::unique_ptr<ImportSource>> OpenSource(Context& context, const
   return std::unique_ptr<ImportSource>(std::make_unique<RecordSource>(std::move(file)));
 }
 
+// At an early cluster version, reads the source once more, to refuse it before the first write. A pipe can be read only
+// once, so the nodes refuse its records one by one.
+absl::Status CheckImportLevel(Context& context, const ImportFlags& flags, const ImportSource& opened) {
+  if (flags.from.empty() && opened.files().empty()) return absl::OkStatus();
+  const ReleaseLevel level = FetchClusterLevel(context);
+  if (level >= kLevelOfAllImports) return absl::OkStatus();
+  HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
+  HENGE_ASSIGN_OR_RETURN(const std::unique_ptr<ImportSource> source, OpenSource(context, flags));
+  const Bucket* into = ring.state().FindBucket(context.flags().bucket);
+  RecordLevelCheck check(level);
+  absl::Status fits;
+  const auto check_record = [&](uint64_t line, const absl::StatusOr<ImportRecord>& record) {
+    if (!record.ok() || (line <= flags.skip && !record->bucket.has_value())) return absl::OkStatus();
+    if (const std::optional<BucketOptions>& named = record->bucket; named.has_value()) {
+      if (context.flags().bucket_given) return absl::OkStatus();
+      into = source->has_databases() ? FindDatabase(ring.state(), named->redis_db.value_or(0))
+                                     : ring.state().FindBucket(named->name);
+    }
+    fits = check.Add(*record, into != nullptr && into->cache.has_value());
+    if (!fits.ok()) fits = {fits.code(), absl::StrCat(source->Place(line), ": ", fits.message())};
+    return fits;
+  };
+  source->Read(check_record).IgnoreError();  // discarded: the import itself reports what can't be read
+  if (fits.ok() && !source->libraries().empty()) fits = CheckFeature("a function", kLevelOfLargeKeys, level);
+  return fits.ok() ? fits : absl::Status(fits.code(), absl::StrCat(fits.message(), ". Nothing was imported"));
+}
+
 ExitCode Import(Context& context, const ImportFlags& flags) {
   if (int{flags.blind} + int{flags.merge} + int{flags.if_absent} > 1) {
     return context.UsageError("--blind, --merge and --if-absent exclude each other");
@@ -308,6 +337,7 @@ ExitCode Import(Context& context, const ImportFlags& flags) {
   if (flags.dry_run) return PreviewImport(context, *source, {flags.skip, flags.merge, check_bucket});
   auto client = context.Connect();
   if (!client.ok()) return context.Fail(client.status());
+  if (const absl::Status fits = CheckImportLevel(context, flags, *source); !fits.ok()) return context.Fail(fits);
   const ResumeFile resume(flags.resume_file, ScopeOf(context, *client, flags, *source));
   const absl::StatusOr<Start> start = FindStart(flags, resume);
   if (!start.ok()) return context.Fail(start.status());
