@@ -62,7 +62,9 @@ Completion<absl::StatusOr<PeerReply>> LossService::AskToAcknowledge(MemberId mem
 
 Task<void> LossService::Acknowledge(MonotonicTime deadline, Done done) {
   const RingPtr ring = ring_();
-  const std::vector<Member>& members = ring->state().members;
+  std::vector<Member> members = ring->state().members;
+  // A member that has left owns nothing, and may have stopped for good.
+  std::erase_if(members, [](const Member& member) { return member.status == MemberStatus::kRemoved; });
   std::vector<Completion<absl::StatusOr<PeerReply>>> answers;
   answers.reserve(members.size());
   for (const Member& member : members) answers.push_back(AskToAcknowledge(member.id, deadline));

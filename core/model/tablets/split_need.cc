@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/model/ring/cluster_health.h"
 #include "core/model/tablets/tablet_choice.h"
 
 namespace henge {
@@ -16,10 +17,6 @@ constexpr uint32_t kEvenedTabletsOfShardMax = 4;
 // Replaces the limit above for the tablets of an overloaded shard, which split down to 1/16 of an average shard's
 // slots. Rebalancing can relieve a member, but only a split moves slots between the shards of one member.
 constexpr uint32_t kEvenedTabletsOfBusyShardMax = 16;
-
-bool AwaitsPlan(const Member& member) {
-  return member.status != MemberStatus::kRemoved && (member.is_new || !member.MayOwn());
-}
 
 }  // namespace
 
@@ -36,9 +33,18 @@ SplitNeed::SplitNeed(const ClusterState& state, ShardCounts shards) : state_(sta
   }
 }
 
+bool SplitNeed::AwaitsPlan() const {
+  // A cluster that has shrunk below N members has lost copies that no plan can make.
+  if (state_.copies_lost && CountShortOfCopies(state_) > 0) return true;
+  return std::ranges::any_of(state_.members, [this](const Member& member) {
+    const bool goes = member.status == MemberStatus::kLeaving || member.status == MemberStatus::kRemoved;
+    return goes ? shares_.contains(member.id) : member.is_new || !member.MayOwn();
+  });
+}
+
 std::optional<Tablet> SplitNeed::TooCoarse(const TabletMap& tablets) const {
   if (!tablets.is_ranged() || IsChosenFor(tablets, state_, shards_)) return std::nullopt;
-  if (state_.copies_lost || std::ranges::any_of(state_.members, AwaitsPlan)) return std::nullopt;
+  if (AwaitsPlan()) return std::nullopt;
   const auto shard_of = [this](MemberId member, const Tablet& tablet) {
     return std::pair(member, tablet.partition.value() % shards_.Of(member));
   };

@@ -26,6 +26,8 @@ class SplitNeed {
   std::optional<Tablet> TooCoarse(const TabletMap& tablets) const;
 
  private:
+  bool AwaitsPlan() const;
+
   const ClusterState& state_;
   const ShardCounts shards_;
   uint64_t shards_in_all_ = 0;           // The number of shards of all members that may own partitions.

@@ -37,6 +37,7 @@
 #include "node/server/health/vitals.h"
 #include "node/server/listeners/connection_limits.h"
 #include "node/server/process/backup_archive.h"
+#include "node/server/process/departure.h"
 #include "node/server/process/node_layout.h"
 #include "node/server/process/node_ports.h"
 #include "node/server/process/process_figures.h"
@@ -409,6 +410,7 @@ NodeView NodeProcess::Impl::View() {
 }
 
 bool NodeProcess::Impl::Shutdown(Duration patience) {
+  patience -= AwaitDeparture(*node_, patience);
   signals_.End();
   admin_->SetDraining();
   backups_->Close();

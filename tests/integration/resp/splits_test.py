@@ -92,6 +92,22 @@ class SplitsTest(PortTest):
         self.assertIn(int(self.run_henge("bucket show db0")["tablets"]), (2, 3))
         self.assertEqual(client("DBSIZE"), 2800)
 
+    def test_a_member_that_is_stopped_after_its_last_move_holds_no_split_up(self) -> None:
+        self.start_nodes(4)
+        self.new_database(0, "--tablets 1")
+        self.run_henge("cluster pause --splits")
+        self.run_henge("cluster leave n4")
+        self.run_henge(f"cluster commit {self.run_henge('cluster plan')['plan']}")
+        # The member itself must know that its moves are over.
+        at_leaver = ["--endpoints", f"127.0.0.1:{self.nodes.client_ports[3]}", "-o", "json", "cluster", "status"]
+        command = [self.nodes.henge_command()[0], *at_leaver]
+        self.nodes.await_that("the moves", lambda: not any(
+            json.loads(subprocess.check_output(command, timeout=TIMEOUT_S))["moving"].values()), TIMEOUT_S)
+        self.nodes.stop(3)
+        self.run_henge("cluster resume --splits")
+        self.await_tablets("db0", 2)
+        self.run_henge("cluster acknowledge-loss")
+
     def test_large_tablets_split_while_clients_work(self) -> None:
         folder = self.new_folder()
         self.start_nodes(3, "--limits-tablet-size=1MiB", "--limits-flush-deletes=0",

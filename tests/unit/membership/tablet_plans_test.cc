@@ -14,6 +14,7 @@
 #include "core/model/tablets/split_need.h"
 #include "core/model/tablets/tablet_balance.h"
 #include "core/model/tablets/tablet_choice.h"
+#include "membership/topology/lost_member.h"
 #include "membership/topology/topology_plan.h"
 #include "tests/unit/membership/topology_states.h"
 
@@ -148,6 +149,27 @@ TEST(TabletPlansTest, T57SplitsKeepSlotsEvenAsTheClusterGrowsAndShrinks) {
       ExpectEvenShards(state, shards);
     }
   }
+}
+
+TEST(TabletPlansTest, OnlyAPlanThatCanStillComeHoldsSplitsUp) {
+  ClusterState four = topology_test::Cluster(4);
+  four.level = kLevelOfTablets;
+  // The number was chosen for more shards than any of these clusters has, so it doesn't bind them.
+  const TabletMap one = *ChooseTablets(four, *ParseTabletWish("1", /*shards=*/8), /*is_database=*/false);
+  const auto splits = [&one](const ClusterState& state) { return SplitNeed(state, 2).TooCoarse(one).has_value(); };
+  EXPECT_TRUE(splits(four));
+
+  ClusterState leaving = four;
+  leaving.members.back().status = MemberStatus::kLeaving;
+  EXPECT_FALSE(splits(leaving));
+  leaving.owners = PlanTopology(leaving)->owners;
+  EXPECT_TRUE(splits(leaving)) << "it owns nothing any more";
+
+  const ClusterState three = *RemoveLost("n4")(four);
+  EXPECT_FALSE(splits(three)) << "a plan will make the missing copies";
+  ClusterState whole = three;
+  whole.owners = PlanTopology(three)->owners;
+  EXPECT_TRUE(splits(*RemoveLost("n3")(whole))) << "two members have all the copies that they can have";
 }
 
 TEST(TabletPlansTest, AChosenNumberHoldsWhereMembersHaveUnequalShards) {

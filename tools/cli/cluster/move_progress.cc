@@ -25,6 +25,11 @@ constexpr milliseconds kMovesAnswerTimeMin{200};
 constexpr milliseconds kMovesAnswerTimeMax{5000};
 // Nodes may be away for so long while the command waits.
 constexpr std::chrono::seconds kMovesPatience{60};
+// A member leaves within seconds of its last move, unless it keeps hints for a member that is down.
+constexpr std::chrono::seconds kDeparturePatience{30};
+// The others then forget it at once. But if it is the node that answers, it lists itself as removed for good.
+constexpr std::chrono::seconds kForgettingPatience{3};
+constexpr milliseconds kDeparturePollInterval{300};
 
 // The share of the copies whose records have come; 0 if nothing is known.
 double ShareOf(const PlanView& plan) {
@@ -162,6 +167,34 @@ class Lines {
   bool quiet_ = true;
 };
 
+// Returns the members with `status` that own nothing, except those that don't answer.
+std::vector<std::string> EmptyMembersIn(const PlanView& plan, std::string_view status) {
+  std::vector<std::string> names;
+  for (const PlanView::OfMember& member : plan.members) {
+    const bool answers = std::ranges::count(plan.waits, member.name, &PlanView::Wait::name) == 0;
+    if (answers && member.status == status && member.owned_before == 0) names.push_back(member.name);
+  }
+  return names;
+}
+
+// Operators stop a leaving member once the wait is over. If it has not left by then, it holds up splits and reaping.
+void AwaitDepartures(Context& context, PlanView plan, Clock::time_point limit) {
+  AdminOptions options = context.ForAdmin();
+  options.timeout = std::min(options.timeout, kMovesAnswerTimeMax);
+  for (Clock::time_point leaving_at = Clock::now(); Clock::now() < limit;) {
+    if (!EmptyMembersIn(plan, "leaving").empty()) {
+      leaving_at = Clock::now();
+    } else if (EmptyMembersIn(plan, "removed").empty() || Clock::now() > leaving_at + kForgettingPatience) {
+      return;
+    }
+    std::this_thread::sleep_for(kDeparturePollInterval);
+    if (auto next = GetPlan(context.flags().endpoints, options); next.ok()) plan = *std::move(next);
+  }
+  for (const std::string& name : EmptyMembersIn(plan, "leaving")) {
+    context.Say(absl::StrCat(name, " has not left yet: stop it only once its log says LeftCluster"));
+  }
+}
+
 }  // namespace
 
 std::string StoppedLeaverText(const std::string& name) {
@@ -235,8 +268,11 @@ ExitCode WaitForMoves(Context& context, uint64_t version, const std::vector<Plan
         std::clamp(std::chrono::ceil<milliseconds>(limit - Clock::now()), kMovesAnswerTimeMin, kMovesAnswerTimeMax);
     const auto plan = GetPlan(context.flags().endpoints, options);
     if (plan.ok() && plan->state_version >= version && !AnythingMoves(*plan)) {
-      if (LiesAsPlanned(planned, *plan)) break;
       progress.Clear();
+      if (LiesAsPlanned(planned, *plan)) {
+        AwaitDepartures(context, *plan, std::min(limit, Clock::now() + kDeparturePatience));
+        break;
+      }
       return context.Fail(absl::FailedPreconditionError(
           "nothing moves any more, but the data doesn't lie as planned: somebody has turned the moves back, or changed "
           "the members. See 'henge cluster plan'"));
@@ -258,7 +294,6 @@ ExitCode WaitForMoves(Context& context, uint64_t version, const std::vector<Plan
     }
     std::this_thread::sleep_until(std::min(Clock::now() + kMovesPollInterval, limit));
   }
-  progress.Clear();
   const auto waited = std::chrono::duration_cast<milliseconds>(Clock::now() - began);
   if (context.output() == Output::kJson) {
     context.out() << PrettyJson({{"moving", false}, {"waited_ms", waited.count()}}) << '\n';

@@ -190,6 +190,21 @@ TEST_F(TopologyCommandTest, AWaitEndsWhenNothingMoves) {
   EXPECT_THAT(Run({"cluster", "leave", "n2", "--wait"}).err, HasSubstr("--wait belongs to"));
 }
 
+TEST_F(TopologyCommandTest, AWaitGoesOnUntilAMemberThatOwnsNothingHasLeft) {
+  auto* leaver = plan_.add_members();
+  leaver->set_name("n9");
+  leaver->set_status("leaving");
+  Serve();
+  const CliResult waited = Run({"--timeout", "300ms", "cluster", "wait"});
+  EXPECT_EQ(waited.code, ExitCode::kOk);
+  EXPECT_THAT(waited.err, HasSubstr("n9 has not left yet"));
+  auto* silent = plan_.add_waits();
+  silent->set_name("n9");
+  silent->set_reason("silent");
+  Serve();
+  EXPECT_EQ(Run({"cluster", "wait"}).err.find("has not left yet"), std::string::npos) << "it can't leave by itself";
+}
+
 TEST_F(TopologyCommandTest, AWaitFailsIfTheMovesWereTurnedBack) {
   for (const uint32_t owned : {100u, 0u}) {
     SCOPED_TRACE(owned);
