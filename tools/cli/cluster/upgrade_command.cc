@@ -43,6 +43,9 @@ absl::StatusOr<UpgradeView> OrderForCluster(Context& context, UpgradeOrder order
     if (!answer.status.ok()) {
       silent.push_back(answer.member->id);
     } else if (LevelOfRelease(answer.status->version).value_or(kKnownLevels.newest) > level) {
+      // If only another node reaches the member, its status is the best answer. No upgrade ends beside the former
+      // release.
+      if (!answer.status->relay.empty()) return answer.status->upgrade;
       return OrderUpgrade(answer.member->client_address, order, context.ForAdmin());
     }
   }
