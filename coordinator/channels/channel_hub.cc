@@ -14,6 +14,7 @@ namespace {
 // The value of kQuietTime in the members of release 0.6 and earlier.
 constexpr Duration kQuietTimeOfEarlierReleases = std::chrono::seconds(1);
 constexpr Duration kResubscribeTime = std::chrono::seconds(1);
+constexpr Duration kMessageAgeErrorMax = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -104,14 +105,17 @@ ChannelAnswer ChannelHub::Receive(Peer& peer, const ChannelCall& call) {
   return answer;
 }
 
-// A message's age leaves out its time on the wire. So a message never seems older than it is.
+// A message never seems older than it is, but it may seem younger: its age leaves out the time until a replica applied
+// it, and its time on the wire. So a replica may repeat one that was skipped just before the first subscriber came. It
+// is dropped if later ones have come meanwhile.
 bool ChannelHub::IsNews(const MessageStamp& stamp) {
   const MonotonicTime now = env_.clock.Now();
-  if (stamp.stream != 0) {
-    if (seen_.Has(stamp.stream, stamp.number)) return false;
-    seen_.Add(stamp.stream, stamp.number, stamp.number, now);
-  }
-  return now - std::chrono::milliseconds(stamp.age_ms) >= listens_since_;
+  const MonotonicTime born = now - std::chrono::milliseconds(stamp.age_ms);
+  if (stamp.stream == 0) return born >= listens_since_;
+  if (seen_.Has(stamp.stream, stamp.number)) return false;
+  const bool is_overtaken = seen_.Last(stamp.stream) > stamp.number;
+  seen_.Add(stamp.stream, stamp.number, stamp.number, now);
+  return born >= listens_since_ + (is_overtaken ? kMessageAgeErrorMax : Duration{0});
 }
 
 uint32_t ChannelHub::Deliver(const ChannelMessagePtr& message) {
