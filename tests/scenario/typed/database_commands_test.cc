@@ -44,7 +44,7 @@ class DatabaseScenario : public DispatcherScene {
 };
 
 TEST_F(DatabaseScenario, AScanOutsideOfAScriptSkipsNoKeyAfterTheCursorOfAScript) {
-  const Keys keys = Fill(0, 30);
+  const Keys keys = Fill(0, 300);
   const RespValue cursor = *ParseRespValue(Do(1, {"EVAL", "return tostring(redis.call('SCAN', 0)[1] + 0)", "0"}));
   ASSERT_NE(cursor.text, "0");
   EXPECT_EQ(Scan(0, {}, cursor.text), keys);
