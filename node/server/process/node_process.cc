@@ -415,9 +415,8 @@ bool NodeProcess::Impl::Shutdown(Duration patience) {
   backups_->Close();
   if (resp_ != nullptr) patience -= resp_->WindDown(patience);
   auto idle = std::make_shared<std::promise<void>>();
-  std::future<void> drained = idle->get_future();
   node_->Drain([idle] { idle->set_value(); });
-  if (drained.wait_for(patience) == std::future_status::ready) {
+  if (idle->get_future().wait_for(patience) == std::future_status::ready) {
     // New calls now get UNAVAILABLE. Once the listeners are closed, gRPC would answer CANCELLED.
     std::this_thread::sleep_for(std::min<Duration>(patience, kLingerTime));
     const bool stopped = FinishesWithin(kServersEndTime, [this] { StopServers(); });
