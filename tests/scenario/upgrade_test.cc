@@ -225,6 +225,7 @@ TEST_F(UpgradeScenario, TheHoldOutlastsAllMembersThatHeardIt) {
   ASSERT_TRUE(Order(1, UpgradeDriver::Order::kHold).ok());
   for (int n = 5; n <= 7; ++n) ASSERT_EQ(scene_.Join(1).value_or(0), n);
   scene_.Run(seconds(5));
+  for (int n = 5; n <= 7; ++n) ASSERT_TRUE(Restart(n, kKnownLevels).ok());  // they have joined with the former release
   for (int n = 1; n <= 4; ++n) ASSERT_TRUE(scene_.Change(5, LetLeave(scene_.node(n).name())).ok());
   const RingPtr staged = scene_.node(5).node().ring();
   ASSERT_TRUE(scene_.Change(5, CommitPlan(*PlanTopology(staged->state()), /*force=*/false)).ok());
