@@ -45,6 +45,14 @@ struct StreamMark {
   static auto Fields(auto& m) { return std::tie(m.partition, m.stream, m.number); }
 };
 
+// What a member tells a partition's replicas about a stream whose messages it sends.
+struct DeliveryReport {
+  StreamMark delivered = {};  // All members in reach have these messages.
+  uint64_t sent = 0;          // The member works on the rest up to this number.
+
+  static auto Fields(auto& m) { return std::tie(m.delivered, m.sent); }
+};
+
 // Asks a replica for the messages that it keeps for a partition.
 struct KeptQuestion {
   PartitionId partition = {};
@@ -111,7 +119,7 @@ struct ChannelCall {
     kMonitor = 20,    // Returns the commands that have run since the client's last call.
     // All operations below need kLevelOfKeptMessages.
     kPublishStamped = 21,  // Acts like kPublish, with one of `stamps` for each message.
-    kDelivered = 22,       // Says that the messages up to `marks` are delivered, and that the sender works on the rest.
+    kDelivered = 22,       // Brings `reports`.
     kFetchKept = 23,       // Asks `kept`. The answer is a KeptAnswer.
   };
 
@@ -125,7 +133,7 @@ struct ChannelCall {
   std::vector<std::string> names = {};
   SubscriberNews news = {};
   std::vector<MessageStamp> stamps = {};
-  std::vector<StreamMark> marks = {};
+  std::vector<DeliveryReport> reports = {};
   KeptQuestion kept = {};
 
   ControlRequest Encode() const;
@@ -134,8 +142,8 @@ struct ChannelCall {
     return field::List(field::Between(m.op, Op::kPublish, Op::kFetchKept), field::Fixed(m.session), m.sequence,
                        m.messages, field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names,
                        field::OnlyIf(m.op, Op::kSubscribers, m.news),
-                       field::OnlyIf(m.op, Op::kPublishStamped, m.stamps), field::OnlyIf(m.op, Op::kDelivered, m.marks),
-                       field::OnlyIf(m.op, Op::kFetchKept, m.kept));
+                       field::OnlyIf(m.op, Op::kPublishStamped, m.stamps),
+                       field::OnlyIf(m.op, Op::kDelivered, m.reports), field::OnlyIf(m.op, Op::kFetchKept, m.kept));
   }
   bool IsWellFormed() const {
     if (op == Op::kPublishStamped) return stamps.size() == messages.size();

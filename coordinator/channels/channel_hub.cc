@@ -63,7 +63,7 @@ void ChannelHub::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn r
   }
   if (call->op == ChannelCall::Op::kFetchKept) return reply(relay_.Answer(call->kept).Encode());
   if (call->op == ChannelCall::Op::kDelivered) {
-    relay_.OnDelivered(call->marks);
+    relay_.OnDelivered(call->reports);
     return reply(ChannelAnswer().Encode());
   }
   if (call->op == ChannelCall::Op::kSubscribers) {

@@ -24,9 +24,12 @@ void KeptMessages::NoteDelivered(const StreamMark& mark, MonotonicTime now) {
   if (const auto stream = streams_.find({mark.partition, mark.stream}); stream != streams_.end()) Trim(stream, now);
 }
 
-void KeptMessages::NoteSender(const StreamMark& mark) {
-  const auto stream = streams_.find({mark.partition, mark.stream});
-  if (stream != streams_.end()) stream->second.silent_ticks = 0;
+void KeptMessages::NoteSender(const DeliveryReport& report) {
+  const auto found = streams_.find({report.delivered.partition, report.delivered.stream});
+  if (found == streams_.end() || report.sent < found->second.awaited) return;
+  Stream& stream = found->second;
+  stream.silent_ticks = 0;
+  stream.awaited = stream.runs.rbegin()->second.run.last();
 }
 
 KeptMessages::Streams::iterator KeptMessages::Trim(Streams::iterator stream, MonotonicTime now) {

@@ -17,8 +17,8 @@ namespace henge {
 
 // While the kept messages take this much memory, no further ones are kept.
 inline constexpr size_t kKeptMessageBytesMax = size_t{64} << 20;
-// A stream is an orphan after this many ticks in which no member has said that it works on the stream. Ticks are used
-// because, unlike time, they don't pass while this node is frozen.
+// A stream is an orphan after this many ticks in which no member has said that it works on all its messages. Ticks are
+// used because, unlike time, they don't pass while this node is frozen.
 inline constexpr int kSilentTicksOfOrphan = 4;
 
 struct KeptRun {
@@ -33,8 +33,8 @@ class KeptMessages {
   void Keep(KeptRun kept);
   // Drops the messages up to `mark`, and those of them that come later.
   void NoteDelivered(const StreamMark& mark, MonotonicTime now);
-  // Notes that a member works on the stream of `mark`.
-  void NoteSender(const StreamMark& mark);
+  // Notes which messages of a stream a member works on.
+  void NoteSender(const DeliveryReport& report);
   // Returns the number up to which `stream` is known to be delivered.
   uint64_t Delivered(uint64_t stream) const { return delivered_.Last(stream); }
 
@@ -50,6 +50,9 @@ class KeptMessages {
   struct Stream {
     std::map<uint64_t, KeptRun> runs;  // By the number of their first message. Never empty.
     int silent_ticks = 0;
+    // The newest message when `silent_ticks` was last reset. A member that has not sent it by its next report has got
+    // the stream from the replicas, and doesn't know of that message.
+    uint64_t awaited = 0;
   };
   using Streams = std::map<std::pair<PartitionId, uint64_t>, Stream>;
 

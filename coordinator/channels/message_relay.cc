@@ -72,28 +72,28 @@ void MessageRelay::Send(const KeptRun& kept) {
 // A lost report does no harm. The replicas then send the messages again, and the receivers recognise them.
 void MessageRelay::ReportDeliveries() {
   unreported_bytes_ = 0;
-  std::map<MemberId, std::vector<StreamMark>> reports;
-  std::vector<StreamMark> own;
+  std::map<MemberId, std::vector<DeliveryReport>> of_replicas;
+  std::vector<DeliveryReport> own;
   for (const auto& [name, outgoing] : outgoing_) {
     const uint64_t delivered = outgoing.undelivered.empty() ? outgoing.sent : *outgoing.undelivered.begin() - 1;
-    own.push_back({name.first, name.second, delivered});
+    own.push_back({{name.first, name.second, delivered}, outgoing.sent});
     for (const MemberId replica : HoldersOf(*ring_, name.first)) {
-      if (replica != self_) reports[replica].push_back(own.back());
+      if (replica != self_) of_replicas[replica].push_back(own.back());
     }
   }
   std::erase_if(outgoing_, [](const auto& stream) { return stream.second.undelivered.empty(); });
   OnDelivered(own);
-  for (auto& [replica, marks] : reports) {
-    const ChannelCall report{.op = ChannelCall::Op::kDelivered, .marks = std::move(marks)};
-    env_.transport.Call(replica, report.Encode(), env_.clock.Now() + kChannelTimeout,
+  for (auto& [replica, reports] : of_replicas) {
+    const ChannelCall call{.op = ChannelCall::Op::kDelivered, .reports = std::move(reports)};
+    env_.transport.Call(replica, call.Encode(), env_.clock.Now() + kChannelTimeout,
                         [](const absl::StatusOr<PeerReply>&) {});
   }
 }
 
-void MessageRelay::OnDelivered(const std::vector<StreamMark>& marks) {
-  for (const StreamMark& mark : marks) {
-    kept_.NoteDelivered(mark, env_.clock.Now());
-    kept_.NoteSender(mark);
+void MessageRelay::OnDelivered(const std::vector<DeliveryReport>& reports) {
+  for (const DeliveryReport& report : reports) {
+    kept_.NoteDelivered(report.delivered, env_.clock.Now());
+    kept_.NoteSender(report);
   }
 }
 

@@ -42,7 +42,7 @@ class MessageRelay {
   void Keep(MessageRun run);
 
   // These two serve the calls of other members.
-  void OnDelivered(const std::vector<StreamMark>& marks);
+  void OnDelivered(const std::vector<DeliveryReport>& reports);
   KeptAnswer Answer(const KeptQuestion& question) const;
 
  private:

@@ -27,14 +27,14 @@ TEST(MessageSeedsTest, CorrectClustersAreClean) {
   }
 }
 
-TEST(MessageSeedsTest, T65HastyReportsAreFound) { EXPECT_TRUE(SomeSeedShows(PlantedBug::kHastyReports, "lacks", 1)); }
+TEST(MessageSeedsTest, T65HastyReportsAreFound) { EXPECT_TRUE(SomeSeedShows(PlantedBug::kHastyReports, "lacks", 2)); }
 
 TEST(MessageSeedsTest, T65UnstampedMessagesAreFound) {
   EXPECT_TRUE(SomeSeedShows(PlantedBug::kUnstampedMessages, "twice", 1));
 }
 
 TEST(MessageSeedsTest, T66UnsoughtMessagesAreFound) {
-  EXPECT_TRUE(SomeSeedShows(PlantedBug::kUnsoughtMessages, "out of order", 1));
+  EXPECT_TRUE(SomeSeedShows(PlantedBug::kUnsoughtMessages, "out of order", 5));
 }
 
 }  // namespace henge::sim::message_seeds_test

@@ -17,6 +17,12 @@ using ::testing::SizeIs;
 
 class MessagesScenario : public DispatcherScene {
  protected:
+  void SetUp() override {
+    DispatcherScene::SetUp();
+    ASSERT_EQ(Do(owners_[0], {"EXISTS", "k"}), ":0\r\n");
+    scene_.Run(seconds(1));
+  }
+
   static CommandRequest Publishing(const std::string& payload, const std::string& channel = "news") {
     return {.commands = {{"incr", "k"}, {"publish", channel, payload}}, .transaction = true};
   }
@@ -37,7 +43,7 @@ TEST_F(MessagesScenario, TheReplicasDeliverWhatADeadSequencerHasLeftAlthoughNoRe
   for (const char* const payload : {"1", "2", "3"}) ASSERT_TRUE(Publish(client_, payload));
   scene_.node(owners_[0]).Kill();
   EXPECT_THAT(*got, ElementsAre("news 0"));
-  scene_.Run(seconds(10));
+  scene_.Run(seconds(6));
   EXPECT_THAT(*got, ElementsAre("news 0", "news 1", "news 2", "news 3"));
 }
 

@@ -59,8 +59,8 @@ ItemList GrantedWhole(const ItemList& answers) {
 void SpoilChannelCall(PlantedBug bug, ControlRequest* request) {
   if (bug < PlantedBug::kHastyReports || bug > PlantedBug::kUnsoughtMessages) return;
   ChannelCall call = *ChannelCall::Decode(request->body);
-  for (StreamMark& mark : call.marks) {
-    if (bug == PlantedBug::kHastyReports) mark.number = UINT32_MAX;
+  for (DeliveryReport& report : call.reports) {
+    if (bug == PlantedBug::kHastyReports) report.delivered.number = UINT32_MAX;
   }
   for (MessageStamp& stamp : call.stamps) {
     if (bug == PlantedBug::kUnstampedMessages) stamp.stream = 0;
