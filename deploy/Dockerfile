@@ -13,14 +13,19 @@ FROM ${BASE} AS build
 WORKDIR /src
 COPY scripts/setup scripts/setup
 COPY scripts/lib/system.sh scripts/lib/system.sh
-RUN scripts/setup build
+# The clone may have CRLF line ends.
+RUN sed -i 's/\r$//' scripts/setup scripts/lib/system.sh && scripts/setup build
 COPY . .
+RUN sed -i 's/\r$//' scripts/deployment/image-programs scripts/lib/*.sh
 RUN --mount=type=cache,target=/root/.cache/ccache scripts/deployment/image-programs
 
 FROM ${BASE} AS prebuilt
 COPY build/image /src/build/image
 
 FROM ${PROGRAMS} AS programs
+COPY deploy/debian/copyright /src/build/image/
+# The files have the modes of the clone, whose umask may keep the node's user out.
+RUN chmod -R a+rX /src/build/image
 
 FROM ${BASE}
 ARG VERSION=0.7.0
@@ -39,7 +44,7 @@ RUN apt-get update \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log \
  && install -d -o 10001 -g 10001 -m 0700 /certificates /authorities \
  && install -d -o 10001 -g 0 -m 0770 /var/lib/henge
-COPY deploy/debian/copyright /usr/share/doc/henge/copyright
+COPY --from=programs /src/build/image/copyright /usr/share/doc/henge/copyright
 COPY --from=programs /src/build/image/henge* /usr/bin/
 COPY --from=programs /src/build/image/libhenge-faults.so /usr/lib/henge/preload/
 RUN henged --version && henge --version

@@ -1,11 +1,9 @@
 # Two sites, east and west, of three nodes each. They share Redis database 0 and the versioned bucket `carts`. Each site
 # has its own authorities for clients and peers; that of the links is the only common one. docs/guide/sites.md says more.
 #
-#   DOCKER_BUILDKIT=1 docker build -f deploy/Dockerfile -t henge .
-#   docker-compose -p sites -f deploy/docker-compose.sites.yml up --detach
-#   docker-compose -p sites -f deploy/docker-compose.sites.yml logs --follow link
-#   docker-compose -p sites -f deploy/docker-compose.sites.yml run --rm east redis incr visits
-#   docker-compose -p sites -f deploy/docker-compose.sites.yml run --rm west redis get visits
+#   deploy/cluster --sites up
+#   deploy/cluster --sites east redis incr visits
+#   deploy/cluster --sites west redis get visits
 
 x-confined: &confined
   image: ${HENGE_IMAGE:-henge:latest}
@@ -37,6 +35,9 @@ x-settings: &settings
   HENGE_TLS_SITE_KEY: /certificates/node-site.key
   HENGE_RESP_LISTEN: 0.0.0.0:6379
   HENGE_SITE_LISTEN: 0.0.0.0:7403
+  HENGE_BACKUP_DIR: /backups
+  # To a node, the browser behind a published port is another machine. The console shows no key and no value.
+  HENGE_OPEN_CONSOLE: "yes"
 
 x-east: &east
   <<: *settings
@@ -51,12 +52,14 @@ x-certificates: &certificates
   healthcheck: {disable: true}
   network_mode: none
   user: "0:0"
+  tmpfs: [/var/lib/henge]  # in place of an anonymous volume
 
 x-client: &client
   <<: *confined
   profiles: [client]
   entrypoint: [henge]
   command: [site, status]
+  tmpfs: [/var/lib/henge]
   healthcheck: {disable: true}
 
 x-client-settings: &client-settings
@@ -67,8 +70,8 @@ x-client-settings: &client-settings
 services:
   east-certificates:
     <<: *certificates
-    command: [sh, /make-certificates, east1, east2, east3]
-    environment: {SITE: east}
+    command: [sh, -c, 'eval "$$(tr -d "\r" </checkout/prepare)"', prepare, east1, east2, east3]
+    environment: {SITE: east, HOST_KEYS: keys-east}
     volumes:
       - east-authorities:/authorities
       - site-authority:/site-authority
@@ -76,15 +79,17 @@ services:
       - east2-keys:/certificates/east2
       - east3-keys:/certificates/east3
       - east-client-keys:/certificates/client
-      - ./make-certificates:/make-certificates:ro
+      - east-backups:/backups
+      - scripts:/files/scripts
+      - .:/checkout
   west-certificates:
     <<: *certificates
     # The first of the two makes the authority of the links.
     depends_on:
       east-certificates:
         condition: service_completed_successfully
-    command: [sh, /make-certificates, west1, west2, west3]
-    environment: {SITE: west}
+    command: [sh, -c, 'eval "$$(tr -d "\r" </checkout/prepare)"', prepare, west1, west2, west3]
+    environment: {SITE: west, HOST_KEYS: keys-west}
     volumes:
       - west-authorities:/authorities
       - site-authority:/site-authority
@@ -92,49 +97,75 @@ services:
       - west2-keys:/certificates/west2
       - west3-keys:/certificates/west3
       - west-client-keys:/certificates/client
-      - ./make-certificates:/make-certificates:ro
+      - west-backups:/backups
+      - .:/checkout
 
   east1:
     <<: *node
     hostname: east1
     environment: {<<: *east, HENGE_NAME: east1}
-    volumes: ["east1:/var/lib/henge", "east1-keys:/certificates:ro"]
+    ports:
+      - 127.0.0.1:${EAST_PORT-8400}:7400
+      - 127.0.0.1:${EAST_REDIS_PORT-8379}:6379
+      - 127.0.0.1:${EAST_CONSOLE_PORT-8402}:7402
+    volumes: ["east1:/var/lib/henge", "east1-keys:/certificates:ro", "east-backups:/backups"]
   east2:
     <<: *node
     hostname: east2
     environment: {<<: *east, HENGE_NAME: east2}
-    volumes: ["east2:/var/lib/henge", "east2-keys:/certificates:ro"]
+    ports:
+      - 127.0.0.1:${EAST_PORT_2-8410}:7400
+      - 127.0.0.1:${EAST_REDIS_PORT_2-8380}:6379
+      - 127.0.0.1:${EAST_CONSOLE_PORT_2-8412}:7402
+    volumes: ["east2:/var/lib/henge", "east2-keys:/certificates:ro", "east-backups:/backups"]
   east3:
     <<: *node
     hostname: east3
     environment: {<<: *east, HENGE_NAME: east3}
-    volumes: ["east3:/var/lib/henge", "east3-keys:/certificates:ro"]
+    ports:
+      - 127.0.0.1:${EAST_PORT_3-8420}:7400
+      - 127.0.0.1:${EAST_REDIS_PORT_3-8381}:6379
+      - 127.0.0.1:${EAST_CONSOLE_PORT_3-8422}:7402
+    volumes: ["east3:/var/lib/henge", "east3-keys:/certificates:ro", "east-backups:/backups"]
   west1:
     <<: *node
     hostname: west1
     environment: {<<: *west, HENGE_NAME: west1}
-    volumes: ["west1:/var/lib/henge", "west1-keys:/certificates:ro"]
+    ports:
+      - 127.0.0.1:${WEST_PORT-8430}:7400
+      - 127.0.0.1:${WEST_REDIS_PORT-8382}:6379
+      - 127.0.0.1:${WEST_CONSOLE_PORT-8432}:7402
+    volumes: ["west1:/var/lib/henge", "west1-keys:/certificates:ro", "west-backups:/backups"]
   west2:
     <<: *node
     hostname: west2
     environment: {<<: *west, HENGE_NAME: west2}
-    volumes: ["west2:/var/lib/henge", "west2-keys:/certificates:ro"]
+    ports:
+      - 127.0.0.1:${WEST_PORT_2-8440}:7400
+      - 127.0.0.1:${WEST_REDIS_PORT_2-8383}:6379
+      - 127.0.0.1:${WEST_CONSOLE_PORT_2-8442}:7402
+    volumes: ["west2:/var/lib/henge", "west2-keys:/certificates:ro", "west-backups:/backups"]
   west3:
     <<: *node
     hostname: west3
     environment: {<<: *west, HENGE_NAME: west3}
-    volumes: ["west3:/var/lib/henge", "west3-keys:/certificates:ro"]
+    ports:
+      - 127.0.0.1:${WEST_PORT_3-8450}:7400
+      - 127.0.0.1:${WEST_REDIS_PORT_3-8384}:6379
+      - 127.0.0.1:${WEST_CONSOLE_PORT_3-8452}:7402
+    volumes: ["west3:/var/lib/henge", "west3-keys:/certificates:ro", "west-backups:/backups"]
 
   # Joins the two clusters and shares the buckets, once. It is an administrator of both.
   link:
     <<: *confined
     depends_on: [east1, east2, east3, west1, west2, west3]
-    command: [sh, /link-sites]
+    command: [sh, /scripts/link-sites]
+    tmpfs: [/var/lib/henge]
     # It fails while the nodes start.
     restart: on-failure
     healthcheck: {disable: true}
     environment: {<<: *client-settings, HENGE_ENDPOINTS: "east1:7400,east2:7400,east3:7400"}
-    volumes: ["east-client-keys:/certificates:ro", "west-client-keys:/west-keys:ro", "./link-sites:/link-sites:ro"]
+    volumes: ["east-client-keys:/certificates:ro", "west-client-keys:/west-keys:ro", "scripts:/scripts:ro"]
 
   # The command `henge`, as a client of one site.
   east:
@@ -150,8 +181,10 @@ networks:
   henge:
 
 volumes:
+  scripts:
   site-authority:
   east-authorities:
+  east-backups:
   east-client-keys:
   east1:
   east1-keys:
@@ -160,6 +193,7 @@ volumes:
   east3:
   east3-keys:
   west-authorities:
+  west-backups:
   west-client-keys:
   west1:
   west1-keys:

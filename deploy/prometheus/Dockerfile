@@ -1,7 +1,7 @@
 # Prometheus as Debian packages it, for machines that can't pull the public image:
 #
 #   docker build --build-arg BASE=IMAGE -t henge-prometheus deploy/prometheus
-#   PROMETHEUS_IMAGE=henge-prometheus docker-compose -f deploy/docker-compose.yml up --detach prometheus
+#   PROMETHEUS_IMAGE=henge-prometheus deploy/cluster up --with prometheus
 ARG BASE=debian:bookworm-slim
 FROM ${BASE}
 RUN apt-get update \

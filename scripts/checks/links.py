@@ -13,6 +13,8 @@ SETTINGS = "docs/reference/configuration.md"  # has a row for each setting of `h
 INDEXED = ("docs/guide/", "docs/reference/", "docs/internals/")
 NOTES = "docs/internals/design/"
 HISTORY = "CHANGELOG.md"  # may name files that are gone
+# A start of the Compose clusters writes these.
+WRITTEN = ("deploy/.env", "deploy/.env.sites", "deploy/keys", "deploy/keys-east", "deploy/keys-west")
 
 _FENCE = re.compile(r"^(```).*?^\1", re.M | re.S)
 _CODE = re.compile(r"`([^`\n]+)`")
@@ -86,6 +88,8 @@ def _check_files(text, tree):
         if _PAGE_NAME.fullmatch(word):
             if word not in tree.page_names:
                 yield code.start(), f"there is no page {word}: name one that exists"
+        elif word in WRITTEN:
+            continue
         # A header and its source may be named as one.
         elif _PATH.fullmatch(word) and (missing := tree.lacks(word)) and tree.lacks(f"{word}.h"):
             yield code.start(), f"{missing}: name a file that exists"

@@ -29,9 +29,11 @@ class Project:
     def __init__(self, docker, folder):
         self.docker = docker
         self.folder = folder
-        # An empty port is a free one.
-        self._environment = {**processes.environment(), "HENGE_IMAGE": IMAGE, "HENGE_PORT": "", "HENGE_MEMORY": MEMORY,
-                             "PROMETHEUS_IMAGE": PROMETHEUS_IMAGE, "PROMETHEUS_PORT": "", "HENGE_CHAOS": "yes"}
+        # An empty port is a free one. The keys in deploy/keys are those of this clone's own cluster, and must stay.
+        ports = {f"{kind}_PORT{node}": "" for kind in ("HENGE", "REDIS", "CONSOLE") for node in ("", "_2", "_3", "_4", "_5")}
+        self._environment = {**processes.environment(), **ports, "HENGE_IMAGE": IMAGE, "HENGE_KEYS": "", "HENGE_MEMORY": MEMORY,
+                             "PROMETHEUS_IMAGE": PROMETHEUS_IMAGE, "PROMETHEUS_PORT": "", "HENGE_CHAOS": "yes",
+                             "HENGE_MORE": "0"}
 
     def command(self, *arguments):
         return [*self.docker.compose_command(), "-p", NAME, "-f", os.path.join(TOP, "deploy/docker-compose.yml"),
@@ -84,8 +86,7 @@ class Project:
 
     def down(self):
         # Compose 2 leaves the containers of a profile that isn't named, and with them the network.
-        self.compose("--profile", "autoscale", "--profile", "monitoring", "down", "--volumes", "--remove-orphans", "--timeout",
-                     "20", check=False)
+        self.compose("--profile", "monitoring", "down", "--volumes", "--remove-orphans", "--timeout", "20", check=False)
 
 
 class Writer:

@@ -115,6 +115,7 @@ class ScaleCommandTest(unittest.TestCase):
         node = self.scale("scale-container", "add", "n6", SEEDS)[-1]
         container, = values(node, "--name")
         volumes = [volume.split(":")[0] for volume in values(node, "--volume")]
+        volumes.remove("shop_backups")  # all nodes share it
         self.assertEqual(self.scale("scale-container", "remove", "n6")[2:],
                          [["docker", "stop", container], ["docker", "rm", container], ["docker", "volume", "rm", *volumes]])
 

@@ -79,9 +79,17 @@ class CertificatesTest(unittest.TestCase):
         self.assertEqual({name for name in node if renewed[name] != node[name]}, OWN_FILES)
         self.assertEqual(self.make(), [renewed, client])
 
+    def test_keys_that_have_outlived_their_authority_are_replaced(self):
+        _, before = self.make()
+        for path in glob.glob(f"{self.scratch}/authorities/*"):
+            os.unlink(path)
+        node, client = self.make()
+        self.assertEqual([name for name in before if client[name] == before[name]], [])
+        self.assertEqual(client["clients-ca.crt"], node["clients-ca.crt"])
+
     def test_a_node_that_joined_by_itself_gets_new_certificates_while_it_runs(self):
         self.make()
-        for folder in ("own", "data"):
+        for folder in ("own", "data", "members"):
             os.mkdir(os.path.join(self.scratch, folder))
         for pipe in ("started", "renewed"):
             os.mkfifo(os.path.join(self.scratch, pipe))
@@ -90,7 +98,8 @@ class CertificatesTest(unittest.TestCase):
             with open(path, "w", encoding="utf-8") as file:
                 file.write(text)
             os.chmod(path, 0o755)
-        self.run_script("join", authorities="authorities", certificates="own", **{"var/lib/henge": "data"})
+        self.run_script("join", authorities="authorities", certificates="own", members="members",
+                        **{"var/lib/henge": "data"})
         first, renewed = (read_all(os.path.join(self.scratch, folder)) for folder in ("first", "own"))
         self.assertEqual(set(first), NODES_FILES, "it must not keep the keys of the authorities")
         self.assertEqual(set(renewed), NODES_FILES)

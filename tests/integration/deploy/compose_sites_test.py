@@ -21,6 +21,7 @@ PROGRAMS = os.path.join(os.environ.get("BUILD_FOLDER", os.path.join(series.TOP, 
 DEPLOY = Path(series.TOP, "deploy")
 NODES = [f"{site}{number}" for site in ("east", "west") for number in (1, 2, 3)]
 PORTS = (6379, 7400, 7401, 7402, 7403)
+SCRIPTS = ("prepare", "make-certificates", "link-sites", "chaos", "join", "autoscale/scale-container")
 WAIT_S = 120
 
 
@@ -39,7 +40,7 @@ class ComposeSitesTest(unittest.TestCase):
     def command(self, name, *arguments):
         service, root = self.services[name], self.folder / "roots" / name
         mounts = [volume.split(":")[:2] for volume in service["volumes"]]
-        tops = "|".join({target.split("/")[1] for _, target in mounts})
+        tops = "|".join({target.split("/")[1] for _, target in mounts} | {"files", "members"})
 
         def moved(text):
             text = re.sub(rf"(?<![\w/])/(?:{tops})(?![\w-])", lambda path: f"{root}{path[0]}", text)
@@ -50,15 +51,20 @@ class ComposeSitesTest(unittest.TestCase):
             place = root / target[1:]
             place.parent.mkdir(parents=True, exist_ok=True)
             if source.startswith("/"):
-                place.write_text(moved(Path(source).read_text()))
+                (place / "autoscale").mkdir(parents=True, exist_ok=True)
+                for script in SCRIPTS:
+                    (place / script).write_text(moved(Path(source, script).read_text()))
             elif not place.exists():
                 (self.folder / source).mkdir(exist_ok=True)
                 place.symlink_to(self.folder / source)
+        if name == "link":  # The copies in its volume have the paths of the service that has made them.
+            (root / "scripts/link-sites").write_text(moved((DEPLOY / "link-sites").read_text()))
         of_image = re.findall(r"(HENGE_\w+)=(\S+)", (DEPLOY / "Dockerfile").read_text().split("\nENV ")[1])
         settings = {**dict(of_image if name in NODES else ()), **service["environment"]}
         words = [*service.get("entrypoint", ()), *(arguments or service.get("command", ["henged"]))]
         return ["env", f"PATH={self.folder}/bin:{PROGRAMS}:{os.environ['PATH']}", f"TMPDIR={self.folder}",
-                *(f"{key}={moved(value)}" for key, value in settings.items()), *map(moved, words)]
+                *(f"{key}={moved(value)}" for key, value in settings.items()),
+                *(moved(word.replace("$$", "$")) for word in words)]
 
     def attempt(self, name, *arguments):
         return subprocess.run(self.command(name, *arguments), capture_output=True, text=True, check=False,

@@ -93,6 +93,17 @@ class SecrecyTest(unittest.TestCase):
         self.assertEqual(find("docker-compose.yml", r"ulimits: \{core: (.*)\}"), "0")
 
 
+class PortsTest(unittest.TestCase):
+    def test_each_published_port_is_fixed_and_of_the_loopback_interface_and_its_own(self):
+        """Of a range, the engine takes another port at each start."""
+        text = "".join(read(f"docker-compose{kind}.yml") for kind in ("", ".outside", ".sites"))
+        entries = re.findall(r"\S*:\d+(?=\"?\]?$)", "".join(re.findall(r"ports:.*\n(?: +- .*\n)*", text)), re.M)
+        ports = [re.fullmatch(r'(?:\[")?127\.0\.0\.1:\$\{\w+:?-(\d+)\}:\d+', entry) for entry in entries]
+        self.assertEqual([entry for entry, port in zip(entries, ports) if not port], [])
+        # Three for each of eleven nodes, five for Redis Cluster, Prometheus and Grafana.
+        self.assertEqual(len({port[1] for port in ports}), 40)
+
+
 class MemoryTest(unittest.TestCase):
     def test_no_container_swaps(self):
         """Without a limit for both together, the engine lets a node swap out as much as its memory."""
@@ -120,7 +131,9 @@ class GrafanaTest(unittest.TestCase):
 
     def test_the_dashboards_are_where_grafana_looks_for_them(self):
         folder = find("grafana/provisioning/dashboards/henge.yml", r" path: (\S+)")
-        self.assertIn(f"- ./grafana/dashboards:{folder}:ro\n", read("docker-compose.yml"))
+        volume = find("prepare", r"share (\S+) grafana/dashboards ")
+        self.assertIn(f"- {volume}:/files/{volume}\n", read("docker-compose.yml"))
+        self.assertIn(f"- {volume}:{folder}:ro\n", read("docker-compose.yml"))
 
 
 if __name__ == "__main__":
