@@ -63,7 +63,7 @@ struct KeptQuestion {
 
 struct KeptAnswer {
   struct AgedRun {
-    MessageRun run;
+    MessageRun run = {};
     uint32_t age_ms = 0;
 
     static auto Fields(auto& m) { return std::tie(m.run, m.age_ms); }
@@ -121,6 +121,7 @@ struct ChannelCall {
     kPublishStamped = 21,  // Acts like kPublish, with one of `stamps` for each message.
     kDelivered = 22,       // Brings `reports`.
     kFetchKept = 23,       // Asks `kept`. The answer is a KeptAnswer.
+    kKeep = 24,            // Asks the member to keep `run`, the messages of plain PUBLISH commands.
   };
 
   Op op = Op::kPublish;
@@ -135,15 +136,17 @@ struct ChannelCall {
   std::vector<MessageStamp> stamps = {};
   std::vector<DeliveryReport> reports = {};
   KeptQuestion kept = {};
+  KeptAnswer::AgedRun run = {};
 
   ControlRequest Encode() const;
   static absl::StatusOr<ChannelCall> Decode(std::string_view bytes);
   static auto Fields(auto& m) {
-    return field::List(field::Between(m.op, Op::kPublish, Op::kFetchKept), field::Fixed(m.session), m.sequence,
-                       m.messages, field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names,
+    return field::List(field::Between(m.op, Op::kPublish, Op::kKeep), field::Fixed(m.session), m.sequence, m.messages,
+                       field::Between(m.kind, ChannelKind::kPlain, ChannelKind::kSharded), m.names,
                        field::OnlyIf(m.op, Op::kSubscribers, m.news),
                        field::OnlyIf(m.op, Op::kPublishStamped, m.stamps),
-                       field::OnlyIf(m.op, Op::kDelivered, m.reports), field::OnlyIf(m.op, Op::kFetchKept, m.kept));
+                       field::OnlyIf(m.op, Op::kDelivered, m.reports), field::OnlyIf(m.op, Op::kFetchKept, m.kept),
+                       field::OnlyIf(m.op, Op::kKeep, m.run));
   }
   bool IsWellFormed() const {
     if (op == Op::kPublishStamped) return stamps.size() == messages.size();

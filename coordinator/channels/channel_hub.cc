@@ -15,6 +15,13 @@ namespace {
 constexpr Duration kQuietTimeOfEarlierReleases = std::chrono::seconds(1);
 constexpr Duration kResubscribeTime = std::chrono::seconds(1);
 constexpr Duration kMessageAgeErrorMax = std::chrono::seconds(3);
+// How long a node that shuts down waits for slow members to take its messages.
+constexpr Duration kLastMessagesTime = std::chrono::seconds(2);
+constexpr Duration kSentPollInterval = std::chrono::milliseconds(10);
+
+PublicationPtr DeliveryOf(Closure delivered) {
+  return std::make_shared<Publication>(Publication{[then = std::move(delivered)](Publication&) mutable { then(); }});
+}
 
 }  // namespace
 
@@ -26,10 +33,10 @@ ChannelHub::ChannelHub(MemberId self, ShardEnvironment environment, RingPtr ring
       started_at_(env_.clock.Now()),
       relay_(self_, env_,
              [this](const KeptRun& kept, Closure delivered) {
-               auto done = [then = std::move(delivered)](const std::vector<int64_t>&) mutable { then(); };
-               Broadcast(kept, std::make_shared<Publication>(Publication{{}, std::move(done), /*of_client=*/false}));
+               Broadcast(kept, {.delivery = DeliveryOf(std::move(delivered))});
              }),
       directory_(self_, env_, subscription_bytes_max) {
+  directory_.OnChange([this] { UpdateRoom(); });
   UpdateRing(std::move(ring));
 }
 
@@ -54,7 +61,7 @@ void ChannelHub::UpdateRing(RingPtr ring) {
 Duration ChannelHub::QuietTimeOfPeers() const { return stamps_messages_ ? kQuietTime : kQuietTimeOfEarlierReleases; }
 
 void ChannelHub::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn reply) {
-  const absl::StatusOr<ChannelCall> call = ChannelCall::Decode(body);
+  absl::StatusOr<ChannelCall> call = ChannelCall::Decode(body);
   if (!call.ok()) return reply(call.status());
   const auto peer = peers_.find(from);
   if (peer == peers_.end()) return reply(absl::UnavailableError("this node has an older cluster state: try again"));
@@ -62,6 +69,10 @@ void ChannelHub::Serve(MemberId from, std::string body, MonotonicTime, ReplyFn r
     return reply(Receive(peer->second, *call).Encode());
   }
   if (call->op == ChannelCall::Op::kFetchKept) return reply(relay_.Answer(call->kept).Encode());
+  if (call->op == ChannelCall::Op::kKeep) {
+    relay_.OnKeep(std::move(call->run));
+    return reply(ChannelAnswer().Encode());
+  }
   if (call->op == ChannelCall::Op::kDelivered) {
     relay_.OnDelivered(call->reports);
     return reply(ChannelAnswer().Encode());
@@ -99,71 +110,112 @@ ChannelAnswer ChannelHub::Receive(Peer& peer, const ChannelCall& call) {
     // A member of release 0.5 forwards whatever its clients publish, even on reserved channels. Key events are the only
     // messages on such channels that a node itself sends to its peers.
     const bool is_forged = message->database < 0 && IsReservedChannel(message->channel);
-    const bool is_news = call.stamps.empty() || IsNews(call.stamps[i]);
-    answer.counts.push_back(is_news && !is_forged ? Deliver(message) : 0);
+    answer.counts.push_back(is_forged ? 0 : Deliver(message, call.stamps.empty() ? MessageStamp() : call.stamps[i]));
   }
   return answer;
 }
 
-// A message never seems older than it is, but it may seem younger: its age leaves out the time until a replica applied
-// it, and its time on the wire. So a replica may repeat one that was skipped just before the first subscriber came. It
-// is dropped if later ones have come meanwhile.
-bool ChannelHub::IsNews(const MessageStamp& stamp) {
+// A message never seems older than it is, but it may seem younger: its age leaves out its time on the wire, and a
+// replica may have got it late. So a replica may repeat one that was skipped just before a subscription began. If later
+// ones have come meanwhile, it is taken to be that old.
+uint32_t ChannelHub::Deliver(const ChannelMessagePtr& message, const MessageStamp& stamp) {
   const MonotonicTime now = env_.clock.Now();
-  const MonotonicTime born = now - std::chrono::milliseconds(stamp.age_ms);
-  if (stamp.stream == 0) return born >= listens_since_;
-  if (seen_.Has(stamp.stream, stamp.number)) return false;
-  const bool is_overtaken = seen_.Last(stamp.stream) > stamp.number;
-  seen_.Add(stamp.stream, stamp.number, stamp.number, now);
-  return born >= listens_since_ + (is_overtaken ? kMessageAgeErrorMax : Duration{0});
-}
-
-uint32_t ChannelHub::Deliver(const ChannelMessagePtr& message) {
-  const SubscriberTable::Delivered delivered = table_.Deliver(message);
+  MonotonicTime born = now - std::chrono::milliseconds(stamp.age_ms);
+  if (stamp.stream != 0) {
+    if (seen_.Has(stamp.stream, stamp.number)) return 0;
+    if (seen_.Last(stamp.stream) > stamp.number) born -= kMessageAgeErrorMax;
+    seen_.Add(stamp.stream, stamp.number, stamp.number, now);
+  }
+  const SubscriberTable::Delivered delivered = table_.Deliver(message, born);
   figures_.delivered += delivered.receivers;
   if (!delivered.complete) ++figures_.dropped;
   return delivered.receivers;
 }
 
-void ChannelHub::Publish(std::vector<ChannelMessage> messages, Publication::Done done) {
+void ChannelHub::Publish(std::vector<ChannelMessage> messages, Done<std::vector<int64_t>> done) {
   figures_.published += messages.size();
-  Broadcast({MessageRun::Unnumbered(std::move(messages)), env_.clock.Now()},
-            std::make_shared<Publication>(Publication{{}, std::move(done)}));
+  KeptRun plain{MessageRun::Unnumbered(std::move(messages)), env_.clock.Now()};
+  MessageWaiters waiters;
+  const bool may_hand_over = stamps_messages_ && !peers_.empty() && !plain.run.messages.empty();
+  if (may_hand_over) waiters.delivery = DeliveryOf(relay_.Adopt(&plain.run));
+  auto reply = [this, plain, may_hand_over, done = std::move(done)](Publication& client) mutable {
+    if (!may_hand_over || !client.has_missed_member) return done(std::move(client.receivers));
+    const auto answers = [this](MemberId member) {
+      const auto peer = peers_.find(member);
+      return peer != peers_.end() && peer->second.link != nullptr && peer->second.link->answers();
+    };
+    relay_.HandOver(plain, answers, [receivers = std::move(client.receivers), done = std::move(done)]() mutable {
+      done(std::move(receivers));
+    });
+  };
+  waiters.client = std::make_shared<Publication>(Publication{std::move(reply)});
+  Broadcast(plain, waiters);
 }
 
 void ChannelHub::PublishCommitted(MessageRun run) {
   figures_.published += run.messages.size();
   if (run.stream != 0) return relay_.Publish(std::move(run));
-  Broadcast({std::move(run), env_.clock.Now()}, nullptr);
+  Broadcast({std::move(run), env_.clock.Now()}, {});
 }
 
-void ChannelHub::Broadcast(const KeptRun& kept, const PublicationPtr& publication) {
+void ChannelHub::Broadcast(const KeptRun& kept, const MessageWaiters& waiters) {
   const MessageRun& run = kept.run;
-  const auto age_ms = static_cast<uint32_t>((env_.clock.Now() - kept.born) / std::chrono::milliseconds(1));
+  const uint32_t age_ms = AgeMs(kept.born, env_.clock.Now());
   for (size_t i = 0; i < run.messages.size(); ++i) {
-    const uint32_t receivers = IsNews({run.stream, run.first + i, age_ms}) ? Deliver(run.messages[i]) : 0;
-    if (publication != nullptr) publication->receivers.push_back(receivers);
+    const uint32_t receivers = Deliver(run.messages[i], {run.stream, run.first + i, age_ms});
+    if (waiters.client != nullptr) waiters.client->receivers.push_back(receivers);
   }
   for (auto& [member, peer] : peers_) {
     if (peer.link == nullptr) {
-      const ChannelLinkParts parts{env_, directory_, figures_.dropped, full_links_, stamps_messages_};
+      const ChannelLinkParts parts{env_, directory_, figures_.dropped, [this] { UpdateRoom(); }, stamps_messages_};
       peer.link = std::make_shared<ChannelLink>(parts, member);
     }
-    peer.link->Send(run, kept.born, publication);
+    peer.link->Send(run, kept.born, waiters);
   }
-  if (publication != nullptr) publication->Release();
+  if (waiters.delivery != nullptr) waiters.delivery->Release();
+  if (waiters.client != nullptr) waiters.client->Release();
+}
+
+void ChannelHub::UpdateRoom() {
+  std::vector<SubscriberCounts> lacking;
+  for (const auto& [member, peer] : peers_) {
+    if (peer.link != nullptr && peer.link->is_full()) lacking.push_back(directory_.CountsAt(member));
+  }
+  figures_.full_queues = lacking.size();
+  lacking_room_.store(
+      lacking.empty() ? nullptr : std::make_shared<const std::vector<SubscriberCounts>>(std::move(lacking)),
+      std::memory_order_release);
+}
+
+bool ChannelHub::HasRoomFor(std::span<const ChannelMessage> messages) const {
+  const auto lacking = lacking_room_.load(std::memory_order_acquire);
+  if (lacking == nullptr) return true;
+  return std::ranges::none_of(*lacking, [messages](const SubscriberCounts& counts) {
+    return std::ranges::any_of(messages,
+                               [&counts](const ChannelMessage& one) { return CountReceivers(counts, one) > 0; });
+  });
+}
+
+void ChannelHub::AwaitSent(Closure then) { AwaitSentUntil(env_.clock.Now() + kLastMessagesTime, std::move(then)); }
+
+void ChannelHub::AwaitSentUntil(MonotonicTime limit, Closure then) {
+  const auto is_sending = [](const auto& peer) {
+    return peer.second.link != nullptr && peer.second.link->is_sending();
+  };
+  const MonotonicTime now = env_.clock.Now();
+  if (now >= limit || std::ranges::none_of(peers_, is_sending)) return then();
+  env_.executor.RunAt(now + kSentPollInterval,
+                      [this, limit, then = std::move(then)]() mutable { AwaitSentUntil(limit, std::move(then)); });
 }
 
 absl::StatusOr<SubscriptionSteps> ChannelHub::Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
                                                         std::vector<std::string> names) {
   const bool is_first = table_.empty();
-  absl::StatusOr<SubscriptionSteps> steps = table_.Add(subscriber, kind, std::move(names), directory_.bytes_left());
+  absl::StatusOr<SubscriptionSteps> steps =
+      table_.Add(subscriber, kind, std::move(names), directory_.bytes_left(), env_.clock.Now());
   if (!steps.ok()) return steps;
   NoteChanged(kind, *steps);
-  if (is_first) {
-    listens_since_ = env_.clock.Now();
-    WakePeers();
-  }
+  if (is_first) WakePeers();
   return steps;
 }
 

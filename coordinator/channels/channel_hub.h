@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,6 +35,8 @@ struct ChannelFigures : FigureSet {
   Counter delivered{this, "henge_pubsub_delivered_total", "Messages handed to the subscribers of this node."};
   Counter dropped{this, "henge_pubsub_dropped_total",
                   "Messages that may have missed subscribers: a member didn't take them, or patterns were too costly."};
+  Gauge full_queues{this, "henge_pubsub_full_queues",
+                    "Members for whose subscribers so many messages are queued here that their publishers wait."};
   Gauge subscribers{this, "henge_pubsub_subscribers", "Connections with a subscription."};
   Gauge channels{this, "henge_pubsub_channels", "Channels with a subscriber on this node, without sharded ones."};
   Gauge patterns{this, "henge_pubsub_patterns", "Patterns with a subscriber on this node."};
@@ -83,8 +86,8 @@ class ChannelHub : public ControlService {
   SubscriberDirectory& directory() { return directory_; }
   PortQuestions& questions() { return questions_; }
   MessageRelay& relay() { return relay_; }
-  // Returns false while publishers must wait for a member. Any thread may call it.
-  bool has_room() const { return full_links_.load(std::memory_order_relaxed) == 0; }
+  // Returns false if one of `messages` has a subscriber at a member whose queue is full. Any thread may call it.
+  bool HasRoomFor(std::span<const ChannelMessage> messages) const;
 
   // Adds subscriptions to `names`. They get messages at once, but only AwaitKnown() tells from when they miss none.
   absl::StatusOr<SubscriptionSteps> Subscribe(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
@@ -95,13 +98,16 @@ class ChannelHub : public ControlService {
   // Ends the subscriptions to `names`, or all subscriptions of `kind` if `names` is empty.
   SubscriptionSteps Unsubscribe(uint64_t subscriber, ChannelKind kind, std::vector<std::string> names);
   void Forget(uint64_t subscriber);
-  // Publishes a client's messages. `done` runs once all but the slow members have them, and there is room for more.
-  void Publish(std::vector<ChannelMessage> messages, Publication::Done done);
+  // Publishes a client's messages. `done` gets their numbers of receivers once all members have them, or another member
+  // keeps them for the slow ones, and there is room for more.
+  void Publish(std::vector<ChannelMessage> messages, Done<std::vector<int64_t>> done);
   // Publishes the messages of a sequencer of this node.
   void PublishCommitted(MessageRun run);
+  // Runs `then` once the queued messages have reached all members that have not failed, but soon in any case.
+  void AwaitSent(Closure then);
 
   // Delivers `message` only to the subscribers of this node.
-  void PublishHere(ChannelMessage message) { Deliver(std::make_shared<const ChannelMessage>(std::move(message))); }
+  void PublishHere(ChannelMessage message) { Deliver(std::make_shared<const ChannelMessage>(std::move(message)), {}); }
 
   // Returns the other members that are not known to be dead.
   std::set<MemberId> LivingPeers() const;
@@ -147,13 +153,14 @@ class ChannelHub : public ControlService {
   };
 
   // Delivers the run to the subscribers of this node, and queues it for all other members.
-  void Broadcast(const KeptRun& kept, const PublicationPtr& publication);
+  void Broadcast(const KeptRun& kept, const MessageWaiters& waiters);
+  void AwaitSentUntil(MonotonicTime limit, Closure then);
+  void UpdateRoom();
   ChannelAnswer Receive(Peer& peer, const ChannelCall& call);
-  // Returns true, and remembers the message, unless it has come before or is older than this node's subscribers.
-  bool IsNews(const MessageStamp& stamp);
   // Returns the longest time for which any member skips this node after the answer "quiet".
   Duration QuietTimeOfPeers() const;
-  uint32_t Deliver(const ChannelMessagePtr& message);
+  // Hands the message to the subscriptions that are older than it, unless it has come before. Returns their number.
+  uint32_t Deliver(const ChannelMessagePtr& message, const MessageStamp& stamp);
   void WakePeers();
   void OnAwake();
   ChannelAnswer Answer(const ChannelCall& question) const;
@@ -168,9 +175,9 @@ class ChannelHub : public ControlService {
   const MonotonicTime started_at_;
   std::map<MemberId, Peer> peers_;  // The other members. Empty while the cluster version is too old for pub/sub.
   bool stamps_messages_ = false;    // True from kLevelOfKeptMessages on.
-  std::atomic<int> full_links_ = 0;
+  // The subscriptions at the members whose queues are full. Null if there are no such members.
+  std::atomic<std::shared_ptr<const std::vector<SubscriberCounts>>> lacking_room_;
   SubscriberTable table_;
-  MonotonicTime listens_since_;  // When the table has last ceased to be empty.
   // Until this time the node doesn't answer "quiet". A client often subscribes again just after it has unsubscribed.
   MonotonicTime expects_subscriber_until_;
   MessageNumbers seen_;

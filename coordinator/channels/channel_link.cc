@@ -21,41 +21,40 @@ constexpr Duration kRetryPauseOfFailedMember = milliseconds(200);
 
 }  // namespace
 
-bool ChannelLink::Awaits(const Publication& publication) const {
-  return publication.of_client ? health_ == Health::kAnswers : health_ != Health::kGone;
+void ChannelLink::Skip(Publication& client, size_t index, const ChannelMessage& message) const {
+  client.has_missed_member = client.has_missed_member || health_ != Health::kGone;
+  if (health_ == Health::kLate) client.receivers[index] += CountReceivers(directory.CountsAt(member_), message);
 }
 
 // The directory may be out of date, so a message for which it knows no subscriber is sent as well. But no publisher
 // waits for room for such a message: a slow member must not hold up the channels that nobody hears there.
-void ChannelLink::Send(const MessageRun& run, MonotonicTime born, const PublicationPtr& publication) {
+void ChannelLink::Send(const MessageRun& run, MonotonicTime born, const MessageWaiters& waiters) {
   HENGE_CHECK(!is_closed_);
   if (env.clock.Now() < quiet_until_) return;
-  const bool is_awaited = publication != nullptr && Awaits(*publication);
-  const bool of_client = publication != nullptr && publication->of_client;
+  const MessageWaiters awaiting{answers() ? waiters.client : nullptr,
+                                health_ != Health::kGone ? waiters.delivery : nullptr};
   bool has_heard = false;
   for (size_t i = 0; i < run.messages.size(); ++i) {
     const ChannelMessage& message = *run.messages[i];
-    const bool is_heard = bytes_ >= kChannelBatchBytes && directory.MayHear(member_, message);
+    const bool is_heard = bytes_ >= kChannelBatchBytes && CountReceivers(directory.CountsAt(member_), message) > 0;
     const size_t bytes_of_kind = is_heard ? heard_bytes_ : bytes_ - heard_bytes_;
-    const bool may_exceed = is_heard ? health_ < Health::kFailed : is_awaited && of_client;
+    const bool may_exceed = is_heard ? health_ < Health::kFailed : awaiting.client != nullptr;
     if (bytes_of_kind >= kChannelQueueBytesMax && !may_exceed) {
       if (is_heard || health_ >= Health::kFailed) ++dropped;
       continue;
     }
-    if (is_awaited) ++publication->holds;
-    if (of_client && !is_awaited && health_ == Health::kLate) {
-      publication->receivers[i] += directory.ReceiversAt(member_, message);
-    }
-    queue_.push_back({run.messages[i], run.stream, run.stream == 0 ? 0 : run.first + i, born,
-                      is_awaited ? publication : nullptr, i, is_heard});
+    if (awaiting.client != nullptr) ++awaiting.client->holds;
+    if (awaiting.delivery != nullptr) ++awaiting.delivery->holds;
+    if (waiters.client != awaiting.client) Skip(*waiters.client, i, message);
+    queue_.push_back({run.messages[i], run.stream, run.stream == 0 ? 0 : run.first + i, born, awaiting, i, is_heard});
     bytes_ += QueuedBytes(message);
     if (is_heard) heard_bytes_ += QueuedBytes(message);
     has_heard = has_heard || is_heard;
   }
   UpdateRoom();
-  if (of_client && has_heard && is_full_) {
-    ++publication->holds;
-    awaiting_room_.push_back(publication);
+  if (waiters.client != nullptr && has_heard && is_full_) {
+    ++waiters.client->holds;
+    awaiting_room_.push_back(waiters.client);
   }
   SendBatch();
 }
@@ -91,17 +90,17 @@ void ChannelLink::Transmit() {
   size_t bytes = 0;
   for (size_t i = 0; i < in_flight_; ++i) {
     const Queued& queued = queue_[i];
-    const auto age_ms = static_cast<uint32_t>(std::min(now - queued.born, kMessageLife) / milliseconds(1));
     call.messages.push_back(queued.message);
-    call.stamps.push_back({queued.stream, queued.number, age_ms});
+    call.stamps.push_back({queued.stream, queued.number, AgeMs(queued.born, now)});
     // A numbered message proves that all members know stamps, even if this node's cluster state is behind.
     if (stamps_messages || queued.stream != 0) call.op = ChannelCall::Op::kPublishStamped;
     bytes += QueuedBytes(*queued.message);
   }
   const Duration timeout = (kChannelBatchTime + std::chrono::seconds(bytes >> 20)) *
                            (int64_t{1} << std::min(timeouts_, kBatchTimeDoublingsMax));
-  const TimerId late =
-      env.executor.RunAt(now + wait_.For(bytes), [self = shared_from_this()] { self->Degrade(Health::kLate); });
+  // Without stamps no other member can keep a client's messages, so the client waits longer.
+  const Duration wait = stamps_messages ? wait_.For(bytes) : kChannelTimeout;
+  const TimerId late = env.executor.RunAt(now + wait, [self = shared_from_this()] { self->Degrade(Health::kLate); });
   env.transport.Call(member_, call.Encode(), now + timeout,
                      [self = shared_from_this(), late, now](const absl::StatusOr<PeerReply>& reply) {
                        self->env.executor.Cancel(late);
@@ -112,8 +111,9 @@ void ChannelLink::Transmit() {
 void ChannelLink::OnAnswer(const absl::StatusOr<ChannelAnswer>& answer, MonotonicTime sent_at) {
   if (is_closed_) return;
   if (!answer.ok()) return OnFailure(answer.status());
-  wait_.NoteAnswer(env.clock.Now() - sent_at);
-  timeouts_ = 0;
+  const Duration round_trip = env.clock.Now() - sent_at;
+  wait_.NoteAnswer(round_trip);
+  if (round_trip < kChannelBatchTime / 2) timeouts_ = 0;
   health_ = Health::kAnswers;
   if (answer->quiet && !woken_) quiet_until_ = sent_at + kQuietTime;
   Pop(std::exchange(in_flight_, 0), answer->counts);
@@ -123,7 +123,7 @@ void ChannelLink::OnAnswer(const absl::StatusOr<ChannelAnswer>& answer, Monotoni
 void ChannelLink::OnFailure(const absl::Status& why) {
   const MonotonicTime now = env.clock.Now();
   const bool has_timed_out = absl::IsDeadlineExceeded(why);
-  timeouts_ = has_timed_out ? timeouts_ + 1 : 0;
+  timeouts_ = std::min(timeouts_ + (has_timed_out ? 1 : 0), kBatchTimeDoublingsMax + 1);
   // Without stamps, a member that has restarted would hand old messages to its new subscribers. So a broken connection
   // then costs the batch.
   const bool gives_up = !stamps_messages && !has_timed_out;
@@ -137,8 +137,12 @@ void ChannelLink::OnFailure(const absl::Status& why) {
     return SendBatch();
   }
   const Duration silence = now - unanswered_since_;
-  Degrade(has_timed_out || silence >= kReconnectTime ? Health::kFailed : Health::kLate);
-  if (silence >= kMemberGoneTime) Degrade(Health::kGone);
+  const bool is_slow = has_timed_out && timeouts_ <= kBatchTimeDoublingsMax && directory.HearsFrom(member_);
+  if (is_slow || (!has_timed_out && silence < kReconnectTime)) {
+    Degrade(Health::kLate);
+  } else {
+    Degrade(silence < kMemberGoneTime ? Health::kFailed : Health::kGone);
+  }
   const Duration pause = health_ >= Health::kFailed ? kRetryPauseOfFailedMember : kRetryPause;
   env.executor.RunAt(now + pause, [self = shared_from_this()] { self->Transmit(); });
 }
@@ -149,9 +153,11 @@ void ChannelLink::Pop(size_t count, const std::vector<uint32_t>& receivers) {
     queue_.pop_front();
     bytes_ -= QueuedBytes(*sent.message);
     if (sent.is_heard) heard_bytes_ -= QueuedBytes(*sent.message);
-    if (sent.publication == nullptr) continue;
-    if (i < receivers.size()) sent.publication->receivers[sent.index] += receivers[i];
-    sent.publication->Release();
+    const auto& [client, delivery] = sent.waiters;
+    if (delivery != nullptr) delivery->Release();
+    if (client == nullptr) continue;
+    if (i < receivers.size()) client->receivers[sent.index] += receivers[i];
+    client->Release();
   }
   UpdateRoom();
 }
@@ -160,10 +166,11 @@ void ChannelLink::Degrade(Health health) {
   if (health <= health_) return;
   health_ = health;
   for (Queued& queued : queue_) {
-    if (queued.publication == nullptr || Awaits(*queued.publication)) continue;
-    const PublicationPtr publication = std::exchange(queued.publication, nullptr);
-    if (publication->of_client) publication->receivers[queued.index] += directory.ReceiversAt(member_, *queued.message);
-    publication->Release();
+    auto& [client, delivery] = queued.waiters;
+    if (delivery != nullptr && health == Health::kGone) std::exchange(delivery, nullptr)->Release();
+    if (client == nullptr) continue;
+    Skip(*client, queued.index, *queued.message);
+    std::exchange(client, nullptr)->Release();
   }
   UpdateRoom();
 }
@@ -172,7 +179,7 @@ void ChannelLink::Degrade(Health health) {
 // turn as well.
 void ChannelLink::UpdateRoom() {
   const bool is_full = heard_bytes_ >= kChannelQueueBytesMax && health_ < Health::kFailed;
-  if (std::exchange(is_full_, is_full) != is_full) full_links += is_full ? 1 : -1;
+  if (std::exchange(is_full_, is_full) != is_full) on_room_change();
   if (heard_bytes_ >= kChannelQueueBytesMax / 2 && health_ < Health::kFailed) return;
   for (const PublicationPtr& publication : std::exchange(awaiting_room_, {})) publication->Release();
 }

@@ -7,11 +7,11 @@
 // The ChannelHub and the call in flight share its ownership; control loop only.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -30,7 +30,8 @@ namespace henge {
 inline constexpr Duration kQuietTime = kMemberWaitMin;
 // Publishers wait while this many bytes are queued for the subscribers of one member.
 inline constexpr size_t kChannelQueueBytesMax = size_t{16} << 20;
-// A member seems to have failed if it doesn't answer a batch within this time, and one more second for each MiB.
+// A member seems to have failed if it doesn't answer a batch within this time, and one more second for each MiB. As
+// long as its own heartbeats arrive, the link may only be slow, and the batch is given more time.
 inline constexpr Duration kChannelBatchTime = std::chrono::seconds(5);
 // A member is gone if it has answered no batch for this long.
 inline constexpr Duration kMemberGoneTime = std::chrono::seconds(10);
@@ -38,28 +39,33 @@ inline constexpr Duration kMemberGoneTime = std::chrono::seconds(10);
 // Follows some messages to all members, and sums their receivers. `holds` is a reference count: one for the publisher,
 // and one for each thing that it waits for. `done` runs when Release() brings it to 0.
 struct Publication {
-  using Done = absl::AnyInvocable<void(std::vector<int64_t> receivers)>;
+  using Done = absl::AnyInvocable<void(Publication&)>;
 
-  std::vector<int64_t> receivers;
   Done done;
-  // True if a client waits, which must not take long. Otherwise `done` waits for every member that is not gone.
-  bool of_client = true;
+  std::vector<int64_t> receivers = {};
+  bool has_missed_member = false;  // True if a client has not waited for a member that the messages are queued for.
   size_t holds = 1;
 
   void Release() {
     HENGE_CHECK(holds > 0);
-    if (--holds == 0) done(std::move(receivers));
+    if (--holds == 0) done(*this);
   }
 };
 using PublicationPtr = std::shared_ptr<Publication>;
+
+// What waits for some messages. Either may be null.
+struct MessageWaiters {
+  PublicationPtr client = nullptr;    // Waits for the members that answer in time, and for room.
+  PublicationPtr delivery = nullptr;  // Waits for all members that are not gone.
+};
 
 // The parts that all links of a hub share. They outlive the loop.
 struct ChannelLinkParts {
   ShardEnvironment env;
   const SubscriberDirectory& directory;
   Counter& dropped;
-  std::atomic<int>& full_links;  // Counts the links whose publishers must wait for room.
-  const bool& stamps_messages;   // True from kLevelOfKeptMessages on.
+  std::function<void()> on_room_change;  // Runs when a link's is_full() has changed.
+  const bool& stamps_messages;           // True from kLevelOfKeptMessages on.
 };
 
 class ChannelLink : ChannelLinkParts, public std::enable_shared_from_this<ChannelLink> {
@@ -68,12 +74,18 @@ class ChannelLink : ChannelLinkParts, public std::enable_shared_from_this<Channe
       : ChannelLinkParts(parts), member_(member), session_(env.random.Next64()) {}
 
   // Queues the messages of `run`, which were published at `born`, unless the member has recently reported that it has
-  // no subscribers. `publication` is null if nothing waits for them.
-  void Send(const MessageRun& run, MonotonicTime born, const PublicationPtr& publication);
+  // no subscribers.
+  void Send(const MessageRun& run, MonotonicTime born, const MessageWaiters& waiters);
   // Resumes sending, because the member has a subscriber again.
   void Wake();
   // Drops the queue, because the member has left the cluster.
   void Close();
+
+  bool answers() const { return health_ == Health::kAnswers; }
+  // Returns true while the publishers of messages that have a subscriber at the member must wait.
+  bool is_full() const { return is_full_; }
+  // Returns true while messages are queued, unless the member seems to have failed.
+  bool is_sending() const { return !queue_.empty() && health_ < Health::kFailed; }
 
  private:
   enum class Health : uint8_t {
@@ -87,12 +99,13 @@ class ChannelLink : ChannelLinkParts, public std::enable_shared_from_this<Channe
     uint64_t stream;
     uint64_t number;
     MonotonicTime born;
-    PublicationPtr publication;
-    size_t index;   // The message's position in `publication->receivers`.
+    MessageWaiters waiters;
+    size_t index;   // The message's position in `waiters.client->receivers`.
     bool is_heard;  // True if the message counts in `heard_bytes_`.
   };
 
-  bool Awaits(const Publication& publication) const;
+  // Lets `client` go on without the member's answer about its message at `index`.
+  void Skip(Publication& client, size_t index, const ChannelMessage& message) const;
   void SendBatch();
   // Sends the current batch, for the first time or as a retry.
   void Transmit();
@@ -113,10 +126,10 @@ class ChannelLink : ChannelLinkParts, public std::enable_shared_from_this<Channe
   size_t heard_bytes_ = 0;
   size_t in_flight_ = 0;              // The number of messages in the current batch. They are at the front of `queue_`.
   MonotonicTime unanswered_since_{};  // When the first batch since the member's last answer was sent.
-  int timeouts_ = 0;                  // The number of consecutive calls that have timed out.
+  int timeouts_ = 0;                  // The number of calls that have timed out since the last quick answer.
   Health health_ = Health::kAnswers;
   MemberWait wait_;
-  bool is_full_ = false;  // True while this link counts in `full_links`.
+  bool is_full_ = false;
   std::vector<PublicationPtr> awaiting_room_;
   MonotonicTime quiet_until_{};
   // True if Wake() was called after the current batch was first sent. If the batch's answer reports no subscribers,

@@ -1,7 +1,6 @@
 #include "coordinator/channels/kept_messages.h"
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
 
 #include "core/base/check.h"
@@ -69,8 +68,7 @@ KeptAnswer KeptMessages::Answer(const KeptQuestion& question, MonotonicTime now)
       for (; end <= kept.run.last() && bytes < kSharedFrameBytesMax; ++end) {
         bytes += QueuedBytes(*kept.run.messages[end - first]);
       }
-      const auto age_ms = static_cast<uint32_t>(std::min(now - kept.born, kMessageLife) / std::chrono::milliseconds(1));
-      if (end > from) answer.runs.push_back({kept.run.Slice(from, end - from), age_ms});
+      if (end > from) answer.runs.push_back({kept.run.Slice(from, end - from), AgeMs(kept.born, now)});
       answer.has_more = end <= kept.run.last();
       if (answer.has_more) return answer;
     }

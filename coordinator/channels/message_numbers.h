@@ -3,6 +3,7 @@
 // Does no I/O. Its owner uses it on one loop.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -14,6 +15,11 @@ namespace henge {
 
 // No member keeps or sends a message that is older than this.
 inline constexpr Duration kMessageLife = std::chrono::minutes(2);
+
+// Returns the age of a message as it is sent.
+inline uint32_t AgeMs(MonotonicTime born, MonotonicTime now) {
+  return static_cast<uint32_t>(std::min(now - born, kMessageLife) / std::chrono::milliseconds(1));
+}
 
 class MessageNumbers {
  public:

@@ -13,7 +13,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// A replica may apply a batch long after its commit, for example after a restart. Only the sequencer's wall clock then
+// A replica may get a batch long after its commit, for example after a restart. Only the sequencer's wall clock then
 // tells the age of the messages. So much of that age is put down to clocks that disagree.
 constexpr Duration kClockSlack = std::chrono::seconds(2);
 // After this many delivered bytes the replicas are told before the next tick, so that they keep little.
@@ -41,11 +41,49 @@ void MessageRelay::PublishInTurn(KeptRun own) {
   if (partition.search == nullptr) BeginSearch(id, {term, 0}, /*opens_term=*/true);
 }
 
-void MessageRelay::Keep(MessageRun run) {
+void MessageRelay::Keep(MessageRun run, Duration held_for) {
   const int64_t wall_ms = std::max<int64_t>(env_.clock.WallNow().time_since_epoch().count(), 0);
   if (wall_ms - run.wall_ms >= kMessageLife / milliseconds(1)) return;
   const Duration age = milliseconds(std::max<int64_t>(wall_ms - run.wall_ms, 0));
-  kept_.Keep({std::move(run), env_.clock.Now() - std::max(age - kClockSlack, Duration{0})});
+  kept_.Keep({std::move(run), env_.clock.Now() - std::max(age - kClockSlack, held_for)});
+  TickLater();
+}
+
+Closure MessageRelay::Adopt(MessageRun* run) {
+  HENGE_CHECK(!run->messages.empty());
+  if (plain_stream_ == 0) plain_stream_ = env_.random.Next64() | 1U;
+  run->stream = plain_stream_;
+  run->first = plain_messages_ + 1;
+  run->partition = PartitionId(static_cast<uint16_t>((plain_stream_ >> 1) % kPartitionCount));
+  run->position = {Term(), run->first};
+  plain_messages_ = run->last();
+  return NoteOutgoing(*run);
+}
+
+void MessageRelay::HandOver(const KeptRun& kept, const std::function<bool(MemberId)>& answers, Closure done) {
+  struct Round {
+    Closure done;
+    size_t asking = 1;
+
+    void End(bool is_kept) {
+      --asking;
+      if (done != nullptr && (is_kept || asking == 0)) std::exchange(done, nullptr)();
+    }
+  };
+  const auto round = std::make_shared<Round>(Round{std::move(done)});
+  const MonotonicTime now = env_.clock.Now();
+  const ChannelCall call{.op = ChannelCall::Op::kKeep, .run = {kept.run, AgeMs(kept.born, now)}};
+  for (const MemberId replica : HoldersOf(*ring_, kept.run.partition)) {
+    if (replica == self_ || !answers(replica)) continue;
+    ++round->asking;
+    env_.transport.Call(replica, call.Encode(), now + kChannelTimeout,
+                        [round](const absl::StatusOr<PeerReply>& reply) { round->End(reply.ok()); });
+  }
+  round->End(/*is_kept=*/false);
+}
+
+void MessageRelay::OnKeep(KeptAnswer::AgedRun aged) {
+  kept_.Keep({std::move(aged.run), env_.clock.Now() - milliseconds(aged.age_ms)});
   TickLater();
 }
 
@@ -56,17 +94,21 @@ void MessageRelay::Send(const KeptRun& kept) {
   while (from <= run.last() && sent_.Has(run.stream, from)) ++from;
   if (from > run.last()) return;
   sent_.Add(run.stream, from, run.last(), env_.clock.Now());
+  const KeptRun rest{run.Slice(from, run.last() - from + 1), kept.born};
+  broadcast_(rest, NoteOutgoing(rest.run));
+}
+
+Closure MessageRelay::NoteOutgoing(const MessageRun& run) {
   const std::pair name(run.partition, run.stream);
   Outgoing& outgoing = outgoing_[name];
   outgoing.sent = std::max(outgoing.sent, run.last());
-  outgoing.undelivered.insert(from);
+  outgoing.undelivered.insert(run.first);
   TickLater();
-  const KeptRun rest{run.Slice(from, run.last() - from + 1), kept.born};
-  broadcast_(rest, [this, name, from, bytes = rest.run.Bytes()] {
-    outgoing_[name].undelivered.erase(from);
+  return [this, name, first = run.first, bytes = run.Bytes()] {
+    outgoing_[name].undelivered.erase(first);
     unreported_bytes_ += bytes;
     if (unreported_bytes_ >= kUnreportedBytesMax) ReportDeliveries();
-  });
+  };
 }
 
 // A lost report does no harm. The replicas then send the messages again, and the receivers recognise them.
@@ -149,7 +191,7 @@ void MessageRelay::OnAnswer(const SearchPtr& search, MemberId replica, std::map<
     const MonotonicTime now = env_.clock.Now();
     for (const StreamMark& mark : answer->delivered) kept_.NoteDelivered(mark, now);
     for (auto& [run, age_ms] : answer->runs) {
-      const bool is_wanted = run.partition == search->partition && run.position < search->end;
+      const bool is_wanted = search->Wants(run);
       // A stream's later runs have later positions, so the next question skips them all.
       skipped[run.stream] = is_wanted ? run.last() : UINT64_MAX;
       if (is_wanted) search->found.push_back({std::move(run), now - milliseconds(age_ms)});
@@ -178,7 +220,7 @@ void MessageRelay::Review(const SearchPtr& search) {
 void MessageRelay::EndSearch(const SearchPtr& search, bool is_complete) {
   std::vector<KeptRun> runs = std::exchange(search->found, {});
   std::ranges::copy_if(kept_.Of(search->partition), std::back_inserter(runs),
-                       [&search](const KeptRun& kept) { return kept.run.position < search->end; });
+                       [&search](const KeptRun& kept) { return search->Wants(kept.run); });
   std::ranges::stable_sort(runs, {}, [](const KeptRun& kept) { return std::tie(kept.run.position, kept.run.first); });
   if (!is_complete) runs.clear();
   for (const KeptRun& kept : runs) Send(kept);

@@ -5,6 +5,9 @@
 // the first messages of a term, it sends what the replicas still keep of earlier terms. On a replica's node it keeps
 // the messages, and sends them itself once nobody else works on them.
 //
+// The messages of plain PUBLISH commands are in no batch. If a slow member lacks them at the time of the reply, the
+// replicas of some partition are asked to keep them, and then treat them in the same way.
+//
 // Owned by the ChannelHub; control loop only.
 #pragma once
 
@@ -38,10 +41,17 @@ class MessageRelay {
   void UpdateRing(RingPtr ring) { ring_ = std::move(ring); }
   // Sends a numbered run that this node has committed as the sequencer.
   void Publish(MessageRun run);
-  // Keeps a run that this node has applied as a replica.
-  void Keep(MessageRun run);
+  // Keeps a run whose batch this node has applied as a replica, after it had the batch for `held_for`.
+  void Keep(MessageRun run, Duration held_for);
 
-  // These two serve the calls of other members.
+  // Numbers the messages of a client's plain PUBLISH commands. Returns a closure to call once they are delivered.
+  Closure Adopt(MessageRun* run);
+  // Asks those replicas of an adopted run's partition to keep it for which `answers` returns true. Calls `done` once
+  // one of them does, or none can.
+  void HandOver(const KeptRun& kept, const std::function<bool(MemberId)>& answers, Closure done);
+
+  // These serve the calls of other members.
+  void OnKeep(KeptAnswer::AgedRun aged);
   void OnDelivered(const std::vector<DeliveryReport>& reports);
   KeptAnswer Answer(const KeptQuestion& question) const;
 
@@ -57,6 +67,12 @@ class MessageRelay {
     std::vector<MemberId> remembering = {};  // Those of `answered` whose answers have `remembers` set.
     size_t asking = 0;                       // The replicas that have neither answered nor failed.
     bool awaits_all = true;  // False once the search has waited long enough for replicas beyond a majority.
+
+    // A search is either for the runs of batches, or for those of plain PUBLISH commands.
+    bool Wants(const MessageRun& run) const {
+      const bool is_of_kind = (run.position.first == Term()) == (end.first == Term());
+      return run.partition == partition && is_of_kind && run.position < end;
+    }
   };
   using SearchPtr = std::shared_ptr<Search>;
   struct Partition {
@@ -72,6 +88,8 @@ class MessageRelay {
 
   void PublishInTurn(KeptRun own);
   void Send(const KeptRun& kept);
+  // Notes that this node sends `run`. Returns a closure to call once it is delivered.
+  Closure NoteOutgoing(const MessageRun& run);
   void ReportDeliveries();
 
   void BeginSearch(PartitionId partition, MessageRun::Position end, bool opens_term);
@@ -92,6 +110,8 @@ class MessageRelay {
   const Broadcast broadcast_;
   const MonotonicTime started_at_;
   RingPtr ring_;
+  uint64_t plain_stream_ = 0;  // The stream of this process's plain PUBLISH commands. 0 until the first one.
+  uint64_t plain_messages_ = 0;
   KeptMessages kept_;
   MessageNumbers sent_;
   std::map<PartitionId, Partition> partitions_;

@@ -1,6 +1,7 @@
 #include "coordinator/channels/subscriber_directory.h"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 
 #include "coordinator/channels/subscriber_table.h"
@@ -10,8 +11,23 @@ namespace henge {
 namespace {
 
 constexpr size_t kSubscriberNewsBytes = size_t{256} << 10;
+// A heartbeat that is on time comes within this many ticks.
+constexpr int kTicksOfHeartbeatMax = 2;
 
 }  // namespace
+
+uint32_t CountReceivers(const SubscriberCounts& counts, const ChannelMessage& message) {
+  if (message.sharded) return counts.Of(ChannelKind::kSharded, message.channel);
+  uint32_t receivers = counts.Of(ChannelKind::kPlain, message.channel);
+  int64_t steps = 0;
+  counts.ForEach(ChannelKind::kPattern, [&](const std::string& pattern, uint32_t subscribers) {
+    Glob glob(pattern);
+    if (glob.Matches(message.channel)) receivers += subscribers;
+    steps += glob.steps();
+    return steps <= kChannelMatchStepsMax;
+  });
+  return receivers;
+}
 
 void SubscriberDirectory::UpdateMembers(const ClusterState& state) {
   std::erase_if(feeds_, [&state](const auto& feed) { return state.FindMember(feed.first) == nullptr; });
@@ -29,22 +45,21 @@ void SubscriberDirectory::Greet() {
   }
 }
 
-uint32_t SubscriberDirectory::ReceiversAt(MemberId member, const ChannelMessage& message) const {
+SubscriberCounts SubscriberDirectory::AllChannels() {
+  SubscriberCounts counts;
+  counts.Set(std::array{ChannelCount{ChannelKind::kPattern, "*", 1}});
+  return counts;
+}
+
+const SubscriberCounts& SubscriberDirectory::CountsAt(MemberId member) const {
+  if (feeds_.empty()) return all_channels_;
   const auto heard = heard_.find(member);
-  if (heard == heard_.end()) return 0;
-  const Counts& counts = heard->second.counts;
-  const auto named = counts.find({message.sharded ? ChannelKind::kSharded : ChannelKind::kPlain, message.channel});
-  uint32_t receivers = named == counts.end() ? 0 : named->second;
-  if (message.sharded) return receivers;
-  int64_t steps = 0;
-  for (auto pattern = counts.lower_bound({ChannelKind::kPattern, ""});
-       pattern != counts.end() && pattern->first.first == ChannelKind::kPattern && steps <= kChannelMatchStepsMax;
-       ++pattern) {
-    Glob glob(pattern->first.second);
-    if (glob.Matches(message.channel)) receivers += pattern->second;
-    steps += glob.steps();
-  }
-  return receivers;
+  return heard == heard_.end() ? no_counts_ : heard->second.counts;
+}
+
+bool SubscriberDirectory::HearsFrom(MemberId member) const {
+  const auto heard = heard_.find(member);
+  return heard != heard_.end() && !heard->second.counts.empty() && heard->second.silent_ticks <= kTicksOfHeartbeatMax;
 }
 
 void SubscriberDirectory::SetOwn(std::vector<ChannelCount> counts) {
@@ -163,23 +178,21 @@ absl::Status SubscriberDirectory::Receive(MemberId from, const ChannelCall& call
 // `bytes_max_`, because members accept subscriptions concurrently and some may have a larger limit. Beyond 1.5 times
 // `bytes_max_`, this node leaves new names out of its counts. The subscribers of those names still get all messages.
 void SubscriberDirectory::Hear(const ChannelCount& count, Heard* heard) {
-  Counts::key_type name(count.kind, count.name);
-  if (count.subscribers == 0) {
-    heard_bytes_ -= heard->counts.erase(name) * BytesOfSubscription(count.name);
-  } else if (const auto known = heard->counts.find(name); known != heard->counts.end()) {
-    known->second = count.subscribers;
-  } else if (heard_bytes_ < bytes_max_ + bytes_max_ / 2) {
-    heard->counts.emplace(std::move(name), count.subscribers);
-    heard_bytes_ += BytesOfSubscription(count.name);
-  }
+  const bool is_known = heard->counts.Of(count.kind, count.name) > 0;
+  if (!is_known && (count.subscribers == 0 || heard_bytes_ >= bytes_max_ + bytes_max_ / 2)) return;
+  if (!is_known) heard_bytes_ += BytesOfSubscription(count.name);
+  if (count.subscribers == 0) heard_bytes_ -= BytesOfSubscription(count.name);
+  heard->counts.Set({&count, 1});
 }
 
 std::vector<ChannelCount> SubscriberDirectory::TakeNames(Heard& heard) {
   std::vector<ChannelCount> names;
-  names.reserve(heard.counts.size());
-  for (const auto& [name, subscribers] : heard.counts) {
-    names.push_back({name.first, name.second});
-    heard_bytes_ -= BytesOfSubscription(name.second);
+  for (const ChannelKind kind : {ChannelKind::kPlain, ChannelKind::kPattern, ChannelKind::kSharded}) {
+    heard.counts.ForEach(kind, [&](const std::string& name, uint32_t) {
+      names.push_back({kind, name});
+      heard_bytes_ -= BytesOfSubscription(name);
+      return true;
+    });
   }
   heard = Heard();
   return names;
@@ -189,14 +202,12 @@ void SubscriberDirectory::Recount(std::vector<ChannelCount> names) {
   if (names.empty()) return;
   for (ChannelCount& sum : names) {
     sum.subscribers = own_.Of(sum.kind, sum.name);
-    const Counts::key_type name(sum.kind, sum.name);
-    for (const auto& [member, heard] : heard_) {
-      if (const auto at = heard.counts.find(name); at != heard.counts.end()) sum.subscribers += at->second;
-    }
+    for (const auto& [member, heard] : heard_) sum.subscribers += heard.counts.Of(sum.kind, sum.name);
   }
   auto next = std::make_shared<SubscriberCounts>(*latest());
   next->Set(names);
   latest_.store(std::move(next), std::memory_order_release);
+  changed_();
 }
 
 void SubscriberDirectory::TickLater() {

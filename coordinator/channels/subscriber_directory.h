@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -32,6 +33,9 @@ inline constexpr Duration kDirectoryTick = std::chrono::seconds(1);
 // while this node is frozen.
 inline constexpr int kDirectorySilentTicksMax = 5;
 
+// Returns how many of the subscribers in `counts` would get `message`.
+uint32_t CountReceivers(const SubscriberCounts& counts, const ChannelMessage& message);
+
 class SubscriberDirectory {
  public:
   // `bytes_max` limits the memory of the channel names and patterns that the clients of all members subscribe to.
@@ -49,12 +53,13 @@ class SubscriberDirectory {
   // Returns the latest snapshot of the cluster's counts. Any thread may call it.
   SubscriberCountsPtr latest() const { return latest_.load(std::memory_order_acquire); }
 
-  // Returns how many subscribers of `member` would get `message`, as far as this node has heard.
-  uint32_t ReceiversAt(MemberId member, const ChannelMessage& message) const;
-  // Returns false if `member` has told of no subscriber for `message`. Below kLevelOfSharedClients it can't tell.
-  bool MayHear(MemberId member, const ChannelMessage& message) const {
-    return feeds_.empty() || ReceiversAt(member, message) > 0;
-  }
+  // Returns the subscriptions at `member`, as far as this node has heard. Below kLevelOfSharedClients it hears nothing,
+  // so it assumes one to all channels.
+  const SubscriberCounts& CountsAt(MemberId member) const;
+  // Returns whether `member` has subscribers, and its heartbeats arrive.
+  bool HearsFrom(MemberId member) const;
+  // Registers `changed`, which runs when the subscriptions of the cluster have changed.
+  void OnChange(std::function<void()> changed) { changed_ = std::move(changed); }
 
   void SetOwn(std::vector<ChannelCount> counts);
   // Runs `then` once all members have this node's current counts. It doesn't wait for a member whose answer is late, or
@@ -63,7 +68,6 @@ class SubscriberDirectory {
   absl::Status Receive(MemberId from, const ChannelCall& call);
 
  private:
-  using Counts = std::map<std::pair<ChannelKind, std::string>, uint32_t>;
   // The progress of sending this node's counts to one member.
   struct Feed {
     SubscriberCounts sent;  // The counts that the member has once it has received `call`.
@@ -81,10 +85,11 @@ class SubscriberDirectory {
   struct Heard {
     uint64_t session = 0;
     uint64_t sequence = 0;
-    Counts counts;
+    SubscriberCounts counts;
     int silent_ticks = 0;
   };
 
+  static SubscriberCounts AllChannels();
   void Send(MemberId member, Feed& feed);
   void OnAnswer(MemberId member, const absl::Status& status, MonotonicTime sent_at);
   void OnLate(MemberId member);
@@ -113,6 +118,9 @@ class SubscriberDirectory {
   // Each closure runs once the other members have received the version of `own_` that is paired with it.
   std::deque<std::pair<uint64_t, Closure>> waiters_;
   bool ticking_ = false;
+  std::function<void()> changed_ = [] {};
+  const SubscriberCounts no_counts_;
+  const SubscriberCounts all_channels_ = AllChannels();
   std::atomic<SubscriberCountsPtr> latest_{std::make_shared<const SubscriberCounts>()};
 };
 

@@ -44,7 +44,8 @@ absl::Status SubscriberTable::CheckCapacity(uint64_t id, ChannelKind kind, const
 }
 
 absl::StatusOr<SubscriptionSteps> SubscriberTable::Add(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
-                                                       std::vector<std::string> names, size_t all_names_bytes_max) {
+                                                       std::vector<std::string> names, size_t all_names_bytes_max,
+                                                       MonotonicTime now) {
   HENGE_RETURN_IF_ERROR(CheckCapacity(subscriber->id(), kind, names, all_names_bytes_max));
   const auto index = static_cast<size_t>(kind);
   SubscriptionSteps steps;
@@ -53,7 +54,7 @@ absl::StatusOr<SubscriptionSteps> SubscriberTable::Add(const std::shared_ptr<Sub
     entry.subscriber = subscriber;
     if (entry.names[index].insert(name).second) {
       const auto [named, is_new] = by_name_[index].try_emplace(name);
-      named->second.emplace(subscriber->id(), subscriber.get());
+      named->second.emplace(subscriber->id(), Subscription{subscriber.get(), now});
       if (is_new) name_bytes_ += BytesOfSubscription(name);
       entry.bytes += BytesOfSubscription(name);
       bytes_ += BytesOfSubscription(name);
@@ -86,11 +87,14 @@ SubscriptionSteps SubscriberTable::Remove(uint64_t id, ChannelKind kind, std::ve
   return steps;
 }
 
-SubscriberTable::Delivered SubscriberTable::Deliver(const ChannelMessagePtr& message) const {
+SubscriberTable::Delivered SubscriberTable::Deliver(const ChannelMessagePtr& message, MonotonicTime born) const {
   Delivered delivered;
   const auto deliver = [&](const ByName::mapped_type& to, const std::string* pattern) {
-    for (const auto& [id, subscriber] : to) subscriber->Deliver(message, pattern);
-    delivered.receivers += static_cast<uint32_t>(to.size());
+    for (const auto& [id, subscription] : to) {
+      if (subscription.since > born) continue;
+      subscription.subscriber->Deliver(message, pattern);
+      ++delivered.receivers;
+    }
   };
   const ByName& channels =
       by_name_[static_cast<size_t>(message->sharded ? ChannelKind::kSharded : ChannelKind::kPlain)];

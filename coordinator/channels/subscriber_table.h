@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "coordinator/channels/channel_call.h"
+#include "core/base/time.h"
 
 namespace henge {
 
@@ -66,7 +67,8 @@ class SubscriberTable {
   // Subscribes to all `names`, or to none if that would exceed a limit. `all_names_bytes_max` limits the memory of all
   // distinct channel names and patterns on this node.
   absl::StatusOr<SubscriptionSteps> Add(const std::shared_ptr<Subscriber>& subscriber, ChannelKind kind,
-                                        std::vector<std::string> names, size_t all_names_bytes_max = SIZE_MAX);
+                                        std::vector<std::string> names, size_t all_names_bytes_max = SIZE_MAX,
+                                        MonotonicTime now = {});
   // Ends the subscriptions to `names`, or all subscriptions of `kind` if `names` is empty.
   SubscriptionSteps Remove(uint64_t id, ChannelKind kind, std::vector<std::string> names);
 
@@ -74,7 +76,8 @@ class SubscriberTable {
     uint32_t receivers = 0;
     bool complete = true;  // False if some patterns were skipped because of kChannelMatchStepsMax.
   };
-  Delivered Deliver(const ChannelMessagePtr& message) const;
+  // Hands `message` to the subscriptions that were added no later than `born`.
+  Delivered Deliver(const ChannelMessagePtr& message, MonotonicTime born = MonotonicTime::max()) const;
   uint32_t Count(ChannelKind kind, const std::string& name) const;
   // Returns the subscribed names that match `pattern`, or nullopt if they are too many or the pattern is too costly.
   std::optional<std::vector<std::string>> List(ChannelKind kind, const std::string& pattern) const;
@@ -87,7 +90,11 @@ class SubscriberTable {
 
     SubscriptionCounts counts() const { return {names[0].size(), names[1].size(), names[2].size()}; }
   };
-  using ByName = std::map<std::string, std::map<uint64_t, Subscriber*>>;
+  struct Subscription {
+    Subscriber* subscriber;
+    MonotonicTime since;
+  };
+  using ByName = std::map<std::string, std::map<uint64_t, Subscription>>;
 
   absl::Status CheckCapacity(uint64_t id, ChannelKind kind, const std::vector<std::string>& names,
                              size_t all_names_bytes_max) const;

@@ -255,6 +255,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} throttles writes, because they outrun the copy of a conversion or a split."
           runbook: docs/reference/runbooks.md#hengewriteswaitforcopy
+      - alert: HengePublishersWait
+        expr: max_over_time(henge_pubsub_full_queues[1m]) > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} throttles publishers, because their messages outrun a member with subscribers."
+          runbook: docs/reference/runbooks.md#hengepublisherswait
       - alert: HengeCollectionLarge
         expr: henge_typed_largest_collection_bytes / henge_typed_collection_limit_bytes > 0.8
         for: 5m

@@ -375,6 +375,14 @@ void UpgradeDriver::Take(Order order, Done done) {
 
 Task<void> UpgradeDriver::RunOrder(Order order, Done done) {
   std::shared_ptr<const LevelReports> reports;
+  // A resume that is stored anywhere spreads, and may end the upgrade for good. So it is not stored in a minority.
+  if (order == Order::kResume) {
+    reports = co_await Survey();
+    if (!IsOfMajority(ring_->state(), *reports)) {
+      co_return done(absl::UnavailableError(
+          "most members don't answer, so nothing was changed: repeat the command once they are back"));
+    }
+  }
   if (order == Order::kHold || order == Order::kResume) {
     reports = co_await GiveOrder(order == Order::kHold ? LevelAsk::kHold : LevelAsk::kResume);
   } else {
@@ -384,7 +392,8 @@ Task<void> UpgradeDriver::RunOrder(Order order, Done done) {
   const UpgradeProgress now = ProgressBy(LookAtGate(ring_->state(), *reports, options_.levels));
   if (order == Order::kResume && !IsOfMajority(ring_->state(), *reports)) {
     co_return done(absl::UnavailableError(
-        "most members don't answer, and may know of a later hold: repeat the command once they are back"));
+        "most members have stopped answering, so the hold may or may not end: once they are back, repeat the command, "
+        "or run 'henge cluster upgrade hold'"));
   }
   if (order != Order::kFinish) co_return done(now);
   if (now.next == ReleaseLevel()) {

@@ -474,8 +474,8 @@ void Node::DrainShards(Closure idle) {
   draining->missing = shard_count() + 3;
   draining->idle = std::move(idle);
   auto one_done = [this, draining] {
-    control().Post([draining] {
-      if (--draining->missing == 0) draining->idle();
+    control().Post([this, draining] {
+      if (--draining->missing == 0) channels_->AwaitSent(std::move(draining->idle));
     });
   };
   for (int i = 0; i < shard_count(); ++i) {

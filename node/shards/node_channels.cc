@@ -1,5 +1,6 @@
 // Connects pub/sub with the other members, and with the key events and scripts of this node's sequencers.
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -80,10 +81,11 @@ void Node::StartChannels() {
   const auto publish = [this](MessageRun run) {
     control().Post([this, run = std::move(run)]() mutable { channels_->PublishCommitted(std::move(run)); });
   };
-  const auto keep = [this](MessageRun run) {
-    control().Post([this, run = std::move(run)]() mutable { channels_->relay().Keep(std::move(run)); });
+  const auto keep = [this](MessageRun run, Duration held_for) {
+    control().Post(
+        [this, run = std::move(run), held_for]() mutable { channels_->relay().Keep(std::move(run), held_for); });
   };
-  const MessageOutlet outlet{publish, keep, [this] { return channels_->has_room(); }};
+  const MessageOutlet outlet{publish, keep, std::bind_front(&ChannelHub::HasRoomFor, channels_.get())};
   for (const std::unique_ptr<Shard>& shard : shards_) {
     shard->sequencer().CountSubscribersWith([this] { return channels_->directory().latest(); });
     shard->SendMessagesTo(outlet);

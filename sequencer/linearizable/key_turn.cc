@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -193,20 +194,17 @@ std::optional<VoteRequest> KeyTurn::RunCommands(bool was_read) {
 CommandResult KeyTurn::Apply(const SequencedCall& call, const CommandContext& context) {
   if (!IsJobOp(call.request.op)) return RunCommand(call.request, context, &state_);
   absl::Status admitted = core_.local.AdmitWrite(/*tombstone=*/false);
-  const bool has_room = core_.outlet.has_room();
-  if (!admitted.ok() || !has_room) {
-    // Only a trial run can tell whether the job stores a value on a full disk, or publishes without room.
-    KeyState trial = state_;
-    std::vector<ChannelMessage> unsent;
-    RunRegisterJob(call, context, core_.runner, core_.subscribers(), &trial, &unsent);
-    if (!admitted.ok() && trial.version == context.version) return {NotRun(std::move(admitted))};
-    if (!has_room && !unsent.empty()) {
-      CommandResult refused{NotRun(NoRoomForMessagesError())};
-      refused.reply.retry_after_ms = kNoRoomRetryAfter.count();
-      return refused;
-    }
+  RegisterRun run = RunRegisterJob(call, context, core_.runner, core_.subscribers(), state_);
+  const bool stores = run.changed.has_value() && run.changed->version == context.version;
+  if (!admitted.ok() && stores) return {NotRun(std::move(admitted))};
+  if (!run.messages.empty() && !core_.outlet.has_room(run.messages)) {
+    CommandResult refused{NotRun(NoRoomForMessagesError())};
+    refused.reply.retry_after_ms = kNoRoomRetryAfter.count();
+    return refused;
   }
-  return RunRegisterJob(call, context, core_.runner, core_.subscribers(), &state_, &messages_);
+  if (run.changed.has_value()) state_ = *std::move(run.changed);
+  std::ranges::move(run.messages, std::back_inserter(messages_));
+  return std::move(run.result);
 }
 
 CommandResult KeyTurn::RunOne(SequencedCall& call, const CommandContext& context) {

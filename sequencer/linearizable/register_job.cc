@@ -105,14 +105,14 @@ class RegisterKeyspace final : public Keyspace {
 
 }  // namespace
 
-CommandResult RunRegisterJob(const SequencedRequest& request, const CommandContext& context, CommandRunner& runner,
-                             SubscriberCountsPtr subscribers, KeyState* state, std::vector<ChannelMessage>* messages) {
+RegisterRun RunRegisterJob(const SequencedRequest& request, const CommandContext& context, CommandRunner& runner,
+                           SubscriberCountsPtr subscribers, const KeyState& state) {
   const CommandJob& job = request.job;
   if (!job.transaction && job.commands.empty()) {
-    return {{.status = absl::InvalidArgumentError("there is no command"), .outcome = MutationOutcome::kNotApplied}};
+    return {{{.status = absl::InvalidArgumentError("there is no command"), .outcome = MutationOutcome::kNotApplied}}};
   }
   HENGE_CHECK(!job.databases.empty());
-  RegisterKeyspace keys(request.request.key, job.databases[0], context, std::move(subscribers), *state);
+  RegisterKeyspace keys(request.request.key, job.databases[0], context, std::move(subscribers), state);
   CommandResult result;
   if (job.transaction) {
     runner.RunTransaction(job, keys, &result.job_reply);
@@ -121,12 +121,10 @@ CommandResult RunRegisterJob(const SequencedRequest& request, const CommandConte
   }
   if (keys.aborted()) {
     result.job_reply = ErrorReply(*keys.error);
-    return result;
+    return {std::move(result)};
   }
-  std::ranges::move(keys.messages, std::back_inserter(*messages));
   result.changed = keys.changed.has_value();
-  if (result.changed) *state = *std::move(keys.changed);
-  return result;
+  return {std::move(result), std::move(keys.changed), std::move(keys.messages)};
 }
 
 }  // namespace henge

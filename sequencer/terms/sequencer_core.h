@@ -36,7 +36,8 @@ struct SequencerCore {
         reach(environment.transport),
         lists(environment.executor, environment.transport) {
     voter.AskWhoIsBusy([this](MemberId member) { return large.IsBusy(member); });
-    voter.entries().KeepMessagesWith([this](MessageRun run) { outlet.keep(std::move(run)); });
+    voter.entries().KeepMessagesWith(
+        [this](MessageRun run, Duration held_for) { outlet.keep(std::move(run), held_for); });
   }
 
   // Returns whether the client has given up on `call`. Unlike IsAbandoned(), it also covers a forwarded call.

@@ -73,7 +73,7 @@ absl::StatusOr<Voter::Admission> Voter::AdmissionOf(const Vote& vote, RecordBatc
     if (term == Term()) return absl::OkStatus();
     if (Promised(partition) > term) return absl::AbortedError("it follows another sequencer");
     caches_.Take(partition, rest.caches, whole && epoch == ring_->Epoch(partition));
-    entries_.KeepMessages(std::move(rest.published));
+    entries_.KeepMessages(std::move(rest.published), /*held_for=*/Duration{0});
     batches_.NoteTaken(partition, term, std::move(rest), std::move(keys), env_.clock.Now());
     return absl::OkStatus();
   });

@@ -47,16 +47,19 @@ SequencedRequest AddReceipt(Tenure& tenure, const Bucket& bucket) {
 // A blocking command never waits, because it would lose its turn. It only pops what other jobs have pushed, and those
 // do wait.
 bool BatchEvents::LacksRoom(TypedJob* job, const JobKeyspace& run) const {
-  if (!run.has_messages() || job->commands().wait.has_value() || core_.outlet.has_room()) return false;
+  if (run.messages().empty() || job->commands().wait.has_value() || core_.outlet.has_room(run.messages())) return false;
+  job->messages.clear();
+  for (const ChannelMessage& message : run.messages()) job->messages.push_back({message.channel, "", message.sharded});
   job->stage = TypedJob::Stage::kLacksRoom;
   job->awaits_room_until = std::min(job->awaits_room_until, job->PauseUntil(core_.env.clock.Now(), kRoomWaitMax));
   return true;
 }
 
 Task<absl::Status> BatchEvents::AwaitRoom(TypedJob* job) {
+  const std::vector<ChannelMessage> channels = std::exchange(job->messages, {});
   while (core_.env.clock.Now() < job->awaits_room_until) {
     co_await SleepUntil(core_.env.executor, core_.env.clock.Now() + kRoomPollInterval);
-    if (core_.outlet.has_room()) co_return absl::OkStatus();
+    if (core_.outlet.has_room(channels)) co_return absl::OkStatus();
   }
   job->client_delay = kNoRoomRetryAfter;
   co_return NoRoomForMessagesError();

@@ -99,7 +99,7 @@ class JobKeyspace final : public Keyspace {
   // Returns whether the run stores a value rather than only deleting. A nearly full disk refuses such a run.
   bool stores() const { return stores_; }
   std::vector<ChannelMessage> TakeMessages() { return std::move(messages_); }
-  bool has_messages() const { return !messages_.empty(); }
+  const std::vector<ChannelMessage>& messages() const { return messages_; }
   // Puts the changes of a successful run on a cache into the open batch, and counts its reads. The result reserves the
   // memory for the changes, so the caller must keep it until the batch has ended.
   std::shared_ptr<void> CloseCache(const SequencedRequest& request);

@@ -51,7 +51,9 @@ struct TypedJob {
   uint64_t seed = 0;
   std::vector<LoadedKeyPtr> held = {};
   std::vector<JobKeyspace::Use> overdue = {};
-  std::vector<ChannelMessage> messages = {};  // The messages of a read, which are published with its reply.
+  // The messages of a read, which are published with its reply. In the stage kLacksRoom, those that the job would
+  // publish, without their payloads.
+  std::vector<ChannelMessage> messages = {};
   std::shared_ptr<void> cache_capacity = {};  // Reserves the cache memory that the job's writes will take.
 
   // Set once the job runs as a long job. While it lives, the replicas are told regularly that this sequencer is alive.

@@ -261,6 +261,16 @@ TEST_F(UpgradeScenario, AResumeReachesAMemberThatWasDown) {
   EXPECT_TRUE(scene_.Until([this] { return AllWorkBy(kKnownLevels.newest); }, 3 * kDelay));
 }
 
+TEST_F(UpgradeScenario, AResumeThatFailsChangesNothing) {
+  UpgradeAll();
+  ASSERT_TRUE(Order(1, UpgradeDriver::Order::kHold).ok());
+  scene_.Isolate(4);
+  EXPECT_TRUE(absl::IsUnavailable(Order(4, UpgradeDriver::Order::kResume).status()));
+  scene_.Heal();
+  scene_.Run(3 * kDelay);
+  EXPECT_TRUE(AllWorkBy(kLevelFirst));
+}
+
 TEST_F(UpgradeScenario, ANodeThatHasMissedAnOrderGivesTheNextOne) {
   UpgradeAll();
   scene_.Isolate(4);

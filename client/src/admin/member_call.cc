@@ -18,6 +18,8 @@ namespace {
 // So many nodes may say that they don't reach the member. A load balancer is asked as often, since each of its
 // connections may lead to another node.
 constexpr int kUndeliveredMax = 3;
+// A balancer may still list a dead node. So the last relay is dialled again, up to this often, if it gives no answer.
+constexpr int kRedialsMax = 4;
 // The member's own address gets at most this part of the time before the relays are dialled.
 constexpr int kHeadStartsPerTimeout = 8;
 constexpr SteadyDuration kRelayLookInterval = std::chrono::milliseconds(10);
@@ -68,7 +70,10 @@ class MemberCall {
   }
 
   std::optional<absl::Status> AskThrough(const Dials::Dial& relay) {
-    if (!relay.connected()) return std::nullopt;
+    if (!relay.connected()) {
+      RedialIfLast(relay);
+      return std::nullopt;
+    }
     v1::RelayReply reply;
     const absl::Status status = Send(relay, &reply);
     if (absl::IsUnimplemented(status)) {
@@ -87,8 +92,15 @@ class MemberCall {
       return std::nullopt;
     }
     const bool is_lost = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || absl::IsCancelled(status);
-    if (is_lost && call_.repeat == Repeat::kQuestion) return std::nullopt;
-    return absl::Status(status.code(), relay_error_);
+    if (!is_lost || call_.repeat != Repeat::kQuestion) return absl::Status(status.code(), relay_error_);
+    if (absl::IsUnavailable(status)) RedialIfLast(relay);
+    return std::nullopt;
+  }
+
+  void RedialIfLast(const Dials::Dial& relay) {
+    if (HasRelayLeft() || redials_ == kRedialsMax || SteadyClock::now() >= deadline_) return;
+    ++redials_;
+    relays_.push_back(&dials_.Add(relay.endpoint));
   }
 
   void NoteUndelivered(const Dials::Dial& relay) {
@@ -162,6 +174,7 @@ class MemberCall {
   absl::Status own_error_;
   std::string relay_error_;  // the last one
   int undelivered_ = 0;
+  int redials_ = 0;
   bool met_old_node_ = false;
 };
 

@@ -6,11 +6,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "core/base/fields.h"
 #include "core/base/ids.h"
+#include "core/base/time.h"
 #include "core/model/messages/command_message.h"
 
 namespace henge {
@@ -33,6 +35,7 @@ inline size_t QueuedBytes(const ChannelMessage& message) {
 // node recognises a message that reaches it twice.
 struct MessageRun {
   // The position of a batch among those of its partition: its term, and its number within the term.
+  // The runs of plain PUBLISH commands are in no batch. They have no term, and the number of their first message.
   using Position = std::pair<Term, uint64_t>;
 
   // The random id of the stream. If it is 0, no replica keeps the messages, and only `messages` is set.
@@ -59,9 +62,11 @@ struct MessageOutlet {
   // Sends the messages of a committed batch to the subscribers of all members.
   std::function<void(MessageRun)> publish = [](const MessageRun&) {};
   // Keeps the messages of a batch that this replica has applied, in case their sequencer fails to deliver them.
-  std::function<void(MessageRun)> keep = [](const MessageRun&) {};
-  // Returns false while so many messages wait for a member that publishers must wait.
-  std::function<bool()> has_room = [] { return true; };
+  // `held_for` is the time since the batch has reached this replica.
+  std::function<void(MessageRun, Duration held_for)> keep = [](const MessageRun&, Duration) {};
+  // Returns false if one of the messages has a subscriber at a member whose queue is full. Its publisher must then
+  // wait.
+  std::function<bool(std::span<const ChannelMessage>)> has_room = [](std::span<const ChannelMessage>) { return true; };
 };
 
 }  // namespace henge

@@ -171,8 +171,8 @@ std::shared_ptr<EntryHolder::Held> EntryHolder::FindHeld(PartitionId partition, 
 std::shared_ptr<EntryHolder::Held> EntryHolder::Hold(PartitionId partition, Entry entry) {
   if (IsSettled(partition, entry.header.batch)) return nullptr;
   if (std::shared_ptr<Held> held = FindHeld(partition, entry.header.batch); held != nullptr) return held;
-  return partitions_[partition].held.emplace_back(std::make_shared<Held>(
-      Held{.name = entry.header.batch, .index = entry.header.index, .body = std::move(entry.body)}));
+  return partitions_[partition].held.emplace_back(std::make_shared<Held>(Held{
+      .name = entry.header.batch, .index = entry.header.index, .body = std::move(entry.body), .since = clock_.Now()}));
 }
 
 void EntryHolder::DropUnneeded(PartitionId partition) {
@@ -283,7 +283,7 @@ absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
       if (IsSlot(key.bucket, key.key)) written(key, stored);
     };
   }
-  merges->admit = [this, partition, era = committed.name.era, index = committed.index,
+  merges->admit = [this, partition, era = committed.name.era, index = committed.index, since = committed.since,
                    results = std::move(batch.results), published = std::move(batch.published),
                    admit = std::move(merges->admit)]() mutable {
     if (era < place_.reaping.eras.Of(partition).floor) {
@@ -291,7 +291,7 @@ absl::Status EntryHolder::AddBatch(PartitionId partition, const Held& committed,
     }
     HENGE_RETURN_IF_ERROR(admit());
     log_.NoteCommitted(std::move(results), clock_.Now());
-    KeepMessages(std::move(published));
+    KeepMessages(std::move(published), clock_.Now() - since);
     NoteKnown(partition, index);
     return absl::OkStatus();
   };

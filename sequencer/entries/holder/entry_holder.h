@@ -49,10 +49,10 @@ class EntryHolder {
   const LoadedKeysLink& loaded_keys() const { return loaded_keys_; }
   // Registers `keep`, which gets the published messages of each batch that is applied (T65). It must not call the
   // store.
-  void KeepMessagesWith(std::function<void(MessageRun)> keep) { keep_messages_ = std::move(keep); }
+  void KeepMessagesWith(std::function<void(MessageRun, Duration)> keep) { keep_messages_ = std::move(keep); }
   // Passes on the messages of a batch that is being applied, if it has any.
-  void KeepMessages(MessageRun published) const {
-    if (!published.messages.empty()) keep_messages_(std::move(published));
+  void KeepMessages(MessageRun published, Duration held_for) const {
+    if (!published.messages.empty()) keep_messages_(std::move(published), held_for);
   }
 
   // Notes that a repair, a move or another writer is writing one of the two records that store a partition's entries.
@@ -116,6 +116,7 @@ class EntryHolder {
     BatchName name;
     uint64_t index = 0;  // The position of the batch's entry in the partition's log.
     std::string body;
+    MonotonicTime since;
     int writes = 0;  // The number of writes in flight that apply the batch.
   };
   struct Partition {
@@ -179,7 +180,7 @@ class EntryHolder {
   BatchLog& log_;
   std::vector<std::function<void(PartitionId)>> listeners_;
   LoadedKeysLink loaded_keys_;
-  std::function<void(MessageRun)> keep_messages_ = [](const MessageRun&) {};
+  std::function<void(MessageRun, Duration)> keep_messages_ = [](const MessageRun&, Duration) {};
   PartitionTable<Partition> partitions_;
   // One element for each partition while batches are tracked. It is out of date from `follows_until_` on.
   std::vector<Followed> followed_;

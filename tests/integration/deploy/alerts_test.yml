@@ -497,6 +497,19 @@ tests:
             exp_annotations:
               summary: "a throttles writes, because they outrun the copy of a conversion or a split."
               runbook: docs/reference/runbooks.md#hengewriteswaitforcopy
+  - name: HengePublishersWait fires for one of two
+    interval: 1m
+    input_series:
+      - {series: 'henge_pubsub_full_queues{instance="a"}', values: "1x20"}
+      - {series: 'henge_pubsub_full_queues{instance="b"}', values: "0x20"}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: HengePublishersWait
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a throttles publishers, because their messages outrun a member with subscribers."
+              runbook: docs/reference/runbooks.md#hengepublisherswait
   - name: HengeCollectionLarge fires for one of two
     interval: 1m
     input_series:

@@ -65,6 +65,7 @@ class MixedTest(unittest.TestCase):
             self.assertEqual(at_former.returncode != 0, order == ["finish"])
         self.nodes.stop("n1")
         self.assertIn("no answer from n1", self.upgrade("n2", "finish").stderr)
+        self.assertIn("nothing was changed: no answer from n1", self.upgrade("n2", "resume").stderr)
 
     def test_a_hold_from_the_former_release_outlasts_all_disks(self):
         self.install(PROGRAMS, "n1")

@@ -1,4 +1,4 @@
-"""A subscriber that stays connected gets each acknowledged message once: in bursts, and beside frozen or dying nodes."""
+"""A subscriber that stays connected gets each acknowledged message once: in bursts, and beside slow or dying nodes."""
 
 import contextlib
 import itertools
@@ -123,7 +123,8 @@ class SlowMemberTest(MessagesTest):
         with self.frozen(self.far):
             client.send(encode("SUBSCRIBE", "c") + encode("UNSUBSCRIBE", "c") + encode("ECHO", "last"))
             client.socket.shutdown(socket.SHUT_WR)
-            self.assertEqual([client.read() for _ in range(3)], [["subscribe", "c", 1], ["unsubscribe", "c", 0], "last"])
+            self.assertEqual([client.read() for _ in range(3)],
+                             [["subscribe", "c", 1], ["unsubscribe", "c", 0], "last"])
 
 
 class FailoverTest(MessagesTest):

@@ -3,6 +3,7 @@
 import hashlib
 import json
 import signal
+import socket
 import subprocess
 import sys
 import tarfile
@@ -56,6 +57,13 @@ class BalancerTest(ReachTest):
         self.assertEqual(len({one["status"]["store"] for one in members}), 3)
         self.until("top", lambda: "3 of 3 members serve" in self.henge("top --interval 100ms").stdout)
         self.assertEqual(self.findings(), [])
+
+    def test_a_balancer_may_list_dead_nodes(self):
+        with socket.socket() as dead:
+            dead.bind(("127.0.0.1", 0))
+            with balancer([*self.nodes.client_ports[:2], dead.getsockname()[1]]) as at:
+                for _ in range(5):
+                    self.assertIn("3 of 3 members serve", self.nodes.ask(at, "status").stdout)
 
     def test_a_bundle_has_the_log_of_each_member(self):
         self.henge(f"debug bundle {self.folder}/bundle.tar.gz {PATIENT}")

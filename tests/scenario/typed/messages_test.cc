@@ -88,6 +88,49 @@ TEST_F(MessagesScenario, ANewSubscriberGetsNoMessageFromBeforeARestart) {
   EXPECT_THAT(*got, ElementsAre("news new"));
 }
 
+TEST_F(MessagesScenario, ANewSubscriberGetsNoMessageThatTheReplicasSendLate) {
+  const auto early = Listen(other_, "news");
+  scene_.Cut(owners_[0], other_);
+  ASSERT_TRUE(Publish(client_, "old"));
+  scene_.node(owners_[0]).Kill();
+  scene_.Run(milliseconds(100));
+  const auto late = Listen(other_, "news");
+  scene_.Run(seconds(10));
+  EXPECT_THAT(*early, ElementsAre("news old"));
+  EXPECT_THAT(*late, IsEmpty());
+}
+
+TEST_F(MessagesScenario, APlainMessageForAFrozenSubscriberOutlivesItsNode) {
+  const auto got = Listen(other_, "news");
+  scene_.node(other_).Pause();
+  const SimTime begun = now();
+  Node& node = scene_.node(client_).node();
+  for (const char* const payload : {"1", "2", "3"}) {
+    std::vector<int64_t> receivers;
+    node.executor(0).Post([&] {
+      node.channels().Publish({{"news", payload}}, [&](std::vector<int64_t> counts) { receivers = std::move(counts); });
+    });
+    ASSERT_TRUE(scene_.Until([&receivers] { return !receivers.empty(); }, kPatience));
+    EXPECT_THAT(receivers, ElementsAre(1));
+  }
+  EXPECT_LT(now() - begun, 2 * kMemberWaitMin);
+  scene_.node(client_).Kill();
+  scene_.node(other_).Resume();
+  scene_.Run(seconds(3));
+  EXPECT_THAT(*got, ElementsAre("news 1", "news 2", "news 3"));
+}
+
+TEST_F(MessagesScenario, ASlowLinkLosesNoMessage) {
+  const auto got = Listen(other_, "news");
+  scene_.network().SetLink(owners_[0], other_, {.bytes_per_second = 100'000});
+  size_t acknowledged = 0;
+  for (int i = 0; i < 20; ++i) acknowledged += Publish(client_, mebibyte_) ? 1 : 0;
+  scene_.network().ResetLinks();
+  scene_.Run(seconds(60));
+  EXPECT_GT(acknowledged, 16U);
+  EXPECT_THAT(*got, SizeIs(acknowledged));
+}
+
 TEST_F(MessagesScenario, PublishersWaitForRoomAtAFrozenSubscriber) {
   const auto got = Listen(other_, "news");
   scene_.node(other_).Pause();
@@ -98,7 +141,10 @@ TEST_F(MessagesScenario, PublishersWaitForRoomAtAFrozenSubscriber) {
     if (!scene_.Until([&reply] { return reply->has_value(); }, milliseconds(500))) break;
   }
   EXPECT_LT(acknowledged, 20U);
-  EXPECT_EQ(Do(client_, {"SET", "other", "v"}), "+OK\r\n");
+  EXPECT_EQ(scene_.node(owners_[0]).node().channels().figures().full_queues, 1U);
+  const SimTime begun = now();
+  EXPECT_TRUE(Publish(client_, "goal", "sports"));
+  EXPECT_LT(now() - begun, kMemberWaitMin);
   scene_.node(other_).Resume();
   EXPECT_TRUE(Await(reply).status.ok());
   scene_.Run(seconds(3));

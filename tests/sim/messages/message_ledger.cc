@@ -16,20 +16,20 @@ constexpr Duration kLinkRecoveryTime = kChannelBatchTime + std::chrono::seconds(
 
 }  // namespace
 
-// The manual excludes one case. A direct PUBLISH doesn't wait for a slow member, and only the client's node has the
-// message. So the message is lost if that node dies before the link has recovered from an earlier fault.
-bool MessageLedger::MayBeLost(const Message& message, const Subscription& subscription) const {
+// The manual excludes one case. A plain PUBLISH doesn't wait for a slow member, and has other members keep its message.
+// If its node was itself cut off or frozen, it may find none. The message is then lost if that node dies before its
+// links have recovered.
+bool MessageLedger::MayBeLost(const Message& message) const {
   if (!message.is_direct) return false;
-  const auto slows_link_until = [&](const Fault& death) {
+  const auto was_alone_until = [&](const Fault& death) {
     return std::ranges::any_of(faults, [&](const Fault& fault) {
-      const bool hits_link = &fault != &death && (fault.node == message.node || fault.node == subscription.node);
-      return hits_link && fault.begun_at <= *message.acknowledged_at &&
+      return &fault != &death && fault.node == message.node && fault.begun_at <= *message.acknowledged_at &&
              death.begun_at < fault.ended_at + kLinkRecoveryTime;
     });
   };
   return std::ranges::any_of(faults, [&](const Fault& death) {
     return death.ends_process && death.node == message.node && death.begun_at >= message.sent_at &&
-           slows_link_until(death);
+           was_alone_until(death);
   });
 }
 
@@ -39,7 +39,7 @@ std::optional<size_t> MessageLedger::FindMissing(const Subscription& subscriptio
   for (size_t id = 0; id < messages.size(); ++id) {
     const Message& message = messages[id];
     const bool is_owed = message.acknowledged_at.has_value() && message.sent_at > *subscription.confirmed_at;
-    if (is_owed && !received.contains(id) && !MayBeLost(message, subscription)) return id;
+    if (is_owed && !received.contains(id) && !MayBeLost(message)) return id;
   }
   return std::nullopt;
 }

@@ -20,7 +20,7 @@ class MessageLedger {
  public:
   struct Message {
     int node = 0;  // The node that its client has asked.
-    // True for a PUBLISH outside a transaction, which no replica keeps.
+    // True for a PUBLISH outside a transaction.
     bool is_direct = false;
     SimTime sent_at = {};
     std::optional<SimTime> acknowledged_at = {};
@@ -53,7 +53,7 @@ class MessageLedger {
  private:
   // Returns the first message that the subscription is owed and lacks.
   std::optional<size_t> FindMissing(const Subscription& subscription) const;
-  bool MayBeLost(const Message& message, const Subscription& subscription) const;
+  bool MayBeLost(const Message& message) const;
 };
 
 }  // namespace henge::sim

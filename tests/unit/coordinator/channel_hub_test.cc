@@ -36,6 +36,7 @@ class ChannelHubTest : public ::testing::Test {
     EXPECT_TRUE(hub.Subscribe(inbox_, ChannelKind::kPlain, {"news"}).ok());
     hub.AwaitKnown([this] { confirmed_ = true; });
   }
+  bool HasRoom() const { return one_.HasRoomFor(std::vector<ChannelMessage>{{"news", ""}}); }
   PeerReply Arrive(size_t call) {
     const bool to_one = wire_.sent.at(call).to == MemberId(1);
     ControlReply reply;
@@ -123,14 +124,14 @@ TEST_F(ChannelHubTest, ASilentMemberDelaysAPublisherOnceUntilItsQueueIsFull) {
   Subscribe(two_);
   Publish("a");
   EXPECT_TRUE(counts_.empty());
-  loop_.Pass(kMemberWaitMin);
+  loop_.Pass(kChannelTimeout);
   EXPECT_EQ(counts_.size(), 1U);
   for (int i = 0; i < 6; ++i) Publish(std::string(kChannelQueueBytesMax / 4, 'x'));
   EXPECT_EQ(counts_.size(), 5U);
-  EXPECT_FALSE(one_.has_room());
+  EXPECT_FALSE(HasRoom());
   for (size_t call = 0; call < wire_.sent.size(); ++call) Carry(call);
   EXPECT_EQ(counts_.size(), 7U);
-  EXPECT_TRUE(one_.has_room());
+  EXPECT_TRUE(HasRoom());
   EXPECT_EQ(inbox_->payloads.size(), 7U);
   EXPECT_EQ(one_.figures().dropped, 0U);
 }
@@ -138,9 +139,9 @@ TEST_F(ChannelHubTest, ASilentMemberDelaysAPublisherOnceUntilItsQueueIsFull) {
 TEST_F(ChannelHubTest, NobodyWaitsForAFailedMemberAndItsQueueIsBounded) {
   Publish("a");
   for (int i = 0; i < 5; ++i) Publish(std::string(kChannelQueueBytesMax / 4, 'x'));
-  EXPECT_FALSE(one_.has_room());
+  EXPECT_FALSE(HasRoom());
   wire_.Answer(0, absl::DeadlineExceededError("late"));
-  EXPECT_TRUE(one_.has_room());
+  EXPECT_TRUE(HasRoom());
   Publish("b");
   EXPECT_EQ(counts_.size(), 7U);
   EXPECT_EQ(one_.figures().dropped, 1U);
@@ -165,7 +166,7 @@ TEST_F(ChannelHubTest, ARepeatedBatchDoesNotReachTheSubscribersOfARestartedMembe
   wire_.Answer(0, absl::UnavailableError("refused"));
   clock_.now += kChannelTimeout;
   Subscribe(two_);
-  loop_.Pass(kChannelTimeout);
+  loop_.Run();
   ASSERT_EQ(wire_.sent.size(), 2U);
   Carry(1);
   sender.PublishCommitted(MessageRun::Unnumbered({{"news", "new"}}));

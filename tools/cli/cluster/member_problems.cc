@@ -103,6 +103,11 @@ void AddThrottles(const NodeStatus& status, std::vector<Problem>* problems) {
                                       " microseconds for each key, as they outrun the copy of a conversion or a split"),
                          "that ends with the copy; write less meanwhile"});
   }
+  if (const uint64_t queues = status.figure("henge_pubsub_full_queues"); queues > 0) {
+    problems->push_back({absl::StrCat("throttles publishers, as their messages outrun the link to ", queues,
+                                      queues == 1 ? " member" : " members", " with subscribers"),
+                         "look for a slow member or link, or publish less"});
+  }
 }
 
 }  // namespace

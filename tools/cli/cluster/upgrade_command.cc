@@ -31,11 +31,13 @@ absl::StatusOr<UpgradeView> OrderAtEndpoint(Context& context, UpgradeOrder order
 }
 
 // A node of a release before 0.7 answers only for its own program. So if it knows of no upgrade, a member that does
-// gets the order too, and answers instead. A repeated order does no harm.
+// gets the order too, and answers instead. A repeated order does no harm. Only a resume may end a hold for good, so it
+// is sent only where it is sure to be taken.
 absl::StatusOr<UpgradeView> OrderForCluster(Context& context, UpgradeOrder order) {
-  HENGE_ASSIGN_OR_RETURN(const UpgradeView upgrade, OrderAtEndpoint(context, order));
+  const bool resumes = order == UpgradeOrder::kResume;
+  HENGE_ASSIGN_OR_RETURN(const UpgradeView upgrade, OrderAtEndpoint(context, resumes ? UpgradeOrder::kLook : order));
   const ReleaseLevel level = LevelOfRelease(upgrade.release).value_or(kKnownLevels.newest);
-  if (!upgrade.next.empty() || level == kKnownLevels.newest) return upgrade;
+  if (!upgrade.next.empty() || level == kKnownLevels.newest) return resumes ? OrderAtEndpoint(context, order) : upgrade;
   HENGE_ASSIGN_OR_RETURN(const Ring ring, FetchRing(context));
   std::vector<MemberId> silent;
   for (const MemberAnswer& answer : AskMembers(ring.state(), context.ForAdmin())) {
@@ -45,16 +47,20 @@ absl::StatusOr<UpgradeView> OrderForCluster(Context& context, UpgradeOrder order
     } else if (LevelOfRelease(answer.status->version).value_or(kKnownLevels.newest) > level) {
       // If only another node reaches the member, its status is the best answer. No upgrade ends beside the former
       // release.
-      if (!answer.status->relay.empty()) return answer.status->upgrade;
+      if (!answer.status->relay.empty()) return resumes ? OrderAtEndpoint(context, order) : answer.status->upgrade;
       return OrderUpgrade(answer.member->client_address, order, context.ForAdmin());
     }
   }
-  if (silent.empty()) return upgrade;
+  if (silent.empty()) return resumes ? OrderAtEndpoint(context, order) : upgrade;
   const std::string doubt = absl::StrCat("no answer from ", ring.state().NamesOf(silent),
                                          ", where a later release than ", upgrade.release, " may be installed");
   if (order == UpgradeOrder::kFinish) {
     return absl::FailedPreconditionError(
         absl::StrCat("the upgrade can't end yet: ", doubt, ". Repeat the command once all members answer"));
+  }
+  if (resumes) {
+    return absl::UnavailableError(
+        absl::StrCat("nothing was changed: ", doubt, ". Repeat the command once all members answer"));
   }
   context.Say(doubt);
   return upgrade;

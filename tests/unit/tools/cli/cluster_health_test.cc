@@ -89,6 +89,9 @@ TEST(ClusterHealthTest, EachThrottleIsAProblemThatSaysWhy) {
             "reaping erases them (n2 keeps a hint for n3)");
   EXPECT_EQ(problems[1].what,
             "throttles writes by 50 microseconds for each key, as they outrun the copy of a conversion or a split");
+  status.figures = {{.name = "henge_pubsub_full_queues", .value = 1}};
+  EXPECT_EQ(ProblemsOf("n1", status).at(0).what,
+            "throttles publishers, as their messages outrun the link to 1 member with subscribers");
 }
 
 TEST(ClusterHealthTest, ADefaultQuorumAboveTheNumberOfOwnersMeansAllOfThem) {
