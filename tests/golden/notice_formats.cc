@@ -1,5 +1,5 @@
 // Samples of the messages between members that don't read or write keys: pieces of large frames, notices that a call
-// needs much work, and the queries between the members' Redis ports.
+// needs much work, the queries between the members' Redis ports, and the calls about the messages that replicas keep.
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,6 +9,7 @@
 #include "core/base/status_macros.h"
 #include "node/frontend/resp/slow_log.h"
 #include "node/peer/peer_framing.h"
+#include "sequencer/model/batch_message.h"
 #include "sequencer/terms/large_work.h"
 #include "sequencer/terms/withdrawn_jobs.h"
 #include "tests/golden/golden_format.h"
@@ -69,12 +70,55 @@ absl::StatusOr<std::string> SlowCommandAgain(const std::string& bytes) {
   return EncodeMessage(entry);
 }
 
+constexpr PartitionId kPartition{300};
+constexpr StreamMark kMark{kPartition, 0x1122334455667789, 7};
+
+MessageRun SampleRun() {
+  MessageRun run = MessageRun::Unnumbered({{.channel = "channel", .payload = "text", .sharded = true, .database = 3}});
+  return {kMark.stream, 8, kPartition, {Term(5), 301}, 1'700'000'000'000, std::move(run.messages)};
+}
+
+std::string PublishingBatch() { return RecordBatch{.number = 301, .published = SampleRun()}.Encode(); }
+
+absl::StatusOr<std::string> PublishingBatchAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const RecordBatch batch, RecordBatch::Decode(bytes, kPartition));
+  return batch.Encode();
+}
+
+template <ChannelCall::Op kOp>
+std::string CallAboutKept() {
+  ChannelCall call{.op = kOp, .reports = {{kMark, 9}}, .kept = {kPartition, {kMark}}, .run = {SampleRun(), 250}};
+  if (kOp == ChannelCall::Op::kPublishStamped) {
+    call.messages = SampleRun().messages;
+    call.stamps = {{kMark.stream, 8, 250}};
+  }
+  return call.Encode().body;
+}
+
+absl::StatusOr<std::string> CallAboutKeptAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const ChannelCall call, ChannelCall::Decode(bytes));
+  return call.Encode().body;
+}
+
+std::string KeptRuns() { return KeptAnswer{true, true, {{SampleRun(), 250}}, {kMark}}.Encode(); }
+
+absl::StatusOr<std::string> KeptRunsAgain(const std::string& bytes) {
+  HENGE_ASSIGN_OR_RETURN(const KeptAnswer answer, KeptAnswer::Decode(PeerReply(ControlReply{bytes})));
+  return answer.Encode();
+}
+
 constexpr GoldenFormat kFormats[] = {
     {"frame-pieces", [] { return InPieces("a large frame", 300); }, PiecesAgain},
     {"notice-busy", BusyNotice, MadeAgain<BusyNotice>},
     {"notice-left", [] { return WithdrawnJobs::NoticeOf(kLeftJob); }, WithdrawalAgain},
     {"port-questions", PortQuestions, MadeAgain<PortQuestions>},
     {"slow-command", SlowCommand, SlowCommandAgain},
+    {"batch-with-messages", PublishingBatch, PublishingBatchAgain},
+    {"channel-stamped", CallAboutKept<ChannelCall::Op::kPublishStamped>, CallAboutKeptAgain},
+    {"channel-delivered", CallAboutKept<ChannelCall::Op::kDelivered>, CallAboutKeptAgain},
+    {"channel-fetch-kept", CallAboutKept<ChannelCall::Op::kFetchKept>, CallAboutKeptAgain},
+    {"channel-keep", CallAboutKept<ChannelCall::Op::kKeep>, CallAboutKeptAgain},
+    {"channel-kept-runs", KeptRuns, KeptRunsAgain},
 };
 
 }  // namespace notice_formats
