@@ -119,7 +119,10 @@ start_scaled() { # NAME
 
 # Starts all nodes that don't run, at once.
 start_missing() {
-  local node missing=()
+  local node id missing=()
+  for id in $(docker ps --quiet --filter "label=$PROJECT_LABEL=$PROJECT" --filter status=paused); do
+    quietly docker unpause "$id"
+  done
   for node in "${NODES[@]}"; do runs "$node" || missing+=("$node"); done
   if [ ${#missing[@]} -gt 0 ]; then
     say "Starting ${missing[*]}."
@@ -159,6 +162,7 @@ bring_up() {
   start_missing
   await_members
   for service in ${before:+"${NODES[@]}"}; do renew "$service"; done
+  store HENGE_UPGRADING ""
   if [ -n "$SITES" ]; then
     start link
     await "the link of the sites" is_linked

@@ -60,6 +60,10 @@ is_claimed() {
   [ -n "$2" ] && ! [ "$2" -ef "$DEPLOY" ] && [ "$(SETTINGS=$2/${SETTINGS##*/} stored COMPOSE_PROJECT_NAME)" = "$1" ]
 }
 
+# Prints a number that a move of the clone keeps, and that a copy doesn't have.
+# shellcheck disable=SC2012  # The options of stat differ between systems.
+inode() { ls -di "$DEPLOY" | awk '{ print $1; exit }'; }
+
 # Ends the script, since a guess could give this clone the cluster of another one.
 ask_whose() { # PROJECT REASON
   die "the project '$1' has a cluster, which may belong to this clone or to another one: $2." \
@@ -94,9 +98,17 @@ find_project() {
 
 # Sets PROJECT and IMAGE. It changes nothing, but for settings that came with a copy of another clone.
 choose_project() {
-  local kept home
+  local kept home is_copy=
   kept=$(stored COMPOSE_PROJECT_NAME)
   if [ -n "$kept" ] && is_claimed "$kept" "$(stored HENGE_CLONE)"; then
+    is_copy=yes
+  elif [ -n "$(stored HENGE_INODE)" ] && [ "$(stored HENGE_INODE)" != "$(inode)" ] &&
+    ! [ "$(stored HENGE_CLONE)" -ef "$DEPLOY" ] && has_data "$kept"; then
+    # The original may have moved too, or this is the original on another disk.
+    [ -n "${COMPOSE_PROJECT_NAME-}" ] || ask_whose "$kept" "this clone is a copy, and its original is not where it was"
+    [ "$COMPOSE_PROJECT_NAME" = "$kept" ] || is_copy=yes
+  fi
+  if [ -n "$is_copy" ]; then
     say "This clone is a copy of $(dirname "$(stored HENGE_CLONE)"), and gets a cluster of its own."
     mv "$SETTINGS" "$SETTINGS.copied"
     kept=

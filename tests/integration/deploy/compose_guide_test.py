@@ -338,6 +338,10 @@ class Beside(Case):
         self.assertNotIn("Rebuild", self.sh("deploy/cluster logs more"))
         self.assertEqual(self.sh("deploy/cluster henge get greeting --consistency all"), "hello")
         self.assertEqual(len(self.sh("deploy/cluster henge scan --prefix load-").splitlines()), count)
+        self.sh("deploy/cluster henge cluster upgrade finish")
+        # Without the programs of 0.6, the former image has the present release, and may come back.
+        if "FORMER_BUILD_FOLDER" in os.environ:
+            self.assertIn("is finalized", self.refusal("deploy/cluster rollback"))
 
     def test_a_copy_gets_a_cluster_of_its_own_and_a_moved_clone_keeps_its_cluster(self):
         self.sh("deploy/cluster up && deploy/cluster henge put greeting hello")
@@ -346,11 +350,28 @@ class Beside(Case):
         moved = self.clone.rename(self.laptop.home / "moved")
         self.laptop.clone("first")
         self.assertIn("may belong", self.refusal("deploy/cluster down --volumes"))
+        later = Path(shutil.copytree(moved, self.laptop.home / "later", symlinks=True))
+        self.assertIn("may belong", self.refusal("deploy/cluster down --volumes", later))
         self.sh("deploy/cluster up", moved)
         self.assertEqual(self.sh("deploy/cluster henge get greeting --consistency all", moved), "hello")
         taken = self.settings(moved)["REDIS_PORT"]
         self.assertIn(f"the port {taken} of REDIS_PORT is taken", self.refusal(f"REDIS_PORT={taken} deploy/cluster up"))
         self.assertIn("must be the number of a port", self.refusal("HENGE_PORT=7400-7409 deploy/cluster up"))
+
+    def test_a_paused_node_odd_file_names_and_a_volume_in_use(self):
+        self.sh("deploy/cluster up && deploy/cluster henge put greeting hello && deploy/cluster pause n2")
+        self.sh("deploy/cluster up")
+        self.sh("echo mine >at-20:45.tar.part && deploy/cluster backup at-20:45.tar")
+        self.assertEqual(self.sh("cat at-20:45.tar.part"), "mine\n")
+        settings = self.settings()
+        self.sh(f"docker create --name henge-guide-user -v {settings['COMPOSE_PROJECT_NAME']}_n1:/used "
+                f"{settings['HENGE_IMAGE']} true")
+        try:
+            self.refusal("deploy/cluster down --volumes")
+        finally:
+            self.sh("docker rm --volumes henge-guide-user")
+        self.sh("deploy/cluster down --volumes && deploy/cluster up && deploy/cluster restore at-20:45.tar")
+        self.assertEqual(self.sh("deploy/cluster henge get greeting --consistency all"), "hello")
 
     def test_the_nodes_of_the_autoscaler_go_and_come_with_the_others(self):
         self.sh("sed -i s/nodes-min=5/nodes-min=6/ deploy/autoscale/compose.yml")
