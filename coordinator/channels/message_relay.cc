@@ -16,6 +16,8 @@ using std::chrono::milliseconds;
 // A replica may get a batch long after its commit, for example after a restart. Only the sequencer's wall clock then
 // tells the age of the messages. So much of that age is put down to clocks that disagree.
 constexpr Duration kClockSlack = std::chrono::seconds(2);
+// The wall clock counts whole milliseconds, and a message must never seem older than it is.
+constexpr milliseconds kRoundingSlack(5);
 // After this many delivered bytes the replicas are told before the next tick, so that they keep little.
 constexpr size_t kUnreportedBytesMax = size_t{4} << 20;
 // A replica that has restarted may have forgotten messages that only a minority still keeps. So if a majority needs the
@@ -27,9 +29,11 @@ constexpr Duration kSearchTimeout = std::chrono::seconds(5);
 
 }  // namespace
 
+// A sequencer that was frozen learns of a commit long after the next one has sent the messages.
 void MessageRelay::Publish(MessageRun run) {
   HENGE_CHECK(run.stream != 0);
-  PublishInTurn({std::move(run), env_.clock.Now()});
+  const milliseconds age(env_.clock.WallNow().time_since_epoch().count() - run.wall_ms);
+  PublishInTurn({std::move(run), env_.clock.Now() - std::clamp<Duration>(age - kRoundingSlack, {}, kMessageLife)});
 }
 
 void MessageRelay::PublishInTurn(KeptRun own) {

@@ -89,8 +89,13 @@ BatchEvents::Expiries& BatchEvents::ExpiriesOf(Tenure& tenure, const LoadedKey& 
 // Publishes the messages in a task of their own, because the job's attempt may time out before the commit, and a retry
 // finds only the result.
 Task<void> BatchEvents::PublishOnCommit(StatusCompletion committed, MessageRun messages) {
+  const MonotonicTime ran = core_.env.clock.Now();
   const absl::Status status = co_await committed;
-  if (status.ok()) core_.outlet.publish(std::move(messages));
+  if (!status.ok()) co_return;
+  // The wall clock may have jumped during the wait, and must not make the messages seem older than they are.
+  const int64_t waited_ms = (core_.env.clock.Now() - ran) / std::chrono::milliseconds(1);
+  messages.wall_ms = std::max<int64_t>(core_.env.clock.WallNow().time_since_epoch().count() - waited_ms, 0);
+  core_.outlet.publish(std::move(messages));
 }
 
 Task<void> BatchEvents::PublishIfGivenUp(StatusCompletion committed, BatchName name) {

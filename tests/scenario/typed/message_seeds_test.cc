@@ -27,6 +27,15 @@ TEST(MessageSeedsTest, CorrectClustersAreClean) {
   }
 }
 
+// In these seeds a message is repeated to a node that was skipped before its subscriber came: by a replica, and twice
+// by a sequencer that was frozen.
+TEST(MessageSeedsTest, ANewSubscriberGetsNoOldMessageOutOfOrder) {
+  for (const uint64_t seed : {47, 188, 408}) {
+    const RunResult result = RunMessages(MessagesPlan::FromSeed(seed));
+    for (const Violation& v : result.violations) ADD_FAILURE() << seed << ": " << v.invariant << ": " << v.what;
+  }
+}
+
 TEST(MessageSeedsTest, T65HastyReportsAreFound) { EXPECT_TRUE(SomeSeedShows(PlantedBug::kHastyReports, "lacks", 2)); }
 
 TEST(MessageSeedsTest, T65UnstampedMessagesAreFound) {

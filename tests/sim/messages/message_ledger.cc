@@ -16,20 +16,22 @@ constexpr Duration kLinkRecoveryTime = kChannelBatchTime + std::chrono::seconds(
 
 }  // namespace
 
-// The manual excludes one case. A plain PUBLISH doesn't wait for a slow member, and has other members keep its message.
-// If its node was itself cut off or frozen, it may find none. The message is then lost if that node dies before its
-// links have recovered.
+// The manual excludes two cases. A plain PUBLISH doesn't wait for a slow member, and has another member keep its
+// message. The message is lost if its node dies before the link has recovered, and either it has found no other member,
+// being itself cut off or frozen, or that member has died too.
 bool MessageLedger::MayBeLost(const Message& message) const {
   if (!message.is_direct) return false;
-  const auto was_alone_until = [&](const Fault& death) {
-    return std::ranges::any_of(faults, [&](const Fault& fault) {
-      return &fault != &death && fault.node == message.node && fault.begun_at <= *message.acknowledged_at &&
-             death.begun_at < fault.ended_at + kLinkRecoveryTime;
-    });
-  };
   return std::ranges::any_of(faults, [&](const Fault& death) {
-    return death.ends_process && death.node == message.node && death.begun_at >= message.sent_at &&
-           was_alone_until(death);
+    if (!death.ends_process || death.node != message.node || death.begun_at < message.sent_at) return false;
+    bool was_alone = false, was_behind = false, keeper_has_died = false;
+    for (const Fault& fault : faults) {
+      if (&fault == &death || death.begun_at >= fault.ended_at + kLinkRecoveryTime) continue;
+      const bool is_earlier = fault.begun_at <= *message.acknowledged_at;
+      was_alone = was_alone || (is_earlier && fault.node == message.node);
+      was_behind = was_behind || is_earlier;
+      keeper_has_died = keeper_has_died || (!is_earlier && fault.ends_process && fault.begun_at < death.ended_at);
+    }
+    return was_alone || (was_behind && keeper_has_died);
   });
 }
 
