@@ -27,9 +27,10 @@ bool MessageLedger::MayBeLost(const Message& message) const {
     for (const Fault& fault : faults) {
       if (&fault == &death || death.begun_at >= fault.ended_at + kLinkRecoveryTime) continue;
       const bool is_earlier = fault.begun_at <= *message.acknowledged_at;
+      const bool is_in_time = fault.begun_at < death.begun_at + kLinkRecoveryTime;
       was_alone = was_alone || (is_earlier && fault.node == message.node);
       was_behind = was_behind || is_earlier;
-      keeper_has_died = keeper_has_died || (!is_earlier && fault.ends_process && fault.begun_at < death.ended_at);
+      keeper_has_died = keeper_has_died || (is_in_time && !is_earlier && fault.ends_process);
     }
     return was_alone || (was_behind && keeper_has_died);
   });
