@@ -20,6 +20,9 @@ constexpr Duration kClockSlack = std::chrono::seconds(2);
 constexpr milliseconds kRoundingSlack(5);
 // After this many delivered bytes the replicas are told before the next tick, so that they keep little.
 constexpr size_t kUnreportedBytesMax = size_t{4} << 20;
+// These bound the earlier runs that a replica gets at once, so that they fit its connection.
+constexpr size_t kHandedRunsMax = 4096;
+constexpr size_t kHandedBytesMax = size_t{4} << 20;
 // A replica that has restarted may have forgotten messages that only a minority still keeps. So if a majority needs the
 // answer of a young process, a search waits this long for the other replicas, too.
 constexpr Duration kWaitForAllReplicas = milliseconds(50);
@@ -76,14 +79,40 @@ void MessageRelay::HandOver(const KeptRun& kept, const std::function<bool(Member
   };
   const auto round = std::make_shared<Round>(Round{std::move(done)});
   const MonotonicTime now = env_.clock.Now();
-  const ChannelCall call{.op = ChannelCall::Op::kKeep, .run = {kept.run, AgeMs(kept.born, now)}};
+  const auto keep = [now](const KeptRun& one) {
+    return ChannelCall{.op = ChannelCall::Op::kKeep, .run = {one.run, AgeMs(one.born, now)}}.Encode();
+  };
+  ForgetDeliveredHandOvers();
+  const auto first_of = [](const KeptRun& one) { return one.run.first; };
   for (const MemberId replica : HoldersOf(*ring_, kept.run.partition)) {
-    if (replica == self_ || !answers(replica)) continue;
+    if (replica == self_ || !answers(replica)) {
+      handed_until_.erase(replica);  // It may restart, and forget what it has kept.
+      continue;
+    }
+    uint64_t& handed_until = handed_until_[replica];
+    for (auto earlier = std::ranges::upper_bound(handed_over_, handed_until, {}, first_of);
+         earlier != handed_over_.end(); ++earlier) {
+      env_.transport.Call(replica, keep(*earlier), now + kChannelTimeout, [](const absl::StatusOr<PeerReply>&) {});
+    }
+    handed_until = std::max(handed_until, kept.run.first);
     ++round->asking;
-    env_.transport.Call(replica, call.Encode(), now + kChannelTimeout,
+    env_.transport.Call(replica, keep(kept), now + kChannelTimeout,
                         [round](const absl::StatusOr<PeerReply>& reply) { round->End(reply.ok()); });
   }
+  handed_over_.insert(std::ranges::upper_bound(handed_over_, kept.run.first, {}, first_of), kept);
+  handed_bytes_ += kept.run.Bytes();
   round->End(/*is_kept=*/false);
+}
+
+void MessageRelay::ForgetDeliveredHandOvers() {
+  while (!handed_over_.empty()) {
+    const MessageRun& run = handed_over_.front().run;
+    const auto outgoing = outgoing_.find({run.partition, run.stream});
+    const bool is_undelivered = outgoing != outgoing_.end() && outgoing->second.undelivered.contains(run.first);
+    if (is_undelivered && handed_over_.size() < kHandedRunsMax && handed_bytes_ < kHandedBytesMax) return;
+    handed_bytes_ -= run.Bytes();
+    handed_over_.pop_front();
+  }
 }
 
 void MessageRelay::OnKeep(KeptAnswer::AgedRun aged) {
@@ -241,6 +270,7 @@ void MessageRelay::TickLater() {
 void MessageRelay::Tick() {
   ticking_ = false;
   ReportDeliveries();
+  ForgetDeliveredHandOvers();
   for (const auto& [partition, newest] : kept_.Tick(env_.clock.Now())) {
     if (partitions_[partition].search != nullptr) continue;
     BeginSearch(partition, {newest.first, newest.second + 1}, /*opens_term=*/false);

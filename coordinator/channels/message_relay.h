@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -47,7 +48,8 @@ class MessageRelay {
   // Numbers the messages of a client's plain PUBLISH commands. Returns a closure to call once they are delivered.
   Closure Adopt(MessageRun* run);
   // Asks those replicas of an adopted run's partition to keep it for which `answers` returns true. Calls `done` once
-  // one of them does, or none can.
+  // one of them does, or none can. A replica first gets the earlier runs that it lacks, so that it sends no message
+  // ahead of an earlier one.
   void HandOver(const KeptRun& kept, const std::function<bool(MemberId)>& answers, Closure done);
 
   // These serve the calls of other members.
@@ -91,6 +93,7 @@ class MessageRelay {
   // Notes that this node sends `run`. Returns a closure to call once it is delivered.
   Closure NoteOutgoing(const MessageRun& run);
   void ReportDeliveries();
+  void ForgetDeliveredHandOvers();
 
   void BeginSearch(PartitionId partition, MessageRun::Position end, bool opens_term);
   void AskReplicas(const SearchPtr& search);
@@ -112,6 +115,9 @@ class MessageRelay {
   RingPtr ring_;
   uint64_t plain_stream_ = 0;  // The stream of this process's plain PUBLISH commands. 0 until the first one.
   uint64_t plain_messages_ = 0;
+  std::deque<KeptRun> handed_over_;  // The undelivered runs for which HandOver() was called, the oldest first.
+  size_t handed_bytes_ = 0;
+  std::map<MemberId, uint64_t> handed_until_;  // The first number of the last of them that each replica was sent.
   KeptMessages kept_;
   MessageNumbers sent_;
   std::map<PartitionId, Partition> partitions_;

@@ -36,6 +36,12 @@ TEST(MessageSeedsTest, ANewSubscriberGetsNoOldMessageOutOfOrder) {
   }
 }
 
+// A node hands over later messages than one for which it has found no replica, and is then frozen.
+TEST(MessageSeedsTest, AReplicaSendsNoPlainMessageAheadOfOneThatNobodyKept) {
+  const RunResult result = RunMessages(MessagesPlan::FromSeed(676));
+  for (const Violation& v : result.violations) ADD_FAILURE() << v.invariant << ": " << v.what;
+}
+
 TEST(MessageSeedsTest, T65HastyReportsAreFound) { EXPECT_TRUE(SomeSeedShows(PlantedBug::kHastyReports, "lacks", 2)); }
 
 TEST(MessageSeedsTest, T65UnstampedMessagesAreFound) {
