@@ -144,6 +144,7 @@ void Replica::Impl::WriteAll(Merges merges, ReplicaStore::BaseAt base_at, std::v
   }
   writes_own_batch_ = false;
   store_.SetArriving(writes_arrival_ = false);
+  if (merges.urgent) store_.Hurry();
   if (overwritten == nullptr) return all->Take(absl::OkStatus());
   store_.AwaitDurable(*overwritten, [this, all, places = std::move(places)](const absl::Status& status) {
     for (const ReapPlaces::Place& place : places) NoteForReaping(place);

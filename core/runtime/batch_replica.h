@@ -40,6 +40,8 @@ class BatchReplica {
     // True if the records come from another site. In `records`, a key's main record must then precede the records with
     // its further pages.
     bool arrived = false;
+    // True if the sender's next write waits for this one, so that the store must not wait for further writes.
+    bool urgent = false;
     // Runs just before the writes, in the same step of the loop. If it returns an error, nothing is written.
     absl::AnyInvocable<absl::Status()> admit;
     // Either empty, or parallel to `records`. If an element is set, it describes the stored record that the new record

@@ -19,6 +19,8 @@ class WorkItem {
   // The number of requests that wait for this item. After a batch that many requests waited for, the worker may let the
   // next one grow for a moment. It never does if all items say 0.
   uint32_t waiting = 0;
+  // True if no batch may wait with this item in it, because nothing further comes until the item is done.
+  bool urgent = false;
 };
 
 class BatchWorker {

@@ -1,6 +1,5 @@
 #include "platform/runtime/batch_worker_thread.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -8,13 +7,6 @@
 #include "platform/os/thread_name.h"
 
 namespace henge {
-namespace {
-
-constexpr uint64_t kWaitingToGrow = 4;
-constexpr int kPeriodsPerBatch = 4;
-constexpr std::chrono::steady_clock::duration kGrowMax = std::chrono::milliseconds(2);
-
-}  // namespace
 
 BatchWorkerThread::BatchWorkerThread(std::string name, Handler handler, ThreadPriority priority)
     : name_(std::move(name)), handler_(std::move(handler)), thread_([this, priority] { Run(priority); }) {}
@@ -26,8 +18,10 @@ void BatchWorkerThread::Submit(std::unique_ptr<WorkItem> item) {
   {
     std::lock_guard lock(mutex_);
     if (stopping_) return;
+    load_.requests += item->waiting;
+    load_.urgent = load_.urgent || item->urgent;
     gathering_.push_back(std::move(item));
-    wake = std::exchange(sleeping_, false);
+    wake = std::exchange(sleeping_, false) || (load_.urgent && std::exchange(pausing_, false));
   }
   if (wake) wake_.notify_one();
 }
@@ -50,6 +44,7 @@ void BatchWorkerThread::Run(ThreadPriority priority) {
   if (priority == ThreadPriority::kLow) LowerPriorityOfThisThread().IgnoreError();
   for (;;) {
     Batch batch;
+    WorkerPause::Load load;
     {
       std::unique_lock lock(mutex_);
       while (gathering_.empty() && !stopping_) {
@@ -60,18 +55,23 @@ void BatchWorkerThread::Run(ThreadPriority priority) {
       if (gathering_.empty()) return;
       LetGrow(lock);
       batch.swap(gathering_);
+      load = std::exchange(load_, {});
     }
-    waited_ = 0;
-    for (const std::unique_ptr<WorkItem>& item : batch) waited_ += item->waiting;
     begun_ = std::chrono::steady_clock::now();
     handler_(std::move(batch));
-    took_ = std::chrono::steady_clock::now() - begun_;
+    pause_.OnBatchEnd(load, std::chrono::steady_clock::now() - begun_);
   }
 }
 
 void BatchWorkerThread::LetGrow(std::unique_lock<std::mutex>& lock) {
-  if (waited_ < kWaitingToGrow) return;
-  wake_.wait_until(lock, begun_ + std::min(took_ * kPeriodsPerBatch, took_ + kGrowMax), [this] { return stopping_; });
+  const SteadyTime now = std::chrono::steady_clock::now();
+  const WorkerPause::Load before = load_;
+  const Duration pause = pause_.Choose(before, now - begun_);
+  if (pause == Duration::zero()) return;
+  pausing_ = true;
+  wake_.wait_until(lock, now + pause, [this] { return stopping_ || load_.urgent; });
+  pausing_ = false;
+  pause_.OnPauseEnd(before, load_);
 }
 
 std::unique_ptr<BatchWorker> ThreadWorkerFactory::MakeWorker(const char* name, BatchWorker::Handler handler) {

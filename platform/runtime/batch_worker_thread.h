@@ -1,8 +1,7 @@
 // Batch workers as operating system threads: one thread each, for its whole life.
 //
-// Each batch has a fixed cost, above all the sync. Under load a worker therefore lets the next batch grow before it
-// starts, so that it works for about a quarter of the time. It waits at most 2 ms, and not at all if few requests
-// waited for the last batch.
+// Each batch has a fixed cost, above all the sync. Under load a worker may therefore let the next batch grow before it
+// starts, for as long as its WorkerPause says. An urgent item ends that wait.
 #pragma once
 
 #include <chrono>
@@ -15,6 +14,7 @@
 #include <vector>
 
 #include "core/runtime/batch_worker.h"
+#include "platform/runtime/worker_pause.h"
 
 namespace henge {
 
@@ -43,14 +43,15 @@ class BatchWorkerThread final : public BatchWorker {
   // For the worker's thread only:
   Handler handler_;
   SteadyTime begun_;  // start of the last batch
-  std::chrono::steady_clock::duration took_{};
-  uint64_t waited_ = 0;  // requests that waited for it
+  WorkerPause pause_;
 
   std::mutex mutex_;
   std::condition_variable wake_;
   // Protected by mutex_:
   Batch gathering_;
+  WorkerPause::Load load_;  // of `gathering_`
   bool sleeping_ = false;
+  bool pausing_ = false;
   bool stopping_ = false;
 
   std::mutex join_mutex_;  // one caller of Stop() joins, the others wait for it

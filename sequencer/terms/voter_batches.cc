@@ -85,7 +85,7 @@ void Voter::Take(Vote&& vote) {
   if (!batch.ok()) return vote.done(batch.status());
   const bool has_caches = !batch->caches.writes.empty();
   BatchReplica::Merges merges{
-      .records = std::move(batch->records), .stores = batch->stores, .own = vote.from == place_.self};
+      .records = std::move(batch->records), .stores = batch->stores, .own = vote.from == place_.self, .urgent = true};
   std::vector<RecordKey> keys;
   keys.reserve(merges.records.size());
   for (const ScannedRecord& record : merges.records) keys.push_back(record.key);

@@ -90,6 +90,8 @@ class ReplicaStore {
   void OnCommit(CommitCallback committing);
   // While this is set, each written record equals a shipment from another site (CommitItem::arrived).
   void SetArriving(bool arriving);
+  // Commits the writes of this turn, if there are any so far, without waiting for further ones.
+  void Hurry();
 
   // The durable record of `key`; nullopt if there is none. A broken record answers DATA_LOSS, never "absent".
   using ReadCallback = absl::AnyInvocable<void(absl::StatusOr<std::optional<StoredRecord>>)>;

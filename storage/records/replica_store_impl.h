@@ -105,6 +105,9 @@ class ReplicaStore::Impl : public std::enable_shared_from_this<ReplicaStore::Imp
   void OnWrite(WriteCallback written) { written_ = std::move(written); }
   void OnCommit(CommitCallback committing) { committing_ = std::move(committing); }
   void SetArriving(bool arriving) { arriving_ = arriving; }
+  void Hurry() {
+    if (batch_ != nullptr && !batch_->items.empty()) batch_->items.front().urgent = true;
+  }
   void HoldBases(std::vector<RecordKey> keys, BasesCallback done);
   void RestIfIdle();
   size_t overlay_size() const { return overlay_.size(); }

@@ -244,6 +244,8 @@ void ReplicaStore::OnCommit(CommitCallback committing) { impl_->OnCommit(std::mo
 
 void ReplicaStore::SetArriving(bool arriving) { impl_->SetArriving(arriving); }
 
+void ReplicaStore::Hurry() { impl_->Hurry(); }
+
 std::optional<uint64_t> ReplicaStore::NewestRoot(PartitionId partition) const { return impl_->NewestRoot(partition); }
 
 ReplicaStore::Overwritten ReplicaStore::WriteOver(const RecordSummary& before, RecordKey key, Object object,

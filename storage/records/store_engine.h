@@ -130,6 +130,7 @@ struct CommitItem {
   bool unread = false;        // all that this item says of that record is the word of another replica (P44)
   bool arrived = false;       // each of its writes stored exactly what another site had shipped (S10)
   bool read_soon = false;     // the record goes into the cache, however it was written
+  bool urgent = false;        // its commit waits for no further writes; only of a batch's first item
   uint64_t hash = 0;          // the RecordHash of `record`
   std::shared_ptr<const NoteChanges> notes = {};  // only of a batch's first item: they go into the same write
 };

@@ -154,6 +154,7 @@ rocksdb::Status FillBatch(const SortedRecords& records, std::span<CommitJob* con
 CommitJob::CommitJob(std::vector<CommitItem> items_in, Executor* loop_in, StoreEngine::CommitDone done_in)
     : items(std::move(items_in)), loop(loop_in), done(std::move(done_in)) {
   waiting = static_cast<uint32_t>(items.size());
+  urgent = !items.empty() && items.front().urgent;
   for (const CommitItem& item : items) {
     bytes += kBatchRecordOverheadBytes + kStorageKeyHeaderBytes + item.key.key.size() + RecordHeader::kBytesMax +
              item.record.object.size();

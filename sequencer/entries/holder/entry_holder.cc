@@ -315,6 +315,7 @@ void EntryHolder::Write(const Place& place, BatchReplica::Merges merges, std::sh
     NotifyListeners(partition);
     done(std::move(stored));
   };
+  merges.urgent = true;  // A partition has one entry in flight (T5).
   place_.batches.MergeAll(place, std::move(merges), std::move(written));
 }
 

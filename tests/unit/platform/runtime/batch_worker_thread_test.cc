@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <array>
 #include <future>
+#include <optional>
 #include <thread>
+#include <utility>
 
 namespace henge {
 namespace batch_worker_thread_test {
@@ -75,44 +77,28 @@ TEST(BatchWorkerThreadTest, WakesForEveryItem) {
 
 using SteadyTime = std::chrono::steady_clock::time_point;
 
-// Handles each batch for a few milliseconds and records the times.
-struct Periods {
-  std::vector<SteadyTime> begun, ended;
-
-  BatchWorker::Handler Handler() {
-    return [this](Batch) {
-      begun.push_back(std::chrono::steady_clock::now());
-      while (std::chrono::steady_clock::now() - begun.back() < std::chrono::milliseconds(3)) std::this_thread::yield();
-      ended.push_back(std::chrono::steady_clock::now());
-    };
-  }
-};
-
 std::unique_ptr<Item> Awaited(uint32_t waiting) {
   auto item = std::make_unique<Item>(0, 0);
   item->waiting = waiting;
   return item;
 }
 
+// A slow machine only lengthens the periods. So the test has a lower bound, and none above.
 TEST(BatchWorkerThreadTest, ABatchMayGrowAfterOneThatManyWaitedFor) {
-  constexpr size_t kBatches = 5;
-  Periods periods;
-  std::promise<void> enough;
-  std::atomic<bool> over = false;
-  BatchWorkerThread worker("test", [&, handle = periods.Handler()](Batch batch) mutable {
-    handle(std::move(batch));
-    if (periods.begun.size() == kBatches) enough.set_value();
+  constexpr Duration kTook = WorkerPause::kPeriodMax / WorkerPause::kPeriodsPerBatch;
+  std::optional<BatchWorkerThread> worker;
+  bool is_first = true;
+  std::promise<SteadyTime> second_begun;
+  worker.emplace("test", [&](const Batch&) {
+    const SteadyTime begun = std::chrono::steady_clock::now();
+    if (!std::exchange(is_first, false)) return second_begun.set_value(begun);
+    worker->Submit(Awaited(1));
+    while (std::chrono::steady_clock::now() - begun < kTook) std::this_thread::yield();
   });
-  std::thread submitter([&] {
-    while (!over) worker.Submit(Awaited(8)), std::this_thread::sleep_for(std::chrono::microseconds(100));
-  });
-  enough.get_future().wait();
-  over = true;
-  submitter.join();
-  worker.Stop();
-  for (size_t i = 1; i < kBatches; ++i) {
-    EXPECT_GE(periods.begun[i] - periods.ended[i - 1], std::chrono::microseconds(1900)) << i;
-  }
+  const SteadyTime submitted = std::chrono::steady_clock::now();
+  worker->Submit(Awaited(1000));
+  EXPECT_GE(second_begun.get_future().get() - submitted, WorkerPause::kPeriodMax);
+  worker->Stop();
 }
 
 TEST(BatchWorkerThreadTest, StopDoesNotWaitForABatchToGrow) {
