@@ -42,6 +42,7 @@ Task<CommandResult> KeyQueues::RunInTurns(SequencedCallPtr call, MonotonicTime w
     });
     const auto [waiting, is_idle] = waiting_.try_emplace(call->key);
     waiting->second.push_back(call);
+    if (call->request.op == ClientOp::kUnlock) WakeSuccessor(*call);
     if (is_idle) workers_.Spawn(Work(call->key));
     CommandResult result = co_await done;
     core_.env.executor.Cancel(late);
@@ -107,6 +108,8 @@ void KeyQueues::WakeNext(const RecordKey& key, const KeyState& state) {
   if (found == locks_.end()) return;
   Lock& lock = found->second;
   if (lock.timer.has_value()) core_.env.executor.Cancel(*std::exchange(lock.timer, std::nullopt));
+  lock.holder = state.has_value() ? state.holder : 0;
+  lock.successor = state.waiters.empty() ? 0 : state.waiters.front().holder;
   // Wake all waiters if the key holds a value that is not a lock, or if the key's state no longer lists any waiter.
   if (state.has_value() ? state.holder == 0 : state.waiters.empty()) return Wake(key, SIZE_MAX);
   const int64_t due_ms = state.has_value() ? state.ends_ms : state.waiters.front().ends_ms;
@@ -117,6 +120,16 @@ void KeyQueues::WakeNext(const RecordKey& key, const KeyState& state) {
   if (state.has_value()) return;
   const auto next = std::ranges::find(lock.sleepers, state.waiters.front().holder, &Sleeper::holder);
   if (next != lock.sleepers.end()) Completion<bool>(next->woken).Set(true);
+}
+
+// The waiter's command thus runs right behind the release, in the same turn, and one write stores both. If the lock has
+// changed meanwhile, the command finds it taken and waits again.
+void KeyQueues::WakeSuccessor(const SequencedCall& unlock) {
+  const auto found = locks_.find(unlock.key);
+  if (found == locks_.end() || found->second.holder != unlock.request.holder) return;
+  const std::list<Sleeper>& sleepers = found->second.sleepers;
+  const auto next = std::ranges::find(sleepers, found->second.successor, &Sleeper::holder);
+  if (next != sleepers.end()) Completion<bool>(next->woken).Set(true);
 }
 
 void KeyQueues::Wake(const RecordKey& key, size_t sleepers_max) {

@@ -41,6 +41,9 @@ class KeyQueues {
   };
   struct Lock {
     std::list<Sleeper> sleepers;
+    // The lock's holder and its first waiter after the last turn, or 0.
+    uint64_t holder = 0;
+    uint64_t successor = 0;
     // Fires when the TTL of the lock's holder ends, or when the first waiter's place in the queue expires.
     std::optional<TimerId> timer;
   };
@@ -54,6 +57,8 @@ class KeyQueues {
   Task<bool> Sleep(SequencedCallPtr call, MonotonicTime until);
   // Wakes the waiter that may take the lock, either at once or by a timer.
   void WakeNext(const RecordKey& key, const KeyState& state);
+  // Wakes the first waiter if `unlock` comes from the lock's holder. Call it once `unlock` is queued.
+  void WakeSuccessor(const SequencedCall& unlock);
   void Wake(const RecordKey& key, size_t sleepers_max);
 
   SequencerCore& core_;
