@@ -76,6 +76,10 @@ void Sequencer::AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl
   parts_->typed.AwaitSettled(partition, std::move(done));
 }
 
+void Sequencer::OnCommitted(std::function<void(const RecordKey&)> committed) {
+  parts_->core.on_committed = std::move(committed);
+}
+
 void Sequencer::HeedCopies(CopyTracker* copies) { parts_->typed.HeedCopies(copies); }
 
 void Sequencer::AddBucketMetrics(FigureList* sum) { parts_->typed.work().AddMetrics(parts_->core.ring->state(), sum); }

@@ -86,6 +86,9 @@ class Sequencer final : public LocalSequencer {
   void AwaitSettled(PartitionId partition, absl::AnyInvocable<void(absl::Status)> done);
   // Lets `copies` slow down writes. `copies` must outlive the sequencer.
   void HeedCopies(CopyTracker* copies);
+  // Calls `committed` for each typed key whose change a read would show, although no store has the change yet. It must
+  // not call the sequencer.
+  void OnCommitted(std::function<void(const RecordKey&)> committed);
   std::vector<CrossSlotUse> CrossSlotUses(const Bucket& bucket);
 
   CacheHolder& caches();

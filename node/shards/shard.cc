@@ -145,6 +145,9 @@ void Shard::MakeSequencer(MemberId self, ShardEnvironment environment, StoreId s
       loaded_bytes_max);
   coordinator_->UseSequencer(sequencer_.get());
   sequencer_->HeedCopies(&copies_);
+  // Watchers read typed keys through the sequencer, so they needn't wait until a batch is applied. The replicas still
+  // signal that too, because a sequencer may die right after a commit.
+  sequencer_->OnCommitted([this](const RecordKey& key) { Signal(key.partition, key.bucket, key.key); });
   replica_->CheckRepairsWith(std::bind_front(&Sequencer::AdmitRepair, sequencer_.get()));
   reap_member_->DrainEntriesWith(std::bind_front(&Sequencer::DrainEntries, sequencer_.get()));
   replica_->OnChanged([this](const RecordKey& key, bool erased) { OnChanged(key, erased); });

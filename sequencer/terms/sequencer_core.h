@@ -82,6 +82,9 @@ struct SequencerCore {
   std::function<SubscriberCountsPtr()> subscribers = [] { return std::make_shared<const SubscriberCounts>(); };
   // Runs when a partition's Tenure queues or sends a batch, or ends. It must not call the sequencer.
   std::function<void(PartitionId)> on_tenure_change = [](PartitionId) {};
+  // Runs for each stored key of a batch that a majority has, and that the replicas have yet to apply. It must not call
+  // the sequencer.
+  std::function<void(const RecordKey&)> on_committed = [](const RecordKey&) {};
 };
 
 // Returns the reply to an attempt that changed nothing, and asked no quorum about the key.

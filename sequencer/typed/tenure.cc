@@ -207,8 +207,29 @@ StatusCompletion Tenure::AwaitArrivals() {
 
 void Tenure::SendSoon() {
   core.on_tenure_change(partition_);
-  if (!pipeline_.Schedule(backlog())) return;
-  core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendNext(); });
+  const bool has_gathered = look_timer_.has_value() && !MayGather();
+  if (has_gathered || pipeline_.Schedule(backlog())) LookAtTurnEnd();
+}
+
+// Nothing joins a batch that is full or reserved, and records from other sites bring no jobs.
+bool Tenure::MayGather() const {
+  return HasCapacity() && arrivals_.empty() && !gathering_.IsComplete(open_.waiting.size());
+}
+
+void Tenure::LookAtTurnEnd() {
+  if (look_timer_.has_value()) core.env.executor.Cancel(*std::exchange(look_timer_, std::nullopt));
+  core.env.executor.AtTurnEnd(TurnPhase::kCommit, [self = shared_from_this()] { self->SendOrGather(); });
+}
+
+void Tenure::SendOrGather() {
+  const std::optional<MonotonicTime> look_at = MayGather() && !pipeline_.has_ended()
+                                                   ? gathering_.Look(core.env.clock.Now(), open_.waiting.size())
+                                                   : std::nullopt;
+  if (!look_at.has_value()) return SendNext();
+  look_timer_ = core.env.executor.RunAt(*look_at, [self = shared_from_this()] {
+    self->look_timer_.reset();
+    self->LookAtTurnEnd();
+  });
 }
 
 void Tenure::SendNext() {
@@ -284,6 +305,7 @@ void Tenure::MintRecords(Batch* batch) {
 Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std::shared_ptr<Batch> batch) {
   const bool has_arrivals = batch->pending.arrived;
   const uint64_t number = has_arrivals ? 0 : batch->message.number;
+  const MonotonicTime sent_at = core.env.clock.Now();
   absl::Status status;
   if (alone()) {
     VoteRequest request = Vote(VoteKind::kAlone);
@@ -293,6 +315,9 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
   } else if (batch->needs_entry) {
     status = co_await SendEntry(batch);
     RestLater();
+    for (const LoadedKeyPtr& key : batch->keys) {
+      if (status.ok() && !key->in_cache) core.on_committed(key->key);
+    }
     // An entry is applied only together with the next one. So those who wait for the previous entry's records from
     // other sites are done now, while the waiters for such records in this entry need one more entry.
     const StatusCompletions applied = std::exchange(awaiting_apply_, std::nullopt).value_or(StatusCompletions());
@@ -307,6 +332,8 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
   }
   if (status.ok()) {
     pipeline_.OnCommit(number);
+    const MonotonicTime now = core.env.clock.Now();
+    gathering_.OnCommit(now, now - sent_at, has_arrivals ? 0 : batch->waiting.size(), open_.waiting.size());
     SendSoon();
   } else {
     End();
@@ -382,8 +409,10 @@ Task<absl::Status> Tenure::AskMajority(std::shared_ptr<Batch> batch) {
 }
 
 StatusCompletion Tenure::Confirm() {
-  // If the open batch is the next to be sent, its commit confirms the term too, and no separate round is needed.
-  if (alone() || (!open_.keys.empty() && pipeline_.IsCommitted(pipeline_.open_batch() - 1))) return Commit();
+  // If the open batch leaves in this turn, its commit confirms the term too, and no separate round is needed. But a
+  // read waits neither for further jobs nor for a sync.
+  const bool leaves_now = !open_.keys.empty() && pipeline_.IsCommitted(pipeline_.open_batch() - 1) && !MayGather();
+  if (alone() || (leaves_now && !open_.needs_entry && !open_.pending.HasContent())) return Commit();
   ConfirmSoon();
   return confirming_.emplace_back();
 }
@@ -421,6 +450,7 @@ absl::Status Tenure::CheckInvariants() const {
     HENGE_INVARIANT(!awaiting_apply_.has_value());
     return absl::OkStatus();
   }
+  HENGE_INVARIANT(!look_timer_.has_value() || pipeline_.state() == BatchPipeline::State::kScheduled);
   HENGE_INVARIANT((open_.large != nullptr) == pipeline_.is_open_batch_announced());
   HENGE_INVARIANT(open_.keys.empty() == (open_.age == nullptr));
   if (awaiting_apply_.has_value()) {

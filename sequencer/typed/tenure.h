@@ -1,6 +1,7 @@
 // A tenure is the time for which this node serves the typed keys of one partition. Either a majority has elected the
 // node for a term, or no majority answers and the node serves *alone* (T7). The tenure gathers the changes of jobs in
-// batches, and sends them to the partition's replicas (holders). Its BatchPipeline decides when each batch leaves.
+// batches, and sends them to the partition's replicas (holders). Its BatchPipeline decides when a batch may leave, and
+// its BatchGathering whether that batch waits for further jobs.
 //
 // It runs on the sequencer's loop, and is shared by the TenureTable, its jobs and its tasks. A later tenure loads its
 // keys again.
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "sequencer/model/batch_gathering.h"
 #include "sequencer/model/batch_message.h"
 #include "sequencer/model/batch_pipeline.h"
 #include "sequencer/terms/sequencer_core.h"
@@ -188,9 +190,13 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
 
   bool HasOpenWork() const { return !open_.keys.empty() || !open_.waiting.empty() || open_.needs_entry; }
   BatchPipeline::Backlog backlog() const { return {HasOpenWork(), !open_.keys.empty(), !arrivals_.empty()}; }
-  // Schedules SendNext() for the end of the turn, if the pipeline allows it.
+  // Schedules SendOrGather() for the end of the turn, if the pipeline allows it.
   void SendSoon();
-  // Sends what the pipeline chooses.
+  bool MayGather() const;
+  // Sends what the pipeline chooses, unless the open batch waits for further jobs.
+  void SendOrGather();
+  // Ends the open batch's wait for further jobs, if it waits, and runs SendOrGather() at the end of the turn.
+  void LookAtTurnEnd();
   void SendNext();
   void SendOpenBatch();
   // Fills in the records of the batch from its keys.
@@ -221,6 +227,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   MessageStream cache_messages_;
 
   BatchPipeline pipeline_;
+  BatchGathering gathering_;
+  // Set while the open batch waits for further jobs. The pipeline stays in kScheduled meanwhile.
+  std::optional<TimerId> look_timer_;
   // The batch that jobs add to. It has no keys and no waiters once the tenure has ended.
   Batch open_;
   // The batches of records from other sites that wait to be sent, the oldest first.
