@@ -114,8 +114,7 @@ void CutSender::NoteWalk() {
 
 void CutSender::Send() {
   const MonotonicTime now = core_.now();
-  if (running_ > 0 && now < feed_->cuts_from) return;
-  feed_->cuts_from = now + std::min(kBusyPauseMax, feed_->link.round_trip / 4);
+  if (running_ >= kBusyCalls && now < feed_->cuts_from) return;
   TakeNews();
   feed_->cuts_since = MonotonicTime::max();
   std::vector<std::pair<MonotonicTime, PartitionId>> due;
@@ -140,7 +139,9 @@ void CutSender::Send() {
     cut->oldest = oldest;
     Begin(partitions_.at(id), cuts.emplace_back(*std::move(cut)));
   }
-  if (!cuts.empty()) tasks_.Spawn(Start(std::move(cuts)));
+  if (cuts.empty()) return;
+  feed_->cuts_from = now + std::min(kBusyPauseMax, feed_->link.round_trip / 4);
+  tasks_.Spawn(Start(std::move(cuts)));
 }
 
 // Returns true if the cut would pass on another site's writes to a bucket that this site may only read. The cut must

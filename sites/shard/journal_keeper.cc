@@ -102,7 +102,7 @@ void JournalKeeper::OnCommit(std::span<CommitItem> items) {
   notes->written.emplace_back(RowName(core_.shard, rows_.emplace_back(core_.journal.end() - 1)), EncodeFields(row));
   items.front().notes = notes;
   Trim();
-  core_.on_work();
+  core_.on_changes();
 }
 
 void JournalKeeper::OfferAgain(const RecordKey& key, size_t bytes) {

@@ -58,7 +58,7 @@ struct Feed : std::enable_shared_from_this<Feed> {
   // oldest entry.
   std::map<uint64_t, MonotonicTime> first_attempts = {};
   uint64_t next_fresh = 0;  // All journal entries before this number have been sent at least once.
-  // New journal entries are collected until this time and then shipped together, unless the link is idle.
+  // New journal entries are collected until this time and then shipped together, if the link is busy.
   MonotonicTime fresh_from = {};
   MonotonicTime cuts_from = {};  // The same as `fresh_from`, for cuts.
   uint64_t next_overdue = 0;
@@ -156,7 +156,8 @@ struct ShardCore : SiteShardParts {
   ArrivalLine arrivals;
   std::map<SiteId, FeedPtr> feeds;
   SiteShardMetrics metrics;
-  std::function<void()> on_work = [] {};      // Runs when there are new changes to ship.
+  std::function<void()> on_changes = [] {};   // Runs when a write has added journal entries.
+  std::function<void()> on_work = [] {};      // Runs when anything else is to be shipped or stored.
   std::function<void()> on_progress = [] {};  // Runs when changes no longer wait to be shipped.
   // Calls Include() on the CutSender for the given site's Feed.
   std::function<Completion<bool>(const FeedPtr&, std::vector<RecordKey>)> include_in_cut;

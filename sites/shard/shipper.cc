@@ -23,7 +23,7 @@ constexpr Duration kOverduePause = std::chrono::milliseconds(50);
 }  // namespace
 
 void Shipper::Ship(const FeedPtr& feed) {
-  if (feed->first_attempts.empty() || core_.now() >= feed->fresh_from) ShipFresh(feed);
+  if (feed->first_attempts.size() < kBusyCalls || core_.now() >= feed->fresh_from) ShipFresh(feed);
   OfferOverdue(feed);
   if (core_.now() >= feed->told_at + kProgressPause) TellProgress(*feed);
 }

@@ -14,8 +14,10 @@
 
 namespace henge {
 
-// While a call is in flight, the next call collects journal entries for a quarter of the round trip, but no longer than
-// this. That saves work, because one call costs as much as a hundred small records.
+// While this many calls are in flight, the link is busy. The next call then collects journal entries for a quarter of
+// the round trip, but no longer than kBusyPauseMax. That saves work, because one call costs as much as a hundred small
+// records.
+inline constexpr size_t kBusyCalls = 4;
 inline constexpr Duration kBusyPauseMax = std::chrono::milliseconds(40);
 inline constexpr Duration kPauseAfterFailure = std::chrono::milliseconds(300);
 inline constexpr size_t kRecordOverheadBytes = 32;

@@ -1,5 +1,6 @@
 #include "sites/shard/site_shard.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/model/ring/shared_buckets.h"
@@ -34,13 +35,13 @@ struct SiteShard::Parts {
   Parts& operator=(const Parts&) = delete;
 
   // Schedules a tick. Ticks run only while there is work, so an idle shard has no timer.
-  void TickSoon() {
-    if (ticks_soon) return;
-    TickAt(core.now() + core.options.ship_pause);
-    ticks_soon = true;
-  }
-  void TickAt(MonotonicTime when) {
+  void TickSoon() { TickBy(core.now() + core.options.ship_pause); }
+  // The pause lies between two shipments, so a change that follows none leaves at once.
+  void TickForChanges() { TickBy(std::max(core.now(), changes_from)); }
+  void TickBy(MonotonicTime when) {
+    if (timer.has_value() && tick_at <= when) return;
     if (timer.has_value()) core.env.executor.Cancel(*timer);
+    tick_at = when;
     timer = core.env.executor.RunAt(when, [this] { Tick(); });
   }
   void Tick();
@@ -61,14 +62,18 @@ struct SiteShard::Parts {
   JointRounds joint_rounds{core, keeper, joint_part};
   std::vector<LinkView> links;
   std::optional<TimerId> timer;
-  bool ticks_soon = false;
+  MonotonicTime tick_at;       // When `timer` is due.
+  uint64_t journal_end = 0;    // The end of the journal at the last tick.
+  MonotonicTime changes_from;  // A new change brings no tick before this time.
   MonotonicTime stored_at;
   TaskScope arriving_cuts;
 };
 
 void SiteShard::Parts::Tick() {
   timer.reset();
-  ticks_soon = false;
+  if (std::exchange(journal_end, core.journal.end()) != core.journal.end()) {
+    changes_from = core.now() + core.options.ship_pause;
+  }
   bool has_work = false;
   for (const auto& [site, feed] : core.feeds) {
     if (!core.IsOpen(*feed) || (core.journal.CountOpen(feed->lane) == 0 && !HasMarks(*feed))) continue;
@@ -82,7 +87,7 @@ void SiteShard::Parts::Tick() {
     keeper.Store();
   }
   if (has_work) return TickSoon();
-  if (!ticks_soon && !core.stopped && keeper.has_work()) TickAt(core.now() + kStorePause);
+  if (!core.stopped && keeper.has_work()) TickBy(core.now() + kStorePause);
 }
 
 void SiteShard::Parts::FollowLinks() {
@@ -129,6 +134,7 @@ SiteShard::SiteShard(SiteShardParts parts, SiteShardStart start, RingPtr ring)
   parts.reaper.ReapSharedWith(&parts_->joint_rounds);
   parts.reap_member.FlushWith(std::bind_front(&BarrierWaits::HasPassed, &parts_->barriers));
   parts_->core.on_work = [this] { parts_->TickSoon(); };
+  parts_->core.on_changes = [this] { parts_->TickForChanges(); };
   parts_->core.on_progress = [this] { parts_->barriers.Poll(); };
 }
 

@@ -159,6 +159,17 @@ TEST_F(SitesTest, S10AWriteCrossesOnceAndIdleSitesExchangeOnlyHeartbeats) {
   EXPECT_EQ(sites_.links().figures().other_calls, written.other_calls);
 }
 
+TEST_F(SitesTest, AWriteThatFollowsNoOtherLeavesWithoutAPause) {
+  Begin();
+  for (int i = 0; i < 5; ++i) {
+    const uint64_t before = sites_.links().figures().shipped_records;
+    Put(kEast, "key", "v");
+    sites_.Run(SiteOptions().ship_pause / 3);
+    EXPECT_EQ(sites_.links().figures().shipped_records, before + 1) << i;
+    sites_.Run(seconds(1));
+  }
+}
+
 TEST_F(SitesTest, S10AKeyThatIsWrittenAgainAfterOnlyOneSiteHasErasedItBecomesEqualAtBoth) {
   Begin();
   sites_.Tap(&lost_erasures_);
