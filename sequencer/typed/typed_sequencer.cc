@@ -41,6 +41,14 @@ Task<void> RecallInto(KeyLoaderPtr loader, SequencedCallPtr call, std::shared_pt
   done.Set(recalled.status());
 }
 
+// The network may deliver a first attempt twice. If one copy has run here, the other must go on as a retry: the next
+// sequencer may have missed the batch of a cache, and would run the job again.
+void MarkIfKnown(const BatchLog& batches, SequencedCall* call) {
+  if (call->first_sent.has_value() || !IsMutation(call->request.op) || batches.Find(call->write_id) == nullptr) return;
+  call->in_doubt = true;
+  call->first_sent = MonotonicTime::min();
+}
+
 // Rewrites the pages of the keys that were deleted or overwritten without a majority, where the pages hold subtotals
 // (other writers' sums of increments). The majority keeps adding to its subtotals. So it must learn, together with the
 // delete, which sums the delete has seen, or a reset counter would jump back (T12).
@@ -62,7 +70,10 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
     job.loader->tenure().in_use = true;
     status = CheckAlone(*call);
   }
-  if (!status.ok()) co_return Refuse(*call, std::move(status));
+  if (!status.ok()) {
+    MarkIfKnown(core_.voter.batches(), call.get());
+    co_return Refuse(*call, std::move(status));
+  }
   if (!call->job.cut.empty()) co_return co_await TakeCut(&job);
   if (job.mutates() && (call->first_sent.has_value() || core_.voter.batches().Find(call->write_id) != nullptr)) {
     status = co_await FindEarlierAttempt(&job);
@@ -74,7 +85,10 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
     if (status.ok() && !job.HasRun()) status = co_await AwaitNextRun(&job);
   }
   if (job.has_long_turn) EndLongTurn(&job);
-  if (!status.ok()) co_return Reply(&job, status);
+  if (!status.ok()) {
+    MarkIfKnown(core_.voter.batches(), call.get());
+    co_return Reply(&job, status);
+  }
   job.held.clear();
   keys_.Trim();
   const MonotonicTime ran = core_.env.clock.Now();

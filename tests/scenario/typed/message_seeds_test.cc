@@ -42,6 +42,12 @@ TEST(MessageSeedsTest, AReplicaSendsNoPlainMessageAheadOfOneThatNobodyKept) {
   for (const Violation& v : result.violations) ADD_FAILURE() << v.invariant << ": " << v.what;
 }
 
+// The network delivers a cache's job twice. One copy runs, and the other goes on to a sequencer that has missed it.
+TEST(MessageSeedsTest, ADuplicateOfACachesJobDoesNotRunAtTheNextSequencer) {
+  const RunResult result = RunMessages(MessagesPlan::FromSeed(57));
+  for (const Violation& v : result.violations) ADD_FAILURE() << v.invariant << ": " << v.what;
+}
+
 TEST(MessageSeedsTest, T65HastyReportsAreFound) { EXPECT_TRUE(SomeSeedShows(PlantedBug::kHastyReports, "lacks", 2)); }
 
 TEST(MessageSeedsTest, T65UnstampedMessagesAreFound) {
