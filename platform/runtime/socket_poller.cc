@@ -1,5 +1,6 @@
 #include "platform/runtime/socket_poller.h"
 
+#include <poll.h>
 #include <sys/eventfd.h>
 
 #include <algorithm>
@@ -39,16 +40,18 @@ void SocketPoller::Wait(Duration timeout) {
 }
 
 int SocketPoller::WaitOnce(Duration timeout) {
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(timeout);
+  const timespec span{.tv_sec = seconds.count(), .tv_nsec = std::chrono::nanoseconds(timeout - seconds).count()};
   if (has_fine_timeouts_) {
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(timeout);
-    const timespec span{.tv_sec = seconds.count(), .tv_nsec = std::chrono::nanoseconds(timeout - seconds).count()};
     const int count = epoll_pwait2(epoll_.get(), ready_.data(), kEventsOfTurnMax, &span, nullptr);
-    // Fall back to epoll_wait: Linux before 5.11 lacks epoll_pwait2, and old container runtimes forbid it.
+    // Fall back to two calls: Linux before 5.11 lacks epoll_pwait2, and old container runtimes forbid it.
     if (count >= 0 || (errno != ENOSYS && errno != EPERM)) return count;
     has_fine_timeouts_ = false;
   }
-  const auto milliseconds = static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
-  return epoll_wait(epoll_.get(), ready_.data(), kEventsOfTurnMax, milliseconds);
+  // The timeout of epoll_wait counts whole milliseconds, which is longer than a write takes.
+  pollfd any_event{.fd = epoll_.get(), .events = POLLIN, .revents = 0};
+  if (timeout > Duration::zero() && ppoll(&any_event, 1, &span, nullptr) < 0) return -1;
+  return epoll_wait(epoll_.get(), ready_.data(), kEventsOfTurnMax, 0);
 }
 
 void SocketPoller::Dispatch() {
