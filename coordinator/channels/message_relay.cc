@@ -271,6 +271,8 @@ void MessageRelay::Tick() {
   ticking_ = false;
   ReportDeliveries();
   ForgetDeliveredHandOvers();
+  // A replica that restarts while nothing is published forgets what it has kept, too.
+  std::erase_if(handed_until_, [this](const auto& of) { return !env_.transport.IsConnected(of.first); });
   for (const auto& [partition, newest] : kept_.Tick(env_.clock.Now())) {
     if (partitions_[partition].search != nullptr) continue;
     BeginSearch(partition, {newest.first, newest.second + 1}, /*opens_term=*/false);
