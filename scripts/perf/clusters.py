@@ -46,6 +46,7 @@ class Cluster:
         self._client_flags = []
         self._processes = processes.Processes()
         self.nodes = []
+        self.launcher = []  # the command that runs each node's program, if any
 
     def __enter__(self):
         shutil.rmtree(self.folder, ignore_errors=True)
@@ -70,7 +71,7 @@ class Cluster:
 
     def start(self, i):
         """Starts a node, on the data that it may have left."""
-        node = self._processes.start(self._command(i), self._log(i), cwd=self.folder)
+        node = self._processes.start([*self.launcher, *self._command(i)], self._log(i), cwd=self.folder)
         self.nodes[i:i + 1] = [node]
 
     def kill(self, i):

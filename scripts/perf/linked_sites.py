@@ -2,7 +2,7 @@
 
 import contextlib
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from . import proc
 from .delay_proxy import DelayProxy
@@ -13,9 +13,10 @@ WAIT_S = 600
 
 
 class Site(HengeRedisCluster):
-    def __init__(self, folder: str, build: str, name: str, dial: str) -> None:
+    def __init__(self, folder: str, build: str, name: str, dial: str, launcher: Sequence[str] = ()) -> None:
         self.name = name
         HengeRedisCluster.__init__(self, folder, build)
+        self.launcher = list(launcher)
         self._dial = dial
         self.port = 0  # The Redis port of the node that runs the shared database's commands (its sequencer).
 
@@ -39,12 +40,12 @@ class Site(HengeRedisCluster):
 
 
 @contextlib.contextmanager
-def linked_sites(folder: str, build: str) -> Iterator[tuple[Site, Site, list[DelayProxy]]]:
+def linked_sites(folder: str, build: str, launcher: Sequence[str] = ()) -> Iterator[tuple[Site, Site, list[DelayProxy]]]:
     cores = sorted(os.sched_getaffinity(0))
     with contextlib.ExitStack() as stack:
         proxies = [stack.enter_context(DelayProxy(DELAY_S)) for _ in range(2)]
-        east = stack.enter_context(Site(folder, build, "east", f"west={proxies[1].address}"))
-        west = stack.enter_context(Site(folder, build, "west", f"east={proxies[0].address}"))
+        east = stack.enter_context(Site(folder, build, "east", f"west={proxies[1].address}", launcher))
+        west = stack.enter_context(Site(folder, build, "west", f"east={proxies[0].address}", launcher))
         for site, proxy, core in (east, proxies[0], cores[0]), (west, proxies[1], cores[-1]):
             proxy.lead_to(int(site.address_of(0, "site").split(":")[1]))
             proxy.pin(cores[-1])
