@@ -21,6 +21,17 @@ uint32_t Generations::OfKey(std::string_view storage_key) const {
   return partition.value() < kPartitionCount ? Of(partition) : 0;
 }
 
+uint32_t Generations::OfNewRecord(PartitionId partition) {
+  // In this order, a caller that sees a new generation also sees the mark that came before it.
+  const uint32_t generation = Of(partition);
+  if (vacant_[partition.value()].load()) vacant_[partition.value()].store(false);
+  return generation;
+}
+
+bool Generations::IsVacant(std::string_view storage_key) const {
+  return OfKey(storage_key) != 0 && vacant_[LeafOfKey(storage_key).partition.value()].load();
+}
+
 bool Generations::Hides(std::string_view storage_key, std::string_view value) const {
   const uint32_t generation = OfKey(storage_key);
   return generation != 0 && IsOfOtherGeneration(storage_key, value, generation);

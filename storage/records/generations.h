@@ -28,6 +28,12 @@ class Generations {
   };
 
   uint32_t Of(PartitionId partition) const { return of_partition_[partition.value()].load(std::memory_order_acquire); }
+  // The same for a record that is about to be written. The partition is no longer vacant then.
+  uint32_t OfNewRecord(PartitionId partition);
+  // Whether the key's partition was dropped by this process, and has got no record since. All its records are hidden.
+  bool IsVacant(std::string_view storage_key) const;
+  // To be called between the write of a drop and Load(), so that no record of the new generation can come first.
+  void NoteVacant(PartitionId partition) { vacant_[partition.value()].store(true); }
   // Returns the generation of a storage key's partition, or 0 for a metadata key.
   uint32_t OfKey(std::string_view storage_key) const;
   // Returns whether a drop has hidden this stored record. A damaged record is never hidden: its generation is unknown.
@@ -48,6 +54,7 @@ class Generations {
 
  private:
   std::array<std::atomic<uint32_t>, kPartitionCount> of_partition_{};
+  std::array<std::atomic<bool>, kPartitionCount> vacant_{};
   std::atomic<uint64_t> dropped_at_s_{0};
   std::atomic<uint64_t> leftover_bytes_{0};
   std::atomic<uint64_t> removed_until_s_{0};

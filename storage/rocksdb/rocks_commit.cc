@@ -120,13 +120,12 @@ void Answer(std::span<CommitJob* const> jobs, const absl::Status& status) {
 // Puts everything that a group writes into one batch, so that no crash separates a record from its leaf (H54).
 template <class Changes>
 rocksdb::Status FillBatch(const SortedRecords& records, std::span<CommitJob* const> jobs, const Changes& leaves,
-                          const Generations& generations, rocksdb::ColumnFamilyHandle* family,
-                          rocksdb::WriteBatch* batch) {
+                          Generations& generations, rocksdb::ColumnFamilyHandle* family, rocksdb::WriteBatch* batch) {
   for (const CommitJob::Row* row : records.records()) {
     const StoredRecord& stored = row->item->record;
     const std::string_view storage_key = row->storage_key;
     // A drop may have come first, and would hide a record that names the generation before it.
-    const uint32_t generation = generations.Of(row->item->key.partition);
+    const uint32_t generation = generations.OfNewRecord(row->item->key.partition);
     const RecordHeader header =
         generation == row->generation ? row->header : RecordHeader(storage_key, stored, generation);
     const rocksdb::Slice key[] = {{storage_key.data(), storage_key.size()}};
@@ -306,6 +305,7 @@ void RocksEngine::RunCommits(std::vector<std::unique_ptr<WorkItem>> work) {
   if (!drops.empty()) DropPartitions(drops);
   if (!parts_.disk->ClaimDue()) return;
   parts_.disk->Look();
+  parts_.space->Consider();
 }
 
 absl::Status RocksEngine::WriteJobs(std::span<CommitJob* const> jobs, size_t bytes) {

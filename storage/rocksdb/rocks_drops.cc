@@ -82,6 +82,7 @@ absl::Status RocksEngine::WriteDrops(std::span<const WholePartition* const> part
   const std::string note = parts_.generations->EncodeAfter(ids, bytes, parts_.db->GetEnv()->NowMicros() / 1'000'000);
   if (filled.ok()) filled = PutMeta(kGenerationsName, note, &batch);
   HENGE_RETURN_IF_ERROR(WriteGroup(parts_, filled, &batch, batch.GetDataSize()));
+  for (const PartitionId partition : ids) parts_.generations->NoteVacant(partition);
   HENGE_RETURN_IF_ERROR(parts_.generations->Load(note));
   for (const LeafId leaf : used) leaves_.Set(leaf, 0);
   for (const PartitionId partition : ids) sizes_.Empty(partition);

@@ -21,8 +21,8 @@ namespace {
 constexpr char kStoreIdName[] = "store_id";
 // So many reads of records may wait for the disk at the same time.
 constexpr size_t kReadWorkers = 8;
-// And so many pages. A move reads what no cache holds.
-constexpr size_t kScanWorkers = 4;
+// And so many pages. A move reads what no cache holds, and each large value by itself.
+constexpr size_t kScanWorkers = 8;
 
 }  // namespace
 

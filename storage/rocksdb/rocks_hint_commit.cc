@@ -216,7 +216,9 @@ void RocksHintStore::RunCommits(std::vector<std::unique_ptr<WorkItem>> work) {
     bytes += job->bytes;
   }
   if (!group.empty()) CommitGroup(group);
-  if (base_.disk->ClaimDue()) base_.disk->Look();
+  if (!base_.disk->ClaimDue()) return;
+  base_.disk->Look();
+  base_.space->Consider();
 }
 
 void RocksHintStore::CommitGroup(std::span<CommitWork* const> jobs) {

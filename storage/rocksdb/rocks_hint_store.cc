@@ -68,6 +68,7 @@ struct RocksHintStore::ReadWork : WorkItem {
 
 StoreOptions HintStoreOptions(const StoreOptions& data) {
   StoreOptions options = data;
+  options.compaction_threads = 1;
   options.data_dir = absl::StrCat(data.data_dir, "/hints");
   options.block_cache_bytes = std::min(data.block_cache_bytes, kCacheBytesMax);
   options.write_buffer_bytes = std::min(data.write_buffer_bytes, kWriteBufferBytesMax);

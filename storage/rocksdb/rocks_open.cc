@@ -96,7 +96,8 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
   base.cache = MakeBlockCache(options);
   if (!options.deterministic) {
     env->IncBackgroundThreadsIfNeeded(kStoresOfNode, rocksdb::Env::HIGH);
-    env->IncBackgroundThreadsIfNeeded(kStoresOfNode, rocksdb::Env::LOW);
+    env->IncBackgroundThreadsIfNeeded(kStoresOfNode - 1 + CompactionsAtOnce(options.compaction_threads),
+                                      rocksdb::Env::LOW);
   }
   OpenedDb opened = nullptr;
   base.work = std::make_shared<BackgroundWork>(*env);
@@ -131,7 +132,8 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
 
   HENGE_ASSIGN_OR_RETURN(base.synced, SyncedMark::Open(env->GetFileSystem(), dir.SyncedPath(), synced));
   const CompactionRoom::Limits limits{.free_bytes_kept = options.free_bytes_for_control,
-                                      .blob_bytes_moved_max = options.blob_bytes_moved_max};
+                                      .blob_bytes_moved_max = options.blob_bytes_moved_max,
+                                      .first_levels_bytes_max = FirstLevelsBytesMax(rocks)};
   auto room = std::make_unique<CompactionRoom>(*base.db, rocks.sst_file_manager, limits);
   base.room = room.get();
   base.disk = std::make_unique<DiskWatch>(*env, dir.path(), options.free_bytes_for_writes,

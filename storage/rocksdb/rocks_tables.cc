@@ -50,13 +50,13 @@ struct RocksEngine::TableJob : WorkItem {
   };
 
   // Encodes the row's record into `value`. The record's object is moved out and back to save a copy.
-  void WriteValue(const Row& row, const Generations& generations, std::string* value) const {
+  void WriteValue(const Row& row, Generations& generations, std::string* value) const {
     StoredRecord stored{std::move(row.record->object), std::nullopt, now_ms};
-    const RecordHeader header(row.storage_key, stored, generations.Of(row.record->key.partition));
+    const RecordHeader header(row.storage_key, stored, generations.OfNewRecord(row.record->key.partition));
     value->assign(header.bytes()).append(stored.object);
     row.record->object = std::move(stored.object);
   }
-  rocksdb::Status WriteFile(rocksdb::DB& db, const Generations& generations) const;
+  rocksdb::Status WriteFile(rocksdb::DB& db, Generations& generations) const;
 
   std::vector<TableRecord> records;
   int64_t now_ms = 0;
@@ -68,7 +68,7 @@ struct RocksEngine::TableJob : WorkItem {
   std::vector<LeafChange> deltas;  // What `rows` add to the hashes of the Merkle leaves, in ascending order.
 };
 
-rocksdb::Status RocksEngine::TableJob::WriteFile(rocksdb::DB& db, const Generations& generations) const {
+rocksdb::Status RocksEngine::TableJob::WriteFile(rocksdb::DB& db, Generations& generations) const {
   rocksdb::Options options = db.GetOptions();
   options.compression_per_level.resize(1);  // Compress as in the first level.
   rocksdb::EnvOptions file_options(options);

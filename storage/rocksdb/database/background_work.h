@@ -1,15 +1,16 @@
 // Measures flushes and compactions, and how long writes had to wait for them. Internal to storage.
 //
-// Shared by the store and its RocksDB, which reports each job here. Thread-safe, as a store runs one flush and one
-// compaction at a time.
+// Shared by the store and its RocksDB, which reports each job here. Thread-safe.
 #pragma once
 
 #include <rocksdb/listener.h>
 
 #include <atomic>
 #include <cstdint>
+#include <mutex>
 
 #include "storage/records/store_engine.h"
+#include "storage/rocksdb/database/level_plan.h"
 
 namespace henge {
 
@@ -24,10 +25,14 @@ class BackgroundWork final : public rocksdb::EventListener {
 
   // Only the figures of background jobs are set. A stall that has not ended counts until now.
   StoreFigures figures() const;
+  // Of the records, since the start.
+  FileBytes flushed() const;
 
  private:
   rocksdb::Env& env_;
+  mutable std::mutex mutex_;  // for the writers of the next two
   StoreFigures figures_;
+  FileBytes flushed_;
   std::atomic<uint32_t> stalling_{0};  // a bit for each column family that slows writes down or stops them
   std::atomic<uint64_t> stalled_since_micros_{0};
 };

@@ -22,12 +22,12 @@ constexpr int kLevelsTogether = 2;
 // A file that goes slowly loses so much at a time. Only one that nothing else links to does.
 // Each piece costs a sync.
 constexpr uint64_t kDeletedAtOnceBytes = uint64_t{4} << 20;
+// The files that wait lose one part in so many each second, if that is more than the usual rate.
+constexpr uint64_t kSecondsToDelete = 2;
 // If such files hold more than this share of all files, others go at once.
-constexpr double kWaitingShareMax = 0.5;
-// One part in so many of the blob files.
-constexpr uint64_t kDeadShareToMove = 5;
-constexpr uint64_t kDeadShareToRest = 10;
-constexpr uint64_t kBlobBytesToRestMin = uint64_t{16} << 20;
+constexpr double kWaitingShareMax = 0.25;
+// A round of moves takes less than one part in so many of a store (space_plan.cc).
+constexpr uint64_t kStoreBytesOfMovedByte = 4;
 
 uint64_t SumOf(rocksdb::DB& db, const rocksdb::Slice& property) {
   uint64_t sum = 0;
@@ -84,9 +84,11 @@ uint64_t CompactionRoom::Fit(uint64_t free_bytes, uint64_t enough) {
   const uint64_t usable = free_bytes + (written - std::min(written, live));
   uint64_t moved = 0;
   uint64_t left = enough;
+  const uint64_t ample = enough + std::min(live, live / kStoreBytesOfMovedByte + limits_.first_levels_bytes_max);
+  const int64_t delete_rate = std::max(delete_rate_, static_cast<int64_t>(BytesToDelete() / kSecondsToDelete));
   // Files that wait for their end are not free yet.
-  files_->SetDeleteRateBytesPerSecond(free_bytes >= live + enough ? delete_rate_ : 0);
-  if (usable < live + enough) {
+  files_->SetDeleteRateBytesPerSecond(free_bytes >= ample && delete_rate_ > 0 ? delete_rate : 0);
+  if (usable < ample) {
     rocksdb::ColumnFamilyMetaData records;
     db_.GetColumnFamilyMetaData(&records);
     uint64_t next = 0;
@@ -102,7 +104,7 @@ uint64_t CompactionRoom::Fit(uint64_t free_bytes, uint64_t enough) {
     next += moved;
     left = std::min(usable - std::min(usable, next), enough);
   } else if (!lent) {
-    MoveIfWorthIt();
+    SetFilesMoved(files_moved_wanted_.load());
   }
   files_->SetCompactionBufferSize(kBeyondAnyDisk + limits_.free_bytes_kept + moved);
   if (lent) return left_.load();
@@ -125,13 +127,6 @@ uint64_t CompactionRoom::LimitMoves(const std::vector<rocksdb::BlobMetaData>& fi
   const double present = blob_files_moved_.load();
   if (BytesMoved(present, files) > 2 * most || (most > 0 && present * 2 <= wanted)) SetFilesMoved(wanted);
   return BytesMoved(blob_files_moved_.load(), files);
-}
-
-void CompactionRoom::MoveIfWorthIt() {
-  const uint64_t all = SumOf(db_, rocksdb::DB::Properties::kLiveBlobFileSize);
-  const uint64_t dead = SumOf(db_, rocksdb::DB::Properties::kLiveBlobFileGarbageSize);
-  if (dead > all / kDeadShareToMove) SetFilesMoved(kBlobFilesMovedMax);
-  if (dead < all / kDeadShareToRest && all >= kBlobBytesToRestMin) SetFilesMoved(0);
 }
 
 // Each change costs a few syncs.

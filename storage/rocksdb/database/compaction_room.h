@@ -25,8 +25,8 @@ struct BlobMetaData;
 
 namespace henge {
 
-// A compaction moves the large values that it finds in the oldest blob files. At most this share of the files counts as
-// old.
+// A compaction moves the large values that it finds in the oldest blob files. On a disk that is short of space, at most
+// this share of the files counts as old.
 inline constexpr double kBlobFilesMovedMax = 0.25;
 
 // What a compaction has to move before `file` can go.
@@ -35,13 +35,14 @@ uint64_t LiveBytesOf(const rocksdb::BlobMetaData& file);
 class CompactionRoom {
  public:
   struct Limits {
-    uint64_t free_bytes_kept = 0;       // what a compaction must leave free
-    uint64_t blob_bytes_moved_max = 0;  // on a disk that is more than half full; see Fit()
+    uint64_t free_bytes_kept = 0;         // what a compaction must leave free
+    uint64_t blob_bytes_moved_max = 0;    // on a disk that is short of space; see Fit()
+    uint64_t first_levels_bytes_max = 0;  // of the two levels that are compacted together, before writes stop
   };
 
   // For the options of the database that is about to be opened in `folder`. On a disk that is more than half full, no
-  // compaction begins before the first Fit(). Old files go at `bytes_deleted_per_second`, or at once if that is 0 or
-  // space is short.
+  // compaction begins before the first Fit(). Old files go at `bytes_deleted_per_second`, and faster if many wait. They
+  // go at once if that is 0 or space is short.
   static std::shared_ptr<rocksdb::SstFileManager> MakeFileManager(rocksdb::Env& env, const std::string& folder,
                                                                   uint64_t bytes_deleted_per_second);
 
@@ -51,13 +52,15 @@ class CompactionRoom {
   // To be called with the free space after each measurement. Returns how much of it the next compaction would leave,
   // but at most `enough`. Blocks.
   //
-  // On a disk that is more than half full, it also limits the large values that are moved before their old files go.
-  // The limit is `blob_bytes_moved_max`, or at most twice as much. In a store with deep levels they may take all but
-  // `enough`.
+  // Space is short if it holds neither a copy of the store, nor a quarter of it beside the first two levels. Fit() then
+  // also limits the large values that are moved before their old files go. The limit is `blob_bytes_moved_max`, or at
+  // most twice as much. In a store with deep levels they may take all but `enough`.
   uint64_t Fit(uint64_t free_bytes, uint64_t enough);
   // While the room is lent, the borrower sizes its own compactions, and others move no large values on a disk that is
-  // more than half full. Fit() repeats its last result: the borrower gives back more space than it takes.
+  // short of space. Fit() repeats its last result: the borrower gives back more space than it takes.
   void Lend(bool lent) { lent_.store(lent); }
+  // The share of the blob files that counts as old from the next Fit() on, unless space is short.
+  void WantFilesMoved(double share) { files_moved_wanted_.store(share); }
   // Of old files that go slowly.
   uint64_t BytesToDelete() const;
 
@@ -65,8 +68,6 @@ class CompactionRoom {
   // Keeps the moves below twice `most`. Returns how much the next compactions move, at most.
   uint64_t LimitMoves(const std::vector<rocksdb::BlobMetaData>& files, uint64_t most);
 
-  // On a disk with room, compactions leave large values where they are while few of them are dead.
-  void MoveIfWorthIt();
   void SetFilesMoved(double share);
 
   rocksdb::DB& db_;
@@ -74,6 +75,7 @@ class CompactionRoom {
   const int64_t delete_rate_;
   const Limits limits_;
   std::atomic<double> blob_files_moved_{kBlobFilesMovedMax};  // as RocksDB has it
+  std::atomic<double> files_moved_wanted_{kBlobFilesMovedMax};
   std::atomic<bool> lent_{false};
   std::atomic<uint64_t> left_{0};  // the last result of Fit()
 };

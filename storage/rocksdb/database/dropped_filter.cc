@@ -18,19 +18,24 @@ class DroppedFilter final : public rocksdb::CompactionFilter {
                     std::string* /*new_value*/, std::string* skip_until) const override {
     if (type != ValueType::kValue || !generations_.Hides(key.ToStringView(), value.ToStringView()))
       return Decision::kKeep;
-    *skip_until = key.ToString() + '\0';
-    return Decision::kRemoveAndSkipUntil;
+    return Remove(key, skip_until);
   }
 
-  // Decides from the key alone to keep a value that lies in a blob file, unless the record may belong to a dropped
-  // partition. RocksDB would otherwise read each such value just to pass it to the filter.
+  // Decides about a value in a blob file from its key alone, where it can. RocksDB would otherwise read each such value
+  // just to pass it to the filter.
   Decision FilterBlobByKey(int /*level*/, const rocksdb::Slice& key, std::string* /*new_value*/,
-                           std::string* /*skip_until*/) const override {
+                           std::string* skip_until) const override {
+    if (generations_.IsVacant(key.ToStringView())) return Remove(key, skip_until);
     const bool may_be_hidden = generations_.has_leftovers() && generations_.OfKey(key.ToStringView()) != 0;
     return may_be_hidden ? Decision::kUndetermined : Decision::kKeep;
   }
 
  private:
+  static Decision Remove(const rocksdb::Slice& key, std::string* skip_until) {
+    *skip_until = key.ToString() + '\0';
+    return Decision::kRemoveAndSkipUntil;
+  }
+
   const Generations& generations_;
 };
 

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "storage/rocksdb/database/read_run.h"
 
 namespace henge {
 namespace {
@@ -21,6 +22,7 @@ namespace {
 constexpr size_t kPageCacheReadBytesMax = size_t{64} << 10;
 
 thread_local OnlyPageCache* only_page_cache = nullptr;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
+thread_local bool reads_sparsely = false;               // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
 rocksdb::IOStatus MissPageCache() {
   HENGE_CHECK(only_page_cache != nullptr);
@@ -38,7 +40,7 @@ rocksdb::IOStatus FailedFileCall(const char* call, const std::string& path) {
 
 class PageCacheFile final : public rocksdb::FSRandomAccessFile {
  public:
-  PageCacheFile(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
+  PageCacheFile(int fd, std::string path) : fd_(fd), path_(std::move(path)), has_blobs_(path_.ends_with(".blob")) {}
   ~PageCacheFile() override { close(fd_); }
   PageCacheFile(const PageCacheFile&) = delete;
   PageCacheFile& operator=(const PageCacheFile&) = delete;
@@ -53,6 +55,9 @@ class PageCacheFile final : public rocksdb::FSRandomAccessFile {
       if (std::cmp_not_equal(preadv2(fd_, &into, 1, static_cast<off_t>(offset), RWF_NOWAIT), size))
         return MissPageCache();
       got = size;
+    } else if (has_blobs_) {
+      const ReadRun::Ahead ahead = run_.NoteRead(offset, size, reads_sparsely ? 0 : ReadRun::kGapBytesMax);
+      if (ahead.bytes > 0) readahead(fd_, static_cast<off_t>(ahead.offset), ahead.bytes);  // The read reports errors.
     }
     while (got < size) {
       const ssize_t more = pread(fd_, scratch + got, size - got, static_cast<off_t>(offset + got));
@@ -80,6 +85,8 @@ class PageCacheFile final : public rocksdb::FSRandomAccessFile {
  private:
   const int fd_;
   const std::string path_;
+  const bool has_blobs_;
+  mutable ReadRun run_;
 };
 
 class PageCacheFiles final : public rocksdb::FileSystemWrapper {
@@ -104,6 +111,9 @@ class PageCacheFiles final : public rocksdb::FileSystemWrapper {
 std::unique_ptr<rocksdb::Env> MakeEnvWithPageCacheReads() {
   return rocksdb::NewCompositeEnv(std::make_shared<PageCacheFiles>());
 }
+
+SparseReads::SparseReads() { reads_sparsely = true; }
+SparseReads::~SparseReads() { reads_sparsely = false; }
 
 OnlyPageCache::OnlyPageCache() { only_page_cache = this; }
 OnlyPageCache::~OnlyPageCache() { only_page_cache = nullptr; }

@@ -9,6 +9,7 @@
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <cstdarg>
@@ -29,8 +30,13 @@ constexpr int kBloomBitsPerKey = 10;
 constexpr size_t kBlockBytes = 8192;
 constexpr uint32_t kTableFormat = 5;
 constexpr int kRecordsPerRestart = 2;
-// One flush and one compaction. With two compactions at once, RocksDB 7.8 may stall writes for good.
-constexpr int kBackgroundJobs = 2;
+// With two compactions at once, RocksDB 7.8 may stall writes for good (docs/internals/dependencies.md).
+constexpr bool kCompactsSeveralAtOnce = ROCKSDB_MAJOR >= 9;
+// These threads mostly wait for the disk.
+constexpr int kOpeningThreadsOfCompactionThread = 4;
+// The leaves of a full store take about 90 MB. Without a small level above them, each compaction would rewrite all.
+constexpr uint64_t kNewLeavesBytes = uint64_t{16} << 20;
+constexpr double kLeavesLevelRatio = 100;
 constexpr size_t kLevelsAsTheyAre = 2;
 constexpr size_t kDenseLevelsFrom = 4;
 // Memtables are small, because inserts are faster when a memtable fits the processor's caches. One compaction therefore
@@ -197,7 +203,11 @@ void SetTables(const StoreOptions& wanted, std::shared_ptr<rocksdb::Cache> cache
   table.block_size = kBlockBytes;
   table.checksum = rocksdb::kXXH3;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
-  table.cache_index_and_filter_blocks = false;  // a read that may not block always finds them
+  // Filters and indexes are divided into blocks, which RocksDB keeps in the block cache. Only their small tops stay in
+  // memory. So do the undivided ones of release 0.6, which are too large to be read for a single key.
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
+  table.cache_index_and_filter_blocks = false;
   table.format_version = kTableFormat;
   // Each step from one record of a block to the next misses the processor's caches. Keys begin with hashes, so they
   // share little that longer runs could save.
@@ -215,6 +225,14 @@ void SetTables(const StoreOptions& wanted, std::shared_ptr<rocksdb::Cache> cache
   options->enable_blob_garbage_collection = true;
   options->blob_garbage_collection_age_cutoff = kBlobFilesMovedMax;
   options->blob_cache = std::move(cache);
+}
+
+// One flush at a time keeps up with the one commit thread.
+void SetThreads(int compaction_threads, rocksdb::Options* options) {
+  options->max_background_flushes = 1;
+  options->max_background_compactions = CompactionsAtOnce(compaction_threads);
+  options->max_subcompactions = static_cast<uint32_t>(compaction_threads);
+  options->max_file_opening_threads = kOpeningThreadsOfCompactionThread * compaction_threads;
 }
 
 // No job runs on its own, and no call waits for a background job: the caller runs those itself, on the same thread.
@@ -242,13 +260,22 @@ rocksdb::Options CommonOptions(rocksdb::Env* env) {
   options.stats_persist_period_sec = 0;
   options.max_file_opening_threads = 1;
   options.max_subcompactions = 1;
-  // On by default from RocksDB 8.4. CompactionRoom and SetCompression() count on levels that fill from the top.
+  // On by default from RocksDB 8.4. The levels fill from the top, and level_plan.h sizes them.
   options.level_compaction_dynamic_level_bytes = false;
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
   return options;
 }
 
 }  // namespace
+
+int CompactionsAtOnce(int compaction_threads) { return kCompactsSeveralAtOnce ? compaction_threads : 1; }
+
+uint64_t FirstLevelsBytesMax(const rocksdb::Options& options) {
+  // A table of copied records may be larger than a write buffer.
+  constexpr uint64_t kCopiedTableBytes = uint64_t{32} << 20;
+  return kFilesToStop * std::max<uint64_t>(options.write_buffer_size, kCopiedTableBytes) +
+         2 * options.max_bytes_for_level_base;
+}
 
 std::shared_ptr<rocksdb::Cache> MakeBlockCache(const StoreOptions& options) {
   rocksdb::LRUCacheOptions cache;
@@ -271,7 +298,6 @@ rocksdb::Options MakeRocksOptions(const StoreOptions& wanted, rocksdb::Env* env,
   if (wanted.open_files_max >= 0 && wanted.open_files_max < kFewOpenFiles) {
     options.table_cache_numshardbits = kPartBitsOfFewFiles;
   }
-  options.max_background_jobs = kBackgroundJobs;
   SetDurability(&options);
   SetWritePath(wanted, &options);
   SetTables(wanted, std::move(cache), &options);
@@ -283,6 +309,7 @@ rocksdb::Options MakeRocksOptions(const StoreOptions& wanted, rocksdb::Env* env,
     options.table_properties_collector_factories.push_back(
         rocksdb::NewCompactOnDeletionCollectorFactory(0, 0, kDeletesToCompact));
     SetPace(&options);
+    SetThreads(wanted.compaction_threads, &options);
   }
   options.listeners.push_back(std::make_shared<FatalListener>(std::move(sticky)));
   return options;
@@ -300,6 +327,8 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const StoreOptions& wanted, cons
 rocksdb::ColumnFamilyOptions MakeLeavesOptions(const rocksdb::Options& store) {
   rocksdb::ColumnFamilyOptions leaves(store);
   leaves.enable_blob_files = false;
+  leaves.max_bytes_for_level_base = kNewLeavesBytes;
+  leaves.max_bytes_for_level_multiplier = kLeavesLevelRatio;
   leaves.memtable_whole_key_filtering = false;
   leaves.memtable_prefix_bloom_size_ratio = 0;
   // Leaves are read once, at the open: sorting them can wait for the flush.

@@ -15,6 +15,12 @@ struct Options;
 
 namespace henge {
 
+// How many compactions a store runs at once. Each of them may be divided among threads, too.
+int CompactionsAtOnce(int compaction_threads);
+
+// The size of the first two levels of a store with these options, at about which its writes stop.
+uint64_t FirstLevelsBytesMax(const rocksdb::Options& options);
+
 std::shared_ptr<rocksdb::Cache> MakeBlockCache(const StoreOptions& options);
 
 // For the store itself. `env` is never null.

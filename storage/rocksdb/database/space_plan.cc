@@ -21,6 +21,23 @@ constexpr uint64_t kDeadShareLeft = 20;
 constexpr uint64_t kStepBytesUsual = uint64_t{1} << 30;
 constexpr uint64_t kStepBytesPerTableByte = 4;
 constexpr uint64_t kRangeBytesMax = uint64_t{256} << 20;
+// A busy store moves large values while one part in so many of its blob files is dead.
+constexpr uint64_t kDeadShareToMove = 8;
+// The values that a round moves take their space twice until it ends. So it moves a small part of them, and more only
+// if many bytes are dead.
+constexpr uint64_t kLiveBytesOfMovedByte = 10;
+constexpr uint64_t kDeadBytesOfMovedByte = 3;
+constexpr uint64_t kRoundBytesMin = uint64_t{256} << 20;
+constexpr uint64_t kDeadBytesOfTableByte = 2;
+
+BlobFileUse SumOfFiles(std::span<const BlobFileUse> files) {
+  BlobFileUse sum;
+  for (const BlobFileUse& file : files) {
+    sum.live_bytes += file.live_bytes;
+    sum.dead_bytes += file.dead_bytes;
+  }
+  return sum;
+}
 
 // Of the spare space, the values of a step take half and the tables of a range a quarter. The rest is a margin.
 uint64_t StepBytes(uint64_t table_bytes, uint64_t spare_bytes) {
@@ -41,8 +58,7 @@ bool IsWorthRewriting(uint64_t dead_bytes, uint64_t rewritten_bytes, uint64_t fa
 
 size_t BlobFilesToEmpty(std::span<const BlobFileUse> files, uint64_t table_bytes, uint64_t spare_bytes,
                         uint64_t factor) {
-  uint64_t all_dead = 0;
-  for (const BlobFileUse& file : files) all_dead += file.dead_bytes;
+  const uint64_t all_dead = SumOfFiles(files).dead_bytes;
   size_t count = 0;
   uint64_t live = 0;
   uint64_t dead = 0;
@@ -65,6 +81,34 @@ size_t BlobFilesOfStep(std::span<const BlobFileUse> files, uint64_t table_bytes,
     if (live > most) break;
   }
   return count;
+}
+
+size_t BlobFilesOfRound(std::span<const BlobFileUse> files, uint64_t spare_bytes) {
+  const BlobFileUse all = SumOfFiles(files);
+  const uint64_t tolerated = std::min((all.live_bytes + all.dead_bytes) / kDeadShareToMove, spare_bytes / 2);
+  if (all.dead_bytes <= std::max(tolerated, kDeadBytesMin)) return 0;
+  const uint64_t moved_max =
+      std::max({all.live_bytes / kLiveBytesOfMovedByte, all.dead_bytes / kDeadBytesOfMovedByte, kRoundBytesMin});
+  uint64_t moved = files.front().live_bytes;
+  uint64_t freed = files.front().dead_bytes;
+  size_t count = 1;
+  for (; count < files.size() && freed < all.dead_bytes / 2; ++count) {
+    moved += files[count].live_bytes;
+    freed += files[count].dead_bytes;
+    if (moved > moved_max) break;
+  }
+  return count;
+}
+
+bool IsWorthHastening(std::span<const BlobFileUse> files, uint64_t table_bytes) {
+  return SumOfFiles(files).dead_bytes >= table_bytes * kDeadBytesOfTableByte;
+}
+
+// RocksDB rounds down.
+double ShareUpTo(std::span<const BlobFileUse> files, uint64_t last) {
+  const auto count = std::ranges::count_if(files, [last](const BlobFileUse& file) { return file.number <= last; });
+  if (count == 0) return 0;
+  return std::min((static_cast<double>(count) + 0.5) / static_cast<double>(files.size()), 1.0);
 }
 
 std::vector<KeyRange> RangesToCompact(std::span<const TableUse> deepest, uint64_t spare_bytes) {

@@ -57,4 +57,13 @@ struct KeyRange {
 // in order.
 std::vector<KeyRange> RangesToCompact(std::span<const TableUse> deepest, uint64_t spare_bytes);
 
+// How many of the oldest files the compactions of a busy store should empty next; 0 while few bytes are dead.
+size_t BlobFilesOfRound(std::span<const BlobFileUse> files, uint64_t spare_bytes);
+
+// Whether so many bytes are dead that such a round should rewrite the tables, and not wait for new writes to do that.
+bool IsWorthHastening(std::span<const BlobFileUse> files, uint64_t table_bytes);
+
+// The share of `files` that makes RocksDB take those up to the number `last` for old.
+double ShareUpTo(std::span<const BlobFileUse> files, uint64_t last);
+
 }  // namespace henge

@@ -30,27 +30,20 @@ constexpr uint64_t kPauseAfterFailureNanos = 3600 * kNanosPerSecond;
 // So many new bytes cancel a compaction. The compactions that these need can't run beside it.
 constexpr uint64_t kBytesToCancel = uint64_t{16} << 20;
 
-// A move drops its partitions in waves, and tables should be rewritten once for all of them.
-constexpr uint64_t kSecondsAfterDrop = 30;
-// Smaller leftovers wait for the usual compactions, or for a time without writes.
-constexpr uint64_t kStoreBytesOfLeftoverByte = 10;
-
 absl::Status CompactionStatus(const rocksdb::Status& status) {
   if (status.IsManualCompactionPaused() || status.IsShutdownInProgress()) return absl::CancelledError();
   if (status.IsCompactionTooLarge()) return absl::ResourceExhaustedError("the disk has no room for a compaction");
   return FromRocksRead(status, "can't compact the store");
 }
 
-// The share of `files` that makes RocksDB take those up to the number `last` for old. RocksDB rounds down.
-double ShareUpTo(const std::vector<BlobFileUse>& files, uint64_t last) {
-  const auto count = std::ranges::count_if(files, [last](const BlobFileUse& file) { return file.number <= last; });
-  if (count == 0) return 0;
-  return std::min((static_cast<double>(count) + 0.01) / static_cast<double>(files.size()), 1.0);
-}
-
 }  // namespace
 
 struct SpaceReclaimer::Files {
+  StoreShape shape() const { return {levels, {record_table_bytes, live_blob_bytes}, blobs, oldest_table_s}; }
+
+  LevelBytes levels = {};
+  uint64_t record_table_bytes = 0;
+  uint64_t oldest_table_s = UINT64_MAX;
   uint64_t table_bytes = 0;       // with those of the Merkle leaves
   std::vector<TableUse> deepest;  // of the deepest level, unless that is the first one
   std::vector<BlobFileUse> blobs;
@@ -116,53 +109,33 @@ void SpaceReclaimer::Run() {
   const Files files = ListFiles();
   if (const std::optional<uint64_t> records = std::exchange(records_at_start_, std::nullopt)) {
     unmerged_bytes_ = DeadBytesOfEarlierRuns(files, *records);
+    steering_.emplace(*base_, files.shape());
   }
   unmerged_bytes_ += activity.replaced_bytes;
 
-  if (base_->generations != nullptr) RemoveLeftovers(files.table_bytes + files.live_blob_bytes);
-
   const uint64_t factor = RewriteFactor(activity, unmerged_bytes_ + files.dead_blob_bytes);
-  const absl::Status status = factor == 0 ? absl::OkStatus() : Reclaim(factor);
-  uint64_t pause = kLookPeriodNanos;
+  steering_->Steer(files.shape(), env_.NowMicros() / 1'000'000, SpareBytes(), /*is_busy=*/factor == 0);
+  const absl::Status status = factor == 0 || now < paused_until_nanos_ ? absl::OkStatus() : Reclaim(factor);
   if (absl::IsResourceExhausted(status)) {
-    pause = kPauseWithoutRoomNanos;
+    paused_until_nanos_ = now + kPauseWithoutRoomNanos;
   } else if (!status.ok() && !absl::IsCancelled(status)) {
-    pause = kPauseAfterFailureNanos;
+    paused_until_nanos_ = now + kPauseAfterFailureNanos;
     if (absl::IsDataLoss(status)) unreadable_.fetch_add(1, std::memory_order_relaxed);
     tracer_.Event(Severity::kError, "SpaceNotReclaimed", {{"why", std::string(status.message())}});
   }
-  due_at_nanos_.store(now + pause);
-}
-
-void SpaceReclaimer::RemoveLeftovers(uint64_t store_bytes) {
-  Generations& generations = *base_->generations;
-  const Generations::Leftovers leftovers = generations.leftovers();
-  const uint64_t now_s = env_.NowMicros() / 1'000'000;
-  uint64_t age_max_s = 0;
-  if (generations.has_leftovers() && now_s >= leftovers.dropped_at_s + kSecondsAfterDrop) {
-    std::vector<rocksdb::LiveFileMetaData> tables;
-    base_->db->GetLiveFilesMetaData(&tables);
-    const auto is_older = [&leftovers](const rocksdb::LiveFileMetaData& table) {
-      return table.column_family_name == rocksdb::kDefaultColumnFamilyName &&
-             table.file_creation_time <= leftovers.dropped_at_s;
-    };
-    if (std::ranges::none_of(tables, is_older)) {
-      generations.NoteRemoved(leftovers.dropped_at_s);
-    } else if (leftovers.bytes * kStoreBytesOfLeftoverByte >= store_bytes) {
-      age_max_s = now_s - leftovers.dropped_at_s - 1;
-    }
-  }
-  if (age_max_s == table_age_max_s_) return;
-  const rocksdb::Status set = base_->db->SetOptions({{"periodic_compaction_seconds", std::to_string(age_max_s)}});
-  if (set.ok()) table_age_max_s_ = age_max_s;
+  due_at_nanos_.store(now + kLookPeriodNanos);
 }
 
 SpaceReclaimer::Files SpaceReclaimer::ListFiles() const {
   Files files;
   rocksdb::ColumnFamilyMetaData records;
   base_->db->GetColumnFamilyMetaData(&records);
-  files.table_bytes = records.size;
+  files.table_bytes = files.record_table_bytes = records.size;
   for (const rocksdb::LevelMetaData& level : records.levels) {
+    files.levels.at(static_cast<size_t>(level.level)) = level.size;
+    for (const rocksdb::SstFileMetaData& table : level.files) {
+      files.oldest_table_s = std::min(files.oldest_table_s, table.file_creation_time);
+    }
     if (level.level == 0 || level.files.empty()) continue;
     files.deepest.clear();
     for (const rocksdb::SstFileMetaData& table : level.files) files.deepest.push_back({table.largestkey, table.size});
@@ -263,8 +236,8 @@ absl::Status SpaceReclaimer::CompactAll(uint64_t last_blob_file) {
 
 absl::Status SpaceReclaimer::Compact(rocksdb::ColumnFamilyHandle* family, const KeyRange& range,
                                      rocksdb::CompactRangeOptions options) {
-  // One compaction at a time: CompactionRoom counts on that, and RocksDB 7.8 may stall writes for good after two that
-  // end together (docs/internals/dependencies.md).
+  // It runs alone: its step is sized for all of the spare space, and RocksDB 7.8 may stall writes for good after two
+  // that end together (docs/internals/dependencies.md).
   options.exclusive_manual_compaction = true;
   options.allow_write_stall = true;
   options.canceled = &cancelled_;

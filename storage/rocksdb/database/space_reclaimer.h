@@ -2,7 +2,8 @@
 //
 // RocksDB drops dead records only in compactions, and only further writes cause those. So this class begins them. It
 // first merges the tables, which drops the dead small records and tells how much of each blob file is dead. Then it
-// moves the live values out of the oldest blob files, in steps that fit the disk (space_plan.h).
+// moves the live values out of the oldest blob files, in steps that fit the disk (space_plan.h). Its worker also
+// steers the compactions of a busy store (compaction_steering.h).
 //
 // Shared by the store and its RocksDB; thread-safe. The compactions block a worker of their own. They run alone, so
 // writes that come back cancel them. A deterministic store never starts this class.
@@ -20,6 +21,7 @@
 #include "absl/status/status.h"
 #include "core/runtime/batch_worker.h"
 #include "core/runtime/tracer.h"
+#include "storage/rocksdb/database/compaction_steering.h"
 #include "storage/rocksdb/database/space_plan.h"
 
 namespace henge {
@@ -56,8 +58,6 @@ class SpaceReclaimer final : public rocksdb::EventListener {
 
   // All on the worker.
   void Run();
-  // Has RocksDB rewrite the tables from before the last drop of a partition, among its own compactions.
-  void RemoveLeftovers(uint64_t store_bytes);
   Files ListFiles() const;
   uint64_t DeadBytesOfEarlierRuns(const Files& files, uint64_t records) const;
   absl::Status Reclaim(uint64_t factor);
@@ -88,9 +88,10 @@ class SpaceReclaimer final : public rocksdb::EventListener {
   std::atomic<uint64_t> unreadable_{0};
 
   // The worker's, from NoteReady() on:
-  std::optional<uint64_t> records_at_start_;  // until the first run
-  uint64_t unmerged_bytes_ = 0;               // of dead records that the tables may still list
-  uint64_t table_age_max_s_ = 0;              // that RocksDB was told; 0 = none
+  std::optional<uint64_t> records_at_start_;    // until the first run
+  uint64_t unmerged_bytes_ = 0;                 // of dead records that the tables may still list
+  std::optional<CompactionSteering> steering_;  // from the first run on
+  uint64_t paused_until_nanos_ = 0;
   uint64_t looked_at_nanos_ = 0;
   uint64_t written_at_look_ = 0;
   uint64_t replaced_at_look_ = 0;

@@ -16,6 +16,8 @@ namespace {
 
 // A write buffer of 16 MiB becomes a table within half a second.
 constexpr int64_t kCalmBytesPerSecond = int64_t{32} << 20;
+// Each flushed byte is written about three times. At a lower rate the levels would swell until the next hurry.
+constexpr int64_t kCalmBytesOfFlushedByte = 4;
 constexpr int64_t kMicrosPerSecond = 1'000'000;
 constexpr int64_t kRequestBytesMax = int64_t{256} << 10;
 constexpr int64_t kLookAgainMicros = 10'000;  // whether there is a hurry
@@ -34,15 +36,15 @@ class Limiter final : public rocksdb::RateLimiter {
     bytes_.fetch_add(bytes);
     if (hurries_->load()) return;
     requests_.fetch_add(1);
-    const int64_t turn = TakeTurn(bytes * kMicrosPerSecond / kCalmBytesPerSecond);
+    const int64_t turn = TakeTurn(bytes * kMicrosPerSecond / bytes_per_second_.load());
     for (int64_t left = turn - NowMicros(); left > 0 && !hurries_->load(); left = turn - NowMicros()) {
       env_.SleepForMicroseconds(static_cast<int>(std::min(left, kLookAgainMicros)));
     }
   }
   // RocksDB reads it before each request, and aborts if it is smaller then. So it never changes.
   int64_t GetSingleBurstBytes() const override { return kRequestBytesMax; }
-  int64_t GetBytesPerSecond() const override { return kCalmBytesPerSecond; }
-  void SetBytesPerSecond(int64_t) override {}
+  int64_t GetBytesPerSecond() const override { return bytes_per_second_.load(); }
+  void SetBytesPerSecond(int64_t rate) override { bytes_per_second_.store(std::max(rate, kCalmBytesPerSecond)); }
   int64_t GetTotalBytesThrough(const rocksdb::Env::IOPriority) const override { return bytes_.load(); }
   // Only of those that could wait.
   int64_t GetTotalRequests(const rocksdb::Env::IOPriority) const override { return requests_.load(); }
@@ -61,6 +63,7 @@ class Limiter final : public rocksdb::RateLimiter {
 
   rocksdb::Env& env_;
   const std::shared_ptr<const std::atomic<bool>> hurries_;
+  std::atomic<int64_t> bytes_per_second_{kCalmBytesPerSecond};
   std::atomic<int64_t> bytes_{0};
   std::atomic<int64_t> requests_{0};
   std::atomic<int64_t> free_at_micros_{0};  // when all requests so far are through
@@ -91,7 +94,10 @@ bool IsAwaited(const rocksdb::FlushJobInfo& job) {
 }  // namespace
 
 WritePace::WritePace(rocksdb::Env& env)
-    : hurries_(std::make_shared<std::atomic<bool>>(true)), limiter_(std::make_shared<Limiter>(env, hurries_)) {}
+    : env_(env),
+      flushed_at_nanos_(env.NowNanos()),
+      hurries_(std::make_shared<std::atomic<bool>>(true)),
+      limiter_(std::make_shared<Limiter>(env, hurries_)) {}
 
 std::shared_ptr<rocksdb::RateLimiter> WritePace::limiter() const { return limiter_; }
 
@@ -110,6 +116,11 @@ void WritePace::OnFlushBegin(rocksdb::DB* db, const rocksdb::FlushJobInfo& job) 
 void WritePace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& job) {
   if (job.cf_name != rocksdb::kDefaultColumnFamilyName) return;
   flushing_.store(false);
+  uint64_t bytes = job.table_properties.data_size;
+  for (const rocksdb::BlobFileAdditionInfo& blobs : job.blob_file_addition_infos) bytes += blobs.total_blob_bytes;
+  const uint64_t now = env_.NowNanos();
+  const auto micros = static_cast<int64_t>((now - flushed_at_nanos_.exchange(now)) / 1000) + 1;
+  limiter_->SetBytesPerSecond(kCalmBytesOfFlushedByte * static_cast<int64_t>(bytes) * kMicrosPerSecond / micros);
   if (IsAwaited(job)) hurries_->store(AreCompactionsBehind(*db));
 }
 

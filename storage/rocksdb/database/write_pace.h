@@ -1,8 +1,8 @@
 // Slows flushes and compactions down while they keep up with the writes. Internal to storage.
 //
 // At full speed they write megabytes within milliseconds. Each sync of the log waits behind these, on all nodes that
-// share the disk, and clients' puts wait for the sync. So usually they share a small part of what a disk can do. Once
-// they fall behind, they write as fast as they can.
+// share the disk, and clients' puts wait for the sync. So usually they share a rate that follows the clients' writes.
+// Once they fall behind, they write as fast as they can.
 //
 // Shared by the store and its RocksDB, which calls it on the thread that writes, flushes or compacts. Thread-safe.
 #pragma once
@@ -10,6 +10,7 @@
 #include <rocksdb/listener.h>
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 
 namespace rocksdb {
@@ -37,6 +38,8 @@ class WritePace final : public rocksdb::EventListener {
   void OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo& job) override;
 
  private:
+  rocksdb::Env& env_;
+  std::atomic<uint64_t> flushed_at_nanos_;
   const std::shared_ptr<std::atomic<bool>> hurries_;
   const std::shared_ptr<rocksdb::RateLimiter> limiter_;
   std::atomic<bool> flushing_{false};  // the default column family, which has nearly all bytes

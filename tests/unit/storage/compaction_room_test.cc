@@ -40,7 +40,6 @@ class ToldDb final : public rocksdb::StackableDB {
     *value = 0;
     const bool blobs = property == rocksdb::Slice(rocksdb::DB::Properties::kLiveBlobFileSize);
     for (const uint64_t bytes : blobs ? blob_files_ : levels_) *value += bytes;
-    if (property == rocksdb::Slice(rocksdb::DB::Properties::kLiveBlobFileGarbageSize)) *value = dead_bytes;
     return true;
   }
   void GetColumnFamilyMetaData(rocksdb::ColumnFamilyHandle*, rocksdb::ColumnFamilyMetaData* out) override {
@@ -52,8 +51,6 @@ class ToldDb final : public rocksdb::StackableDB {
 
   double files_moved() const { return moved_share_ * static_cast<double>(blob_files_.size()); }
 
-  uint64_t dead_bytes = 0;
-
  private:
   const std::vector<uint64_t> levels_;
   const std::vector<uint64_t> blob_files_;
@@ -63,7 +60,10 @@ class ToldDb final : public rocksdb::StackableDB {
 class CompactionRoomTest : public ::testing::Test {
  protected:
   CompactionRoom RoomOf(ToldDb& db) {
-    return CompactionRoom(db, files, {.free_bytes_kept = 64 * kMebibyte, .blob_bytes_moved_max = kGibibyte});
+    return CompactionRoom(db, files,
+                          {.free_bytes_kept = 64 * kMebibyte,
+                           .blob_bytes_moved_max = kGibibyte,
+                           .first_levels_bytes_max = 3 * kGibibyte});
   }
 
   SimStore store;
@@ -83,21 +83,22 @@ TEST_F(CompactionRoomTest, AFewLargeFilesAmongSmallOnesRefuseNoPuts) {
 TEST_F(CompactionRoomTest, AStoreWithDeepLevelsMovesWhatTheDiskHasRoomFor) {
   ToldDb db({0, 256 * kMebibyte, 2560 * kMebibyte}, std::vector<uint64_t>(1200, 256 * kMebibyte));
   CompactionRoom room = RoomOf(db);
+  room.WantFilesMoved(0);
   EXPECT_EQ(room.Fit(100 * kGibibyte, kEnough), kEnough);
-  EXPECT_NEAR(db.files_moved(), 300, 1) << "a quarter";
+  EXPECT_EQ(db.files_moved(), 0) << "a disk that is three quarters full has room";
   EXPECT_EQ(room.Fit(40 * kGibibyte, kEnough), kEnough);
   EXPECT_NEAR(db.files_moved(), 77, 1) << "half of what is left";
   EXPECT_EQ(room.Fit(2 * kGibibyte, kEnough), 768 * kMebibyte);
   EXPECT_NEAR(db.files_moved(), 4, 1) << "a gigabyte";
 }
 
-TEST_F(CompactionRoomTest, LargeValuesStayInPlaceUntilManyAreDeadOrSpaceIsShort) {
+TEST_F(CompactionRoomTest, LargeValuesMoveAsWantedUnlessSpaceIsShort) {
   ToldDb db({0, kMebibyte}, std::vector<uint64_t>(100, 10 * kMebibyte));
   CompactionRoom room = RoomOf(db);
-  for (const auto& [dead_mebibytes, moved] : {std::pair(0, 0), {150, 0}, {250, 25}, {150, 25}, {50, 0}}) {
-    db.dead_bytes = dead_mebibytes * kMebibyte;
+  for (const double share : {0.0, 0.5, 0.0}) {
+    room.WantFilesMoved(share);
     room.Fit(100 * kGibibyte, kEnough);
-    EXPECT_EQ(db.files_moved(), moved) << dead_mebibytes;
+    EXPECT_EQ(db.files_moved(), 100 * share);
   }
   room.Fit(kGibibyte, kEnough);
   EXPECT_EQ(db.files_moved(), 25);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -102,6 +103,34 @@ TEST_F(DamagedTableTest, ALargeValueIsReadBesideAKeyWhoseTableCannotBeOpened) {
   EXPECT_EQ(results.at(0).status().code(), absl::StatusCode::kDataLoss);
   ASSERT_TRUE(results.at(1).ok()) << results[1].status();
   EXPECT_TRUE(results[1]->value().object == large);
+}
+
+// The blocks of its filter and its index are read on demand, like those of its records.
+TEST_F(DamagedTableTest, NoDamagedPlaceOfATableMakesARecordSeemAbsent) {
+  constexpr int kMany = 5000;
+  store.options.block_cache_bytes = 1;
+  ASSERT_TRUE(store.Open().ok());
+  std::vector<CommitItem> items;
+  items.reserve(kMany);
+  for (int i = 0; i < kMany; ++i) items.push_back(Item(absl::StrCat(NameOf(i), std::string(200, 'k')), "v"));
+  ASSERT_TRUE(store.Commit(items).ok());
+  store.Close();
+  ASSERT_TRUE(store.Open().ok());
+  const auto size_of = [this](const std::string& file) { return store.files->Bytes(file)->size(); };
+  const std::string table = std::ranges::max(store.Files(".sst"), {}, size_of);
+  int failed_scans = 0;
+  for (size_t before_end = 100; before_end < 50'000; before_end += 700) {
+    ASSERT_TRUE(store.files->FlipBit(table, size_of(table) - before_end, 0));
+    const absl::StatusOr<StoreEngine::Page> page = store.Scan(partition, "", size_t{1} << 30);
+    EXPECT_TRUE(page.ok() ? page->items.size() == kMany : absl::IsDataLoss(page.status())) << before_end;
+    failed_scans += page.ok() ? 0 : 1;
+    for (size_t i = 0; i < items.size(); i += 50) {
+      const StoreEngine::ReadResult read = store.Read(items[i].key);
+      EXPECT_TRUE(read.ok() ? read->has_value() : absl::IsDataLoss(read.status())) << before_end;
+    }
+    ASSERT_TRUE(store.files->FlipBit(table, size_of(table) - before_end, 0));
+  }
+  EXPECT_GT(failed_scans, 0);
 }
 
 TEST(DamagedHintTableTest, HintsBehindTheFirstBlockOfATableAreNotForgotten) {

@@ -43,6 +43,19 @@ TEST(SpacePlanTest, AStepFitsTheDisk) {
   EXPECT_EQ(BlobFilesOfStep(files, kMib, 60 * kMib), 0u);
 }
 
+TEST(SpacePlanTest, ABusyStoreMovesValuesInSmallRoundsWhileManyAreDead) {
+  const auto files_with = [](uint64_t dead) {
+    return std::vector<BlobFileUse>(1000, {1, (100 - dead) * kMib, dead * kMib});
+  };
+  EXPECT_EQ(BlobFilesOfRound({}, kPlenty), 0u);
+  EXPECT_EQ(BlobFilesOfRound(files_with(12), kPlenty), 0u);
+  EXPECT_EQ(BlobFilesOfRound(files_with(13), kPlenty), 100u) << "a tenth";
+  EXPECT_EQ(BlobFilesOfRound(files_with(50), kPlenty), 333u);
+  EXPECT_EQ(BlobFilesOfRound(files_with(5), 9000 * kMib), 100u) << "the disk has no room for more dead values";
+  EXPECT_TRUE(IsWorthHastening(files_with(13), 1000 * kMib));
+  EXPECT_FALSE(IsWorthHastening(files_with(13), 10'000 * kMib)) << "most bytes are small values";
+}
+
 TEST(SpacePlanTest, RangesFitTheDiskAndLeaveNoKeyOut) {
   const std::vector<TableUse> tables = {{"b", 60 * kMib}, {"d", 30 * kMib}, {"f", 60 * kMib}};
   EXPECT_EQ(RangesToCompact(tables, kPlenty).size(), 1u);

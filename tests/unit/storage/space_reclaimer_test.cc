@@ -5,12 +5,14 @@
 #include <rocksdb/file_system.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <functional>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -72,6 +74,10 @@ class HastyEnv final : public rocksdb::EnvWrapper {
   using EnvWrapper::EnvWrapper;
   uint64_t NowMicros() override { return EnvWrapper::NowMicros() + skipped_micros.load(); }
   uint64_t NowNanos() override { return EnvWrapper::NowNanos() + skipped_micros.load() * 1000; }
+  rocksdb::Status GetCurrentTime(int64_t* seconds) override {
+    *seconds = static_cast<int64_t>(NowMicros() / 1'000'000);
+    return rocksdb::Status::OK();
+  }
   void SleepForMicroseconds(int micros) override { skipped_micros += static_cast<uint64_t>(micros); }
 
   std::atomic<uint64_t> skipped_micros{0};
@@ -158,6 +164,22 @@ class SpaceReclaimerTest : public ::testing::Test {
     Change(count, chosen, [bytes](int i, const BaseRecord& base) {
       EXPECT_TRUE(base.object.siblings().size() == 1 && base.object.siblings()[0].value == ValueOf(i, bytes)) << i;
     });
+  }
+  // Writes so much under one key that the store counts as busy, until `is_done`. RocksDB's threads work meanwhile.
+  bool StayBusyUntil(const std::function<bool()>& is_done) {
+    for (int look = 0; look < 600 && !is_done(); ++look) {
+      engine->Commit({Item("busy", std::string(3 * kMib / 2, 'x'))}, loop, [](const absl::Status&, const auto&) {});
+      Settle();
+      Idle(10);
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    return is_done();
+  }
+  // Changes the partition's generation, whatever its records are.
+  void Drop(PartitionId partition) {
+    engine->DropPartition({.partition = partition, .root = engine->ReadRoot(partition), .bytes = 100 * kMib}, loop,
+                          [](const absl::StatusOr<bool>& dropped) { EXPECT_TRUE(dropped.value()); });
+    Settle();
   }
   uint64_t Used() const { return BytesIn(disk->folder); }
 
@@ -275,6 +297,47 @@ TEST_F(SpaceReclaimerTest, ADamagedValueDoesNotEndTheStore) {
   EXPECT_EQ(engine->figures().unreadable, 1u);
   Put(100, 16, [](int i) { return i == 50; });
   EXPECT_TRUE(engine->health().ok()) << engine->health();
+}
+
+// It also shows that compactions on several threads lose nothing.
+TEST_F(SpaceReclaimerTest, ABusyStoreMovesValuesAwayFromReplacedOnes) {
+  options.compaction_threads = 4;
+  Open();
+  Put(2000, 16 << 10);
+  Put(2000, 8, IsOdd);
+  EXPECT_TRUE(StayBusyUntil([this] { return BytesIn(disk->folder, ".blob") < 20 * kMib; }));
+  Close();
+  Open();
+  ExpectValues(2000, 16 << 10, IsEven);
+  ExpectValues(2000, 8, IsOdd);
+}
+
+TEST_F(SpaceReclaimerTest, ValuesLeaveTheTablesOfAStoreWithAHigherThreshold) {
+  options.blob_bytes_min = 8192;
+  Open();
+  Put(2000, 4096);
+  Close();
+  EXPECT_EQ(BytesIn(disk->folder, ".blob"), 0u);
+  options.blob_bytes_min = StoreOptions().blob_bytes_min;
+  Open();
+  EXPECT_TRUE(StayBusyUntil([this] { return BytesIn(disk->folder, ".sst") < kMib; }));
+  ExpectValues(2000, 4096, [](int) { return true; });
+}
+
+// Compactions remove the large values of a dropped partition without reading them, but only until it gets a record.
+TEST_F(SpaceReclaimerTest, P46ValuesOfDroppedPartitionsGoAndThoseAfterTheirReturnStay) {
+  Open();
+  ASSERT_TRUE(engine->WriteLevel(kLevelOfTables).ok());
+  Put(200, 32 << 10);
+  for (int i = 0; i < 200; ++i) Drop(KeyOf(i).partition);
+  store = std::make_unique<ReplicaStore>(*engine, loop);  // The old one has the records in its cache.
+  Put(200, 16 << 10, IsOdd);
+  Idle(60);
+  EXPECT_LT(BytesIn(disk->folder, ".blob"), 2 * kMib);
+  Close();
+  Open();
+  ExpectValues(200, 16 << 10, IsOdd);
+  Change(200, IsEven, [](int i, const BaseRecord& base) { EXPECT_TRUE(base.object.siblings().empty()) << i; });
 }
 
 TEST_F(SpaceReclaimerTest, DeliveredHints) {

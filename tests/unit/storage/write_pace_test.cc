@@ -134,6 +134,16 @@ TEST_F(WritePaceTest, CompactionsHurryOnceTheyAreBehind) {
   EXPECT_TRUE(pace_.hurries());
 }
 
+TEST_F(WritePaceTest, TheCalmRateFollowsTheFlushes) {
+  const int64_t least = pace_.limiter()->GetBytesPerSecond();
+  flush_.table_properties.data_size = uint64_t{100} << 30;
+  Flush();
+  EXPECT_GT(pace_.limiter()->GetBytesPerSecond(), least);
+  flush_.table_properties.data_size = 0;
+  Flush();
+  EXPECT_EQ(pace_.limiter()->GetBytesPerSecond(), least);
+}
+
 // RocksDB aborts if a request exceeds the limit, which it has read before.
 TEST_F(WritePaceTest, TheLargestRequestStaysTheSame) {
   const int64_t largest = pace_.limiter()->GetSingleBurstBytes();
