@@ -7,7 +7,7 @@
 //
 // Nobody waits for rounds of reaping, so they have a budget of their own with a stricter goal (PatientBudget). It is
 // smaller while clients send requests, but keeps up with what they delete. A cluster grows because of its load,
-// so moves have a high floor (MoveBudget).
+// so moves have a high floor (MoveBudget). So do rebuilds, during which the data has a copy too few.
 //
 // A request is slow if it took `slowdown_max` times as long as nearly all such requests take without background work.
 // Writes wait for the disk, so reads have a time of their own. To learn these times, the budget pauses the background

@@ -215,8 +215,9 @@ absl::Status CheckLimits(const NodeConfig& config) {
 
 }  // namespace
 
-absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t memory_bytes) {
+absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t memory_bytes, double cores) {
   NodeConfig config;
+  config.cores = static_cast<int>(cores);
   config.memory_bytes = memory_bytes;
   config.all_defaults = std::ranges::all_of(settings, [](const auto& one) { return one.second.origin == "default"; });
   // Twice, because what "auto" gives depends on other settings.

@@ -94,6 +94,7 @@ struct NodeConfig {
   uint64_t reply_bytes_max = uint64_t{64} << 20;
   int connections_per_host_max = 16'384;  // of clients; 0 = any number
   uint64_t memory_bytes = 0;              // what this process may use; settings with "auto" follow it
+  int cores = 0;                          // likewise, rounded down
 
   bool single() const { return members.empty() && seeds.empty(); }
   bool encrypts() const { return !tls.empty() || !peer_tls.empty() || !site_tls.empty(); }
@@ -101,7 +102,7 @@ struct NodeConfig {
   bool console_is_local() const { return !open_console && !(tls.empty() && peer_tls.empty() && access_file.empty()); }
 };
 
-// `memory_bytes` is what this process may use. INVALID_ARGUMENT for settings that don't fit together.
-absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t memory_bytes);
+// `memory_bytes` and `cores` are what this process may use. INVALID_ARGUMENT for settings that don't fit together.
+absl::StatusOr<NodeConfig> MakeNodeConfig(const Settings& settings, uint64_t memory_bytes, double cores = 0);
 
 }  // namespace henge

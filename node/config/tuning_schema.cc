@@ -1,5 +1,6 @@
 #include "node/config/tuning_schema.h"
 
+#include "node/config/core_shares.h"
 #include "node/config/memory_shares.h"
 
 namespace henge {
@@ -37,7 +38,13 @@ constexpr ConfigKey kTuningSchema[] = {
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.store.blob_bytes_min; },
      {256, int64_t{1} << 30},
-     "Values from this size go to files of their own."},
+     "Values from this size go to files of their own, so that compactions needn't rewrite them."},
+    {"store.compaction_threads",
+     ConfigKind::kInteger,
+     [](NodeConfig& c) { return &c.store.compaction_threads; },
+     {1, 64},
+     "How many threads share the work of compactions. auto: half of the cores that the process may use, from 1 to 16.",
+     FitCompactionThreads},
     {"store.free_for_writes",
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.store.free_bytes_for_writes; },
@@ -78,16 +85,17 @@ constexpr ConfigKey kTuningSchema[] = {
      [](NodeConfig& c) { return &c.node.background.bytes_per_second_max; },
      {1 << 16, int64_t{1} << 40},
      "How many bytes per second this node moves at most for hints, repairs and backups. The rate falls while requests "
-     "of clients are slow, at most to 5 %. Moves of partitions may take as much again.",
-     nullptr,
+     "of clients are slow, at most to 5 %. Moves of partitions and rebuilds may each take as much again. auto: 48MiB "
+     "for each core that the process may use, from 96MiB to 1GiB.",
+     FitBackgroundRate,
      /*reloadable=*/true},
     {"background.move_floor",
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.node.background.move_floor_bytes_per_second; },
      {1 << 16, int64_t{1} << 40},
-     "The bytes per second that moves of partitions keep on this node, however slow the requests of clients get. They "
-     "never exceed background.rate.",
-     nullptr,
+     "The bytes per second that moves of partitions and rebuilds of a lost disk keep on this node, however slow the "
+     "requests of clients get. They never exceed background.rate. auto: 16MiB for each core, from 32MiB to 256MiB.",
+     FitMoveFloor,
      /*reloadable=*/true},
     {"lww.future_stamps",
      ConfigKind::kChoice,

@@ -45,6 +45,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
       background_(hints.budget),
       reaping_budget_(PatientBudget(hints.budget)),
       moving_budget_(MoveBudget(hints.budget)),
+      rebuilding_budget_(MoveBudget(hints.budget)),
       dropping_budget_(DropBudget(hints.budget)),
       self_(options.self),
       shards_(entropy.shards),
@@ -54,7 +55,7 @@ Shard::Shard(CoordinatorOptions options, ShardEnvironment environment, StoreEngi
       keeper_(MakeKeeper(options.self, environment, engine, stamps.shard, hints, *replica_, ring)),
       anti_entropy_(std::make_unique<AntiEntropy>(
           entropy.options, AntiEntropyPlace{options.self, shards_, shard_}, environment, engine, *replica_, recovery_,
-          EntropyBudgets{background_, moving_budget_}, ring, std::move(entropy.settled))),
+          EntropyBudgets{background_, moving_budget_, rebuilding_budget_}, ring, std::move(entropy.settled))),
       scrub_(std::make_unique<Scrub>(
           entropy.scrub, AntiEntropyPlace{options.self, shards_, shard_}, environment, engine,
           [this](LeafId leaf, absl::AnyInvocable<void(bool)> done) { anti_entropy_->Mend(leaf, std::move(done)); })),
@@ -92,6 +93,7 @@ void Shard::SetRates(const BackgroundBudgetOptions& rates) {
   background_.SetRates(rates);
   reaping_budget_.SetRates(PatientBudget(rates));
   moving_budget_.SetRates(MoveBudget(rates));
+  rebuilding_budget_.SetRates(MoveBudget(rates));
   dropping_budget_.SetRates(DropBudget(rates));
 }
 
@@ -255,7 +257,8 @@ void Shard::CoordinateJob(SequencedCallPtr call, MonotonicTime entered_at, JobDo
 
 bool Shard::WantsSample(const ClientRequest& request, MonotonicTime now) {
   bool sampled = false;
-  for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_, &dropping_budget_}) {
+  for (BackgroundBudget* budget :
+       {&background_, &reaping_budget_, &moving_budget_, &rebuilding_budget_, &dropping_budget_}) {
     sampled |= budget->WantsSample(now);
   }
   // The wait for a lock or a key says nothing about the load.
@@ -264,7 +267,8 @@ bool Shard::WantsSample(const ClientRequest& request, MonotonicTime now) {
 
 void Shard::NoteSample(ClientOp op, MonotonicTime begun) {
   const MonotonicTime now = clock_.Now();
-  for (BackgroundBudget* budget : {&background_, &reaping_budget_, &moving_budget_, &dropping_budget_}) {
+  for (BackgroundBudget* budget :
+       {&background_, &reaping_budget_, &moving_budget_, &rebuilding_budget_, &dropping_budget_}) {
     budget->ObserveForeground(now - begun, now, IsMutation(op) ? ForegroundKind::kWrite : ForegroundKind::kRead);
   }
   const bool yielded = std::exchange(background_yields_, background_.yielding());
@@ -372,11 +376,11 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
     return ScanWhenApplied(from, *scan, deadline, std::move(reply));
   }
   if (scan != nullptr && scan->for_exchange) {
-    // Writes may wait for a split's copy (T61), so it gets the floor of a move.
+    // Writes may wait for a split's copy (T61), so it counts as a move. An owner asks for pages if it lacks much.
     const TabletSplit* const split = ring_->state().FindSplit();
     const bool moves =
         !ring_->IsOwner(scan->partition, from) || (split != nullptr && split->source.partition == scan->partition);
-    reply = Paced(moves ? moving_budget_ : background_, deadline, std::move(reply));
+    reply = Paced(moves ? moving_budget_ : rebuilding_budget_, deadline, std::move(reply));
   }
   auto* forward = std::get_if<ForwardRequest>(&request);
   if (forward == nullptr) {

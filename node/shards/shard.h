@@ -182,6 +182,7 @@ class Shard : public PeerHandler {
   BackgroundBudget background_;
   BackgroundBudget reaping_budget_;  // of the rounds alone
   BackgroundBudget moving_budget_;
+  BackgroundBudget rebuilding_budget_;  // has the floor of a move, but no move holds it up (P39)
   BackgroundBudget dropping_budget_;
   bool background_yields_ = false;  // as of the last sample
   const MemberId self_;

@@ -22,7 +22,8 @@ namespace henge {
 
 struct EntropyBudgets {
   BackgroundBudget& repairs;
-  BackgroundBudget& moves;  // of the copies that a new owner makes
+  BackgroundBudget& moves;     // of the copies that a new owner makes
+  BackgroundBudget& rebuilds;  // of those that an owner makes after the loss of its data
 };
 
 struct EntropyCore {

@@ -348,8 +348,8 @@ Task<void> Round::DeleteDropped(LeafId leaf, std::vector<LeafRecord> records) {
 
 BackgroundBudget& Round::BudgetOf(PartitionId partition) const {
   // An owner needs its data soon, even if the partition is about to move: reads wait for its recovery (P15).
-  const bool owns = core_->ring->IsOwner(partition, core_->place.self);
-  return owns ? core_->budgets.repairs : core_->budgets.moves;
+  if (!core_->ring->IsOwner(partition, core_->place.self)) return core_->budgets.moves;
+  return core_->recovery.IsRecovering(partition) ? core_->budgets.rebuilds : core_->budgets.repairs;
 }
 
 Task<void> Round::Pay(PartitionId partition, size_t bytes, size_t price_min) {

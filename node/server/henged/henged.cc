@@ -20,6 +20,7 @@
 #include "node/server/startup/start_check.h"
 #include "platform/os/read_text_file.h"
 #include "platform/os/standard_streams.h"
+#include "platform/os/usable_cpu.h"
 #include "platform/os/usable_memory.h"
 #include "platform/runtime/error_output.h"
 
@@ -86,7 +87,7 @@ int RunWith(const Settings& settings, const ConfigInput& input) {
     PrintRefusal(format, name, stale);
     return kUsageError;
   }
-  const absl::StatusOr<NodeConfig> config = MakeNodeConfig(settings, UsableMemoryBytes());
+  const absl::StatusOr<NodeConfig> config = MakeNodeConfig(settings, UsableMemoryBytes(), UsableCores());
   if (config.ok()) return RunNode(*config, ready, [&input] { return SettingsOf(input); });
   PrintRefusal(format, name, config.status());
   return kUsageError;
@@ -94,7 +95,7 @@ int RunWith(const Settings& settings, const ConfigInput& input) {
 
 // Says what a start would, with its exit status. The settings are printed in any case.
 int CheckConfig(const Settings& settings) {
-  const absl::StatusOr<NodeConfig> config = MakeNodeConfig(settings, UsableMemoryBytes());
+  const absl::StatusOr<NodeConfig> config = MakeNodeConfig(settings, UsableMemoryBytes(), UsableCores());
   if (config.ok() && Print(DescribeSettings(settings, *config)) != 0) return kFailure;
   const absl::Status ready = ReadyFile(settings.at("ready_file").value).CheckKind();
   const absl::Status usable = ready.ok() ? config.status() : ready;

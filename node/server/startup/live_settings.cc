@@ -8,13 +8,14 @@ namespace henge {
 LiveSettings::LiveSettings(const NodeConfig& config, SettingsReader read_settings, Tracer& tracer)
     : read_settings_(std::move(read_settings)),
       memory_bytes_(config.memory_bytes),
+      cores_(config.cores),
       tracer_(tracer),
       background_(config.node.background) {}
 
 void LiveSettings::Reload() {
   const absl::StatusOr<Settings> settings = read_settings_();
   const absl::StatusOr<NodeConfig> config =
-      settings.ok() ? MakeNodeConfig(*settings, memory_bytes_) : settings.status();
+      settings.ok() ? MakeNodeConfig(*settings, memory_bytes_, cores_) : settings.status();
   if (!config.ok()) {
     return tracer_.Event(Severity::kError, "SettingsNotReloaded", {{"why", std::string(config.status().message())}});
   }

@@ -27,6 +27,7 @@ class LiveSettings {
  private:
   const SettingsReader read_settings_;
   const uint64_t memory_bytes_;
+  const int cores_;
   Tracer& tracer_;
   std::mutex mutex_;
   // Protected by mutex_:

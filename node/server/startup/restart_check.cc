@@ -11,6 +11,7 @@
 #include "node/server/startup/start_check.h"
 #include "platform/net/host_port.h"
 #include "platform/os/thread_name.h"
+#include "platform/os/usable_cpu.h"
 #include "platform/os/usable_memory.h"
 
 namespace henge {
@@ -107,7 +108,7 @@ std::vector<std::string> RestartCheck::Check(bool full) {
   values.reserve(settings->size());
   for (const auto& [name, setting] : *settings) values.push_back(setting.value);
   if (std::exchange(values_, values) != values || full) {
-    config_ = MakeNodeConfig(*settings, UsableMemoryBytes());
+    config_ = MakeNodeConfig(*settings, UsableMemoryBytes(), UsableCores());
     full = true;
   }
   if (!config_.ok()) return {std::string(config_.status().message())};

@@ -14,19 +14,30 @@ using ::testing::HasSubstr;
 
 constexpr char kThree[] = "n1=h1:1/h1:2@east, n2=h2:1/h2:2@west,n3=[::1]:1/[::1]:2";
 
-absl::StatusOr<NodeConfig> ConfigOf(std::vector<std::string> args, uint64_t memory_bytes = 0) {
+absl::StatusOr<NodeConfig> ConfigOf(std::vector<std::string> args, uint64_t memory_bytes = 0, double cores = 0) {
   ConfigInput input;
   input.args = std::move(args);
   input.read_file = [](const std::string&) -> absl::StatusOr<std::string> { return absl::NotFoundError("none"); };
   auto command = ParseCommand(input);
   if (!command.ok()) return command.status();
-  return MakeNodeConfig(command->settings, memory_bytes);
+  return MakeNodeConfig(command->settings, memory_bytes, cores);
 }
 
 std::string ErrorOf(std::vector<std::string> args) {
   auto config = ConfigOf(std::move(args));
   EXPECT_EQ(config.status().code(), absl::StatusCode::kInvalidArgument);
   return std::string(config.status().message());
+}
+
+TEST(NodeConfig, BackgroundWorkFollowsTheCores) {
+  for (const auto& [cores, threads, mebibytes] : {std::tuple(0.5, 1, 96u), {2, 1, 96}, {8, 4, 384}, {128, 16, 1024}}) {
+    const auto config = ConfigOf({}, 0, cores);
+    EXPECT_EQ(config->store.compaction_threads, threads);
+    EXPECT_EQ(config->node.background.bytes_per_second_max >> 20, mebibytes);
+  }
+  const auto given = ConfigOf({"--store-compaction-threads=3", "--background-rate=10MiB"}, 0, 64);
+  EXPECT_EQ(given->store.compaction_threads, 3);
+  EXPECT_EQ(given->node.background.bytes_per_second_max >> 20, 10u);
 }
 
 TEST(NodeConfig, AnySettingTurnsTheDefaultRedisPortOff) {
