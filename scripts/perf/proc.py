@@ -1,5 +1,6 @@
 """Reads the figures of a process from /proc."""
 
+import contextlib
 import os
 import time
 
@@ -11,6 +12,16 @@ def cpu_s(pid):
     """Seconds of CPU, user and system, of all its threads so far."""
     fields = _stat_fields(pid)
     return (int(fields[11]) + int(fields[12])) / _TICK
+
+
+def cpu_s_by_thread(pid: int) -> dict[str, float]:
+    """The same for the living threads, summed by their names."""
+    seconds: dict[str, float] = {}
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/task/{thread}/comm", encoding="ascii") as file:
+            name = file.read().strip()
+            seconds[name] = seconds.get(name, 0) + cpu_s(f"{pid}/task/{thread}")
+    return seconds
 
 
 def resident_bytes(pid):

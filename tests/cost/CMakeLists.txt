@@ -13,3 +13,4 @@ henge_benchmark(henge-range-cost COLD SOURCES range_cost_main.cc DEPS henge_clie
 henge_benchmark(henge-waits COLD PCH henge_cli_pch SOURCES waits_main.cc DEPS henge_client henge_resp_client CLI11::CLI11)
 henge_benchmark(henge-redis-bench PCH henge_cli_pch SOURCES redis_bench_main.cc redis_target.cc DEPS henge_bench)
 henge_benchmark(henge-slow-disk COLD SOURCES slow_disk_main.cc DEPS absl::strings)
+henge_benchmark(henge-large-load PCH henge_cli_pch SOURCES large_load_main.cc checked_keys.cc DEPS henge_client henge_bench)
