@@ -20,7 +20,7 @@ constexpr char kFileOption[] = "--config FILE";
 constexpr char kFileOptionDoc[] = "Settings in TOML. HENGE_CONFIG does the same.";
 
 std::string Quoted(const ConfigKey& key, const std::string& value) {
-  if (key.kind == ConfigKind::kInteger) return value;
+  if (key.kind == ConfigKind::kInteger && value != kConfigAuto) return value;
   std::string out = "\"";
   for (char c : value) {
     if (c == '"' || c == '\\') out.push_back('\\');

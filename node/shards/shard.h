@@ -136,8 +136,9 @@ class Shard : public PeerHandler {
   HintFigures hint_figures() const { return keeper_ == nullptr ? HintFigures() : keeper_->figures(); }
   // This shard's part of `henge status`. Each component's figures are added here.
   NodeFigures Figures();
-  // The budget of all background work except moves, dropped buckets and rounds of reaping.
+  // The budget of all background work except moves, rebuilds, dropped buckets and rounds of reaping.
   BackgroundBudget& background() { return background_; }
+  BackgroundBudget& rebuilding_budget() { return rebuilding_budget_; }
   void SetRates(const BackgroundBudgetOptions& rates);
   AntiEntropy& anti_entropy() { return *anti_entropy_; }
   const Recovery& recovery() const { return recovery_; }
@@ -182,7 +183,7 @@ class Shard : public PeerHandler {
   BackgroundBudget background_;
   BackgroundBudget reaping_budget_;  // of the rounds alone
   BackgroundBudget moving_budget_;
-  BackgroundBudget rebuilding_budget_;  // has the floor of a move, but no move holds it up (P39)
+  BackgroundBudget rebuilding_budget_;  // has the floor of a move, but no move holds it up (P15)
   BackgroundBudget dropping_budget_;
   bool background_yields_ = false;  // as of the last sample
   const MemberId self_;

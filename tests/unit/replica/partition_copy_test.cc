@@ -210,7 +210,7 @@ TEST(PartitionCopy, ACopyCountsWhileTheRoundGoesOn) {
 }
 
 // Copies of a move may become very slow under load. But reads wait for an owner that has lost its data (P15).
-TEST(PartitionCopy, AnOwnerRecoversWithTheBudgetOfRepairsAlthoughAMoveIsPlanned) {
+TEST(PartitionCopy, AnOwnerRecoversWithABudgetOfItsOwnAlthoughAMoveIsPlanned) {
   const PartitionId partition = Together(0).partition;
   CopyCluster cluster(partition, {.copy_page_bytes = 500}, {.bytes_per_second_max = 3000});
   for (uint32_t id : {2, 3}) {
@@ -226,7 +226,22 @@ TEST(PartitionCopy, AnOwnerRecoversWithTheBudgetOfRepairsAlthoughAMoveIsPlanned)
   cluster.loop.Pass(seconds(1));
   ASSERT_FALSE(cluster.node(1).engine.records.empty());
   ASSERT_LT(cluster.node(1).engine.records.size(), 300u);
-  EXPECT_GT(cluster.node(1).shard->background().Take(1, cluster.clock.now), Duration(0)) << "it was not used";
+  Shard& shard = *cluster.node(1).shard;
+  EXPECT_GT(shard.rebuilding_budget().Take(1, cluster.clock.now), Duration(0)) << "it was not used";
+}
+
+TEST(PartitionCopy, ARebuildKeepsTheFloorOfAMoveWhileRequestsAreSlow) {
+  CopyCluster cluster(Together(0).partition, {}, {.bytes_per_second_max = 9000, .move_floor_bytes_per_second = 3000});
+  Shard& shard = *cluster.node(1).shard;
+  for (int i = 0; i < 2000; ++i) {
+    cluster.clock.now += std::chrono::milliseconds(10);
+    for (BackgroundBudget* budget : {&shard.background(), &shard.rebuilding_budget()}) {
+      budget->Take(100, cluster.clock.now);
+      budget->ObserveForeground(seconds(1), cluster.clock.now);
+    }
+  }
+  EXPECT_LT(shard.background().rate(), 3000);
+  EXPECT_NEAR(shard.rebuilding_budget().rate(), 3000, 1);
 }
 
 TEST(PartitionCopy, AComparisonOfTwoEmptyNewOwnersIsNoCopy) {
