@@ -65,13 +65,13 @@ class SmallMemoryCluster(clusters.HengeCluster):
     """Each node runs in a MemoryGroup of its own."""
 
     def __init__(self, folder: str, build: str, size: int, memory_bytes: int, settings: Sequence[str] = ()) -> None:
-        super().__init__(folder, build, size=size, settings=settings)
+        super().__init__(folder, build, size=size, settings=settings)  # type: ignore[no-untyped-call]
         self._memory_bytes = memory_bytes
         self._groups: dict[int, MemoryGroup] = {}
         self._use_of_killed: list[DiskUse] = []
 
     def __exit__(self, *error: object) -> None:
-        super().__exit__(*error)
+        super().__exit__(*error)  # type: ignore[no-untyped-call]
         for group in self._groups.values():
             group.remove()
 
@@ -79,16 +79,16 @@ class SmallMemoryCluster(clusters.HengeCluster):
         if i not in self._groups:
             self._groups[i] = MemoryGroup(f"henge-{os.getpid()}-n{i + 1}", self._memory_bytes)
         self.launcher = self._groups[i].launcher()
-        super().start(i)
+        super().start(i)  # type: ignore[no-untyped-call]
 
     def kill(self, i: int) -> None:
         self._use_of_killed.append(_disk_use_of(self.nodes[i].pid))
-        super().kill(i)
+        super().kill(i)  # type: ignore[no-untyped-call]
 
     def check(self) -> None:
         if any(group.kills() for group in self._groups.values()):
             raise processes.Failure("a node was killed for its memory")
-        super().check()
+        super().check()  # type: ignore[no-untyped-call]
 
     def disk_use(self) -> DiskUse:
         """Of all nodes since the start, past the page cache."""

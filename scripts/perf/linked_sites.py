@@ -40,7 +40,8 @@ class Site(HengeRedisCluster):
 
 
 @contextlib.contextmanager
-def linked_sites(folder: str, build: str, launcher: Sequence[str] = ()) -> Iterator[tuple[Site, Site, list[DelayProxy]]]:
+def linked_sites(folder: str, build: str,
+                 launcher: Sequence[str] = ()) -> Iterator[tuple[Site, Site, list[DelayProxy]]]:
     cores = sorted(os.sched_getaffinity(0))
     with contextlib.ExitStack() as stack:
         proxies = [stack.enter_context(DelayProxy(DELAY_S)) for _ in range(2)]
