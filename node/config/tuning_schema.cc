@@ -38,7 +38,8 @@ constexpr ConfigKey kTuningSchema[] = {
      ConfigKind::kBytes,
      [](NodeConfig& c) { return &c.store.blob_bytes_min; },
      {256, int64_t{1} << 30},
-     "Values from this size go to files of their own, so that compactions needn't rewrite them."},
+     "Values from this size go to files of their own, so that compactions needn't rewrite them. Each is then "
+     "compressed alone, so similar values take more space."},
     {"store.compaction_threads",
      ConfigKind::kInteger,
      [](NodeConfig& c) { return &c.store.compaction_threads; },

@@ -167,6 +167,11 @@ constexpr EventRow kEventRows[] = {
      "may have what is damaged."},
     {"BindingWithout", Severity::kWarning, "An operator lets the new cluster begin without some of its first members.",
      kNothing},
+    {"BlobMinRaised", Severity::kWarning,
+     "Values below 8 KiB stay in the tables in spite of `store.blob_min`, since they may take more space outside than "
+     "the "
+     "disk has. Writes of such values are as fast as in release 0.6.",
+     "Nothing is at risk. For faster writes, enlarge the disk by `missing_bytes`, or add a member."},
     {"BucketDisplaced", Severity::kWarning,
      "A local bucket got data while a shared one took its name or its Redis number. It is now named `bucket`.",
      "Export what you need of it, and drop it."},
@@ -356,6 +361,7 @@ constexpr EventRow kEventRows[] = {
     {"ZoneSettingIgnored", Severity::kWarning,
      "The setting `zone` differs from the zone that the cluster has for this member. It counts only when a node joins.",
      "Change the zone with `henge cluster zone NAME ZONE`, then plan and commit. Or correct the setting."},
+    {"BlobMinRestored", Severity::kInfo, "The disk has room again, and `store.blob_min` holds.", "Nothing."},
     {"HintsMarked", Severity::kInfo, "To make room, hints were replaced by dirty marks, which anti-entropy repairs.",
      kNothing},
     {"LivenessRefuted", Severity::kInfo, "This node was declared dead, and has refuted it.",

@@ -44,6 +44,8 @@ BANS = (
          (*BELOW_SEAMS, "storage/rocksdb/shared_places.h", "storage/rocksdb/rocks_places.cc",  # between two workers
           "storage/records/tablet_counts.h", "storage/records/tablet_counts.cc",  # too many to copy for each batch
           "storage/rocksdb/database/open_snapshots.h",  # between the workers, the loops and the store's end
+          "storage/rocksdb/database/background_work.h",  # between RocksDB's threads
+          "storage/rocksdb/database/background_work.cc",
           "sequencer/cache/cache_memory.h"),  # between shards, once for each new cache
          "a lock above the seams: one loop owns the state; post to its Executor (core/runtime/executor.h) instead"),
     _ban("sleep", r"\b(sleep_for|sleep_until|usleep|nanosleep|SleepFor)\s*\(|(?<![\w.>:])sleep\s*\(",
@@ -53,10 +55,11 @@ BANS = (
          BELOW_SEAMS, "chance from outside above the seams: use the injected Random of core/runtime/random.h instead"),
     # The free space of a disk, with which compaction_room.cc compares them, depends on background jobs in any case.
     # write_pace.cc sets the speed of these jobs, space_reclaimer.cc begins some, and simulated stores do without both.
+    # They do without blob_threshold.cc, too.
     _ban("rocksdb-property", r"(?:->|\.)\s*Get(Int|Map|AggregatedInt)?Property\s*\(|"
                              r"(?:->|\.)\s*(GetApproximateSizes|GetLiveFilesMetaData|GetColumnFamilyMetaData)\s*\(",
          ("storage/rocksdb/store_stats.cc", "storage/rocksdb/database/compaction_room.cc", "storage/rocksdb/database/write_pace.cc",
-          "storage/rocksdb/database/space_reclaimer.cc", "tests/"),
+          "storage/rocksdb/database/space_reclaimer.cc", "storage/rocksdb/database/blob_threshold.cc", "tests/"),
          "decisions may not read RocksDB's properties, they depend on background timing: count in our own code instead "
          "(what is only shown to people belongs in storage/rocksdb/store_stats.cc)"),
     _ban("rocksdb-iterator", r"\bNewIterators?\s*\(", ("storage/rocksdb/database/range_reader.h", "tests/"),

@@ -54,7 +54,7 @@ struct StoreOptions {
   size_t write_buffer_bytes = size_t{16} << 20;
   int write_buffers_max = 8;
   uint64_t flush_every_commits = 0;  // deterministic store only: also flush after this many commits; 0 = by bytes alone
-  size_t blob_bytes_min = 2048;      // values from this size go to blob files
+  size_t blob_bytes_min = 3072;      // values from this size go to blob files
   int compaction_threads = 1;
   // On a disk that is short of space, a compaction moves at most about this much of them. The write buffers bring
   // half of that between two compactions. So a compaction also removes replaced values. A store with deep levels moves

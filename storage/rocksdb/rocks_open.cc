@@ -136,8 +136,12 @@ absl::StatusOr<RocksBase> OpenRocksBase(const StoreOptions& options, RocksFamili
                                       .first_levels_bytes_max = FirstLevelsBytesMax(rocks)};
   auto room = std::make_unique<CompactionRoom>(*base.db, rocks.sst_file_manager, limits);
   base.room = room.get();
-  base.disk = std::make_unique<DiskWatch>(*env, dir.path(), options.free_bytes_for_writes,
-                                          options.free_bytes_for_control, std::move(room), tracer);
+  std::unique_ptr<BlobThreshold> threshold;
+  if (!options.deterministic) threshold = std::make_unique<BlobThreshold>(*base.db, options.blob_bytes_min, tracer);
+  base.threshold = threshold.get();
+  base.disk =
+      std::make_unique<DiskWatch>(*env, dir.path(), options.free_bytes_for_writes, options.free_bytes_for_control,
+                                  std::move(room), std::move(threshold), tracer);
   return base;
 }
 

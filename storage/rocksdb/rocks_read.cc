@@ -15,6 +15,7 @@
 #include "storage/rocksdb/database/range_reader.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/space_reclaimer.h"
+#include "storage/rocksdb/page_answers.h"
 #include "storage/rocksdb/rocks_engine.h"
 
 namespace henge {
@@ -27,9 +28,6 @@ enum class ReadKind { kRecords, kPage, kSeek, kLeaf, kDiskLook };
 constexpr size_t kKeysPerJob = 2;
 // A search reads this much before it answers, so that the other scans don't wait for long.
 constexpr size_t kSeekBytesMax = size_t{4} << 20;
-// So many pages are answered together, but the first ones must not wait for long.
-constexpr size_t kPagesTogetherMax = 16;
-constexpr size_t kPagesTogetherBytesMax = size_t{256} << 10;
 
 // ReadCached returns all its records together, and the loop does nothing else meanwhile.
 constexpr size_t kCachedBytesMax = size_t{8} << 20;
@@ -42,49 +40,6 @@ size_t RecordBytes(const StoreEngine::ReadResult& result) {
 struct ReadWork : WorkItem {
   explicit ReadWork(ReadKind kind_in) : kind(kind_in) {}
   const ReadKind kind;
-};
-
-// The pages on their way to the loops. A scan asks for many small ones at once. Each post may wake a loop, which then
-// sends that answer as a message of its own.
-class PageAnswers {
- public:
-  void Add(Executor* loop, StoreEngine::ScanDone done, absl::StatusOr<StoreEngine::Page> page) {
-    if (page.ok()) {
-      for (const auto& item : page->items) bytes_ += item.second.object.size();
-    }
-    OfLoop* mine = nullptr;
-    for (OfLoop& one : loops_) {
-      if (one.loop == loop) mine = &one;
-    }
-    if (mine == nullptr) mine = &loops_.emplace_back(OfLoop{loop, {}});
-    mine->answers.push_back({std::move(done), std::move(page)});
-    if (++pages_ >= kPagesTogetherMax || bytes_ >= kPagesTogetherBytesMax) Post();
-  }
-
-  void Post() {
-    for (OfLoop& one : loops_) {
-      one.loop->Post([answers = std::move(one.answers)]() mutable {
-        for (Answer& answer : answers) answer.done(std::move(answer.page));
-      });
-    }
-    loops_.clear();
-    pages_ = 0;
-    bytes_ = 0;
-  }
-
- private:
-  struct Answer {
-    StoreEngine::ScanDone done;
-    absl::StatusOr<StoreEngine::Page> page;
-  };
-  struct OfLoop {
-    Executor* loop;
-    std::vector<Answer> answers;
-  };
-
-  std::vector<OfLoop> loops_;  // in the order in which they asked
-  size_t pages_ = 0;
-  size_t bytes_ = 0;
 };
 
 void SeekToBucket(const RangeReader& at, BucketId bucket) {

@@ -40,6 +40,7 @@ CompactionSteering::CompactionSteering(RocksBase& base, const StoreShape& shape)
       levels_(UsualLevels(usual_first_bytes_)) {}
 
 void CompactionSteering::Steer(const StoreShape& shape, uint64_t now_s, uint64_t spare_bytes, bool is_busy) {
+  base_.threshold->Refresh(now_s);
   // Each change of an option writes a file.
   if (base_.disk->Class() == DiskClass::kFull) return;
   SizeLevels(shape);

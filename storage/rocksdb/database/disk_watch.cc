@@ -3,6 +3,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace henge {
@@ -13,12 +14,14 @@ constexpr uint64_t kLookPeriodMicros = 500'000;
 }  // namespace
 
 DiskWatch::DiskWatch(rocksdb::Env& env, std::string path, uint64_t free_bytes_for_writes,
-                     uint64_t free_bytes_for_control, std::unique_ptr<CompactionRoom> compactions, Tracer& tracer)
+                     uint64_t free_bytes_for_control, std::unique_ptr<CompactionRoom> compactions,
+                     std::unique_ptr<BlobThreshold> threshold, Tracer& tracer)
     : env_(env),
       path_(std::move(path)),
       free_bytes_for_writes_(free_bytes_for_writes),
       free_bytes_for_control_(free_bytes_for_control),
       compactions_(std::move(compactions)),
+      threshold_(std::move(threshold)),
       tracer_(tracer) {}
 
 bool DiskWatch::ClaimDue() {
@@ -32,7 +35,9 @@ void DiskWatch::Look() {
   looked_at_micros_.store(env_.NowMicros(), std::memory_order_relaxed);
   claimed_.store(false);
   if (!status.ok()) return;  // the last class stays; if the disk is broken, the next sync fails
-  free_bytes_.store(free_bytes + compactions_->BytesToDelete(), std::memory_order_relaxed);
+  const uint64_t soon_free = free_bytes + compactions_->BytesToDelete();
+  free_bytes_.store(soon_free, std::memory_order_relaxed);
+  if (threshold_ != nullptr) threshold_->Fit(soon_free - std::min(soon_free, free_bytes_for_writes_));
   DiskClass now = Classify(free_bytes, compactions_->Fit(free_bytes, 2 * free_bytes_for_writes_));
   DiskClass before = class_.exchange(now, std::memory_order_relaxed);
   if (now == before) return;

@@ -10,14 +10,16 @@
 #include <string>
 
 #include "storage/records/store_engine.h"
+#include "storage/rocksdb/database/blob_threshold.h"
 #include "storage/rocksdb/database/compaction_room.h"
 
 namespace henge {
 
 class DiskWatch {
  public:
+  // `threshold` is null in a deterministic store.
   DiskWatch(rocksdb::Env& env, std::string path, uint64_t free_bytes_for_writes, uint64_t free_bytes_for_control,
-            std::unique_ptr<CompactionRoom> compactions, Tracer& tracer);
+            std::unique_ptr<CompactionRoom> compactions, std::unique_ptr<BlobThreshold> threshold, Tracer& tracer);
 
   DiskClass Class() const { return class_.load(std::memory_order_relaxed); }
   // As of the last look, with the old files that are about to go; 0 before the first one.
@@ -36,6 +38,7 @@ class DiskWatch {
   const uint64_t free_bytes_for_writes_;
   const uint64_t free_bytes_for_control_;
   const std::unique_ptr<CompactionRoom> compactions_;
+  const std::unique_ptr<BlobThreshold> threshold_;
   Tracer& tracer_;
   std::atomic<DiskClass> class_{DiskClass::kPlenty};
   std::atomic<uint64_t> free_bytes_{0};

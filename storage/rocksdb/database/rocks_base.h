@@ -53,6 +53,7 @@ struct RocksBase {
   std::unique_ptr<SyncedMark> synced;
   std::unique_ptr<DiskWatch> disk;
   CompactionRoom* room = nullptr;         // that of `disk`
+  BlobThreshold* threshold = nullptr;     // the same; null in a deterministic store
   std::shared_ptr<SpaceReclaimer> space;  // started by the store
   std::shared_ptr<OpenSnapshots> snapshots = std::make_shared<OpenSnapshots>();
   std::unique_ptr<rocksdb::DB> db;  // null once closed

@@ -18,6 +18,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "storage/rocksdb/database/blob_threshold.h"
 #include "storage/rocksdb/database/compaction_room.h"
 #include "storage/rocksdb/database/rocks_status.h"
 #include "storage/rocksdb/database/write_pace.h"
@@ -308,6 +309,7 @@ rocksdb::Options MakeRocksOptions(const StoreOptions& wanted, rocksdb::Env* env,
     // RocksDB chooses among such tables by chance, so that a simulated store does without.
     options.table_properties_collector_factories.push_back(
         rocksdb::NewCompactOnDeletionCollectorFactory(0, 0, kDeletesToCompact));
+    options.table_properties_collector_factories.push_back(BlobThreshold::MakeCollectors(wanted.blob_bytes_min));
     SetPace(&options);
     SetThreads(wanted.compaction_threads, &options);
   }

@@ -104,6 +104,12 @@ bool IsWorthHastening(std::span<const BlobFileUse> files, uint64_t table_bytes) 
   return SumOfFiles(files).dead_bytes >= table_bytes * kDeadBytesOfTableByte;
 }
 
+// All of the growth must fit the margin of a step. A large store grows bit by bit, until the disk is two thirds full.
+uint64_t SpareBytesForGrowth(uint64_t growth_bytes, uint64_t store_bytes, bool is_stopped) {
+  const uint64_t bytes = std::min(4 * growth_bytes, std::max(kSpareBytesForAnyGrowth, store_bytes / 2));
+  return is_stopped ? bytes + bytes / 2 : bytes;
+}
+
 // RocksDB rounds down.
 double ShareUpTo(std::span<const BlobFileUse> files, uint64_t last) {
   const auto count = std::ranges::count_if(files, [last](const BlobFileUse& file) { return file.number <= last; });

@@ -63,6 +63,13 @@ size_t BlobFilesOfRound(std::span<const BlobFileUse> files, uint64_t spare_bytes
 // Whether so many bytes are dead that such a round should rewrite the tables, and not wait for new writes to do that.
 bool IsWorthHastening(std::span<const BlobFileUse> files, uint64_t table_bytes);
 
+// No compaction grows by nearly so much before the next look at the disk.
+inline constexpr uint64_t kSpareBytesForAnyGrowth = uint64_t{32} << 30;
+
+// The spare space that compactions need to take large values out of the tables, if that may grow the store by
+// `growth_bytes` (blob_threshold.h). Once they have stopped, they need more to go on.
+uint64_t SpareBytesForGrowth(uint64_t growth_bytes, uint64_t store_bytes, bool is_stopped);
+
 // The share of `files` that makes RocksDB take those up to the number `last` for old.
 double ShareUpTo(std::span<const BlobFileUse> files, uint64_t last);
 

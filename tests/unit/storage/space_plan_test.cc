@@ -56,6 +56,15 @@ TEST(SpacePlanTest, ABusyStoreMovesValuesInSmallRoundsWhileManyAreDead) {
   EXPECT_FALSE(IsWorthHastening(files_with(13), 10'000 * kMib)) << "most bytes are small values";
 }
 
+TEST(SpacePlanTest, ValuesLeaveTheTablesWhileTheDiskHasRoomForTheirGrowth) {
+  constexpr uint64_t kGib = 1024 * kMib;
+  EXPECT_EQ(SpareBytesForGrowth(0, 1000 * kGib, false), 0u);
+  EXPECT_EQ(SpareBytesForGrowth(kGib, 1000 * kGib, false), 4 * kGib);
+  EXPECT_EQ(SpareBytesForGrowth(kGib, 1000 * kGib, true), 6 * kGib);
+  EXPECT_EQ(SpareBytesForGrowth(2000 * kGib, 1000 * kGib, false), 500 * kGib) << "bit by bit";
+  EXPECT_EQ(SpareBytesForGrowth(20 * kGib, 10 * kGib, false), kSpareBytesForAnyGrowth);
+}
+
 TEST(SpacePlanTest, RangesFitTheDiskAndLeaveNoKeyOut) {
   const std::vector<TableUse> tables = {{"b", 60 * kMib}, {"d", 30 * kMib}, {"f", 60 * kMib}};
   EXPECT_EQ(RangesToCompact(tables, kPlenty).size(), 1u);

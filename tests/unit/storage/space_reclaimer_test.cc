@@ -144,10 +144,10 @@ class SpaceReclaimerTest : public ::testing::Test {
     Settle();
   }
   void Put(
-      int count, size_t bytes, const std::function<bool(int)>& chosen = [](int) { return true; }) {
-    Change(count, chosen, [this, bytes](int i, const BaseRecord& base) {
+      int count, size_t bytes, const std::function<bool(int)>& chosen = [](int) { return true; }, bool alike = false) {
+    Change(count, chosen, [this, bytes, alike](int i, const BaseRecord& base) {
       Mutation mutation;
-      mutation.version = NewValue{ValueOf(i, bytes)};
+      mutation.version = NewValue{ValueOf(alike ? 0 : i, bytes)};
       const Minted minted = MintVersion(base.object, base.mark, base.object.vv(), mutation, 0, &minter);
       store->Write(KeyOf(i), minted.object, minted.object.Encode(), minted.mark, 5,
                    [](const absl::Status& status) { EXPECT_TRUE(status.ok()) << status; });
@@ -322,6 +322,37 @@ TEST_F(SpaceReclaimerTest, ValuesLeaveTheTablesOfAStoreWithAHigherThreshold) {
   Open();
   EXPECT_TRUE(StayBusyUntil([this] { return BytesIn(disk->folder, ".sst") < kMib; }));
   ExpectValues(2000, 4096, [](int) { return true; });
+}
+
+// Neighbours in a table shrink to half, but no value does alone.
+TEST_F(SpaceReclaimerTest, P37ValuesStayInTheTablesWhileTheDiskIsTooSmallForThemOutside) {
+  options.blob_bytes_min = 8192;
+  Open();
+  Put(
+      8000, 4096, [](int) { return true; }, /*alike=*/true);
+  // Beside large values the first levels shrink, so the tables sink to one that is compressed.
+  ASSERT_TRUE(StayBusyUntil([this] {
+    engine->Commit({Item("large", ValueOf(0, 2 * kMib))}, loop, [](const absl::Status&, const auto&) {});
+    return BytesIn(disk->folder, ".sst") < 18 * kMib;
+  }));
+  Idle(60);
+  Close();
+  options.blob_bytes_min = StoreOptions().blob_bytes_min;
+  disk->capacity = Used() + 20 * kMib;
+  Open();
+  Erase(8000, [](int i) { return i % 10 == 0; });
+  Idle(60);
+  EXPECT_EQ(tracer.Count("BlobMinRaised"), 1);
+  EXPECT_LT(Used(), 22 * kMib);
+  disk->capacity = 1000 * kMib;
+  Erase(8000, [](int i) { return i % 10 == 1; });
+  Idle(120);
+  EXPECT_EQ(tracer.Count("BlobMinRestored"), 1);
+  EXPECT_LT(BytesIn(disk->folder, ".sst"), kMib);
+  // Values that have left the tables never return.
+  disk->capacity = Used() + 2 * kMib;
+  Idle(120);
+  EXPECT_EQ(tracer.Count("BlobMinRaised"), 1);
 }
 
 // Compactions remove the large values of a dropped partition without reading them, but only until it gets a record.
