@@ -361,7 +361,6 @@ constexpr EventRow kEventRows[] = {
     {"ZoneSettingIgnored", Severity::kWarning,
      "The setting `zone` differs from the zone that the cluster has for this member. It counts only when a node joins.",
      "Change the zone with `henge cluster zone NAME ZONE`, then plan and commit. Or correct the setting."},
-    {"BlobMinRestored", Severity::kInfo, "The disk has room again, and `store.blob_min` holds.", "Nothing."},
     {"HintsMarked", Severity::kInfo, "To make room, hints were replaced by dirty marks, which anti-entropy repairs.",
      kNothing},
     {"LivenessRefuted", Severity::kInfo, "This node was declared dead, and has refuted it.",

@@ -10,7 +10,7 @@
 #include <mutex>
 
 #include "storage/records/store_engine.h"
-#include "storage/rocksdb/database/level_plan.h"
+#include "storage/rocksdb/database/plans/level_plan.h"
 
 namespace henge {
 

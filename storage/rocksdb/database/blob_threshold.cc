@@ -7,7 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "storage/rocksdb/database/space_plan.h"
+#include "storage/rocksdb/database/plans/space_plan.h"
 
 namespace henge {
 namespace {

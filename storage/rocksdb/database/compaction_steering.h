@@ -12,8 +12,8 @@
 #include <optional>
 #include <span>
 
-#include "storage/rocksdb/database/level_plan.h"
-#include "storage/rocksdb/database/space_plan.h"
+#include "storage/rocksdb/database/plans/level_plan.h"
+#include "storage/rocksdb/database/plans/space_plan.h"
 
 namespace henge {
 

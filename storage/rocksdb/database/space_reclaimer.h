@@ -22,7 +22,7 @@
 #include "core/runtime/batch_worker.h"
 #include "core/runtime/tracer.h"
 #include "storage/rocksdb/database/compaction_steering.h"
-#include "storage/rocksdb/database/space_plan.h"
+#include "storage/rocksdb/database/plans/space_plan.h"
 
 namespace henge {
 

@@ -1,5 +1,5 @@
 // The sizes of the levels, for stores that are too large for a test.
-#include "storage/rocksdb/database/level_plan.h"
+#include "storage/rocksdb/database/plans/level_plan.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "storage/rocksdb/database/space_plan.h"
+#include "storage/rocksdb/database/plans/space_plan.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "storage/rocksdb/database/level_plan.h"
+#include "storage/rocksdb/database/plans/level_plan.h"
 
 #include <algorithm>
 #include <bit>
