@@ -169,8 +169,7 @@ constexpr EventRow kEventRows[] = {
      kNothing},
     {"BlobMinRaised", Severity::kWarning,
      "Values below 8 KiB stay in the tables in spite of `store.blob_min`, since they may take more space outside than "
-     "the "
-     "disk has. Writes of such values are as fast as in release 0.6.",
+     "the disk has. Writes of such values are as fast as in release 0.6.",
      "Nothing is at risk. For faster writes, enlarge the disk by `missing_bytes`, or add a member."},
     {"BucketDisplaced", Severity::kWarning,
      "A local bucket got data while a shared one took its name or its Redis number. It is now named `bucket`.",

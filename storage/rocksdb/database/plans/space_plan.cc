@@ -29,6 +29,8 @@ constexpr uint64_t kLiveBytesOfMovedByte = 10;
 constexpr uint64_t kDeadBytesOfMovedByte = 3;
 constexpr uint64_t kRoundBytesMin = uint64_t{256} << 20;
 constexpr uint64_t kDeadBytesOfTableByte = 2;
+// A step leaves one part in so many of the spare space as a margin.
+constexpr uint64_t kSpareBytesOfGrownByte = 4;
 
 BlobFileUse SumOfFiles(std::span<const BlobFileUse> files) {
   BlobFileUse sum;
@@ -106,7 +108,8 @@ bool IsWorthHastening(std::span<const BlobFileUse> files, uint64_t table_bytes) 
 
 // All of the growth must fit the margin of a step. A large store grows bit by bit, until the disk is two thirds full.
 uint64_t SpareBytesForGrowth(uint64_t growth_bytes, uint64_t store_bytes, bool is_stopped) {
-  const uint64_t bytes = std::min(4 * growth_bytes, std::max(kSpareBytesForAnyGrowth, store_bytes / 2));
+  const uint64_t bytes =
+      std::min(kSpareBytesOfGrownByte * growth_bytes, std::max(kSpareBytesForAnyGrowth, store_bytes / 2));
   return is_stopped ? bytes + bytes / 2 : bytes;
 }
 
