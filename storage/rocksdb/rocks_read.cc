@@ -322,9 +322,6 @@ void RocksEngine::RunReads(std::vector<std::unique_ptr<WorkItem>> work) {
   for (std::unique_ptr<WorkItem>& item : work) {
     const ReadKind kind = static_cast<ReadWork&>(*item).kind;
     if (kind != ReadKind::kPage) pages.Post();
-    // Only a client's scan takes the partitions in their order.
-    std::optional<SparseReads> sparse;
-    if (kind != ReadKind::kPage || !static_cast<ScanJob&>(*item).skips_pages) sparse.emplace();
     switch (kind) {
       case ReadKind::kRecords:
         RunReadJob(static_cast<ReadJob&>(*item));

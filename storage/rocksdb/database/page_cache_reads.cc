@@ -13,7 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "storage/rocksdb/database/read_run.h"
+#include "storage/rocksdb/database/read_runs.h"
 
 namespace henge {
 namespace {
@@ -22,7 +22,6 @@ namespace {
 constexpr size_t kPageCacheReadBytesMax = size_t{64} << 10;
 
 thread_local OnlyPageCache* only_page_cache = nullptr;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
-thread_local bool reads_sparsely = false;               // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
 rocksdb::IOStatus MissPageCache() {
   HENGE_CHECK(only_page_cache != nullptr);
@@ -56,7 +55,7 @@ class PageCacheFile final : public rocksdb::FSRandomAccessFile {
         return MissPageCache();
       got = size;
     } else if (has_blobs_) {
-      const ReadRun::Ahead ahead = run_.NoteRead(offset, size, reads_sparsely ? 0 : ReadRun::kGapBytesMax);
+      const ReadRuns::Ahead ahead = runs_.NoteRead(offset, size);
       if (ahead.bytes > 0) readahead(fd_, static_cast<off_t>(ahead.offset), ahead.bytes);  // The read reports errors.
     }
     while (got < size) {
@@ -86,7 +85,7 @@ class PageCacheFile final : public rocksdb::FSRandomAccessFile {
   const int fd_;
   const std::string path_;
   const bool has_blobs_;
-  mutable ReadRun run_;
+  mutable ReadRuns runs_;
 };
 
 class PageCacheFiles final : public rocksdb::FileSystemWrapper {
@@ -111,9 +110,6 @@ class PageCacheFiles final : public rocksdb::FileSystemWrapper {
 std::unique_ptr<rocksdb::Env> MakeEnvWithPageCacheReads() {
   return rocksdb::NewCompositeEnv(std::make_shared<PageCacheFiles>());
 }
-
-SparseReads::SparseReads() { reads_sparsely = true; }
-SparseReads::~SparseReads() { reads_sparsely = false; }
 
 OnlyPageCache::OnlyPageCache() { only_page_cache = this; }
 OnlyPageCache::~OnlyPageCache() { only_page_cache = nullptr; }

@@ -11,19 +11,9 @@ class Env;
 
 namespace henge {
 
-// Returns an Env on the system's files that obeys OnlyPageCache, and reads ahead in blob files (read_run.h). It must
+// Returns an Env on the system's files that obeys OnlyPageCache, and reads ahead in blob files (read_runs.h). It must
 // outlive the database.
 std::unique_ptr<rocksdb::Env> MakeEnvWithPageCacheReads();
-
-// While this object exists, the thread reads ahead in a blob file only where its values follow each other directly.
-// That is for reads of some keys or partitions, whose values lie between those of all others.
-class SparseReads {
- public:
-  SparseReads();
-  ~SparseReads();
-  SparseReads(const SparseReads&) = delete;
-  SparseReads& operator=(const SparseReads&) = delete;
-};
 
 // While this object exists, the thread's reads through the Env above fail unless they are small and in the page cache.
 class OnlyPageCache {
