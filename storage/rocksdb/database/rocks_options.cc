@@ -209,6 +209,8 @@ void SetTables(const StoreOptions& wanted, std::shared_ptr<rocksdb::Cache> cache
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
   table.cache_index_and_filter_blocks = false;
+  // Each read asks the filters of all new tables. They are few, so their blocks stay at hand.
+  table.metadata_cache_options.partition_pinning = rocksdb::PinningTier::kFlushedAndSimilar;
   table.format_version = kTableFormat;
   // Each step from one record of a block to the next misses the processor's caches. Keys begin with hashes, so they
   // share little that longer runs could save.
