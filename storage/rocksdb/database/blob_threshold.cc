@@ -108,10 +108,10 @@ void BlobThreshold::Refresh(uint64_t now_s) {
 
 void BlobThreshold::Measure() {
   rocksdb::TablePropertiesCollection tables;
-  // Reads report the damage. The figure stays that of the tables which could be read.
-  db_.GetPropertiesOfAllTables(&tables).PermitUncheckedError();
+  const bool has_all = db_.GetPropertiesOfAllTables(&tables).ok();  // Reads report the damage.
   const std::string property = PropertyName(bytes_min_);
-  uint64_t growth_bytes = 0;
+  // Tables that can't be read now may grow by any amount. Refresh() asks again.
+  uint64_t growth_bytes = has_all ? 0 : kSpareBytesForAnyGrowth;
   uint64_t store_bytes = 0;
   db_.GetIntProperty(rocksdb::DB::Properties::kLiveBlobFileSize, &store_bytes);
   for (const auto& [name, table] : tables) {  // order-free: sums
