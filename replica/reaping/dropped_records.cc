@@ -98,13 +98,31 @@ Task<void> DroppedRecords::Run() {
 
 Task<std::vector<PartitionId>> DroppedRecords::Pass(std::vector<PartitionId> partitions) {
   std::vector<PartitionId> left;
+  std::map<BucketId, int> next_places;
   for (PartitionId partition : partitions) {
     if (engine_.ReadRoot(partition) == 0) continue;
     if (stopped_ || WithRecords().empty()) break;
+    const bool may_have_records = co_await MayHaveRecords(partition, &next_places);
+    if (!may_have_records) continue;
     const bool gone = co_await EraseIn(partition);
     if (!gone) left.push_back(partition);
   }
   co_return left;
+}
+
+Task<bool> DroppedRecords::MayHaveRecords(PartitionId partition, std::map<BucketId, int>* next_places) {
+  for (const BucketId bucket : WithRecords()) {
+    int& next = next_places->try_emplace(bucket, -1).first->second;
+    if (next < partition.value() && !stopped_) {
+      Completion<absl::StatusOr<int>> seek;
+      engine_.Seek(partition, bucket, "", env_.executor,
+                   [seek](absl::StatusOr<int> found) mutable { seek.Set(std::move(found)); });
+      const absl::StatusOr<int> found = co_await seek;
+      next = found.value_or(partition.value());  // The read of the partition meets the error again.
+    }
+    if (next == partition.value()) co_return true;
+  }
+  co_return false;
 }
 
 Task<bool> DroppedRecords::EraseIn(PartitionId partition) {

@@ -3,12 +3,13 @@
 //
 // Loop-affine, owned by the shard. No node takes or serves such a record again (P34), so each node erases its own
 // without asking the others. It looks at the key counts of the store at the start and after each change of the ring. If
-// they show such records, it reads the partitions of the shard once. A crash may undo erasures; the counts then show
-// these records again. Without such records there is no timer.
+// they show such records, it reads those partitions of the shard once that have any. A crash may undo erasures; the
+// counts then show these records again. Without such records there is no timer.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -60,6 +61,9 @@ class DroppedRecords {
   Task<void> EraseFormerTablets();
   // Returns the partitions in which records may be left.
   Task<std::vector<PartitionId>> Pass(std::vector<PartitionId> partitions);
+  // Whether a dropped bucket may have records there. `next_places` keeps the next such partition of each bucket between
+  // the calls of one pass, whose partitions ascend.
+  Task<bool> MayHaveRecords(PartitionId partition, std::map<BucketId, int>* next_places);
   // Both return whether all records are gone.
   Task<bool> EraseIn(PartitionId partition);
   Task<bool> Erase(PartitionId partition, std::vector<LeafRecord> records, uint64_t record_bytes);

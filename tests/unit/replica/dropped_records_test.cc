@@ -62,6 +62,17 @@ TEST_F(DroppedRecordsTest, ReadsTheStoreOnlyWhileItHasSuchRecords) {
   EXPECT_EQ(rig_.engine.scans, 1);
 }
 
+TEST_F(DroppedRecordsTest, ReadsOnlyThePartitionsThatHaveSuchRecords) {
+  const StoredRecord record = rig_.engine.records.at(Key("k"));
+  const BucketId old = rig_.ring->state().FindBucket("old")->id;
+  for (int i = 0; i < 200; ++i) rig_.engine.records[Key(absl::StrCat("other", i))] = record;
+  rig_.engine.records[{PartitionOf("other7"), old, "other7"}] = record;
+  Drop();
+  rig_.loop.Pass(minutes(20));
+  EXPECT_EQ(rig_.engine.records.size(), 201u);
+  EXPECT_EQ(rig_.engine.scans, 2);
+}
+
 TEST_F(DroppedRecordsTest, ReadsAnUnreadablePartitionAgainLater) {
   rig_.engine.scan_error = absl::DataLossError("a block is broken");
   Drop();
