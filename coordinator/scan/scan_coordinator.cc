@@ -208,8 +208,9 @@ Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPatiently(Scan scan) {
 int ScanCoordinator::FirstWindow(const Scan& scan) const {
   const bool goes_on = scan.cursor.partition > 0 && scan.cursor.in_partition.empty() && scan.prefix.empty();
   if (!goes_on || partition_bytes_ == 0) return 1;
-  const size_t fit = scan.bytes_max / partition_bytes_;
-  return static_cast<int>(std::clamp<size_t>(fit, 1, static_cast<size_t>(options_.window_max)));
+  // A page takes its last partition as a whole, so that one is read together with the others.
+  const size_t needed = (scan.bytes_max + partition_bytes_ - 1) / partition_bytes_;
+  return static_cast<int>(std::clamp<size_t>(needed, 1, static_cast<size_t>(options_.window_max)));
 }
 
 Task<absl::StatusOr<ScanResultPage>> ScanCoordinator::ReadPage(Scan scan) {
