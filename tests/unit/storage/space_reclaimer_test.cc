@@ -276,7 +276,8 @@ TEST_F(SpaceReclaimerTest, WritesCancelACompactionWhichLeavesNothingBehind) {
   ASSERT_LE(disk->blob_files_to_event, 0);
   EXPECT_GT(BytesIn(disk->folder, ".blob"), 19 * kMib) << "the dead values are still there";
   Idle(30);
-  EXPECT_LT(Used(), 11 * kMib);
+  // The log of the late write doesn't count. RocksDB's flush thread deletes it only after it has reported the flush.
+  EXPECT_LT(BytesIn(disk->folder, ".blob") + BytesIn(disk->folder, ".sst"), 11 * kMib);
   ExpectValues(200, 100 << 10, IsEven);
 }
 
