@@ -99,30 +99,33 @@ Task<void> DroppedRecords::Run() {
 Task<std::vector<PartitionId>> DroppedRecords::Pass(std::vector<PartitionId> partitions) {
   std::vector<PartitionId> left;
   std::map<BucketId, int> next_places;
+  int next = 0;
   for (PartitionId partition : partitions) {
-    if (engine_.ReadRoot(partition) == 0) continue;
-    if (stopped_ || WithRecords().empty()) break;
-    const bool may_have_records = co_await MayHaveRecords(partition, &next_places);
-    if (!may_have_records) continue;
+    if (stopped_) break;
+    if (partition.value() < next || engine_.ReadRoot(partition) == 0) continue;
+    next = co_await NextPlace(partition, &next_places);
+    if (next != partition.value()) continue;
     const bool gone = co_await EraseIn(partition);
     if (!gone) left.push_back(partition);
   }
   co_return left;
 }
 
-Task<bool> DroppedRecords::MayHaveRecords(PartitionId partition, std::map<BucketId, int>* next_places) {
+Task<int> DroppedRecords::NextPlace(PartitionId from, std::map<BucketId, int>* next_places) {
+  int first = kPartitionCount;
   for (const BucketId bucket : WithRecords()) {
+    if (stopped_ || first == from.value()) break;
     int& next = next_places->try_emplace(bucket, -1).first->second;
-    if (next < partition.value() && !stopped_) {
+    if (next < from.value()) {
       Completion<absl::StatusOr<int>> seek;
-      engine_.Seek(partition, bucket, "", env_.executor,
+      engine_.Seek(from, bucket, "", env_.executor,
                    [seek](absl::StatusOr<int> found) mutable { seek.Set(std::move(found)); });
       const absl::StatusOr<int> found = co_await seek;
-      next = found.value_or(partition.value());  // The read of the partition meets the error again.
+      next = found.value_or(from.value());  // The read of the partition meets the error again.
     }
-    if (next == partition.value()) co_return true;
+    first = std::min(first, next);
   }
-  co_return false;
+  co_return first;
 }
 
 Task<bool> DroppedRecords::EraseIn(PartitionId partition) {

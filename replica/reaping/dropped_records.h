@@ -61,9 +61,9 @@ class DroppedRecords {
   Task<void> EraseFormerTablets();
   // Returns the partitions in which records may be left.
   Task<std::vector<PartitionId>> Pass(std::vector<PartitionId> partitions);
-  // Whether a dropped bucket may have records there. `next_places` keeps the next such partition of each bucket between
-  // the calls of one pass, whose partitions ascend.
-  Task<bool> MayHaveRecords(PartitionId partition, std::map<BucketId, int>* next_places);
+  // The first partition from `from` on in which a dropped bucket may have records, or kPartitionCount. `next_places`
+  // keeps that partition for each bucket between the calls of one pass, whose partitions ascend.
+  Task<int> NextPlace(PartitionId from, std::map<BucketId, int>* next_places);
   // Both return whether all records are gone.
   Task<bool> EraseIn(PartitionId partition);
   Task<bool> Erase(PartitionId partition, std::vector<LeafRecord> records, uint64_t record_bytes);
