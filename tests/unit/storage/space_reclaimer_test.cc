@@ -276,8 +276,11 @@ TEST_F(SpaceReclaimerTest, WritesCancelACompactionWhichLeavesNothingBehind) {
   ASSERT_LE(disk->blob_files_to_event, 0);
   EXPECT_GT(BytesIn(disk->folder, ".blob"), 19 * kMib) << "the dead values are still there";
   Idle(30);
-  // The log of the late write doesn't count. RocksDB's flush thread deletes it only after it has reported the flush.
-  EXPECT_LT(BytesIn(disk->folder, ".blob") + BytesIn(disk->folder, ".sst"), 11 * kMib);
+  // RocksDB's flush thread deletes the log of the late write only after it has reported the flush.
+  for (int look = 0; look < 600 && BytesIn(disk->folder, ".log") >= 17 * kMib; ++look) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+  EXPECT_LT(Used(), 11 * kMib);
   ExpectValues(200, 100 << 10, IsEven);
 }
 
