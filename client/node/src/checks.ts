@@ -1,5 +1,6 @@
 // Checks and conversions of arguments. The checks don't rely on the declared types, which JavaScript callers can
-// ignore.
+// ignore. Nor do they use instanceof, which fails for the objects of another realm, as under Jest.
+import { types } from "node:util";
 import { invalid } from "./errors.js";
 
 /** A key or value. A string is encoded as UTF-8. An array is copied, so the caller may reuse it at once. */
@@ -15,7 +16,7 @@ const BUCKET = /^[A-Za-z0-9][\w.-]{0,63}$/;
 export function bytes(given: unknown, name: string, least = 0, most = VALUE_BYTES_MAX): Buffer {
   let raw: Buffer;
   if (typeof given === "string") raw = Buffer.from(given);
-  else if (given instanceof Uint8Array) raw = Buffer.from(given);
+  else if (types.isUint8Array(given)) raw = Buffer.from(given);
   else throw invalid(`the ${name} is of type ${typeof given}: give a string or a Uint8Array`);
   if (raw.length < least || raw.length > most) {
     throw invalid(`the ${name} has ${raw.length} bytes: give ${least} to ${most}`);
@@ -54,6 +55,22 @@ export function bucket(given: unknown): string {
 
 export function callable(given: unknown, name: string): void {
   if (typeof given !== "function") throw invalid(`${name} is of type ${typeof given}: give a function`);
+}
+
+/** Checks a function that the caller may leave out. */
+export function optional<F>(given: F | undefined, name: string): F | undefined {
+  if (given !== undefined) callable(given, name);
+  return given;
+}
+
+export function methods(given: unknown, name: string, needed: readonly string[]): void {
+  for (const method of needed) callable((Object(given) as Record<string, unknown>)[method], `${name}.${method}`);
+}
+
+export function signal(given: unknown): void {
+  const { aborted, addEventListener } = Object(given) as Record<string, unknown>;
+  if (typeof aborted === "boolean" && typeof addEventListener === "function") return;
+  throw invalid("signal is no AbortSignal: give controller.signal");
 }
 
 /** Copies an iterable into an array. Rejects a string, which would pass as a list of its characters. */

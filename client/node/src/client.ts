@@ -1,41 +1,63 @@
 // The client. Its methods check their arguments, and leave the work to the other modules.
+import { BUCKET_OPTIONS, createBucket } from "./buckets.js";
+import { run } from "./calls.js";
 import * as checks from "./checks.js";
 import type { Bytes } from "./checks.js";
 import { Cluster } from "./cluster.js";
 import { type CommandResult, execute, type Word } from "./commands.js";
-import { batch, mutate, mutateIf } from "./keys.js";
+import { invalid } from "./errors.js";
+import { batch, get, mutate, mutateIf, put } from "./keys.js";
 import { Lock } from "./lock.js";
 import { Op } from "./messages.js";
 import type * as o from "./options.js";
-import { range, scan } from "./pages.js";
-import { Call, factsOf } from "./request.js";
-import { type Entry, type Item, Read, type Receipt } from "./results.js";
+import { range, rangePage, scan, scanPage } from "./pages.js";
+import { Call } from "./request.js";
+import type { Entry, Item, Leader, Page, Read, Receipt } from "./results.js";
 import { CALL_OPTIONS, narrowed, refuseSites, type Scope, scopeOf } from "./scope.js";
-import { resolved, update, type Updater } from "./update.js";
+import { type Codec, TypedClient } from "./typed.js";
+import { update, type Updater } from "./update.js";
 import { watch } from "./watch.js";
 
-const CONNECT = ["tls", "token", "tokenFile", "cluster", "endpointsOnly", "connectTimeoutMs", "failoverTimeoutMs",
-  "inFlightMax"];
-const GET = ["resolver"], PUT = ["context", "ttlMs", "blind"], TTL = ["ttlMs"];
+const CLIENT = ["tls", "tlsPem", "token", "tokenFile", "tokenProvider", "cluster", "endpointsOnly", "connectTimeoutMs",
+  "failoverTimeoutMs", "inFlightMax", "logger", "hook"];
+const GET = ["resolver"], PUT = ["context", "ttlMs", "blind"], TTL = ["ttlMs"], NONE: string[] = [];
+const SCAN = ["prefix", "cursor", "part", "parts"], RANGE = ["start", "end", "reverse", "limit", "cursor", "onPartial"];
+const CLOSE_TIMEOUT_MS = 5000;
+
+/** Checks the options, and begins to dial. Returns the defaults of the client's calls. */
+function start(endpoints: string | readonly string[], options: o.ConnectOptions): Scope {
+  const cluster = new Cluster(checks.endpoints(endpoints), { ...options });
+  const scope = narrowed(scopeOf(cluster), options, CLIENT);
+  cluster.start();
+  return { ...scope, signal: undefined };
+}
 
 /**
  * Connects to a cluster. `endpoints` names any of its nodes as host:port, in an array or separated by commas.
  * `options.signal` aborts only the connecting, not later calls.
  */
 export async function connect(endpoints: string | readonly string[], options: o.ConnectOptions = {}): Promise<Client> {
-  checks.names(options, CALL_OPTIONS, CONNECT);
-  const cluster = new Cluster(checks.endpoints(endpoints), { ...options });
-  const scope = narrowed(scopeOf(cluster), options, CONNECT);
+  checks.names(options, CALL_OPTIONS, CLIENT);
+  const scope = start(endpoints, options);
   try {
-    await cluster.connect();
+    await scope.cluster.awaitConnection(options.signal);
   } catch (error) {
-    await cluster.close();
+    await scope.cluster.life.close(0);
     throw error;
   }
-  return new Client({ ...scope, signal: undefined });
+  return new Client(scope);
 }
 
-/** A client of one cluster. Make one per process with `connect`. It keeps the process alive until it is closed. */
+/**
+ * Returns a client at once, also while the cluster is down. It connects in the background, and each call waits for a
+ * connection within its own timeout. The arguments are those of `connect`.
+ */
+export function createClient(endpoints: string | readonly string[], options: o.ClientOptions = {}): Client {
+  checks.names(options, CALL_OPTIONS.filter((name) => name !== "signal"), CLIENT);
+  return new Client(start(endpoints, options));
+}
+
+/** A client of one cluster. Make one per process. It keeps the process alive until it is closed. */
 export class Client implements AsyncDisposable {
   readonly #scope: Scope;
 
@@ -44,6 +66,7 @@ export class Client implements AsyncDisposable {
     this.#scope = scope;
   }
 
+  /** The cluster's id. Before the first connection it is the option `cluster`, or empty. */
   get clusterId(): string {
     return this.#scope.cluster.ring.reply.cluster;
   }
@@ -57,43 +80,51 @@ export class Client implements AsyncDisposable {
     return this.with({ bucket: checks.bucket(name) });
   }
 
-  /** Returns the addresses of the key's owners, in the order in which to ask them. */
+  /** Returns a view whose values pass through the codec, such as `json<Cart>()`. */
+  typed<T>(codec: Codec<T>): TypedClient<T> {
+    return new TypedClient(this.#scope, codec);
+  }
+
+  /** Returns the addresses of the key's owners, in the order in which to ask them, once it has the ring. */
   owners(key: Bytes): string[] {
     return [...this.#scope.cluster.ring.owners(this.#scope.bucket, checks.key(key))];
+  }
+
+  /** Runs `work` as one call. `more` names the options that it takes besides those of all calls. */
+  async #run<T>(operation: o.Operation, options: o.CallOptions | undefined, more: readonly string[],
+    work: (scope: Scope) => Promise<T>): Promise<T> {
+    const scope = narrowed(this.#scope, options, more);
+    return await run(scope, operation, () => work(scope));
   }
 
   /**
    * Reads a key. The result for an absent key has no values, but it has a causal context for a later write. A resolver
    * merges several values into one for this result, and writes nothing.
    */
-  async get(key: Bytes, options?: o.GetOptions): Promise<Read> {
-    const scope = narrowed(this.#scope, options, GET), raw = checks.key(key), resolver = options?.resolver;
-    if (resolver !== undefined) checks.callable(resolver, "resolver");
-    const reply = await new Call(scope, Op.GET, raw).send();
-    return new Read(raw, resolver && reply.values.length > 1 ? resolved(reply, resolver) : reply, reply.nowMs,
-      factsOf(reply));
+  get(key: Bytes, options?: o.GetOptions): Promise<Read> {
+    return this.#run("get", options, GET, (scope) =>
+      get(scope, checks.key(key), checks.optional(options?.resolver, "resolver")));
   }
 
   /** Replaces the values that `context` covers. Without a context, replaces all current values of the key. */
-  async put(key: Bytes, value: Bytes, options?: o.PutOptions): Promise<Receipt> {
-    return await mutate(narrowed(this.#scope, options, PUT), Op.PUT, checks.key(key),
-      { value: checks.bytes(value, "value"), ttlMs: checks.ttl(options?.ttlMs) }, options);
+  put(key: Bytes, value: Bytes, options?: o.PutOptions): Promise<Receipt> {
+    return this.#run("put", options, PUT, (scope) => put(scope, checks.key(key), checks.bytes(value, "value"), options));
   }
 
   /** Deletes the values that `context` covers. Without a context, deletes all current values of the key. */
-  async delete(key: Bytes, options?: o.DeleteOptions): Promise<Receipt> {
-    return await mutate(narrowed(this.#scope, options, ["context"]), Op.DELETE, checks.key(key), {}, options);
+  delete(key: Bytes, options?: o.DeleteOptions): Promise<Receipt> {
+    return this.#run("delete", options, ["context"], (scope) => mutate(scope, Op.DELETE, checks.key(key), {}, options));
   }
 
   /** Writes the value only if the condition holds. Otherwise rejects with ConditionFailedError. */
-  async putIf(key: Bytes, value: Bytes, condition: o.Condition, options?: o.TtlOptions): Promise<Receipt> {
-    return await mutateIf(narrowed(this.#scope, options, TTL), Op.PUT, checks.key(key),
-      { value: checks.bytes(value, "value"), ttlMs: checks.ttl(options?.ttlMs) }, condition);
+  putIf(key: Bytes, value: Bytes, condition: o.Condition, options?: o.TtlOptions): Promise<Receipt> {
+    return this.#run("put_if", options, TTL, (scope) => mutateIf(scope, Op.PUT, checks.key(key),
+      { value: checks.bytes(value, "value"), ttlMs: checks.ttl(options?.ttlMs) }, condition));
   }
 
   /** Deletes the key only if the condition holds. Otherwise rejects with ConditionFailedError. */
-  async deleteIf(key: Bytes, condition: o.Condition, options?: o.CallOptions): Promise<Receipt> {
-    return await mutateIf(narrowed(this.#scope, options), Op.DELETE, checks.key(key), {}, condition);
+  deleteIf(key: Bytes, condition: o.Condition, options?: o.CallOptions): Promise<Receipt> {
+    return this.#run("delete_if", options, NONE, (scope) => mutateIf(scope, Op.DELETE, checks.key(key), {}, condition));
   }
 
   /**
@@ -101,66 +132,79 @@ export class Client implements AsyncDisposable {
    * between, the update starts again. `resolver` first merges concurrent values. The value keeps its expiry, unless
    * `ttlMs` is given.
    */
-  async update(key: Bytes, change: Updater, options?: o.GetOptions & o.TtlOptions): Promise<Receipt> {
-    const scope = narrowed(this.#scope, options, [...GET, ...TTL]);
-    checks.callable(change, "the change");
-    if (options?.resolver !== undefined) checks.callable(options.resolver, "resolver");
-    return await update(scope, checks.key(key), change, options?.resolver, checks.ttl(options?.ttlMs));
+  update(key: Bytes, change: Updater, options?: o.GetOptions & o.TtlOptions): Promise<Receipt> {
+    return this.#run("update", options, [...GET, ...TTL], (scope) => {
+      checks.callable(change, "the change");
+      const resolver = checks.optional(options?.resolver, "resolver");
+      return update(scope, checks.key(key), change, resolver, checks.ttl(options?.ttlMs));
+    });
   }
 
   /**
    * Makes the key's values expire `ttlMs` from now, by default after the bucket's TTL. Rejects with the code NOT_FOUND
    * if the key has no value.
    */
-  async touch(key: Bytes, options?: o.TtlOptions): Promise<Receipt> {
-    return await new Call(narrowed(this.#scope, options, TTL), Op.TOUCH, checks.key(key),
-      { ttlMs: checks.ttl(options?.ttlMs) }).write();
+  touch(key: Bytes, options?: o.TtlOptions): Promise<Receipt> {
+    return this.#run("touch", options, TTL, (scope) =>
+      new Call(scope, Op.TOUCH, checks.key(key), { ttlMs: checks.ttl(options?.ttlMs) }).write());
   }
 
   /** Removes the expiry of the key's values. Rejects with the code NOT_FOUND if the key has no value. */
-  async persist(key: Bytes, options?: o.CallOptions): Promise<Receipt> {
-    return await new Call(narrowed(this.#scope, options), Op.PERSIST, checks.key(key)).write();
+  persist(key: Bytes, options?: o.CallOptions): Promise<Receipt> {
+    return this.#run("persist", options, NONE, (scope) => new Call(scope, Op.PERSIST, checks.key(key)).write());
   }
 
   /** Adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new counter gets `ttlMs`. */
-  async increment(key: Bytes, by: bigint | number = 1n, options?: o.TtlOptions): Promise<bigint> {
-    const scope = narrowed(this.#scope, options, TTL);
-    const delta = checks.big(by, "the increment", -(2n ** 63n), 2n ** 63n - 1n);
-    refuseSites(scope, "increment");
-    return (await new Call(scope, Op.INCREMENT, checks.key(key),
-      { delta, ttlMs: checks.ttl(options?.ttlMs) }).send()).number;
+  increment(key: Bytes, by: bigint | number = 1n, options?: o.TtlOptions): Promise<bigint> {
+    return this.#run("increment", options, TTL, async (scope) => {
+      const delta = checks.big(by, "the increment", -(2n ** 63n), 2n ** 63n - 1n);
+      refuseSites(scope, "increment");
+      const call = new Call(scope, Op.INCREMENT, checks.key(key), { delta, ttlMs: checks.ttl(options?.ttlMs) });
+      return (await call.send()).number;
+    });
   }
 
   /** Reads many keys at once. The timeout applies to each key. Rejects with BatchError if any key fails. */
-  async getMany(keys: Iterable<Bytes>, options?: o.GetOptions): Promise<Read[]> {
-    narrowed(this.#scope, options, GET);
-    return await batch(checks.list(keys, "keys").map(checks.key), (key) => this.get(key, options));
+  getMany(keys: Iterable<Bytes>, options?: o.GetOptions): Promise<Read[]> {
+    return this.#run("get_many", options, GET, (scope) => {
+      const resolver = checks.optional(options?.resolver, "resolver");
+      return batch(checks.list(keys, "keys").map(checks.key), (key) => get(scope, key, resolver));
+    });
   }
 
   /** Writes many keys at once, not atomically. Times out and fails as getMany does. */
-  async putMany(entries: Iterable<readonly [Bytes, Bytes]>, options?: Omit<o.PutOptions, "context">):
-    Promise<Receipt[]> {
-    narrowed(this.#scope, options, [...TTL, "blind"]);
-    const pairs = checks.list(entries, "entries").map((entry) => checks.list(entry, "an entry"))
-      .map(([key, value]) => [checks.key(key), checks.bytes(value, "value")] as const);
-    return await batch(pairs, ([key, value]) => this.put(key, value, options));
+  putMany(entries: Iterable<readonly [Bytes, Bytes]>, options?: Omit<o.PutOptions, "context">): Promise<Receipt[]> {
+    return this.#run("put_many", options, [...TTL, "blind"], (scope) => {
+      const pairs = checks.list(entries, "entries").map((entry) => checks.list(entry, "an entry"))
+        .map(([key, value]) => [checks.key(key), checks.bytes(value, "value")] as const);
+      return batch(pairs, ([key, value]) => put(scope, key, value, options));
+    });
   }
 
   /** Deletes many keys at once, not atomically. Times out and fails as getMany does. */
-  async deleteMany(keys: Iterable<Bytes>, options?: o.CallOptions): Promise<Receipt[]> {
-    narrowed(this.#scope, options);
-    return await batch(checks.list(keys, "keys").map(checks.key), (key) => this.delete(key, options));
+  deleteMany(keys: Iterable<Bytes>, options?: o.CallOptions): Promise<Receipt[]> {
+    return this.#run("delete_many", options, NONE, (scope) =>
+      batch(checks.list(keys, "keys").map(checks.key), (key) => mutate(scope, Op.DELETE, key, {})));
   }
 
   /** Yields the keys of the bucket, in the order of the ring. The timeout applies to each page. */
   async *scan(options: o.ScanOptions = {}): AsyncGenerator<Item, void> {
-    yield* scan(narrowed(this.#scope, options, ["prefix", "cursor", "part", "parts"]), options);
+    yield* scan(narrowed(this.#scope, options, SCAN), options);
+  }
+
+  /** Returns one page of a scan, with the cursor of the next one. */
+  scanPage(options: o.ScanOptions = {}): Promise<Page> {
+    return this.#run("scan", options, SCAN, (scope) => scanPage(scope, options));
   }
 
   /** Yields the keys with a prefix, sorted by their bytes. The prefix needs a whole hash tag, as in "{ada}:order:". */
   async *range(prefix: Bytes, options: o.RangeOptions = {}): AsyncGenerator<Item, void> {
-    yield* range(narrowed(this.#scope, options, ["start", "end", "reverse", "limit", "cursor", "onPartial"]),
-      checks.keyPart(prefix, "prefix"), options);
+    yield* range(narrowed(this.#scope, options, RANGE), prefix, options);
+  }
+
+  /** Returns one page of a range, with the cursor of the next one. It has at most `limit` keys, by default 1,000. */
+  rangePage(prefix: Bytes, options: o.RangeOptions = {}): Promise<Page> {
+    return this.#run("range", options, RANGE, (scope) => rangePage(scope, prefix, options));
   }
 
   /**
@@ -168,30 +212,61 @@ export class Client implements AsyncDisposable {
    * states, but never the last. The loop ends without an error once `signal` is aborted or the client is closed.
    */
   async *watch(key: Bytes, options: o.WatchOptions = {}): AsyncGenerator<Entry, void> {
-    const scope = narrowed(this.#scope, options, ["prefix"]), { prefix = false } = options;
-    yield* watch(scope,
-      { bucket: scope.bucket, key: prefix ? checks.keyPart(key, "prefix") : checks.key(key), prefix });
+    const scope = narrowed(this.#scope, options, ["prefix", "onSynced"]), { prefix = false } = options;
+    yield* watch(scope, { bucket: scope.bucket, key: prefix ? checks.keyPart(key, "prefix") : checks.key(key), prefix },
+      checks.optional(options.onSynced, "onSynced"));
   }
 
   /**
    * Takes a lock in a linearizable bucket. Rejects with ConditionFailedError if another client still holds the lock
    * after `waitMs`.
    */
-  async lock(name: Bytes, options: o.LockOptions = {}): Promise<Lock> {
-    const scope = narrowed(this.#scope, options, ["ttlMs", "waitMs", "value"]);
-    return await new Lock(scope, checks.key(name), options.ttlMs).acquire(scope.signal, options);
+  lock(name: Bytes, options: o.LockOptions = {}): Promise<Lock> {
+    return this.#run("lock", options, ["ttlMs", "waitMs", "value"], (scope) =>
+      new Lock(scope, checks.key(name), options.ttlMs).acquire(scope.signal, options));
+  }
+
+  /**
+   * Waits until this candidate leads the election, as `lock` waits. Others see `value`, such as its address. It resigns
+   * by releasing the lock.
+   */
+  campaign(election: Bytes, value: Bytes, options: Omit<o.LockOptions, "value"> = {}): Promise<Lock> {
+    return this.#run("lock", options, ["ttlMs", "waitMs"], (scope) => new Lock(scope, checks.key(election),
+      options.ttlMs).acquire(scope.signal, { ...options, value: checks.bytes(value, "value") }));
+  }
+
+  /** Returns the leader of an election, or undefined if nobody leads. A watch of the key shows each change. */
+  leader(election: Bytes, options?: o.CallOptions): Promise<Leader | undefined> {
+    return this.#run("get", options, NONE, async (scope) => {
+      const read = await get(scope, checks.key(election));
+      if (!read.facts.linearizable) throw invalid("an election needs a linearizable bucket: name one with `bucket`");
+      return read.value && { value: read.value, text: read.value.toString(), token: read.version };
+    });
   }
 
   /** Runs one Redis command that doesn't block, in a typed bucket. The default bucket is that of Redis database 0. */
-  async execute(command: readonly Word[], options?: o.CallOptions): Promise<CommandResult> {
-    const scope = narrowed(this.#scope, options);
-    refuseSites(scope, "a Redis command");
-    return await execute(scope, command);
+  execute(command: readonly Word[], options?: o.CallOptions): Promise<CommandResult> {
+    return this.#run("execute", options, NONE, (scope) => {
+      refuseSites(scope, "a Redis command");
+      return execute(scope, command);
+    });
   }
 
-  /** Closes the connections of the client and all its views. Calls in flight end with the code CANCELLED. */
-  close(): Promise<void> {
-    return this.#scope.cluster.close();
+  /** Creates a bucket. Rejects with the code ALREADY_EXISTS if there is one of this name, unless `existOk` is set. */
+  async createBucket(name: string, options: o.BucketOptions = {}): Promise<void> {
+    checks.names(options, BUCKET_OPTIONS);
+    const { timeoutMs, signal } = options;
+    await this.#run("create_bucket", { bucket: checks.bucket(name), timeoutMs, signal }, NONE, (scope) =>
+      createBucket(scope, options));
+  }
+
+  /**
+   * Closes the client and all its views. It refuses new calls, and ends watches and waits for locks at once. Other calls
+   * may go on for `timeoutMs`. It then releases the locks, and closes the connections.
+   */
+  async close(options?: o.CloseOptions): Promise<void> {
+    // The options are not checked for unknown names, because programs pass this method as the listener of events.
+    await this.#scope.cluster.life.close(checks.milliseconds(options?.timeoutMs ?? CLOSE_TIMEOUT_MS, "timeoutMs", 0));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,57 +1,61 @@
 // The connections that a client and its views share, and the choice of a node for each call.
 import * as checks from "./checks.js";
-import { Dialer } from "./dialer.js";
-import { type Code, isTransient, NotAppliedError } from "./errors.js";
+import { Credentials } from "./credentials.js";
+import { type Code, isDenial, isTransient, NotAppliedError } from "./errors.js";
 import { type Latency, type Routed, SUSPECT_INTERVAL_MS } from "./health.js";
 import { IN_FLIGHT_MAX, InFlight } from "./in-flight.js";
-import { Link } from "./link.js";
-import { RingReply, RingRequest } from "./messages.js";
-import type { ConnectOptions } from "./options.js";
+import { type Connections, Lifetime } from "./lifetime.js";
+import type { Link } from "./link.js";
+import { logOf } from "./log.js";
+import { Member } from "./member.js";
+import { RingReply } from "./messages.js";
+import type { ClientOptions, Hook, Logger } from "./options.js";
 import { Attempts, Failure, RetryQuota } from "./retry.js";
 import { Ring, slotOf } from "./ring.js";
-import { now, sleep } from "./time.js";
+import { now } from "./time.js";
 
-const CONNECT_TIMEOUT_MS = 3000, FAILOVER_TIMEOUT_MS = 500, FETCH_MS = 2000, CONNECT_POLL_MS = 4;
+const CONNECT_TIMEOUT_MS = 3000, FAILOVER_TIMEOUT_MS = 500, CONNECT_POLL_MS = 4;
 const SETTLE_MS = 250; // How long `connect` waits for the other nodes once the first is connected.
-const RECONNECT_FIRST_MS = 50, RECONNECT_MAX_MS = 1000;
-const GET_RING = { name: "Admin/GetRing", request: RingRequest, reply: RingReply };
+// Half of the requests that a node takes on one stream, so that waits for locks leave room for all other calls.
+const LOCK_WAITS_MAX = 8192;
 
-interface Member {
-  readonly address: string;
-  readonly dropped: AbortController;
-  dialed?: Link;
-  /** The connection, set while the node takes requests. Otherwise `failure` says why it doesn't. */
-  link?: Link;
-  failure?: Failure;
-  isForeign?: boolean;
-  isFetching?: boolean;
-}
-
-export class Cluster {
-  readonly #closer = new AbortController();
-  readonly closing: AbortSignal = this.#closer.signal;
+export class Cluster implements Connections {
+  readonly life: Lifetime = new Lifetime(this);
   readonly quota = new RetryQuota();
   readonly inFlight: InFlight;
+  readonly lockWaits = new InFlight(LOCK_WAITS_MAX);
   readonly failoverMs: number;
+  readonly connectMs: number;
+  readonly credentials: Credentials;
+  readonly log: Logger;
+  readonly hook: Hook | undefined;
   ring: Ring;
-  watches = 0;
-  readonly #connectMs: number;
-  readonly #dialer: Dialer;
+  /** False until a node has accepted the client. Until then the ring may be empty. */
+  hasConnected = false;
+  readonly #answered = new AbortController();
+  /** Is aborted once a node has accepted or denied the client. */
+  readonly answered: AbortSignal = this.#answered.signal;
   readonly #members = new Map<string, Member>();
-  readonly #loops = new Set<Promise<void>>();
   #newestVersion = 0;
 
-  constructor(private readonly endpoints: string[], private readonly options: ConnectOptions) {
+  constructor(private readonly endpoints: string[], private readonly options: ClientOptions) {
     this.failoverMs = checks.milliseconds(options.failoverTimeoutMs ?? FAILOVER_TIMEOUT_MS, "failoverTimeoutMs");
-    this.#connectMs = checks.milliseconds(options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, "connectTimeoutMs");
+    this.connectMs = checks.milliseconds(options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, "connectTimeoutMs");
     this.inFlight = new InFlight(checks.integer(options.inFlightMax ?? IN_FLIGHT_MAX, "inFlightMax", 1, 1 << 16));
-    this.#dialer = new Dialer(options);
+    this.credentials = new Credentials(options, this.connectMs, this.life.closed);
+    this.log = logOf(options.logger);
+    this.hook = checks.optional(options.hook, "hook");
     this.ring = new Ring({ ...RingReply.empty(), cluster: options.cluster ?? "" });
   }
 
-  async connect(): Promise<void> {
-    const attempts = new Attempts({ cluster: this, signal: this.options.signal }, now() + this.#connectMs);
+  /** Begins to dial the endpoints. */
+  start(): void {
     this.#keep(this.endpoints);
+  }
+
+  /** Waits until the client is connected, or throws why it isn't. */
+  async awaitConnection(signal: AbortSignal | undefined): Promise<void> {
+    const attempts = new Attempts({ cluster: this, signal, ended: this.life.closing }, now() + this.connectMs);
     let until = attempts.deadline, members: Member[], isReady: boolean;
     do {
       await attempts.pause(CONNECT_POLL_MS);
@@ -69,75 +73,61 @@ export class Cluster {
     throw new NotAppliedError(lasting?.code ?? "UNAVAILABLE", this.whyNone().message);
   }
 
-  async close(): Promise<void> {
-    this.#closer.abort();
+  dismissCalls(): void {
+    for (const member of this.#members.values()) member.dismissCalls();
+  }
+
+  disconnect(): void {
     this.#keep([]);
-    await Promise.all(this.#loops);
   }
 
   #keep(addresses: string[]): void {
     for (const [address, member] of this.#members) {
       if (addresses.includes(address)) continue;
       this.#members.delete(address);
-      member.dropped.abort();
-      member.dialed?.close();
+      member.drop();
     }
     for (const address of addresses) {
-      if (this.#members.has(address)) continue;
-      const member = { address, dropped: new AbortController() };
-      this.#members.set(address, member);
-      const loop = this.#stayConnected(member).finally(() => this.#loops.delete(loop));
-      this.#loops.add(loop);
+      if (!this.#members.has(address)) this.#members.set(address, new Member(address, this));
     }
   }
 
-  /**
-   * Keeps a node connected until it is dropped. Each attempt gets a new channel, which resolves the host name again,
-   * uses the current certificates, and starts without gRPC's backoff.
-   */
-  async #stayConnected(member: Member): Promise<void> {
-    for (let pause = RECONNECT_FIRST_MS; !member.dropped.signal.aborted;) {
-      try {
-        const link = member.dialed = new Link(member.address, this.#dialer);
-        member.failure = await this.#fetchRing(member, link, this.#connectMs) ??
-          await link.serve(this.ring.reply.cluster, this.#connectMs, () => {
-            [member.link, member.failure, pause] = [link, undefined, RECONNECT_FIRST_MS];
-          }, (version) => { this.noteVersion(link, version); });
-      } catch (error) {
-        member.failure = new Failure("unsent", "UNAVAILABLE", `${member.address} can't be dialed: ${String(error)}`);
-      }
-      member.link = undefined;
-      member.dialed?.close(member.failure.message);
-      await sleep(pause * (1 + Math.random()) / 2, member.dropped.signal);
-      pause = Math.min(2 * pause, RECONNECT_MAX_MS);
-    }
+  /** Takes a ring of the client's own cluster, if it is newer. */
+  takeRing(reply: RingReply): void {
+    if (reply.version <= this.ring.reply.version || this.life.closed.aborted) return;
+    this.ring = new Ring(reply);
+    this.#newestVersion = Math.max(this.#newestVersion, Number(reply.version));
+    if (!this.options.endpointsOnly) this.#keep([...reply.nodes.map((node) => node.address), ...this.endpoints]);
   }
 
-  async #fetchRing(member: Member, link: Link, timeoutMs: number): Promise<Failure | undefined> {
-    const reply = await link.ask(GET_RING, {}, timeoutMs);
-    if (reply instanceof Failure) return reply;
-    const ours = this.ring.reply.cluster || reply.cluster;
-    member.isForeign = reply.cluster !== ours;
-    if (member.isForeign) {
-      return new Failure("unsent", "FAILED_PRECONDITION",
-        `${member.address} belongs to cluster ${reply.cluster}, and this client works with ${ours}`);
-    }
-    if (reply.version > this.ring.reply.version && !this.closing.aborted) {
-      this.ring = new Ring(reply);
-      this.#newestVersion = Math.max(this.#newestVersion, Number(reply.version));
-      if (!this.options.endpointsOnly) this.#keep([...reply.nodes.map((node) => node.address), ...this.endpoints]);
-    }
-    return undefined;
+  noteAnswer(isAccepted: boolean): void {
+    this.hasConnected ||= isAccepted;
+    this.#answered.abort();
   }
 
   /** Fetches the ring if the node's version is newer. If the fetch fails, the next reply triggers another. */
   noteVersion(link: Link, version: number): void {
-    const member = version > this.ring.reply.version ? this.#members.get(link.address) : undefined;
-    if (!member || member.isFetching) return;
+    if (version <= this.ring.reply.version) return;
     this.#newestVersion = Math.max(this.#newestVersion, version);
-    member.isFetching = true;
-    const done = (): void => { member.isFetching = false; };
-    this.#fetchRing(member, link, FETCH_MS).then(done, done);
+    this.#members.get(link.address)?.refreshRing(link);
+  }
+
+  async fetchRing(link: Link): Promise<void> {
+    await this.#members.get(link.address)?.fetchRing(link);
+  }
+
+  /**
+   * Follows up a denial on `link`, or without a link the denials of the dials. Returns true if the credentials of
+   * `generation` have yet to be tried there, and begins to dial with them.
+   */
+  renew(link: Link | undefined, generation: number): boolean {
+    if (link) return link.generation < generation && this.#members.get(link.address)?.renew(generation) !== false;
+    const denied = [...this.#members.values()].filter(({ failure }) => failure && isDenial(failure.code));
+    return denied.length === 0 || denied.map((member) => member.renew(generation)).includes(true);
+  }
+
+  hasHealthyOther(than: Member): boolean {
+    return [...this.#members.values()].some((member) => member !== than && member.isHealthy);
   }
 
   /** Returns the first healthy owner that the call has not tried, or else the next best node. Adds it to `tried`. */
@@ -211,8 +201,11 @@ export class Cluster {
   }
 
   whyNone(): Failure {
-    const reasons = [...this.#members.values()].map((one) => one.failure?.message ?? `${one.address}: no answer yet`);
-    return new Failure("unsent", "UNAVAILABLE", `no node is connected: ${reasons.join("; ")}`);
+    const members = [...this.#members.values()], codes = members.map((member) => member.failure?.code);
+    const reasons = members.map((member) => member.failure?.message ?? `${member.address}: no answer yet`);
+    // A denial counts only once each node has had its chance to accept the client.
+    const denial = codes.includes(undefined) ? undefined : codes.find((code) => code && isDenial(code));
+    return new Failure("unsent", denial ?? "UNAVAILABLE", `no node is connected: ${reasons.join("; ")}`);
   }
 
   /**

@@ -2,13 +2,17 @@
 // it marks the next attempt as a retry. A node runs a retry only if the command is a read.
 import * as checks from "./checks.js";
 import { codeOf, CommandError, invalid, OutcomeUnknownError } from "./errors.js";
+import type { Link } from "./link.js";
 import { type CommandValue, ExecuteReply, ExecuteRequest, Kind, Outcome } from "./messages.js";
-import { Attempts, budgetUs, Failure, refused } from "./retry.js";
-import type { Scope } from "./scope.js";
-import { now } from "./time.js";
-import { EMPTY } from "./wire.js";
+import { Attempts, Failure, refused } from "./retry.js";
+import { commandBucket, type Scope } from "./scope.js";
+import { now, within } from "./time.js";
+import { EMPTY, randomBits } from "./wire.js";
 
-const COMMAND_BYTES_MAX = (8 << 20) - 1024;
+// A node takes messages of 10 MiB. gRPC's error for a larger one would look like a lost reply.
+const REQUEST_BYTES_MAX = 10 << 20;
+const OTHER_FIELDS_BYTES_MAX = 128;
+const END_WAIT_INTERVAL_MS = 100;
 const EXECUTE = { name: "Kv/Execute", request: ExecuteRequest, reply: ExecuteReply };
 
 export type Word = checks.Bytes | number | bigint;
@@ -31,32 +35,68 @@ function resultOf({ kind, text, integer, elements }: CommandValue): CommandResul
   }
 }
 
-export async function execute(scope: Scope, command: readonly Word[]): Promise<CommandResult> {
-  const words = checks.list(command, "the command").map((word) =>
-    checks.bytes(typeof word === "number" || typeof word === "bigint" ? String(word) : word, "word of a command"));
+/** Returns the bytes that a word takes in a request: a tag, its length with 7 bits to a byte, and the word itself. */
+const encodedSize = ({ length }: Buffer): number => 1 + Math.ceil((32 - Math.clz32(length | 1)) / 7) + length;
+
+function wordsOf(command: readonly Word[]): { words: Buffer[]; bytes: number } {
+  const words = checks.list(command, "the command").map((word) => checks.bytes(
+    typeof word === "number" || typeof word === "bigint" ? String(word) : word, "word of a command", 0, Infinity));
   if (words.length === 0) throw invalid("the command is empty: give its name and its arguments");
-  if (words.reduce((sum, word) => sum + word.length, 0) > COMMAND_BYTES_MAX) {
-    throw invalid("the command is too large: send less than 8 MiB");
+  const bytes = words.reduce((sum, word) => sum + encodedSize(word), OTHER_FIELDS_BYTES_MAX);
+  if (bytes > REQUEST_BYTES_MAX) {
+    throw invalid(`the command is too large: it has ${bytes} bytes, and a node takes 10 MiB; send it in parts`);
   }
+  return { words, bytes };
+}
+
+/** Makes one attempt. If the client closes meanwhile, it tells the node to end the command's wait, if there is one. */
+async function ask({ cluster, signal }: Scope, attempts: Attempts, link: Link, request: Partial<ExecuteRequest>,
+  bytes: number): Promise<ExecuteReply | Failure> {
+  const { deadline: until, lastTurn } = attempts, waitId = randomBits();
+  const asked = link.singles.ask(EXECUTE, { ...request, waitId }, { until, lastTurn, bytes, signals: [signal] });
+  let answer = await within(asked, Infinity, cluster.life.closing);
+  // The order is repeated, because it may overtake the command.
+  while (!answer) {
+    void link.singles.askAtOnce(EXECUTE, { bucket: request.bucket, waitId, endsWait: true }, END_WAIT_INTERVAL_MS);
+    answer = await within(asked, END_WAIT_INTERVAL_MS);
+  }
+  return answer;
+}
+
+/**
+ * Makes an attempt, and a second one if the client replaces the connection for its silence. Only a read succeeds there.
+ * So the first attempt stays open, since a node that has merely stalled still tells the outcome of a write.
+ */
+async function askAcrossSilence(scope: Scope, attempts: Attempts, link: Link, request: Partial<ExecuteRequest>,
+  bytes: number): Promise<ExecuteReply | Failure> {
+  const first = ask(scope, attempts, link, request, bytes), answer = await within(first, Infinity, link.silenced);
+  const next = answer ? undefined : scope.cluster.choose([], attempts.tried);
+  if (!next) return first;
+  const over = new AbortController();
+  const second = ask({ ...scope, signal: over.signal }, attempts, next, { ...request, retry: true }, bytes)
+    .then((reply) => reply instanceof Failure || reply.code ? first : reply);
+  return Promise.race([first, second]).finally(() => { over.abort(); });
+}
+
+export async function execute(scope: Scope, command: readonly Word[]): Promise<CommandResult> {
+  const { words, bytes } = wordsOf(command);
   const { cluster, bucket } = scope, attempts = new Attempts(scope, now() + scope.timeoutMs);
-  const routedBucket = bucket || (cluster.ring.reply.buckets.find((one) => one.redisDb === 0)?.name ?? "");
   let lost: Failure | undefined;
   for (;;) {
     attempts.throwIfEnded();
     // Most commands name their key first. A wrong guess only makes the node forward the command.
-    const link = cluster.choose(cluster.ring.owners(routedBucket, words[1] ?? EMPTY), attempts.tried);
+    const link = cluster.choose(cluster.ring.owners(commandBucket(scope), words[1] ?? EMPTY), attempts.tried);
     const time = attempts.deadline - now();
     if (!link) {
       await attempts.retry(cluster.whyNone());
       continue;
     }
-    const request =
-      { bucket, commands: [{ words }], retry: lost !== undefined, budgetUs: budgetUs(time, link.health.roundTrip) };
-    const reply = await link.ask(EXECUTE, request, time, scope.signal);
+    const request = { bucket, commands: [{ words }], retry: lost !== undefined };
+    const reply = await askAcrossSilence(scope, attempts, link, request, bytes);
     if (reply instanceof Failure) {
       if (reply.cause === "silent") link.health.noteSilence(time);
       if (reply.mayHaveRun) [lost, attempts.doubt] = [reply, reply.message];
-      await attempts.retry(reply);
+      await attempts.retry(reply, link);
       continue;
     }
     link.health.noteServed();
@@ -68,6 +108,6 @@ export async function execute(scope: Scope, command: readonly Word[]): Promise<C
     }
     if (reply.outcome !== Outcome.NOT_APPLIED) throw new OutcomeUnknownError(code, reply.message);
     if (code === "ABORTED" && lost) throw attempts.error(lost);
-    await attempts.retry(refused(cluster.codeOfRefusal(code, reply.stateVersion), reply.message));
+    await attempts.retry(refused(cluster.codeOfRefusal(code, reply.stateVersion), reply.message), link);
   }
 }

@@ -1,4 +1,5 @@
 // The errors. A write that fails rejects with NotAppliedError or OutcomeUnknownError.
+import { types } from "node:util";
 
 const CODES = ["OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND", "ALREADY_EXISTS",
   "PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE", "UNIMPLEMENTED",
@@ -12,6 +13,9 @@ export const codeOf = (number: number): Code => CODES[number] ?? "UNKNOWN";
 /** Returns whether a call that failed with this code may succeed a moment later. */
 export const isTransient = (code: Code): boolean =>
   code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED" || code === "RESOURCE_EXHAUSTED";
+
+/** Returns whether a node has refused the client's credentials, or their rights. */
+export const isDenial = (code: Code): boolean => code === "UNAUTHENTICATED" || code === "PERMISSION_DENIED";
 
 /** The base of all errors of Henge. */
 export class HengeError extends Error {
@@ -53,7 +57,17 @@ export class LockLostError extends HengeError {}
 /** A Redis command has answered with an error, such as WRONGTYPE. */
 export class CommandError extends HengeError {}
 
-export const invalid = (message: string): NotAppliedError => new NotAppliedError("INVALID_ARGUMENT", message);
+// A bundler may rename the classes, but programs compare `error.name`.
+for (const [name, kind] of Object.entries({ HengeError, NotAppliedError, OutcomeUnknownError, ConditionFailedError,
+  BatchError, ConflictError, LockLostError, CommandError })) {
+  Object.defineProperty(kind, "name", { value: name });
+}
+
+/** Returns the message of anything that was thrown. Under Jest, Node's own errors are no instances of Error. */
+export const messageOf = (error: unknown): string => types.isNativeError(error) ? error.message : String(error);
+
+export const invalid = (message: string, options?: { cause: unknown }): NotAppliedError =>
+  new NotAppliedError("INVALID_ARGUMENT", message, options);
 
 export const isRefusal = (error: unknown, code: Code): error is NotAppliedError =>
   error instanceof NotAppliedError && error.code === code;

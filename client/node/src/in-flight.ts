@@ -1,11 +1,17 @@
 // Limits the number of requests in flight. Without a limit, the timers and retries of a large burst would leave the
 // event loop no time to send the requests.
-import { now, onAbort } from "./time.js";
+import { isAnyAborted, now, onAnyAbort, type Signals, timerMs } from "./time.js";
 
 export const IN_FLIGHT_MAX = 1024;
 const BYTES_MAX = 32 << 20;
 
-interface Waiter { bytes: number; wake: ((hasTurn: boolean) => void) | undefined; next?: Waiter }
+interface Waiter {
+  readonly bytes: number;
+  readonly until: number;
+  /** Undefined once the wait is over. */
+  wake: ((hasTurn: boolean) => void) | undefined;
+  next?: Waiter;
+}
 
 export class InFlight {
   #calls = 0;
@@ -29,16 +35,21 @@ export class InFlight {
     return !this.#first && this.#admit(bytes);
   }
 
-  awaitTurn(bytes: number, deadline: number, signal?: AbortSignal): Promise<boolean> {
+  /** Waits after `enter` has failed. Gives false at the time `until`, or once one of the signals is aborted. */
+  awaitTurn(bytes: number, until: number, ...signals: Signals): Promise<boolean> {
+    if (isAnyAborted(signals)) return Promise.resolve(false);
     return new Promise((resolve) => {
-      const waiter: Waiter = { bytes, wake: (hasTurn) => {
+      const waiter: Waiter = { bytes, until, wake: (hasTurn) => {
         clearTimeout(timer);
-        unlisten?.();
+        unlisten();
         waiter.wake = undefined;
         resolve(hasTurn);
       } };
-      const giveUp = (): void => waiter.wake?.(false);
-      const timer = setTimeout(giveUp, Math.max(Math.round(deadline - now()), 1)), unlisten = onAbort(signal, giveUp);
+      const giveUp = (): void => {
+        waiter.wake?.(false);
+        this.#admitWaiters();
+      };
+      const timer = setTimeout(giveUp, timerMs(until - now() + 1)), unlisten = onAnyAbort(signals, giveUp);
       if (this.#first && this.#last) this.#last = this.#last.next = waiter;
       else this.#first = this.#last = waiter;
     });
@@ -47,8 +58,17 @@ export class InFlight {
   leave(bytes: number): void {
     this.#calls--;
     this.#bytes -= bytes;
-    for (; this.#first && (!this.#first.wake || this.#admit(this.#first.bytes)); this.#first = this.#first.next) {
-      this.#first.wake?.(true);
+    this.#admitWaiters();
+  }
+
+  #admitWaiters(): void {
+    for (; this.#first; this.#first = this.#first.next) {
+      const { wake, bytes, until } = this.#first;
+      if (!wake) continue;
+      // The timer of a waiter is late if the event loop is busy.
+      const isLate = now() >= until;
+      if (!isLate && !this.#admit(bytes)) return;
+      wake(!isLate);
     }
   }
 }

@@ -1,22 +1,37 @@
-// Puts, deletes and their conditions, and batches.
+// Gets, puts, deletes and their conditions, and batches.
 import * as checks from "./checks.js";
+import { onceConnected } from "./calls.js";
 import { BatchError, HengeError, invalid, isRefusal, NotAppliedError } from "./errors.js";
 import { Condition as Kind, Op, type Reply, type Request } from "./messages.js";
-import type { Condition, PutOptions } from "./options.js";
+import type { Condition, PutOptions, Resolver } from "./options.js";
 import { Call, COVERS_NOTHING, factsOf } from "./request.js";
-import type { Receipt } from "./results.js";
+import { Read, type Receipt } from "./results.js";
 import { Attempts, refused } from "./retry.js";
 import { isStrict, type Scope } from "./scope.js";
 import { now } from "./time.js";
+import { resolved } from "./update.js";
 import { EMPTY } from "./wire.js";
 
 const BATCH_WINDOW = 256;
 const COVERS_NO_VALUE = "this context covers no value: read the key, and pass that context";
 
+export async function get(scope: Scope, key: Buffer, resolver?: Resolver): Promise<Read> {
+  const reply = await new Call(scope, Op.GET, key).send();
+  return new Read(key, resolver && reply.values.length > 1 ? resolved(reply, resolver) : reply, reply.nowMs,
+    factsOf(reply));
+}
+
+export const put = (scope: Scope, key: Buffer, value: Buffer, options?: PutOptions): Promise<Receipt> =>
+  mutate(scope, Op.PUT, key, { value, ttlMs: checks.ttl(options?.ttlMs) }, options);
+
 /** Makes a put or a delete. */
 export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, options?: PutOptions):
   Promise<Receipt> {
   const context = options?.context === undefined ? EMPTY : checks.bytes(options.context, "context");
+  if (!scope.cluster.hasConnected) {
+    const copied = { context: options?.context && context, blind: options?.blind };
+    return onceConnected(scope).then((rest) => mutate(rest, op, key, fields, copied));
+  }
   const { ring } = scope.cluster, kind = ring.bucket(scope.bucket)?.kind ?? "versioned";
   const hasContext = options?.context !== undefined;
   const coversNothing = context.length === 0 || context.equals(COVERS_NOTHING);

@@ -1,48 +1,80 @@
-// One connection to a node, with its stream of requests and its unary calls.
-import type { Client, ClientDuplexStream, ClientReadableStream, Metadata, StatusObject } from "@grpc/grpc-js";
-import { type Dialer, failureOf } from "./dialer.js";
+// One connection to a node, with its stream of requests, its single calls and its watches.
+import type { ClientDuplexStream, Metadata, StatusObject } from "@grpc/grpc-js";
+import type { Secrets } from "./credentials.js";
+import { type Channel, dial, failureOf, gone, unanswered } from "./dialer.js";
+import { isDenial } from "./errors.js";
 import { Health } from "./health.js";
-import { ClientFrame, type Reply, type Request, ServerFrame, WatchReply, WatchRequest } from "./messages.js";
+import { ClientFrame, type Reply, type Request, RingReply, RingRequest, ServerFrame,
+  type WatchRequest } from "./messages.js";
+import { Pulse } from "./pulse.js";
 import { Failure } from "./retry.js";
-import { now, onAbort } from "./time.js";
-import { type Codec, decoder, encoder } from "./wire.js";
+import { SingleCalls } from "./single-calls.js";
+import { now, within } from "./time.js";
+import { type NodeWatch, WatchStream } from "./watch-stream.js";
+import { decoder, encoder } from "./wire.js";
 
 const FRAME_REQUESTS_MAX = 1024;
 const FRAME_BYTES = 1 << 20; // A frame ends with the request that takes it past this size.
 const CLOCK_DRIFT_MAX = 1 / 2000;
+const GET_RING = { name: "Admin/GetRing", request: RingRequest, reply: RingReply };
 
-export interface Method<Q, R> { name: string; request: Codec<Q>; reply: Codec<R> }
+/** What a link tells the member that has dialed it. */
+export interface LinkEvents {
+  /** A frame has shown the version of the node's cluster state. */
+  onVersion(link: Link, version: number): void;
+  /** The link has fallen silent, has stayed silent, or shows life again. */
+  onPulse(link: Link): void;
+  /** The stream of requests has ended. */
+  onEnd(link: Link, failure: Failure): void;
+}
 
 export const sizeOf = (of: Request): number => of.key.length + of.value.length + of.context.length + of.expected.length;
 
 export class Link {
   readonly health = new Health();
-  readonly #channel: Client;
-  readonly #metadata: Metadata;
+  readonly pulse: Pulse;
+  readonly singles: SingleCalls;
+  /** The generation of the credentials that the connection was made with. */
+  readonly generation: number;
   readonly #hangUp = new AbortController();
-  readonly #calls = new Set<{ cancel(): void }>();
+  readonly #silenced = new AbortController();
+  readonly closed: AbortSignal = this.#hangUp.signal;
+  /** Is aborted when another connection replaces this one for its silence. */
+  readonly silenced: AbortSignal = this.#silenced.signal;
+  readonly #channel: Channel;
   readonly #unsent = new Map<number, Request>();
   readonly #waiting = new Map<number, (answer: Reply | Failure) => void>();
+  /** The ids among `#waiting` whose answer may take long at a healthy node. */
+  readonly #patient = new Set<number>();
   #stream: ClientDuplexStream<ClientFrame, ServerFrame> | undefined;
+  #watches: WatchStream | undefined;
   #isWriting = false;
+  #isProbing = false;
+  #isRetired = false;
   #lastId = 0;
   #clockLead = -Infinity;
   #clockHeardAt = 0;
 
-  constructor(readonly address: string, dialer: Dialer) {
-    ({ channel: this.#channel, metadata: this.#metadata } = dialer.dial(address, this.#hangUp.signal));
+  constructor(readonly address: string, secrets: Secrets, failoverMs: number, private readonly events: LinkEvents) {
+    this.generation = secrets.generation;
+    this.#channel = dial(address, secrets, this.closed);
+    this.pulse = new Pulse(failoverMs, () => this.#owesAnswer, () => {
+      if (this.pulse.isSilent) this.#probe();
+      events.onPulse(this);
+    });
+    this.singles = new SingleCalls(this, this.#channel, () => { this.#closeIfDone(); });
   }
 
   get callsInFlight(): number {
-    return this.#waiting.size;
+    return this.#waiting.size - this.#patient.size;
   }
 
-  get #isClosed(): boolean {
-    return this.#hangUp.signal.aborted;
+  get isUsable(): boolean {
+    return !this.#isRetired && !this.closed.aborted;
   }
 
-  get #gone(): Failure {
-    return new Failure("unsent", "UNAVAILABLE", `${this.address}: the connection has ended`);
+  get #owesAnswer(): boolean {
+    return this.callsInFlight > 0 || this.singles.hasOpen;
   }
 
   /** Returns a lower bound for the node's clock at the moment when our clock shows `ours`. */
@@ -56,71 +88,83 @@ export class Link {
     this.#clockHeardAt = at;
   }
 
-  /** Makes a unary call, outside the request stream. */
-  ask<Q, R>(method: Method<Q, R>, request: Partial<Q>, timeoutMs: number, signal?: AbortSignal): Promise<R | Failure> {
-    if (this.#isClosed) return Promise.resolve(this.#gone);
-    const deadline = Date.now() + Math.ceil(timeoutMs);
-    return new Promise((resolve) => {
-      const call = this.#channel.makeUnaryRequest(`/henge.v1.${method.name}`, encoder(method.request),
-        decoder(method.reply), request, this.#metadata, { deadline }, (error, reply) => {
-          this.#calls.delete(call);
-          unlisten?.();
-          resolve(error ? failureOf(this.address, error) : reply as R);
-        });
-      const unlisten = onAbort(signal, () => { call.cancel(); });
-      this.#calls.add(call);
-    });
+  fetchRing(timeoutMs: number): Promise<RingReply | Failure> {
+    return this.singles.askAtOnce(GET_RING, {}, timeoutMs);
   }
 
-  watch(request: WatchRequest): ClientReadableStream<WatchReply> {
-    const call = this.#channel.makeServerStreamRequest<WatchRequest, WatchReply>("/henge.v1.Kv/Watch",
-      encoder(WatchRequest), decoder(WatchReply), request, this.#metadata);
-    this.#calls.add(call);
-    // The reader of the stream may have left and removed its listeners. An "error" event without a listener would end
-    // the process.
-    return call.on("error", () => undefined).on("status", () => this.#calls.delete(call));
+  /** Asks for the ring, only to get a sign of life. */
+  #probe(): void {
+    if (this.#isProbing) return;
+    this.#isProbing = true;
+    void this.fetchRing(Infinity).then(() => { this.#isProbing = false; });
   }
 
-  /**
-   * Opens the request stream, and delivers its replies until it ends. Cancels the stream if the node's greeting (the
-   * stream's header) doesn't come within `timeoutMs`.
-   */
-  serve(cluster: string, timeoutMs: number, onReady: () => void, onVersion: (version: number) => void):
-    Promise<Failure> {
-    if (this.#isClosed) return Promise.resolve(this.#gone);
-    this.#metadata.set("henge-cluster", cluster);
-    const opened = now(), stream = this.#channel.makeBidiStreamRequest<ClientFrame, ServerFrame>("/henge.v1.Kv/Session",
-      encoder(ClientFrame), decoder(ServerFrame), this.#metadata);
-    const timer = setTimeout(() => { stream.cancel(); }, timeoutMs);
-    this.#stream = stream;
-    this.#calls.add(stream);
-    stream.on("metadata", (greeting: Metadata) => {
-      if (greeting.get("henge-cluster")[0] !== cluster || this.#isClosed) return;
-      clearTimeout(timer);
-      this.health.greetingTook = now() - opened;
-      this.#hear(Number(greeting.get("henge-time-us")[0]));
-      onReady();
-    });
+  probeIfQuietSince(time: number): void {
+    if (this.pulse.heardAt < time) this.#probe();
+  }
+
+  watch(request: WatchRequest): NodeWatch {
+    if (!this.#watches || this.#watches.hasEnded) this.#watches = new WatchStream(this, this.#channel);
+    return this.#watches.open(request);
+  }
+
+  /** Opens the request stream, and waits for the node's greeting (the stream's header). */
+  async openStream(cluster: string, timeoutMs: number): Promise<Failure | undefined> {
+    if (this.closed.aborted) return gone(this.address);
+    const { client, metadata } = this.#channel, opened = now();
+    metadata.set("henge-cluster", cluster);
+    const stream = this.#stream = client.makeBidiStreamRequest<ClientFrame, ServerFrame>("/henge.v1.Kv/Session",
+      encoder(ClientFrame), decoder(ServerFrame), metadata);
     stream.on("data", (frame: ServerFrame) => {
       this.#hear(frame.timeUs);
-      onVersion(frame.stateVersion);
-      for (const reply of frame.replies) this.#waiting.get(reply.id)?.(reply);
+      this.events.onVersion(this, frame.stateVersion);
+      for (const reply of frame.replies) this.#answer(reply.id, reply);
+      this.pulse.hear();
     });
     stream.on("error", () => undefined); // The "status" event below reports the same error.
-    return new Promise((resolve) => stream.on("status", (status: StatusObject) => {
-      clearTimeout(timer);
-      resolve(failureOf(this.address, status));
-    }));
+    const greeted = new Promise<Failure | "greeted">((resolve) => {
+      stream.on("metadata", (greeting: Metadata) => {
+        if (greeting.get("henge-cluster")[0] !== cluster) return;
+        this.health.greetingTook = now() - opened;
+        this.#hear(Number(greeting.get("henge-time-us")[0]));
+        resolve("greeted");
+      });
+      stream.on("status", (status: StatusObject) => {
+        const failure = failureOf(this.address, status);
+        resolve(failure);
+        this.#onStreamEnd(failure);
+      });
+    });
+    const answer = await within(greeted, timeoutMs, this.closed) ?? unanswered(this.address);
+    return answer === "greeted" ? undefined : answer;
   }
 
-  /** Gives the request an id, and queues it. The caller must call `forget` afterwards. */
+  #onStreamEnd(failure: Failure): void {
+    this.events.onEnd(this, failure);
+    // After a denial the connection still works, so its single calls can get their answers.
+    if (isDenial(failure.code)) {
+      this.#failRequests(failure.message);
+      this.retire();
+    } else {
+      this.close(failure.message);
+    }
+  }
+
+  /** Gives the request an id, and queues it. A caller that stops waiting for the answer must call `forget`. */
   send(request: Request, onAnswer: (answer: Reply | Failure) => void): void {
     request.id = ++this.#lastId;
     this.#unsent.set(request.id, request);
     this.#waiting.set(request.id, onAnswer);
+    if (request.wait || request.sites) this.#patient.add(request.id);
     if (this.#isWriting) return;
     this.#isWriting = true;
     setImmediate(this.#flush); // All requests of this turn of the event loop share a frame.
+  }
+
+  #answer(id: number, answer: Reply | Failure): void {
+    const onAnswer = this.#waiting.get(id);
+    this.forget(id);
+    onAnswer?.(answer);
   }
 
   isUnsent(id: number): boolean {
@@ -130,6 +174,8 @@ export class Link {
   forget(id: number): void {
     this.#unsent.delete(id);
     this.#waiting.delete(id);
+    this.#patient.delete(id);
+    this.#closeIfDone();
   }
 
   /**
@@ -146,15 +192,45 @@ export class Link {
       if (requests.push({ ...request }) >= FRAME_REQUESTS_MAX || bytes >= FRAME_BYTES) break;
     }
     this.#isWriting = requests.length > 0;
-    if (this.#isWriting) this.#stream?.write({ requests }, () => setImmediate(this.#flush));
+    if (!this.#isWriting) return;
+    if (this.callsInFlight > 0) this.pulse.expect();
+    this.#stream?.write({ requests }, () => setImmediate(this.#flush));
   };
 
-  close(why = this.#gone.message): void {
-    if (this.#isClosed) return;
-    const lost = new Failure("lost", "UNAVAILABLE", why);
-    for (const [id, onAnswer] of this.#waiting) onAnswer(this.#unsent.has(id) ? this.#gone : lost);
-    for (const call of this.#calls) call.cancel();
-    this.#channel.close();
+  #failRequests(why: string): void {
+    const lost = new Failure("lost", "UNAVAILABLE", why), unsent = gone(this.address);
+    for (const id of this.#waiting.keys()) this.#answer(id, this.#unsent.has(id) ? unsent : lost);
+  }
+
+  /** Ends the waits of all calls for their answers. */
+  dismissCalls(why: string): void {
+    this.#failRequests(why);
+    this.singles.dismiss(why);
+  }
+
+  /** Takes the connection out of use. Its watches move to another one, and it closes once its calls have ended. */
+  retire(): void {
+    this.#isRetired = true;
+    this.singles.refuseFurther();
+    this.#watches?.end(gone(this.address));
+    if (this.pulse.isSilent) {
+      this.#silenced.abort();
+      this.#failRequests(unanswered(this.address).message);
+    }
+    this.#closeIfDone();
+  }
+
+  #closeIfDone(): void {
+    if (this.#isRetired && this.#waiting.size === 0 && !this.singles.isAwaited) this.close();
+  }
+
+  close(why = gone(this.address).message): void {
+    if (this.closed.aborted) return;
+    // The end of the socket ends all calls of gRPC. The node would count it against a client that cancels each of them.
     this.#hangUp.abort();
+    this.#channel.client.close();
+    this.pulse.stop();
+    this.dismissCalls(why);
+    this.#watches?.end(new Failure("lost", "UNAVAILABLE", why));
   }
 }

@@ -1,12 +1,17 @@
 // A lock with a fencing token: the wait, the renewals and the release.
+import { runEvenIfClosing } from "./calls.js";
 import * as checks from "./checks.js";
-import { codeOf, ConditionFailedError, isRefusal, isTransient, LockLostError, NotAppliedError } from "./errors.js";
-import { Op, Outcome, Reply, Request } from "./messages.js";
+import { unanswered } from "./dialer.js";
+import { codeOf, ConditionFailedError, isDenial, isRefusal, isTransient, LockLostError, messageOf,
+  NotAppliedError } from "./errors.js";
+import { RELEASE_AT_CLOSE_MS } from "./lifetime.js";
+import type { Link } from "./link.js";
+import { Op, Outcome, type Reply, Request } from "./messages.js";
 import type { LockOptions } from "./options.js";
 import { Call, factsOf } from "./request.js";
-import { Attempts, budgetUs, Failure, refused } from "./retry.js";
-import type { Scope } from "./scope.js";
-import { now, sleep } from "./time.js";
+import { Attempts, budgetUs, Failure, NO_TURN, refused } from "./retry.js";
+import { bucketName, type Scope } from "./scope.js";
+import { isAnyAborted, now, onAbort, type Signals, sleep, within } from "./time.js";
 import { EMPTY, randomBits } from "./wire.js";
 
 const TTL_MS = 10_000;
@@ -16,7 +21,19 @@ const TRUSTED_SHARE = 0.9;
 // The time to answer, beyond the time that the node may wait for the lock. It covers an election and a write.
 const ANSWER_MS = 1000;
 const NODE_WAIT_MAX_MS = 5000, GRANT_MS = 200, LEAVE_MS = 1000, PAUSE_MS = 20, PAUSE_MAX_MS = 160;
-const LOCK = { name: "Kv/Lock", request: Request, reply: Reply };
+
+/** Sends a request for a lock, and waits up to `ms` for its answer. */
+async function send(link: Link, request: Request, ms: number, failoverMs: number, ends: Signals):
+  Promise<Reply | Failure> {
+  const sent = now(), answered = new Promise<Reply | Failure>((resolve) => { link.send(request, resolve); });
+  let answer = await within(answered, Math.min(failoverMs, ms), ...ends);
+  // Silence is usual during a wait, so only a probe can tell whether the node is frozen.
+  if (!answer && !isAnyAborted(ends)) link.probeIfQuietSince(sent);
+  answer ??= await within(answered, sent + ms - now(), ...ends);
+  if (!answer && !isAnyAborted(ends)) link.probeIfQuietSince(sent + failoverMs);
+  link.forget(request.id);
+  return answer ?? unanswered(link.address);
+}
 
 /** A held lock. It is renewed until its release, as long as the event loop is not blocked. */
 export class Lock implements AsyncDisposable {
@@ -58,11 +75,14 @@ export class Lock implements AsyncDisposable {
   }
 
   #timeLeft(): number {
-    return this.#scope.cluster.closing.aborted ? 0 : this.#confirmedAt + TRUSTED_SHARE * this.#ttlMs - now();
+    return this.#scope.ended.aborted ? 0 : this.#confirmedAt + TRUSTED_SHARE * this.#ttlMs - now();
   }
 
   #lose(): LockLostError {
-    const why = this.#scope.cluster.closing.aborted ? "the client is closed" : this.#why;
+    const { cluster, ended } = this.#scope, why = ended.aborted ? "the client is closed" : this.#why;
+    if (!ended.aborted && !this.#lost.signal.aborted) {
+      cluster.log.warn(`a lock in the bucket ${bucketName(this.#scope)} is lost`);
+    }
     this.#lost.abort(new LockLostError("FAILED_PRECONDITION", `the lock "${this.#key.toString()}" is lost: ${why}`));
     return this.#lost.signal.reason as LockLostError;
   }
@@ -70,13 +90,14 @@ export class Lock implements AsyncDisposable {
   /** @internal */
   async acquire(signal: AbortSignal | undefined, { waitMs = Infinity, value = EMPTY }: LockOptions): Promise<this> {
     const waitUntil = now() + (waitMs === Infinity ? waitMs : checks.milliseconds(waitMs, "waitMs", 0));
+    const { cluster, timeoutMs } = this.#scope, { closing } = cluster.life, raw = checks.bytes(value, "value");
     // Even a caller that takes only a free lock gets its whole timeout to reach a node.
-    const attempts = new Attempts({ ...this.#scope, signal }, Math.max(now() + this.#scope.timeoutMs, waitUntil));
-    const raw = checks.bytes(value, "value");
+    const attempts = new Attempts({ cluster, signal, ended: closing }, Math.max(now() + timeoutMs, waitUntil));
     try {
       for (let pause = 0; ;) {
         attempts.throwIfEnded();
-        const failure = await this.#ask(raw, waitUntil, attempts.tried, signal);
+        const failure = await this.#askInTurn(raw, waitUntil, attempts, [signal, closing]);
+        attempts.throwIfEnded();
         if (!failure) break;
         const { code, message } = failure;
         if (code === "ABORTED" && now() >= waitUntil) throw new ConditionFailedError(message);
@@ -87,29 +108,43 @@ export class Lock implements AsyncDisposable {
         pause = code === "ABORTED" ? 0 : Math.min(pause + PAUSE_MS, PAUSE_MAX_MS);
       }
     } catch (error) {
-      await this.#leave();
+      await cluster.life.releasing(this.#leave());
       throw error;
     }
-    void this.#renew();
+    void this.#keep();
     return this;
   }
 
-  async #ask(value: Buffer, waitUntil: number, tried: string[], signal?: AbortSignal): Promise<Failure | undefined> {
+  async #askInTurn(value: Buffer, waitUntil: number, attempts: Attempts, ends: Signals): Promise<Failure | undefined> {
+    const { cluster, bucket } = this.#scope, { lockWaits } = cluster;
+    if (!lockWaits.enter(value.length) && !await lockWaits.awaitTurn(value.length, attempts.deadline, ...ends)) {
+      return NO_TURN;
+    }
+    try {
+      const link = cluster.choose(cluster.ring.owners(bucket, this.#key), attempts.tried);
+      const failure = link ? await this.#ask(link, value, waitUntil, attempts.tried, ends) : cluster.whyNone();
+      if (link && failure && !failure.mayHaveRun && !isDenial(failure.code)) attempts.noteAdmitted();
+      return failure && await attempts.reconsider(failure, link);
+    } finally {
+      lockWaits.leave(value.length);
+    }
+  }
+
+  async #ask(link: Link, value: Buffer, waitUntil: number, tried: string[], ends: Signals):
+    Promise<Failure | undefined> {
     const { cluster, bucket } = this.#scope, key = this.#key, ttlMs = this.#ttlMs, asked = now();
-    const left = waitUntil - asked;
-    const link = cluster.choose(cluster.ring.owners(bucket, key), tried), wasListed = this.#mayBeListed;
-    if (!link) return cluster.whyNone();
+    const left = waitUntil - asked, wasListed = this.#mayBeListed;
     const wait = Math.max(Math.min(left, ttlMs / 3, NODE_WAIT_MAX_MS), 0);
     // The node waits for the lock until just before the request's timeout (its budget). So the last request gets a
     // timeout only slightly above the remaining wait, or the node would wait longer than the caller asked.
     const budget = left > 0 && left <= wait ? Math.floor((wait + GRANT_MS) * 1000) :
       budgetUs(wait + ANSWER_MS, link.health.roundTrip);
     this.#mayBeListed = true;
-    const reply = await link.ask(LOCK, { bucket, key, value, ttlMs, wait: wait > 0, budgetUs: budget,
-      holder: this.#holder, asksOthers: cluster.hasOther(link) }, wait + ANSWER_MS, signal);
+    const request = { ...Request.empty(), op: Op.LOCK, bucket, key, value, ttlMs, wait: wait > 0, budgetUs: budget,
+      holder: this.#holder, asksOthers: cluster.hasOther(link) };
+    const reply = await send(link, request, wait + ANSWER_MS, cluster.failoverMs, ends);
     if (reply instanceof Failure) return reply;
     const { needed, stateVersion } = factsOf(reply);
-    cluster.noteVersion(link, stateVersion);
     if (needed) tried.pop();
     if (reply.outcome === Outcome.NOT_APPLIED && !(needed && wait > 0)) this.#mayBeListed = wasListed;
     if (reply.code) return refused(cluster.codeOfRefusal(codeOf(reply.code), stateVersion), reply.message);
@@ -120,11 +155,24 @@ export class Lock implements AsyncDisposable {
     return undefined;
   }
 
+  /** Holds the lock until it is released or lost, or the client closes. Never rejects. */
+  async #keep(): Promise<void> {
+    const { cluster, ended } = this.#scope;
+    const unlisten = onAbort(ended, () => {
+      if (this.#released.signal.aborted) return;
+      // The holder hears of the loss before another client can get the lock.
+      this.#lose();
+      void cluster.life.releasing(this.#unlock(RELEASE_AT_CLOSE_MS));
+    });
+    await this.#renew();
+    unlisten?.();
+  }
+
   /** Renews the lock until it is released or lost. Never rejects. */
   async #renew(): Promise<void> {
     const ttlMs = this.#ttlMs, scope = { ...this.#scope, signal: this.#released.signal };
     for (let due = this.#confirmedAt + ttlMs / 3; ;) {
-      await sleep(Math.min(due - now(), this.#timeLeft()), scope.signal, scope.cluster.closing);
+      await sleep(Math.min(due - now(), this.#timeLeft()), scope.signal, scope.ended);
       if (!this.held) break;
       const asked = now();
       try {
@@ -133,7 +181,7 @@ export class Lock implements AsyncDisposable {
         // A lock that has once counted as lost stays lost.
         if (this.#timeLeft() > 0) [this.#confirmedAt, due] = [asked, asked + ttlMs / 3];
       } catch (error) {
-        [this.#why, due] = [`it could not be renewed: ${(error as Error).message}`, now() + ttlMs / 10];
+        [this.#why, due] = [`it could not be renewed: ${messageOf(error)}`, now() + ttlMs / 10];
         const { code } = error as NotAppliedError;
         if (code === "FAILED_PRECONDITION" || code === "NOT_FOUND") this.#confirmedAt = -Infinity;
       }
@@ -146,7 +194,8 @@ export class Lock implements AsyncDisposable {
    * the lock expires with its TTL.
    */
   async #unlock(timeoutMs: number): Promise<string | undefined> {
-    const call = new Call(this.#scope, Op.UNLOCK, this.#key, { version: this.#token, holder: this.#holder },
+    const scope = { ...this.#scope, ended: this.#scope.cluster.life.closed };
+    const call = new Call(scope, Op.UNLOCK, this.#key, { version: this.#token, holder: this.#holder },
       now() + timeoutMs);
     return call.send().then(() => undefined, (error: unknown) =>
       isRefusal(error, "FAILED_PRECONDITION") ? error.message : undefined);
@@ -159,7 +208,7 @@ export class Lock implements AsyncDisposable {
   async #leave(): Promise<void> {
     if (!this.#mayBeListed || await this.#unlock(LEAVE_MS) === undefined) return;
     // The unlock may have reached the node before the Lock call did, so try again.
-    await sleep(GRANT_MS, this.#scope.cluster.closing);
+    await sleep(GRANT_MS);
     await this.#unlock(LEAVE_MS);
   }
 
@@ -168,10 +217,13 @@ export class Lock implements AsyncDisposable {
     if (this.#released.signal.aborted) return;
     const wasHeld = this.held;
     this.#released.abort();
-    const why = wasHeld ? await this.#unlock(Math.min(this.#scope.timeoutMs, this.#ttlMs)) : this.#why;
-    if (why === undefined) return;
-    this.#why = why;
-    throw this.#lose();
+    const { cluster, timeoutMs } = this.#scope;
+    await runEvenIfClosing(this.#scope, "unlock", async () => {
+      const why = wasHeld ? await cluster.life.releasing(this.#unlock(Math.min(timeoutMs, this.#ttlMs))) : this.#why;
+      if (why === undefined) return;
+      this.#why = why;
+      throw this.#lose();
+    });
   }
 
   [Symbol.asyncDispose](): Promise<void> {

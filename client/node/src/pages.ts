@@ -1,62 +1,89 @@
 // Scans and ranges, page by page. The node that is asked gathers each page from the owners.
+import { run } from "./calls.js";
 import * as checks from "./checks.js";
 import { codeOf, NotAppliedError } from "./errors.js";
 import { SUSPECT_PATIENCE_MS } from "./health.js";
-import type { Link, Method } from "./link.js";
+import type { Link } from "./link.js";
 import { Op, QuorumMode, RangeReply, RangeRequest, ScanPageReply, ScanPageRequest } from "./messages.js";
 import type { RangeOptions, ScanOptions } from "./options.js";
 import { factsOf } from "./request.js";
-import { Item } from "./results.js";
-import { Attempts, budgetUs, Failure, refused } from "./retry.js";
+import { Item, type Page } from "./results.js";
+import { Attempts, Failure, refused } from "./retry.js";
 import { codeWithoutVersion, type Scope } from "./scope.js";
+import type { Method } from "./single-calls.js";
 import { now } from "./time.js";
 import { EMPTY } from "./wire.js";
 
-const PARTS_MAX = 16_384, PAGE_KEYS = 1000;
+const PARTS_MAX = 16_384, PAGE_KEYS = 1000, UINT32_MAX = 2 ** 32 - 1;
 const SCAN = { name: "Kv/Scan", request: ScanPageRequest, reply: ScanPageReply };
 const RANGE = { name: "Kv/Range", request: RangeRequest, reply: RangeReply };
 
-type Page = ScanPageReply | RangeReply;
+type PageReply = ScanPageReply | RangeReply;
 
-export async function* scan(scope: Scope, options: ScanOptions): AsyncGenerator<Item, void> {
+function scanRequest(scope: Scope, options: ScanOptions) {
   const parts = checks.integer(options.parts ?? 1, "parts", 1, PARTS_MAX);
-  const request = { prefix: checks.keyPart(options.prefix ?? EMPTY, "prefix"), strict: scope.strict, parts,
+  return { prefix: checks.keyPart(options.prefix ?? EMPTY, "prefix"), strict: scope.strict, parts,
     cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
     part: checks.integer(options.part ?? 0, "part", 0, parts - 1),
     knowsTypes: true, knowsCollections: true, knowsTablets: true };
+}
+
+function rangeRequest(scope: Scope, prefix: checks.Bytes, options: RangeOptions) {
+  checks.optional(options.onPartial, "onPartial");
+  return { prefix: checks.keyPart(prefix, "prefix"), reverse: options.reverse,
+    start: checks.keyPart(options.start ?? EMPTY, "start"), end: checks.keyPart(options.end ?? EMPTY, "end"),
+    cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
+    mode: scope.strict ? QuorumMode.STRICT : QuorumMode.SLOPPY };
+}
+
+const limitOf = (options: RangeOptions, usual: number): number =>
+  checks.integer(options.limit ?? usual, "limit", 1, Number.MAX_SAFE_INTEGER);
+
+export async function scanPage(scope: Scope, options: ScanOptions): Promise<Page> {
+  const request = scanRequest(scope, options);
+  const { entries, nowMs, cursor, done, parts } = await fetchPage(scope, SCAN, request);
+  if (request.parts > 1 && parts !== request.parts) {
+    throw new NotAppliedError("UNIMPLEMENTED",
+      "this node is of a release without parallel scans: upgrade the cluster to 0.6, or scan in one part");
+  }
+  return { items: entries.map((entry) => new Item(entry, nowMs, request.cursor)), cursor, done };
+}
+
+export async function rangePage(scope: Scope, prefix: checks.Bytes, options: RangeOptions): Promise<Page> {
+  const request = rangeRequest(scope, prefix, options), limit = Math.min(limitOf(options, PAGE_KEYS), UINT32_MAX);
+  const reply = await fetchPage(scope, RANGE, { ...request, limit }, request.prefix), facts = factsOf(reply);
+  if (facts.partial) options.onPartial?.(facts);
+  const items = reply.entries.map((entry) => new Item(entry, reply.nowMs, request.cursor, facts));
+  return { items, cursor: reply.cursor, done: reply.done, facts };
+}
+
+export async function* scan(scope: Scope, options: ScanOptions): AsyncGenerator<Item, void> {
+  // The request has copies of the caller's buffers, which may change between two pages.
+  const { prefix, cursor, part, parts } = scanRequest(scope, options), next = { prefix, cursor, part, parts };
   for (;;) {
-    const page = await fetchPage(scope, SCAN, request);
-    if (parts > 1 && page.parts !== parts) {
-      throw new NotAppliedError("UNIMPLEMENTED",
-        "this node is of a release without parallel scans: upgrade the cluster to 0.6, or scan in one part");
-    }
-    for (const entry of page.entries) yield new Item(entry, page.nowMs, request.cursor);
+    const page = await run(scope, "scan", () => scanPage(scope, next));
+    yield* page.items;
     if (page.done) return;
-    request.cursor = page.cursor;
+    next.cursor = page.cursor;
   }
 }
 
-export async function* range(scope: Scope, prefix: Buffer, options: RangeOptions): AsyncGenerator<Item, void> {
-  let left = checks.integer(options.limit ?? Number.MAX_SAFE_INTEGER, "limit", 1, Number.MAX_SAFE_INTEGER);
-  const request = { prefix, reverse: options.reverse, start: checks.keyPart(options.start ?? EMPTY, "start"),
-    end: checks.keyPart(options.end ?? EMPTY, "end"), cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
-    mode: scope.strict ? QuorumMode.STRICT : QuorumMode.SLOPPY };
-  if (options.onPartial !== undefined) checks.callable(options.onPartial, "onPartial");
-  while (left > 0) {
-    const page = await fetchPage(scope, RANGE, { ...request, limit: Math.min(left, PAGE_KEYS) }, prefix);
-    const facts = factsOf(page);
-    if (facts.partial) options.onPartial?.(facts);
-    for (const entry of page.entries) yield new Item(entry, page.nowMs, request.cursor, facts);
-    left = page.done ? 0 : left - page.entries.length;
-    request.cursor = page.cursor;
+export async function* range(scope: Scope, given: checks.Bytes, options: RangeOptions): AsyncGenerator<Item, void> {
+  const { prefix, start, end, cursor } = rangeRequest(scope, given, options), next = { ...options, start, end, cursor };
+  for (let left = limitOf(options, Number.MAX_SAFE_INTEGER); left > 0;) {
+    next.limit = Math.min(left, PAGE_KEYS);
+    const page = await run(scope, "range", () => rangePage(scope, prefix, next));
+    yield* page.items;
+    left = page.done ? 0 : left - page.items.length;
+    next.cursor = page.cursor;
   }
 }
 
 /**
  * Asks one node after another until one returns the page. With a `key`, chooses the nodes as a get of that key would.
  */
-async function fetchPage<Q, R extends Page>(scope: Scope, method: Method<Q, R>, request: Partial<Q>, key?: Buffer):
-  Promise<R> {
+async function fetchPage<Q, R extends PageReply>(scope: Scope, method: Method<Q, R>, request: Partial<Q>,
+  key?: Buffer): Promise<R> {
   const { cluster, bucket, quorum } = scope, attempts = new Attempts(scope, now() + scope.timeoutMs);
   const ask = async (link: Link): Promise<R | Failure> => {
     const { health } = link, sent = now(), asksOthers = cluster.hasOther(link);
@@ -64,8 +91,8 @@ async function fetchPage<Q, R extends Page>(scope: Scope, method: Method<Q, R>, 
     // When its timeout ends, the node returns a partial page. So a short timeout loses no work.
     const patience = Math.min(2 * cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity);
     const time = Math.min(attempts.deadline - sent, asksOthers ? attempts.stretched(patience) : Infinity);
-    const page = await link.ask(method, { ...request, bucket, quorum, asksOthers, budgetUs: budgetUs(time, roundTrip) },
-      time, scope.signal);
+    const page = await link.singles.ask(method, { ...request, bucket, quorum, asksOthers },
+      { until: sent + time, lastTurn: attempts.lastTurn, signals: [scope.signal, link.silenced] });
     if (page instanceof Failure) {
       if (page.cause === "silent") health.noteSilence(time);
       return page;
@@ -82,6 +109,6 @@ async function fetchPage<Q, R extends Page>(scope: Scope, method: Method<Q, R>, 
       key && { op: Op.GET, key, ifUnchanged: false, sites: 0 });
     const answer = link ? await ask(link) : cluster.whyNone();
     if (!(answer instanceof Failure)) return answer;
-    await attempts.retry(answer);
+    await attempts.retry(answer, link);
   }
 }

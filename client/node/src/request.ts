@@ -5,9 +5,9 @@ import { SUSPECT_PATIENCE_MS, VALID_MAX_MS } from "./health.js";
 import { type Link, sizeOf } from "./link.js";
 import { Facts, Op, Outcome, QuorumMode, type Reply, Request } from "./messages.js";
 import type { Receipt } from "./results.js";
-import { Attempts, budgetUs, Failure } from "./retry.js";
+import { Attempts, budgetUs, Failure, NO_TURN } from "./retry.js";
 import type { Scope } from "./scope.js";
-import { now, onAbort } from "./time.js";
+import { afterInput, now, onAbort } from "./time.js";
 import { randomBits } from "./wire.js";
 
 /**
@@ -41,7 +41,7 @@ export class Call {
 
   constructor(private readonly scope: Scope, op: number, key: Buffer, fields?: Partial<Request>, deadline?: number) {
     const message = this.message = Object.assign(Request.empty(), fields);
-    this.attempts = new Attempts(scope, deadline ?? this.#begun + scope.timeoutMs);
+    this.attempts = new Attempts(scope, deadline ?? this.#begun + scope.timeoutMs, this.#begun);
     this.#writes = op !== Op.GET;
     message.op = op;
     message.key = key;
@@ -67,10 +67,9 @@ export class Call {
     // behind other calls.
     const inFlight = message.holder ? undefined : cluster.inFlight, bytes = sizeOf(message);
     attempts.throwIfEnded();
-    if (inFlight && !inFlight.enter(bytes) && !await inFlight.awaitTurn(bytes, attempts.deadline, signal)) {
+    if (inFlight && !inFlight.enter(bytes) && !await inFlight.awaitTurn(bytes, attempts.lastTurn, signal)) {
       attempts.throwIfEnded();
-      throw new NotAppliedError("RESOURCE_EXHAUSTED", "the call has waited for its turn until its timeout: start " +
-        "fewer at once, or raise timeoutMs or inFlightMax");
+      throw new NotAppliedError(NO_TURN.code, `${NO_TURN.message} or inFlightMax`);
     }
     try {
       for (;;) {
@@ -86,7 +85,7 @@ export class Call {
           return answer;
         }
         if (this.#writes && answer.mayHaveRun) attempts.doubt = answer.message;
-        await attempts.retry(answer);
+        await attempts.retry(answer, link);
       }
     } finally {
       inFlight?.leave(bytes);
@@ -151,13 +150,10 @@ export class Call {
         // Keep waiting while the node serves other calls: the node is then healthy, and only this call is slow.
         const next = Math.max(until, cluster.hasOther(link) ? link.health.servedAt + patience : now() + patience);
         const left = Math.min(next, this.attempts.deadline) - now();
-        if (left > 0) timer = setTimeout(afterInput, Math.ceil(left));
+        if (left > 0) timer = afterInput(look, left);
         else finish();
       };
-      // After a busy turn of the event loop, timers fire before waiting replies are read. So look for the reply only
-      // after the loop's I/O phase.
-      const afterInput = (): void => { setImmediate(look); };
-      timer = setTimeout(afterInput, Math.round(until - sent));
+      timer = afterInput(look, Math.round(until - sent));
       link.send(this.message, finish);
       const { id } = this.message, unlisten = signal && onAbort(signal, () => {
         finish(new Failure(link.isUnsent(id) ? "unsent" : "lost", "CANCELLED", `${link.address} had not answered yet`));

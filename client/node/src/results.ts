@@ -2,6 +2,12 @@
 import { ConflictError, HengeError } from "./errors.js";
 import type { Facts, ScanEntry } from "./messages.js";
 
+export function onlyValue<T>(key: Buffer, values: T[]): T | undefined {
+  if (values.length <= 1) return values[0];
+  throw new ConflictError("FAILED_PRECONDITION", `the key "${key.toString()}" has ${values.length} ` +
+    "concurrent values: give a resolver, merge .values, or use a bucket whose conflicts are lww");
+}
+
 /** The state of a key. */
 export class Entry {
   constructor(
@@ -14,9 +20,7 @@ export class Entry {
 
   /** The key's only value, or undefined if it has none. Throws ConflictError if the key has several values. */
   get value(): Buffer | undefined {
-    if (this.values.length <= 1) return this.values[0];
-    throw new ConflictError("FAILED_PRECONDITION", `the key "${this.key.toString()}" has ${this.values.length} ` +
-      "concurrent values: give a resolver, merge .values, or use a bucket whose conflicts are lww");
+    return onlyValue(this.key, this.values);
   }
 
   /** `value`, read as UTF-8. */
@@ -85,4 +89,25 @@ export interface Receipt {
   facts: Facts;
   /** False if the function of an update has returned KEEP. */
   written: boolean;
+}
+
+/** One page of a scan or a range. It may be short or empty although further ones follow. */
+export interface Page {
+  items: Item[];
+  /** Pass it as the option `cursor` to get the next page. */
+  cursor: Buffer;
+  /** True if no page follows. */
+  done: boolean;
+  /** Only a range has facts. If `facts.partial` is true, the page may lack keys. */
+  facts?: Facts;
+}
+
+/** The winner of an election, or the holder of a lock. */
+export interface Leader {
+  /** The value with which it has campaigned. */
+  value: Buffer;
+  /** `value`, read as UTF-8. */
+  text: string;
+  /** The fencing token of its lock. */
+  token: bigint;
 }

@@ -1,19 +1,24 @@
 // Whether and when a call tries again. The rules are those of docs/reference/other-languages.md.
-import { type Code, type HengeError, isTransient, NotAppliedError, OutcomeUnknownError } from "./errors.js";
-import { now, sleep } from "./time.js";
+import { type Code, type HengeError, isDenial, isTransient, NotAppliedError, OutcomeUnknownError } from "./errors.js";
+import { CLOSED } from "./lifetime.js";
+import type { Link } from "./link.js";
+import type { Scope } from "./scope.js";
+import { now, sleep, within } from "./time.js";
 
 // An attempt with less time would likely time out, and leave a write's outcome unknown.
 export const ATTEMPT_MIN_MS = 20;
 const BACKOFF_FIRST_MS = 25, BACKOFF_MAX_MS = 1000, UNSENT_BACKOFF_MAX_MS = 100, REFUSED_BACKOFF_MAX_MS = 250;
 const RETURN_MAX_MS = 50, BUSY_PAUSE_MS = 20, QUOTA_PAUSE_MS = 50;
 const REFUSALS_BEFORE_PAUSE = 3, FULL_DISKS_MAX = 3, DOUBLINGS_MAX = 10;
+// A call waits for its turn for this share of its time. If it began later, its outcome would often be unknown.
+const WAITING_SHARE = 0.8;
 const TOKENS_MAX = 500, RETRY_TOKENS = 14, TOKENS_PER_MS = 0.25;
 
 /**
  * How an attempt ended. "unsent": no node got the request. "refused": the node did nothing. "failed": the node tried
- * and failed. "lost": the connection broke. "silent": no answer came in time.
+ * and failed. "lost": the connection broke. "silent": no answer came in time. "queued": it didn't get its turn.
  */
-type Cause = "unsent" | "refused" | "failed" | "lost" | "silent";
+type Cause = "unsent" | "refused" | "failed" | "lost" | "silent" | "queued";
 
 /** Why one attempt has failed. */
 export class Failure {
@@ -22,13 +27,16 @@ export class Failure {
     readonly validForMs = 0) {}
 
   get mayHaveRun(): boolean {
-    return this.cause !== "unsent" && this.cause !== "refused";
+    return this.cause !== "unsent" && this.cause !== "refused" && this.cause !== "queued";
   }
 }
 
 /** Returns the failure for a refusal whose type of reply can't ask for a pause (it has no field retry_after_ms). */
 export const refused = (code: Code, message: string): Failure =>
   new Failure("refused", code, message, code === "RESOURCE_EXHAUSTED" ? BUSY_PAUSE_MS : 0);
+
+export const NO_TURN = new Failure("queued", "RESOURCE_EXHAUSTED",
+  "the call has waited for its turn for most of its timeout: start fewer at once, or raise timeoutMs", BUSY_PAUSE_MS);
 
 /** Returns the timeout to give the node, in microseconds: the time left, less an allowance for the round trip. */
 export function budgetUs(leftMs: number, roundTripMs: number): number {
@@ -57,10 +65,7 @@ export class RetryQuota {
   }
 }
 
-interface Caller {
-  cluster: { quota: RetryQuota; closing: AbortSignal };
-  signal: AbortSignal | undefined;
-}
+type Caller = Pick<Scope, "cluster" | "signal" | "ended">;
 
 /** The attempts of one call so far. Decides whether and when the call tries again. */
 export class Attempts {
@@ -71,11 +76,17 @@ export class Attempts {
   doubt: string | undefined;
   /** The round trip to the node of the last attempt, in milliseconds. */
   roundTrip = 0;
+  /** When the call stops waiting for its turn. */
+  readonly lastTurn: number;
+  /** The generation of the credentials that the call has read after a denial. */
+  #freshGeneration: number | undefined;
   #slow = 0;
   #cost = 0;
   #lastAnswer = "";
 
-  constructor(private readonly caller: Caller, readonly deadline: number) {}
+  constructor(private readonly caller: Caller, readonly deadline: number, begun = now()) {
+    this.lastTurn = begun + WAITING_SHARE * (deadline - begun);
+  }
 
   /** Returns the timeout `ms`, doubled for each attempt that has timed out. */
   stretched(ms: number): number {
@@ -83,23 +94,43 @@ export class Attempts {
   }
 
   throwIfEnded(): void {
-    const { cluster, signal } = this.caller;
+    const { ended, signal } = this.caller;
     if (signal?.aborted) {
       throw this.error(new Failure("unsent", "CANCELLED", "the call was aborted by its signal"),
         { cause: signal.reason });
     }
-    if (cluster.closing.aborted) {
-      throw this.error(new Failure("unsent", "CANCELLED", "the client is closed: make a new one"));
-    }
+    if (ended.aborted) throw this.error(new Failure("unsent", "CANCELLED", CLOSED));
   }
 
   async pause(ms: number): Promise<void> {
-    await sleep(ms, this.caller.signal, this.caller.cluster.closing);
+    await sleep(ms, this.caller.signal, this.caller.ended);
     this.throwIfEnded();
   }
 
-  /** Pauses before the next attempt, or throws the error of the call. */
-  async retry(failure: Failure): Promise<void> {
+  /**
+   * Reads the credentials again after a denial. If they have changed, the failure turns into a transient one, and the
+   * client replaces the connection `link`. Without a link, the denial is that of the dials. Other failures pass.
+   */
+  async reconsider(failure: Failure, link: Link | undefined): Promise<Failure> {
+    const { cluster, signal, ended } = this.caller, { credentials } = cluster, { cause, code, message } = failure;
+    if (!isDenial(code)) return failure;
+    // One reading serves the whole call. Otherwise it would never fail if a provider gives a new token each time.
+    this.#freshGeneration ??= (await within(credentials.refresh(), this.deadline - now(), signal, ended))?.generation;
+    if (cluster.renew(link, this.#freshGeneration ?? 0)) {
+      return new Failure(cause, "UNAVAILABLE", `${message}; the new credentials are not in use yet`, BUSY_PAUSE_MS);
+    }
+    if (!credentials.problem) return failure;
+    return new Failure(cause, code, `${message}; the client has kept its last credentials: ${credentials.problem}`);
+  }
+
+  /** Tells a long call that a node has accepted its credentials. A later denial then reads them again. */
+  noteAdmitted(): void {
+    this.#freshGeneration = undefined;
+  }
+
+  /** Pauses before the next attempt, or throws the error of the call. `link` is that of the failed attempt. */
+  async retry(ending: Failure, link?: Link): Promise<void> {
+    const failure = await this.reconsider(ending, link);
     this.throwIfEnded();
     let deadline = this.deadline;
     if (failure.cause === "refused" || failure.cause === "failed") {
@@ -128,7 +159,8 @@ export class Attempts {
     const isDiskFull = code === "RESOURCE_EXHAUSTED" && retryAfterMs === 0;
     if (!isTransient(code) || (isDiskFull && this.count >= FULL_DISKS_MAX)) return undefined;
     if (code === "DEADLINE_EXCEEDED" && left < RETURN_MAX_MS) return undefined;
-    const longest = { unsent: UNSENT_BACKOFF_MAX_MS, failed: BACKOFF_MAX_MS, silent: 0,
+    if (cause === "queued" && now() + retryAfterMs >= this.lastTurn) return undefined;
+    const longest = { unsent: UNSENT_BACKOFF_MAX_MS, failed: BACKOFF_MAX_MS, silent: 0, queued: 0,
       lost: this.count === 1 ? 0 : BACKOFF_MAX_MS,
       refused: this.count < REFUSALS_BEFORE_PAUSE ? 0 : REFUSED_BACKOFF_MAX_MS }[cause];
     const backoff = Math.random() * Math.min(BACKOFF_FIRST_MS << Math.min(this.count - 1, DOUBLINGS_MAX), longest);

@@ -15,19 +15,25 @@ export interface Scope {
   readonly strict: boolean;
   readonly sites: number;
   readonly signal: AbortSignal | undefined;
+  /** The stage of the client's close that ends the call. */
+  readonly ended: AbortSignal;
 }
 
-export const scopeOf = (cluster: Cluster): Scope =>
-  ({ cluster, bucket: "", timeoutMs: TIMEOUT_MS, quorum: undefined, strict: false, sites: 0, signal: undefined });
+export const scopeOf = (cluster: Cluster): Scope => ({ cluster, bucket: "", timeoutMs: TIMEOUT_MS, quorum: undefined,
+  strict: false, sites: 0, signal: undefined, ended: cluster.life.cancelled });
+
+export const bucketName = (scope: Scope): string => scope.bucket || "default";
+
+/** Returns the name of the bucket in which Redis commands run. */
+export const commandBucket = ({ bucket, cluster }: Scope): string =>
+  bucket || (cluster.ring.reply.buckets.find((one) => one.redisDb === 0)?.name ?? "redis-0");
 
 /** Returns the scope with the options applied. `more` names the options that the call takes besides CALL_OPTIONS. */
 export function narrowed(scope: Scope, options: CallOptions | undefined, more?: readonly string[]): Scope {
   if (options === undefined) return scope;
   checks.names(options, CALL_OPTIONS, more);
   const { bucket, timeoutMs, quorum, strict, sites, signal } = options;
-  if (signal !== undefined && !(signal instanceof AbortSignal)) {
-    throw invalid("signal is no AbortSignal: give controller.signal");
-  }
+  if (signal !== undefined) checks.signal(signal);
   return {
     cluster: scope.cluster,
     bucket: bucket === undefined ? scope.bucket : checks.bucket(bucket),
@@ -36,6 +42,7 @@ export function narrowed(scope: Scope, options: CallOptions | undefined, more?: 
     strict: strict ?? scope.strict,
     sites: sites === undefined ? scope.sites : checks.integer(sites, "sites", 0, OTHER_SITES_MAX),
     signal: signal ?? scope.signal,
+    ended: scope.ended,
   };
 }
 

@@ -10,6 +10,20 @@ export const HANG_UP = "henge.hang_up";
 
 export const hostOf = (address: string): string => address.replace(/^\[|\]?:\d+$/g, "");
 
+function endpointOf(host: string, port: number, hangUp: AbortSignal): experimental.Endpoint {
+  const address = {
+    host,
+    port,
+    // After a failed attempt, grpc-js dials once more even if the channel has closed meanwhile. net.connect ignores a
+    // signal that is aborted already, so nothing would ever end that socket. This error fails the dial instead.
+    get signal(): AbortSignal {
+      hangUp.throwIfAborted();
+      return hangUp;
+    },
+  };
+  return { addresses: [address] };
+}
+
 class Resolver implements experimental.Resolver {
   static getDefaultAuthority = (target: experimental.GrpcUri): string => target.path;
   #hasLooked = false;
@@ -31,7 +45,7 @@ class Resolver implements experimental.Resolver {
       const details = `the name of the host is not known (${String(error?.code)})`;
       const answer: experimental.StatusOr<experimental.Endpoint[]> = error ?
         { ok: false, error: { code: status.UNAVAILABLE, details, metadata: new Metadata() } } :
-        { ok: true, value: found.map(({ address }) => ({ addresses: [{ host: address, port, signal }] })) };
+        { ok: true, value: found.map(({ address }) => endpointOf(address, port, signal)) };
       this.listener(answer, {}, null, "");
     });
   }

@@ -1,7 +1,8 @@
 // Reads, changes and writes a key. All SDKs follow the same rules, because the writers of a key rely on these rules to
 // agree on how to resolve concurrent versions. client/src/calls/update_plan.h explains the rules.
 import * as checks from "./checks.js";
-import { HengeError, NotAppliedError, OutcomeUnknownError } from "./errors.js";
+import { onceConnected } from "./calls.js";
+import { HengeError, messageOf, NotAppliedError, OutcomeUnknownError } from "./errors.js";
 import { Op, type Reply, type Request } from "./messages.js";
 import type { Resolver } from "./options.js";
 import { Call, factsOf } from "./request.js";
@@ -158,12 +159,13 @@ export class UpdatePlan {
     if (this.#written && this.resolver && error instanceof HengeError) return this.#written;
     if (!this.sought || error instanceof OutcomeUnknownError) throw error;
     throw new OutcomeUnknownError(error instanceof HengeError ? error.code : "UNKNOWN",
-      `the change may have been made: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+      `the change may have been made: ${messageOf(error)}`, { cause: error });
   }
 }
 
 export async function update(scope: Scope, key: Buffer, change: Updater, resolver?: Resolver, ttlMs?: number):
   Promise<Receipt> {
+  if (!scope.cluster.hasConnected) return update(await onceConnected(scope), key, change, resolver, ttlMs);
   const deadline = now() + scope.timeoutMs, strict = isStrict(scope);
   const { leases, replacingWrites } = scope.cluster.ring.reply;
   const plan = new UpdatePlan((read) => change(new Read(key, read, read.nowMs, factsOf(read))), resolver, ttlMs, strict,
@@ -184,7 +186,7 @@ export async function update(scope: Scope, key: Buffer, change: Updater, resolve
           plan.onWritten(step, { opIdHigh, opIdLow }, result, call.attempts.count > 1, now(), call.mayRedo);
         if (receipt) return receipt;
       }
-      await sleep(Math.random() * Math.min(rounds, ROUND_PAUSE_MAX_MS), scope.signal, scope.cluster.closing);
+      await sleep(Math.random() * Math.min(rounds, ROUND_PAUSE_MAX_MS), scope.signal, scope.ended);
       if (deadline - now() < ATTEMPT_MIN_MS) {
         throw new NotAppliedError("DEADLINE_EXCEEDED",
           `other writers came between ${rounds} times: give the update a longer timeoutMs`);

@@ -1,16 +1,15 @@
 // The changes of watched keys, across reconnections.
-import type { ServiceError } from "@grpc/grpc-js";
-import { failureOf } from "./dialer.js";
 import { isTransient, NotAppliedError } from "./errors.js";
+import { CLOSED } from "./lifetime.js";
 import type { Link } from "./link.js";
 import type { WatchChange, WatchReply, WatchRequest } from "./messages.js";
 import { Entry } from "./results.js";
 import { Attempts, Failure } from "./retry.js";
-import { codeWithoutVersion, type Scope } from "./scope.js";
-import { now, onAbort, sleep } from "./time.js";
+import { bucketName, codeWithoutVersion, type Scope } from "./scope.js";
+import { isAnyAborted, now, onAnyAbort, type Signals, sleep, within } from "./time.js";
+import { SILENCE_MAX_MS } from "./watch-stream.js";
 
-const SILENCE_MAX_MS = 6000, PAUSE_MS = 50, PAUSE_MAX_MS = 1000;
-const WATCHES_MAX = 512; // Each watch uses one of the 1,024 calls that a node takes on a connection.
+const PAUSE_MS = 50, PAUSE_MAX_MS = 1000;
 
 const isSame = (a: WatchChange | undefined, b: WatchChange): boolean => a === undefined ? b.values.length === 0 :
   a.version === b.version && a.values.length === b.values.length &&
@@ -42,71 +41,65 @@ class Mirror {
 }
 
 /**
- * Yields the replies of one node, and finally the failure that has ended the stream. The time that the reader spends on
- * a reply does not count as the node's silence.
+ * Yields the replies of one node, and finally the failure that has ended the watch there. It asks for a reply only when
+ * the reader has taken the last one, so that the node skips the states that a slow reader has missed.
  */
-async function* repliesOf(link: Link, request: WatchRequest, patience: () => number,
-  signal?: AbortSignal): AsyncGenerator<WatchReply | Failure> {
-  const call = link.watch(request), cancel = (): void => { call.cancel(); }, unlisten = onAbort(signal, cancel);
-  let failure: Failure | undefined;
-  const giveUp = (): void => {
-    failure = new Failure("silent", "UNAVAILABLE", `${link.address}: no answer in time`);
-    cancel();
-  };
-  let timer = setTimeout(giveUp, patience());
+async function* repliesOf(link: Link, request: WatchRequest, patience: () => number, ends: Signals):
+  AsyncGenerator<WatchReply | Failure> {
+  const watch = link.watch(request);
+  // The reader may never come back to this generator, so the signals close the watch themselves.
+  const unlisten = onAnyAbort(ends, () => {
+    unlisten();
+    watch.close();
+  });
   try {
-    for await (const reply of call) {
-      clearTimeout(timer);
-      yield reply as WatchReply;
-      timer = setTimeout(giveUp, patience());
+    for (;;) {
+      yield await within(watch.next(), patience()) ??
+        new Failure("silent", "UNAVAILABLE", `${link.address}: no answer in time`);
     }
-  } catch (error) {
-    failure ??= failureOf(link.address, error as ServiceError);
   } finally {
-    clearTimeout(timer);
-    unlisten?.();
-    cancel();
+    unlisten();
+    watch.close();
   }
-  yield failure ?? new Failure("lost", "UNAVAILABLE", `${link.address} has ended the watch`);
 }
 
-export async function* watch(scope: Scope, request: WatchRequest): AsyncGenerator<Entry, void> {
-  const { cluster, signal, timeoutMs } = scope, mirror = new Mirror();
-  const attempts = new Attempts({ cluster, signal: undefined }, Infinity);
-  const isOver = (): boolean => cluster.closing.aborted || signal?.aborted === true;
+export async function* watch(scope: Scope, request: WatchRequest, onSynced?: () => void): AsyncGenerator<Entry, void> {
+  const { cluster, signal, timeoutMs } = scope, { closing } = cluster.life, ends = [signal, closing];
+  const attempts = new Attempts({ cluster, signal, ended: closing }, Infinity), mirror = new Mirror();
   // Until the first snapshot is complete, the timeout applies to each message of the snapshot. A node gets only half of
-  // the timeout, so that there is time to ask another node if the first is frozen.
+  // the timeout, so that there is time to ask another node if the first is frozen. Later the stream notices silence.
   let deadline = now() + timeoutMs, failures = 0;
-  const patience = (): number => mirror.hasSnapshot ? SILENCE_MAX_MS :
-    Math.max(Math.min(Math.max((deadline - now()) / 2, cluster.failoverMs), deadline - now(), SILENCE_MAX_MS), 1);
-  attempts.throwIfEnded();
-  if (cluster.watches >= WATCHES_MAX) {
-    throw new NotAppliedError("RESOURCE_EXHAUSTED",
-      `this client has ${WATCHES_MAX} watches: watch a prefix, or make another client`);
-  }
-  cluster.watches++;
-  try {
-    while (!isOver()) {
-      const link = cluster.choose([], attempts.tried);
-      for await (const answer of link ? repliesOf(link, request, patience, signal) : [cluster.whyNone()]) {
-        if (isOver()) return;
-        if (answer instanceof Failure) {
-          const code = codeWithoutVersion(scope, answer.code, ++failures);
-          if (!isTransient(code) || (!mirror.hasSnapshot && now() >= deadline)) {
-            throw new NotAppliedError(code, answer.message);
-          }
-          await sleep(Math.min((failures - 1) * PAUSE_MS, PAUSE_MAX_MS), signal, cluster.closing);
-          break;
-        }
-        for (const entry of mirror.take(answer)) {
-          yield entry;
-          if (isOver()) return;
-          deadline = now() + timeoutMs;
-        }
-        if (answer.endsSnapshot) failures = 0;
-      }
+  const patience = (): number => mirror.hasSnapshot ? Infinity :
+    Math.min(Math.max((deadline - now()) / 2, cluster.failoverMs), deadline - now(), SILENCE_MAX_MS);
+  const recover = async (ending: Failure, link: Link | undefined): Promise<void> => {
+    const failure = await attempts.reconsider(ending, link), code = codeWithoutVersion(scope, failure.code, ++failures);
+    if (isAnyAborted(ends)) return;
+    if (!isTransient(code) || (!mirror.hasSnapshot && now() >= deadline)) {
+      cluster.log.warn(`a watch in the bucket ${bucketName(scope)} has ended with ${code}`);
+      throw new NotAppliedError(code, failure.message);
     }
-  } finally {
-    cluster.watches--;
+    await sleep(Math.min((failures - 1) * PAUSE_MS, PAUSE_MAX_MS), ...ends);
+  };
+  if (closing.aborted) throw new NotAppliedError("CANCELLED", CLOSED);
+  while (!isAnyAborted(ends)) {
+    const link = cluster.choose([], attempts.tried);
+    let failure = link ? undefined : cluster.whyNone();
+    for await (const answer of link ? repliesOf(link, request, patience, ends) : []) {
+      if (isAnyAborted(ends)) return;
+      if (answer instanceof Failure) {
+        failure = answer;
+        break;
+      }
+      const wasSynced = mirror.hasSnapshot;
+      attempts.noteAdmitted();
+      for (const entry of mirror.take(answer)) {
+        yield entry;
+        if (isAnyAborted(ends)) return;
+        deadline = now() + timeoutMs;
+      }
+      if (answer.endsSnapshot) failures = 0;
+      if (answer.endsSnapshot && !wasSynced) onSynced?.();
+    }
+    if (failure) await recover(failure, link);
   }
 }

@@ -1,6 +1,9 @@
 // Helpers for the generated messages: 64-bit numbers, and encoding and decoding.
+//
+// protobufjs looks for the packages `long` and `buffer` at run time, and a bundle hides them. It then returns rounded
+// numbers and plain arrays. So the numbers are read here, and nothing else relies on these packages.
 import { randomFillSync } from "node:crypto";
-import protobuf, { type Long, type Reader, type Writer } from "protobufjs/minimal.js";
+import { type Long, Reader, Writer } from "protobufjs/minimal.js";
 
 /** An opaque number of 64 bits, such as half of an op id. */
 export interface Bits { low: number; high: number }
@@ -16,9 +19,35 @@ const randomWords = new Int32Array(RANDOM_WORDS);
 let wordsUsed = RANDOM_WORDS;
 
 export const long = (bits: Bits): Long => bits as Long;
-export const toNumber = (of: Long): number => (of.unsigned ? of.high >>> 0 : of.high) * 2 ** 32 + (of.low >>> 0);
-export const toBigInt = (of: Long): bigint =>
-  (BigInt(of.unsigned ? of.high >>> 0 : of.high) << 32n) + BigInt(of.low >>> 0);
+
+export const readFixed = (reader: Reader): Bits => ({ low: reader.fixed32(), high: reader.fixed32() });
+
+function readVarint(reader: Reader): Bits {
+  let low = 0, high = 0;
+  for (let shift = 0; shift < 64; shift += 7) {
+    const byte = reader.buf[reader.pos++];
+    if (byte === undefined) break;
+    const part = byte & 0x7f;
+    if (shift < 32) low |= part << shift;
+    if (shift >= 32) high |= part << (shift - 32);
+    else if (shift + 7 > 32) high |= part >>> (32 - shift);
+    if (byte < 0x80) return { low: low >>> 0, high };
+  }
+  throw new RangeError("a message has a broken number");
+}
+
+/** Reads an int64 or a uint64 that stays below 2 ** 53, such as a time. */
+export function readNumber(reader: Reader, isSigned: boolean): number {
+  const { low, high } = readVarint(reader);
+  return (isSigned ? high : high >>> 0) * 2 ** 32 + low;
+}
+
+/** Reads a uint64, or with `isSigned` an sint64. */
+export function readBigInt(reader: Reader, isSigned: boolean): bigint {
+  const { low, high } = readVarint(reader), bits = (BigInt(high >>> 0) << 32n) + BigInt(low);
+  return isSigned ? (bits >> 1n) ^ -(bits & 1n) : bits;
+}
+
 export const fromBigInt = (of: bigint): Long =>
   long({ low: Number(BigInt.asIntN(32, of)), high: Number(BigInt.asIntN(32, of >> 32n)) });
 
@@ -31,7 +60,9 @@ export function randomBits(): Bits {
   return { low: (randomWords[wordsUsed++] ?? 0) || 1, high: randomWords[wordsUsed++] ?? 0 };
 }
 
-export const encoder = <T>(codec: Codec<T>) => (message: Partial<T>): Buffer =>
-  codec.write(protobuf.Writer.create(), message).finish() as Buffer;
-export const decoder = <T>(codec: Codec<T>) => (bytes: Buffer): T =>
-  codec.read(protobuf.Reader.create(bytes), bytes.length);
+export const encoder = <T>(codec: Codec<T>) => (message: Partial<T>): Buffer => {
+  const bytes = codec.write(Writer.create(), message).finish();
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+};
+
+export const decoder = <T>(codec: Codec<T>) => (bytes: Buffer): T => codec.read(Reader.create(bytes), bytes.length);

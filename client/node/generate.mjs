@@ -5,7 +5,8 @@ import { fileURLToPath, URL } from "node:url";
 import protobuf from "protobufjs";
 
 const USED = ["ClientFrame", "ServerFrame", "ScanPageRequest", "ScanPageReply", "RangeRequest", "RangeReply",
-  "WatchRequest", "WatchReply", "ExecuteRequest", "ExecuteReply", "RingRequest", "RingReply"];
+  "WatchOrders", "WatchFrame", "ExecuteRequest", "ExecuteReply", "RingRequest", "RingReply", "ChangeBucketRequest",
+  "ChangeBucketReply"];
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
 const root = protobuf.loadSync(["client", "admin"].map((name) => path(`../../proto/henge/v1/${name}.proto`)));
 root.resolveAll();
@@ -27,12 +28,14 @@ function shapeOf({ name, type, resolvedType: inner }) {
   if (scalar === "string") return { ...plain, ts: "string", empty: '""' };
   // Bytes are copied, or a value that the application keeps would keep its whole frame in memory.
   if (scalar === "bytes") return { ...plain, ts: "Buffer", empty: "EMPTY", read: "Buffer.from(r.bytes())" };
-  if (scalar === "fixed64") return { ...plain, ts: "Bits", empty: "undefined", write: (v) => `w.fixed64(long(${v}))` };
+  if (scalar === "fixed64") {
+    return { ...plain, ts: "Bits", empty: "undefined", read: "readFixed(r)", write: (v) => `w.fixed64(long(${v}))` };
+  }
   if (scalar === "sint64" || (scalar === "uint64" && name === "version")) {
-    return { ...plain, ts: "bigint", empty: "0n", read: `toBigInt(${plain.read})`,
+    return { ...plain, ts: "bigint", empty: "0n", read: `readBigInt(r, ${scalar === "sint64"})`,
       write: (v) => plain.write(`fromBigInt(${v})`) };
   }
-  return scalar.endsWith("64") ? { ...plain, read: `toNumber(${plain.read})` } : plain;
+  return scalar.endsWith("64") ? { ...plain, read: `readNumber(r, ${scalar === "int64"})` } : plain;
 }
 
 function linesOf(field) {
@@ -50,9 +53,9 @@ function linesOf(field) {
     read: `case ${tag}: ${at} = ${read}; break;`, write: `if (${present}) ${put(at)}` };
 }
 
-let text = `// Made by generate.js.
+let text = `// Made by generate.mjs.
 import type { Reader, Writer } from "protobufjs/minimal.js";
-import { type Bits, EMPTY, fromBigInt, long, toBigInt, toNumber } from "./wire.js";
+import { type Bits, EMPTY, fromBigInt, long, readBigInt, readFixed, readNumber } from "./wire.js";
 `;
 for (const { name, fieldsArray } of types) {
   const fields = fieldsArray.map((field) => ({ name: field.name, ...linesOf(field) }));

@@ -1,0 +1,45 @@
+// What surrounds each call of the program: the hook, the count that `close` waits for, and the first connection.
+import { invalid, NotAppliedError } from "./errors.js";
+import { CLOSED } from "./lifetime.js";
+import type { CallInfo, Hook, Operation } from "./options.js";
+import { ATTEMPT_MIN_MS, Attempts } from "./retry.js";
+import { bucketName, commandBucket, type Scope } from "./scope.js";
+import { now, sleep } from "./time.js";
+
+async function hooked<T>(hook: Hook, call: CallInfo, work: () => Promise<T>): Promise<T> {
+  let outcome: Promise<T> | undefined;
+  const begin = async (): Promise<T> => await work();
+  await hook(call, () => outcome ??= begin());
+  if (!outcome) throw invalid("the hook has not called next(), so the call was not made: return next() from the hook");
+  return outcome;
+}
+
+function refuse(): Promise<never> {
+  return Promise.reject(new NotAppliedError("CANCELLED", CLOSED));
+}
+
+export async function runEvenIfClosing<T>(scope: Scope, operation: Operation, work: () => Promise<T>): Promise<T> {
+  const { life, hook } = scope.cluster;
+  life.beginCall();
+  try {
+    if (!hook) return await work();
+    return await hooked(hook, { operation, bucket: (operation === "execute" ? commandBucket : bucketName)(scope) }, work);
+  } finally {
+    life.endCall();
+  }
+}
+
+/** Runs `work` as one call. Its steps go on while the client closes. */
+export const run = <T>(scope: Scope, operation: Operation, work: () => Promise<T>): Promise<T> =>
+  runEvenIfClosing(scope, operation, scope.cluster.life.closing.aborted ? refuse : work);
+
+/**
+ * Waits for the client's first connection, for a call that must know the ring before it begins. Returns the scope with
+ * the time that is left.
+ */
+export async function onceConnected(scope: Scope): Promise<Scope> {
+  const { cluster, timeoutMs, signal, ended } = scope, attempts = new Attempts(scope, now() + timeoutMs);
+  await sleep(Math.max(attempts.lastTurn - now(), ATTEMPT_MIN_MS), signal, ended, cluster.answered);
+  while (!cluster.hasConnected) await attempts.retry(cluster.whyNone());
+  return { ...scope, timeoutMs: attempts.deadline - now() };
+}
