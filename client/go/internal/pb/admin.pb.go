@@ -4,7 +4,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        v3.21.12
-// source: henge/v1/admin.proto
+// source: henge/gosdk/admin.proto
 
 package pb
 
@@ -59,11 +59,11 @@ func (x FigureKind) String() string {
 }
 
 func (FigureKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_admin_proto_enumTypes[0].Descriptor()
+	return file_henge_gosdk_admin_proto_enumTypes[0].Descriptor()
 }
 
 func (FigureKind) Type() protoreflect.EnumType {
-	return &file_henge_v1_admin_proto_enumTypes[0]
+	return &file_henge_gosdk_admin_proto_enumTypes[0]
 }
 
 func (x FigureKind) Number() protoreflect.EnumNumber {
@@ -72,7 +72,7 @@ func (x FigureKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FigureKind.Descriptor instead.
 func (FigureKind) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{0}
 }
 
 type BucketAction int32
@@ -114,11 +114,11 @@ func (x BucketAction) String() string {
 }
 
 func (BucketAction) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_admin_proto_enumTypes[1].Descriptor()
+	return file_henge_gosdk_admin_proto_enumTypes[1].Descriptor()
 }
 
 func (BucketAction) Type() protoreflect.EnumType {
-	return &file_henge_v1_admin_proto_enumTypes[1]
+	return &file_henge_gosdk_admin_proto_enumTypes[1]
 }
 
 func (x BucketAction) Number() protoreflect.EnumNumber {
@@ -127,7 +127,7 @@ func (x BucketAction) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BucketAction.Descriptor instead.
 func (BucketAction) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{1}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{1}
 }
 
 type ConversionAction int32
@@ -166,11 +166,11 @@ func (x ConversionAction) String() string {
 }
 
 func (ConversionAction) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_admin_proto_enumTypes[2].Descriptor()
+	return file_henge_gosdk_admin_proto_enumTypes[2].Descriptor()
 }
 
 func (ConversionAction) Type() protoreflect.EnumType {
-	return &file_henge_v1_admin_proto_enumTypes[2]
+	return &file_henge_gosdk_admin_proto_enumTypes[2]
 }
 
 func (x ConversionAction) Number() protoreflect.EnumNumber {
@@ -179,7 +179,7 @@ func (x ConversionAction) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ConversionAction.Descriptor instead.
 func (ConversionAction) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{2}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{2}
 }
 
 type TopologyAction int32
@@ -246,11 +246,11 @@ func (x TopologyAction) String() string {
 }
 
 func (TopologyAction) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_admin_proto_enumTypes[3].Descriptor()
+	return file_henge_gosdk_admin_proto_enumTypes[3].Descriptor()
 }
 
 func (TopologyAction) Type() protoreflect.EnumType {
-	return &file_henge_v1_admin_proto_enumTypes[3]
+	return &file_henge_gosdk_admin_proto_enumTypes[3]
 }
 
 func (x TopologyAction) Number() protoreflect.EnumNumber {
@@ -259,7 +259,7 @@ func (x TopologyAction) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TopologyAction.Descriptor instead.
 func (TopologyAction) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{3}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{3}
 }
 
 type BackupAction int32
@@ -310,11 +310,11 @@ func (x BackupAction) String() string {
 }
 
 func (BackupAction) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_admin_proto_enumTypes[4].Descriptor()
+	return file_henge_gosdk_admin_proto_enumTypes[4].Descriptor()
 }
 
 func (BackupAction) Type() protoreflect.EnumType {
-	return &file_henge_v1_admin_proto_enumTypes[4]
+	return &file_henge_gosdk_admin_proto_enumTypes[4]
 }
 
 func (x BackupAction) Number() protoreflect.EnumNumber {
@@ -323,7 +323,7 @@ func (x BackupAction) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BackupAction.Descriptor instead.
 func (BackupAction) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{4}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{4}
 }
 
 type UpgradeAction int32
@@ -362,11 +362,11 @@ func (x UpgradeAction) String() string {
 }
 
 func (UpgradeAction) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_admin_proto_enumTypes[5].Descriptor()
+	return file_henge_gosdk_admin_proto_enumTypes[5].Descriptor()
 }
 
 func (UpgradeAction) Type() protoreflect.EnumType {
-	return &file_henge_v1_admin_proto_enumTypes[5]
+	return &file_henge_gosdk_admin_proto_enumTypes[5]
 }
 
 func (x UpgradeAction) Number() protoreflect.EnumNumber {
@@ -375,7 +375,7 @@ func (x UpgradeAction) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use UpgradeAction.Descriptor instead.
 func (UpgradeAction) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{5}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{5}
 }
 
 // A cluster joins the sites in four steps: invite, apply, add and join. Each gets the ticket of the reply before.
@@ -442,11 +442,11 @@ func (x SiteAction) String() string {
 }
 
 func (SiteAction) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_admin_proto_enumTypes[6].Descriptor()
+	return file_henge_gosdk_admin_proto_enumTypes[6].Descriptor()
 }
 
 func (SiteAction) Type() protoreflect.EnumType {
-	return &file_henge_v1_admin_proto_enumTypes[6]
+	return &file_henge_gosdk_admin_proto_enumTypes[6]
 }
 
 func (x SiteAction) Number() protoreflect.EnumNumber {
@@ -455,7 +455,7 @@ func (x SiteAction) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SiteAction.Descriptor instead.
 func (SiteAction) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{6}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{6}
 }
 
 type RingRequest struct {
@@ -466,7 +466,7 @@ type RingRequest struct {
 
 func (x *RingRequest) Reset() {
 	*x = RingRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[0]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -478,7 +478,7 @@ func (x *RingRequest) String() string {
 func (*RingRequest) ProtoMessage() {}
 
 func (x *RingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[0]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -491,7 +491,7 @@ func (x *RingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingRequest.ProtoReflect.Descriptor instead.
 func (*RingRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{0}
 }
 
 type RingNode struct {
@@ -506,7 +506,7 @@ type RingNode struct {
 
 func (x *RingNode) Reset() {
 	*x = RingNode{}
-	mi := &file_henge_v1_admin_proto_msgTypes[1]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -518,7 +518,7 @@ func (x *RingNode) String() string {
 func (*RingNode) ProtoMessage() {}
 
 func (x *RingNode) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[1]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -531,7 +531,7 @@ func (x *RingNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingNode.ProtoReflect.Descriptor instead.
 func (*RingNode) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{1}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *RingNode) GetId() uint32 {
@@ -575,7 +575,7 @@ type RingRange struct {
 
 func (x *RingRange) Reset() {
 	*x = RingRange{}
-	mi := &file_henge_v1_admin_proto_msgTypes[2]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -587,7 +587,7 @@ func (x *RingRange) String() string {
 func (*RingRange) ProtoMessage() {}
 
 func (x *RingRange) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[2]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -600,7 +600,7 @@ func (x *RingRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingRange.ProtoReflect.Descriptor instead.
 func (*RingRange) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{2}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RingRange) GetFirst() uint32 {
@@ -636,7 +636,7 @@ type RingTablet struct {
 
 func (x *RingTablet) Reset() {
 	*x = RingTablet{}
-	mi := &file_henge_v1_admin_proto_msgTypes[3]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +648,7 @@ func (x *RingTablet) String() string {
 func (*RingTablet) ProtoMessage() {}
 
 func (x *RingTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[3]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +661,7 @@ func (x *RingTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingTablet.ProtoReflect.Descriptor instead.
 func (*RingTablet) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{3}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RingTablet) GetFirstSlot() uint32 {
@@ -706,7 +706,7 @@ type RingBucket struct {
 
 func (x *RingBucket) Reset() {
 	*x = RingBucket{}
-	mi := &file_henge_v1_admin_proto_msgTypes[4]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +718,7 @@ func (x *RingBucket) String() string {
 func (*RingBucket) ProtoMessage() {}
 
 func (x *RingBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[4]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +731,7 @@ func (x *RingBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingBucket.ProtoReflect.Descriptor instead.
 func (*RingBucket) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{4}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RingBucket) GetName() string {
@@ -834,7 +834,7 @@ type RingReply struct {
 
 func (x *RingReply) Reset() {
 	*x = RingReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[5]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -846,7 +846,7 @@ func (x *RingReply) String() string {
 func (*RingReply) ProtoMessage() {}
 
 func (x *RingReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[5]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -859,7 +859,7 @@ func (x *RingReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingReply.ProtoReflect.Descriptor instead.
 func (*RingReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{5}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RingReply) GetCluster() string {
@@ -925,7 +925,7 @@ type ClusterStateRequest struct {
 
 func (x *ClusterStateRequest) Reset() {
 	*x = ClusterStateRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[6]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +937,7 @@ func (x *ClusterStateRequest) String() string {
 func (*ClusterStateRequest) ProtoMessage() {}
 
 func (x *ClusterStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[6]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +950,7 @@ func (x *ClusterStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterStateRequest.ProtoReflect.Descriptor instead.
 func (*ClusterStateRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{6}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ClusterStateRequest) GetKnowsLinearizable() bool {
@@ -1001,7 +1001,7 @@ type ClusterStateReply struct {
 
 func (x *ClusterStateReply) Reset() {
 	*x = ClusterStateReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[7]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1013,7 @@ func (x *ClusterStateReply) String() string {
 func (*ClusterStateReply) ProtoMessage() {}
 
 func (x *ClusterStateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[7]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1026,7 @@ func (x *ClusterStateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterStateReply.ProtoReflect.Descriptor instead.
 func (*ClusterStateReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{7}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ClusterStateReply) GetState() []byte {
@@ -1066,7 +1066,7 @@ type NodeStatusRequest struct {
 
 func (x *NodeStatusRequest) Reset() {
 	*x = NodeStatusRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[8]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1078,7 +1078,7 @@ func (x *NodeStatusRequest) String() string {
 func (*NodeStatusRequest) ProtoMessage() {}
 
 func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[8]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1091,7 +1091,7 @@ func (x *NodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*NodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{8}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *NodeStatusRequest) GetHotKeys() bool {
@@ -1112,7 +1112,7 @@ type HotKey struct {
 
 func (x *HotKey) Reset() {
 	*x = HotKey{}
-	mi := &file_henge_v1_admin_proto_msgTypes[9]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1124,7 +1124,7 @@ func (x *HotKey) String() string {
 func (*HotKey) ProtoMessage() {}
 
 func (x *HotKey) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[9]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1137,7 +1137,7 @@ func (x *HotKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HotKey.ProtoReflect.Descriptor instead.
 func (*HotKey) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{9}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HotKey) GetBucket() string {
@@ -1179,7 +1179,7 @@ type PeerStatus struct {
 
 func (x *PeerStatus) Reset() {
 	*x = PeerStatus{}
-	mi := &file_henge_v1_admin_proto_msgTypes[10]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1191,7 +1191,7 @@ func (x *PeerStatus) String() string {
 func (*PeerStatus) ProtoMessage() {}
 
 func (x *PeerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[10]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1204,7 +1204,7 @@ func (x *PeerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerStatus.ProtoReflect.Descriptor instead.
 func (*PeerStatus) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{10}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PeerStatus) GetMember() uint32 {
@@ -1284,7 +1284,7 @@ type PendingHints struct {
 
 func (x *PendingHints) Reset() {
 	*x = PendingHints{}
-	mi := &file_henge_v1_admin_proto_msgTypes[11]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1296,7 @@ func (x *PendingHints) String() string {
 func (*PendingHints) ProtoMessage() {}
 
 func (x *PendingHints) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[11]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1309,7 @@ func (x *PendingHints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingHints.ProtoReflect.Descriptor instead.
 func (*PendingHints) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{11}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PendingHints) GetTarget() uint32 {
@@ -1369,7 +1369,7 @@ type EntropyPeer struct {
 
 func (x *EntropyPeer) Reset() {
 	*x = EntropyPeer{}
-	mi := &file_henge_v1_admin_proto_msgTypes[12]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1381,7 +1381,7 @@ func (x *EntropyPeer) String() string {
 func (*EntropyPeer) ProtoMessage() {}
 
 func (x *EntropyPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[12]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1394,7 +1394,7 @@ func (x *EntropyPeer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntropyPeer.ProtoReflect.Descriptor instead.
 func (*EntropyPeer) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{12}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *EntropyPeer) GetMember() uint32 {
@@ -1487,7 +1487,7 @@ type BucketKeys struct {
 
 func (x *BucketKeys) Reset() {
 	*x = BucketKeys{}
-	mi := &file_henge_v1_admin_proto_msgTypes[13]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1499,7 +1499,7 @@ func (x *BucketKeys) String() string {
 func (*BucketKeys) ProtoMessage() {}
 
 func (x *BucketKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[13]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,7 +1512,7 @@ func (x *BucketKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketKeys.ProtoReflect.Descriptor instead.
 func (*BucketKeys) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{13}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *BucketKeys) GetBucket() uint32 {
@@ -1548,7 +1548,7 @@ type Figure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                                                               // such as henge_requests_total
 	Labels        map[string]string      `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // with their values
-	Kind          FigureKind             `protobuf:"varint,3,opt,name=kind,proto3,enum=henge.v1.FigureKind" json:"kind,omitempty"`                                                     // what `value` is
+	Kind          FigureKind             `protobuf:"varint,3,opt,name=kind,proto3,enum=henge.gosdk.FigureKind" json:"kind,omitempty"`                                                  // what `value` is
 	Value         uint64                 `protobuf:"varint,4,opt,name=value,proto3" json:"value,omitempty"`                                                                            // of a histogram: the number of observations
 	Sum           float64                `protobuf:"fixed64,5,opt,name=sum,proto3" json:"sum,omitempty"`                                                                               // of a histogram's observations
 	Buckets       []*Figure_Bucket       `protobuf:"bytes,6,rep,name=buckets,proto3" json:"buckets,omitempty"`                                                                         // of a histogram, ascending
@@ -1559,7 +1559,7 @@ type Figure struct {
 
 func (x *Figure) Reset() {
 	*x = Figure{}
-	mi := &file_henge_v1_admin_proto_msgTypes[14]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1571,7 @@ func (x *Figure) String() string {
 func (*Figure) ProtoMessage() {}
 
 func (x *Figure) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[14]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1584,7 @@ func (x *Figure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Figure.ProtoReflect.Descriptor instead.
 func (*Figure) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{14}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Figure) GetName() string {
@@ -1653,7 +1653,7 @@ type ReapingWait struct {
 
 func (x *ReapingWait) Reset() {
 	*x = ReapingWait{}
-	mi := &file_henge_v1_admin_proto_msgTypes[15]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1665,7 +1665,7 @@ func (x *ReapingWait) String() string {
 func (*ReapingWait) ProtoMessage() {}
 
 func (x *ReapingWait) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[15]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1678,7 +1678,7 @@ func (x *ReapingWait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReapingWait.ProtoReflect.Descriptor instead.
 func (*ReapingWait) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{15}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReapingWait) GetWhy() string {
@@ -1737,7 +1737,7 @@ type UpgradeProgress struct {
 
 func (x *UpgradeProgress) Reset() {
 	*x = UpgradeProgress{}
-	mi := &file_henge_v1_admin_proto_msgTypes[16]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +1749,7 @@ func (x *UpgradeProgress) String() string {
 func (*UpgradeProgress) ProtoMessage() {}
 
 func (x *UpgradeProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[16]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +1762,7 @@ func (x *UpgradeProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeProgress.ProtoReflect.Descriptor instead.
 func (*UpgradeProgress) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{16}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpgradeProgress) GetRelease() string {
@@ -1807,7 +1807,7 @@ type RecentWarning struct {
 
 func (x *RecentWarning) Reset() {
 	*x = RecentWarning{}
-	mi := &file_henge_v1_admin_proto_msgTypes[17]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1819,7 +1819,7 @@ func (x *RecentWarning) String() string {
 func (*RecentWarning) ProtoMessage() {}
 
 func (x *RecentWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[17]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1832,7 +1832,7 @@ func (x *RecentWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecentWarning.ProtoReflect.Descriptor instead.
 func (*RecentWarning) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{17}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RecentWarning) GetEvent() string {
@@ -1885,7 +1885,7 @@ type SplitProgress struct {
 
 func (x *SplitProgress) Reset() {
 	*x = SplitProgress{}
-	mi := &file_henge_v1_admin_proto_msgTypes[18]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +1897,7 @@ func (x *SplitProgress) String() string {
 func (*SplitProgress) ProtoMessage() {}
 
 func (x *SplitProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[18]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +1910,7 @@ func (x *SplitProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitProgress.ProtoReflect.Descriptor instead.
 func (*SplitProgress) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{18}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SplitProgress) GetBucket() string {
@@ -1969,7 +1969,7 @@ type LargeSlot struct {
 
 func (x *LargeSlot) Reset() {
 	*x = LargeSlot{}
-	mi := &file_henge_v1_admin_proto_msgTypes[19]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +1981,7 @@ func (x *LargeSlot) String() string {
 func (*LargeSlot) ProtoMessage() {}
 
 func (x *LargeSlot) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[19]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +1994,7 @@ func (x *LargeSlot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LargeSlot.ProtoReflect.Descriptor instead.
 func (*LargeSlot) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{19}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LargeSlot) GetBucket() string {
@@ -2068,7 +2068,7 @@ type NodeStatusReply struct {
 
 func (x *NodeStatusReply) Reset() {
 	*x = NodeStatusReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[20]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2080,7 @@ func (x *NodeStatusReply) String() string {
 func (*NodeStatusReply) ProtoMessage() {}
 
 func (x *NodeStatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[20]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2093,7 @@ func (x *NodeStatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatusReply.ProtoReflect.Descriptor instead.
 func (*NodeStatusReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{20}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *NodeStatusReply) GetMember() uint32 {
@@ -2335,7 +2335,7 @@ type CompareReplicasRequest struct {
 
 func (x *CompareReplicasRequest) Reset() {
 	*x = CompareReplicasRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[21]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2347,7 +2347,7 @@ func (x *CompareReplicasRequest) String() string {
 func (*CompareReplicasRequest) ProtoMessage() {}
 
 func (x *CompareReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[21]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2360,7 +2360,7 @@ func (x *CompareReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareReplicasRequest.ProtoReflect.Descriptor instead.
 func (*CompareReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{21}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{21}
 }
 
 type CompareReplicasReply struct {
@@ -2371,7 +2371,7 @@ type CompareReplicasReply struct {
 
 func (x *CompareReplicasReply) Reset() {
 	*x = CompareReplicasReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[22]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2383,7 +2383,7 @@ func (x *CompareReplicasReply) String() string {
 func (*CompareReplicasReply) ProtoMessage() {}
 
 func (x *CompareReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[22]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2396,7 +2396,7 @@ func (x *CompareReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareReplicasReply.ProtoReflect.Descriptor instead.
 func (*CompareReplicasReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{22}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{22}
 }
 
 type ExplainRequest struct {
@@ -2409,7 +2409,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[23]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2421,7 +2421,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[23]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2434,7 +2434,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{23}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExplainRequest) GetBucket() string {
@@ -2474,7 +2474,7 @@ type ExplainSibling struct {
 
 func (x *ExplainSibling) Reset() {
 	*x = ExplainSibling{}
-	mi := &file_henge_v1_admin_proto_msgTypes[24]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2486,7 @@ func (x *ExplainSibling) String() string {
 func (*ExplainSibling) ProtoMessage() {}
 
 func (x *ExplainSibling) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[24]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2499,7 @@ func (x *ExplainSibling) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSibling.ProtoReflect.Descriptor instead.
 func (*ExplainSibling) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{24}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ExplainSibling) GetDotStore() uint64 {
@@ -2619,7 +2619,7 @@ type ExplainContextEntry struct {
 
 func (x *ExplainContextEntry) Reset() {
 	*x = ExplainContextEntry{}
-	mi := &file_henge_v1_admin_proto_msgTypes[25]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2631,7 @@ func (x *ExplainContextEntry) String() string {
 func (*ExplainContextEntry) ProtoMessage() {}
 
 func (x *ExplainContextEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[25]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2644,7 @@ func (x *ExplainContextEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainContextEntry.ProtoReflect.Descriptor instead.
 func (*ExplainContextEntry) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{25}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ExplainContextEntry) GetStore() uint64 {
@@ -2697,7 +2697,7 @@ type ExplainReplica struct {
 
 func (x *ExplainReplica) Reset() {
 	*x = ExplainReplica{}
-	mi := &file_henge_v1_admin_proto_msgTypes[26]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2709,7 +2709,7 @@ func (x *ExplainReplica) String() string {
 func (*ExplainReplica) ProtoMessage() {}
 
 func (x *ExplainReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[26]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2722,7 +2722,7 @@ func (x *ExplainReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReplica.ProtoReflect.Descriptor instead.
 func (*ExplainReplica) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{26}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ExplainReplica) GetMember() uint32 {
@@ -2848,7 +2848,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[27]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +2860,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[27]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +2873,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{27}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ExplainReply) GetCode() uint32 {
@@ -2999,7 +2999,7 @@ func (x *ExplainReply) GetHints() []*ExplainReplica {
 // name one that it doesn't know.
 type ChangeBucketRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
-	Action      BucketAction           `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.BucketAction" json:"action,omitempty"`         // what to do
+	Action      BucketAction           `protobuf:"varint,1,opt,name=action,proto3,enum=henge.gosdk.BucketAction" json:"action,omitempty"`      // what to do
 	Name        string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                         // of the bucket
 	Conflict    string                 `protobuf:"bytes,3,opt,name=conflict,proto3" json:"conflict,omitempty"`                                 // create: siblings, lww
 	ReadQuorum  *uint32                `protobuf:"varint,4,opt,name=read_quorum,json=readQuorum,proto3,oneof" json:"read_quorum,omitempty"`    // 0 = a majority
@@ -3028,7 +3028,7 @@ type ChangeBucketRequest struct {
 
 func (x *ChangeBucketRequest) Reset() {
 	*x = ChangeBucketRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[28]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3040,7 +3040,7 @@ func (x *ChangeBucketRequest) String() string {
 func (*ChangeBucketRequest) ProtoMessage() {}
 
 func (x *ChangeBucketRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[28]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3053,7 +3053,7 @@ func (x *ChangeBucketRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeBucketRequest.ProtoReflect.Descriptor instead.
 func (*ChangeBucketRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{28}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ChangeBucketRequest) GetAction() BucketAction {
@@ -3195,7 +3195,7 @@ type ChangeBucketReply struct {
 
 func (x *ChangeBucketReply) Reset() {
 	*x = ChangeBucketReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[29]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3207,7 +3207,7 @@ func (x *ChangeBucketReply) String() string {
 func (*ChangeBucketReply) ProtoMessage() {}
 
 func (x *ChangeBucketReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[29]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3220,7 +3220,7 @@ func (x *ChangeBucketReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeBucketReply.ProtoReflect.Descriptor instead.
 func (*ChangeBucketReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{29}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ChangeBucketReply) GetCode() uint32 {
@@ -3260,17 +3260,17 @@ func (x *ChangeBucketReply) GetKnowsTablets() bool {
 
 type ConvertBucketRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Action        ConversionAction       `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.ConversionAction" json:"action,omitempty"` // what to do
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                     // of the bucket
-	Placement     string                 `protobuf:"bytes,3,opt,name=placement,proto3" json:"placement,omitempty"`                           // of the goal: together, spread; empty = spread
-	Tablets       string                 `protobuf:"bytes,4,opt,name=tablets,proto3" json:"tablets,omitempty"`                               // of a spread goal: a number, auto, per-slot; empty = any
+	Action        ConversionAction       `protobuf:"varint,1,opt,name=action,proto3,enum=henge.gosdk.ConversionAction" json:"action,omitempty"` // what to do
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                        // of the bucket
+	Placement     string                 `protobuf:"bytes,3,opt,name=placement,proto3" json:"placement,omitempty"`                              // of the goal: together, spread; empty = spread
+	Tablets       string                 `protobuf:"bytes,4,opt,name=tablets,proto3" json:"tablets,omitempty"`                                  // of a spread goal: a number, auto, per-slot; empty = any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConvertBucketRequest) Reset() {
 	*x = ConvertBucketRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[30]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3282,7 +3282,7 @@ func (x *ConvertBucketRequest) String() string {
 func (*ConvertBucketRequest) ProtoMessage() {}
 
 func (x *ConvertBucketRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[30]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3295,7 +3295,7 @@ func (x *ConvertBucketRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConvertBucketRequest.ProtoReflect.Descriptor instead.
 func (*ConvertBucketRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{30}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ConvertBucketRequest) GetAction() ConversionAction {
@@ -3347,7 +3347,7 @@ type ConvertBucketReply struct {
 
 func (x *ConvertBucketReply) Reset() {
 	*x = ConvertBucketReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[31]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3359,7 @@ func (x *ConvertBucketReply) String() string {
 func (*ConvertBucketReply) ProtoMessage() {}
 
 func (x *ConvertBucketReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[31]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3372,7 @@ func (x *ConvertBucketReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConvertBucketReply.ProtoReflect.Descriptor instead.
 func (*ConvertBucketReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{31}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ConvertBucketReply) GetCode() uint32 {
@@ -3475,7 +3475,7 @@ type BootstrapRequest struct {
 
 func (x *BootstrapRequest) Reset() {
 	*x = BootstrapRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[32]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3487,7 +3487,7 @@ func (x *BootstrapRequest) String() string {
 func (*BootstrapRequest) ProtoMessage() {}
 
 func (x *BootstrapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[32]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3500,7 +3500,7 @@ func (x *BootstrapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRequest.ProtoReflect.Descriptor instead.
 func (*BootstrapRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{32}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BootstrapRequest) GetWithout() []string {
@@ -3521,7 +3521,7 @@ type BootstrapReply struct {
 
 func (x *BootstrapReply) Reset() {
 	*x = BootstrapReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[33]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3533,7 @@ func (x *BootstrapReply) String() string {
 func (*BootstrapReply) ProtoMessage() {}
 
 func (x *BootstrapReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[33]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3546,7 @@ func (x *BootstrapReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapReply.ProtoReflect.Descriptor instead.
 func (*BootstrapReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{33}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BootstrapReply) GetCode() uint32 {
@@ -3580,7 +3580,7 @@ type RecoverRequest struct {
 
 func (x *RecoverRequest) Reset() {
 	*x = RecoverRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[34]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3592,7 +3592,7 @@ func (x *RecoverRequest) String() string {
 func (*RecoverRequest) ProtoMessage() {}
 
 func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[34]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3605,7 +3605,7 @@ func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverRequest.ProtoReflect.Descriptor instead.
 func (*RecoverRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{34}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RecoverRequest) GetSurvivors() []string {
@@ -3640,7 +3640,7 @@ type RecoverReply struct {
 
 func (x *RecoverReply) Reset() {
 	*x = RecoverReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[35]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3652,7 +3652,7 @@ func (x *RecoverReply) String() string {
 func (*RecoverReply) ProtoMessage() {}
 
 func (x *RecoverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[35]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3665,7 +3665,7 @@ func (x *RecoverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverReply.ProtoReflect.Descriptor instead.
 func (*RecoverReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{35}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RecoverReply) GetCode() uint32 {
@@ -3746,7 +3746,7 @@ type PlanRequest struct {
 
 func (x *PlanRequest) Reset() {
 	*x = PlanRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[36]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3758,7 +3758,7 @@ func (x *PlanRequest) String() string {
 func (*PlanRequest) ProtoMessage() {}
 
 func (x *PlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[36]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3771,7 +3771,7 @@ func (x *PlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanRequest.ProtoReflect.Descriptor instead.
 func (*PlanRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{36}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{36}
 }
 
 type PlanReply struct {
@@ -3811,7 +3811,7 @@ type PlanReply struct {
 
 func (x *PlanReply) Reset() {
 	*x = PlanReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[37]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3823,7 +3823,7 @@ func (x *PlanReply) String() string {
 func (*PlanReply) ProtoMessage() {}
 
 func (x *PlanReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[37]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3836,7 +3836,7 @@ func (x *PlanReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply.ProtoReflect.Descriptor instead.
 func (*PlanReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{37}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PlanReply) GetStateVersion() uint64 {
@@ -4009,21 +4009,21 @@ func (x *PlanReply) GetOtherReplicas() map[uint32]uint32 {
 
 type ChangeTopologyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Action        TopologyAction         `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.TopologyAction" json:"action,omitempty"` // what to do
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                   // of the member
-	Weight        *uint32                `protobuf:"varint,3,opt,name=weight,proto3,oneof" json:"weight,omitempty"`                        // set: the new one, from 1
-	Zone          *string                `protobuf:"bytes,4,opt,name=zone,proto3,oneof" json:"zone,omitempty"`                             // set: the new one
-	Planned       uint64                 `protobuf:"varint,5,opt,name=planned,proto3" json:"planned,omitempty"`                            // PlanReply.state_version
-	Force         bool                   `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`                                // although the plan breaks rules, or although data may be lost
-	Successor     string                 `protobuf:"bytes,7,opt,name=successor,proto3" json:"successor,omitempty"`                         // replace: the member that takes over
-	Replicas      uint32                 `protobuf:"varint,8,opt,name=replicas,proto3" json:"replicas,omitempty"`                          // set replicas: the new number of copies, from 1 to 7
+	Action        TopologyAction         `protobuf:"varint,1,opt,name=action,proto3,enum=henge.gosdk.TopologyAction" json:"action,omitempty"` // what to do
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                      // of the member
+	Weight        *uint32                `protobuf:"varint,3,opt,name=weight,proto3,oneof" json:"weight,omitempty"`                           // set: the new one, from 1
+	Zone          *string                `protobuf:"bytes,4,opt,name=zone,proto3,oneof" json:"zone,omitempty"`                                // set: the new one
+	Planned       uint64                 `protobuf:"varint,5,opt,name=planned,proto3" json:"planned,omitempty"`                               // PlanReply.state_version
+	Force         bool                   `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`                                   // although the plan breaks rules, or although data may be lost
+	Successor     string                 `protobuf:"bytes,7,opt,name=successor,proto3" json:"successor,omitempty"`                            // replace: the member that takes over
+	Replicas      uint32                 `protobuf:"varint,8,opt,name=replicas,proto3" json:"replicas,omitempty"`                             // set replicas: the new number of copies, from 1 to 7
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChangeTopologyRequest) Reset() {
 	*x = ChangeTopologyRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[38]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4035,7 +4035,7 @@ func (x *ChangeTopologyRequest) String() string {
 func (*ChangeTopologyRequest) ProtoMessage() {}
 
 func (x *ChangeTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[38]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4048,7 +4048,7 @@ func (x *ChangeTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTopologyRequest.ProtoReflect.Descriptor instead.
 func (*ChangeTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{38}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ChangeTopologyRequest) GetAction() TopologyAction {
@@ -4118,7 +4118,7 @@ type ChangeTopologyReply struct {
 
 func (x *ChangeTopologyReply) Reset() {
 	*x = ChangeTopologyReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[39]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4130,7 +4130,7 @@ func (x *ChangeTopologyReply) String() string {
 func (*ChangeTopologyReply) ProtoMessage() {}
 
 func (x *ChangeTopologyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[39]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4143,7 +4143,7 @@ func (x *ChangeTopologyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTopologyReply.ProtoReflect.Descriptor instead.
 func (*ChangeTopologyReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{39}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ChangeTopologyReply) GetCode() uint32 {
@@ -4169,7 +4169,7 @@ func (x *ChangeTopologyReply) GetStateVersion() uint64 {
 
 type BackupRequest struct {
 	state         protoimpl.MessageState    `protogen:"open.v1"`
-	Action        BackupAction              `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.BackupAction" json:"action,omitempty"`      // what to do
+	Action        BackupAction              `protobuf:"varint,1,opt,name=action,proto3,enum=henge.gosdk.BackupAction" json:"action,omitempty"`   // what to do
 	Name          string                    `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                      // of the backup
 	Number        uint64                    `protobuf:"fixed64,3,opt,name=number,proto3" json:"number,omitempty"`                                // of the backup: hold, take; delete: 0 for all parts of the name
 	StateVersion  uint64                    `protobuf:"varint,4,opt,name=state_version,json=stateVersion,proto3" json:"state_version,omitempty"` // of the cluster state: hold, take
@@ -4185,7 +4185,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[40]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4197,7 +4197,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[40]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4210,7 +4210,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{40}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *BackupRequest) GetAction() BackupAction {
@@ -4293,7 +4293,7 @@ type BackupReply struct {
 
 func (x *BackupReply) Reset() {
 	*x = BackupReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[41]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4305,7 +4305,7 @@ func (x *BackupReply) String() string {
 func (*BackupReply) ProtoMessage() {}
 
 func (x *BackupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[41]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4318,7 +4318,7 @@ func (x *BackupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
 func (*BackupReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{41}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BackupReply) GetCode() uint32 {
@@ -4344,7 +4344,7 @@ type BackupsRequest struct {
 
 func (x *BackupsRequest) Reset() {
 	*x = BackupsRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[42]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4356,7 +4356,7 @@ func (x *BackupsRequest) String() string {
 func (*BackupsRequest) ProtoMessage() {}
 
 func (x *BackupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[42]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4369,7 +4369,7 @@ func (x *BackupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupsRequest.ProtoReflect.Descriptor instead.
 func (*BackupsRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{42}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *BackupsRequest) GetName() string {
@@ -4392,7 +4392,7 @@ type BackupsReply struct {
 
 func (x *BackupsReply) Reset() {
 	*x = BackupsReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[43]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4404,7 +4404,7 @@ func (x *BackupsReply) String() string {
 func (*BackupsReply) ProtoMessage() {}
 
 func (x *BackupsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[43]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4417,7 +4417,7 @@ func (x *BackupsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupsReply.ProtoReflect.Descriptor instead.
 func (*BackupsReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{43}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *BackupsReply) GetCode() uint32 {
@@ -4465,7 +4465,7 @@ type DiagnoseRequest struct {
 
 func (x *DiagnoseRequest) Reset() {
 	*x = DiagnoseRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[44]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4477,7 +4477,7 @@ func (x *DiagnoseRequest) String() string {
 func (*DiagnoseRequest) ProtoMessage() {}
 
 func (x *DiagnoseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[44]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4490,7 +4490,7 @@ func (x *DiagnoseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseRequest.ProtoReflect.Descriptor instead.
 func (*DiagnoseRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{44}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DiagnoseRequest) GetLogBytesMax() uint32 {
@@ -4525,7 +4525,7 @@ type DiagnoseReply struct {
 
 func (x *DiagnoseReply) Reset() {
 	*x = DiagnoseReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[45]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +4537,7 @@ func (x *DiagnoseReply) String() string {
 func (*DiagnoseReply) ProtoMessage() {}
 
 func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[45]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +4550,7 @@ func (x *DiagnoseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseReply.ProtoReflect.Descriptor instead.
 func (*DiagnoseReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{45}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DiagnoseReply) GetSettings() []*DiagnoseReply_Setting {
@@ -4624,7 +4624,7 @@ type AcknowledgeLossRequest struct {
 
 func (x *AcknowledgeLossRequest) Reset() {
 	*x = AcknowledgeLossRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[46]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4636,7 +4636,7 @@ func (x *AcknowledgeLossRequest) String() string {
 func (*AcknowledgeLossRequest) ProtoMessage() {}
 
 func (x *AcknowledgeLossRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[46]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4649,7 +4649,7 @@ func (x *AcknowledgeLossRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeLossRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeLossRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{46}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{46}
 }
 
 type AcknowledgeLossReply struct {
@@ -4662,7 +4662,7 @@ type AcknowledgeLossReply struct {
 
 func (x *AcknowledgeLossReply) Reset() {
 	*x = AcknowledgeLossReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[47]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4674,7 +4674,7 @@ func (x *AcknowledgeLossReply) String() string {
 func (*AcknowledgeLossReply) ProtoMessage() {}
 
 func (x *AcknowledgeLossReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[47]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4687,7 +4687,7 @@ func (x *AcknowledgeLossReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeLossReply.ProtoReflect.Descriptor instead.
 func (*AcknowledgeLossReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{47}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AcknowledgeLossReply) GetMembers() []*AcknowledgeLossReply_OfMember {
@@ -4706,14 +4706,14 @@ func (x *AcknowledgeLossReply) GetPartitions() []uint32 {
 
 type UpgradeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Action        UpgradeAction          `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.UpgradeAction" json:"action,omitempty"` // what to do
+	Action        UpgradeAction          `protobuf:"varint,1,opt,name=action,proto3,enum=henge.gosdk.UpgradeAction" json:"action,omitempty"` // what to do
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[48]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4725,7 +4725,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[48]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4738,7 +4738,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{48}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *UpgradeRequest) GetAction() UpgradeAction {
@@ -4759,7 +4759,7 @@ type UpgradeReply struct {
 
 func (x *UpgradeReply) Reset() {
 	*x = UpgradeReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[49]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4771,7 +4771,7 @@ func (x *UpgradeReply) String() string {
 func (*UpgradeReply) ProtoMessage() {}
 
 func (x *UpgradeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[49]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4784,7 +4784,7 @@ func (x *UpgradeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeReply.ProtoReflect.Descriptor instead.
 func (*UpgradeReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{49}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UpgradeReply) GetCode() uint32 {
@@ -4811,13 +4811,13 @@ func (x *UpgradeReply) GetProgress() *UpgradeProgress {
 // Each action may be repeated.
 type SitesRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
-	Action    SiteAction             `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.SiteAction" json:"action,omitempty"` // what to do
-	Site      string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`                               // its name
-	Addresses []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`                     // of the site's link ports, as host:port; one is enough
-	Ticket    []byte                 `protobuf:"bytes,4,opt,name=ticket,proto3" json:"ticket,omitempty"`                           // from the reply to the step before; opaque
-	Force     bool                   `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`                            // without waiting for a site, whose last writes may then be lost or come late
-	Bucket    string                 `protobuf:"bytes,6,opt,name=bucket,proto3" json:"bucket,omitempty"`                           // its name
-	Writers   string                 `protobuf:"bytes,7,opt,name=writers,proto3" json:"writers,omitempty"`                         // all, home; empty = home for a strict bucket, otherwise all
+	Action    SiteAction             `protobuf:"varint,1,opt,name=action,proto3,enum=henge.gosdk.SiteAction" json:"action,omitempty"` // what to do
+	Site      string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`                                  // its name
+	Addresses []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`                        // of the site's link ports, as host:port; one is enough
+	Ticket    []byte                 `protobuf:"bytes,4,opt,name=ticket,proto3" json:"ticket,omitempty"`                              // from the reply to the step before; opaque
+	Force     bool                   `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`                               // without waiting for a site, whose last writes may then be lost or come late
+	Bucket    string                 `protobuf:"bytes,6,opt,name=bucket,proto3" json:"bucket,omitempty"`                              // its name
+	Writers   string                 `protobuf:"bytes,7,opt,name=writers,proto3" json:"writers,omitempty"`                            // all, home; empty = home for a strict bucket, otherwise all
 	// Without this, SITE_ACTION_VERIFY finds only the records that other sites lack. With it, they compare their records
 	// with this site's too, which needs cluster version 0.7 at all sites. SITE_ACTION_LOOK then asks `site`, or all
 	// sites, how far they are.
@@ -4828,7 +4828,7 @@ type SitesRequest struct {
 
 func (x *SitesRequest) Reset() {
 	*x = SitesRequest{}
-	mi := &file_henge_v1_admin_proto_msgTypes[50]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4840,7 +4840,7 @@ func (x *SitesRequest) String() string {
 func (*SitesRequest) ProtoMessage() {}
 
 func (x *SitesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[50]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4853,7 +4853,7 @@ func (x *SitesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesRequest.ProtoReflect.Descriptor instead.
 func (*SitesRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{50}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SitesRequest) GetAction() SiteAction {
@@ -4934,7 +4934,7 @@ type SitesReply struct {
 
 func (x *SitesReply) Reset() {
 	*x = SitesReply{}
-	mi := &file_henge_v1_admin_proto_msgTypes[51]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4946,7 +4946,7 @@ func (x *SitesReply) String() string {
 func (*SitesReply) ProtoMessage() {}
 
 func (x *SitesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[51]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4959,7 +4959,7 @@ func (x *SitesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesReply.ProtoReflect.Descriptor instead.
 func (*SitesReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SitesReply) GetCode() uint32 {
@@ -5063,7 +5063,7 @@ type EntropyPeer_OfPartition struct {
 
 func (x *EntropyPeer_OfPartition) Reset() {
 	*x = EntropyPeer_OfPartition{}
-	mi := &file_henge_v1_admin_proto_msgTypes[52]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5075,7 +5075,7 @@ func (x *EntropyPeer_OfPartition) String() string {
 func (*EntropyPeer_OfPartition) ProtoMessage() {}
 
 func (x *EntropyPeer_OfPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[52]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5088,7 +5088,7 @@ func (x *EntropyPeer_OfPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntropyPeer_OfPartition.ProtoReflect.Descriptor instead.
 func (*EntropyPeer_OfPartition) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{12, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{12, 0}
 }
 
 func (x *EntropyPeer_OfPartition) GetPartition() uint32 {
@@ -5115,7 +5115,7 @@ type Figure_Bucket struct {
 
 func (x *Figure_Bucket) Reset() {
 	*x = Figure_Bucket{}
-	mi := &file_henge_v1_admin_proto_msgTypes[53]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5127,7 +5127,7 @@ func (x *Figure_Bucket) String() string {
 func (*Figure_Bucket) ProtoMessage() {}
 
 func (x *Figure_Bucket) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[53]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5140,7 +5140,7 @@ func (x *Figure_Bucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Figure_Bucket.ProtoReflect.Descriptor instead.
 func (*Figure_Bucket) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{14, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{14, 0}
 }
 
 func (x *Figure_Bucket) GetUpTo() float64 {
@@ -5168,7 +5168,7 @@ type ConvertBucketReply_CrossSlotCommand struct {
 
 func (x *ConvertBucketReply_CrossSlotCommand) Reset() {
 	*x = ConvertBucketReply_CrossSlotCommand{}
-	mi := &file_henge_v1_admin_proto_msgTypes[56]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5180,7 +5180,7 @@ func (x *ConvertBucketReply_CrossSlotCommand) String() string {
 func (*ConvertBucketReply_CrossSlotCommand) ProtoMessage() {}
 
 func (x *ConvertBucketReply_CrossSlotCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[56]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5193,7 +5193,7 @@ func (x *ConvertBucketReply_CrossSlotCommand) ProtoReflect() protoreflect.Messag
 
 // Deprecated: Use ConvertBucketReply_CrossSlotCommand.ProtoReflect.Descriptor instead.
 func (*ConvertBucketReply_CrossSlotCommand) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{31, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{31, 0}
 }
 
 func (x *ConvertBucketReply_CrossSlotCommand) GetName() string {
@@ -5231,7 +5231,7 @@ type RecoverReply_OfMember struct {
 
 func (x *RecoverReply_OfMember) Reset() {
 	*x = RecoverReply_OfMember{}
-	mi := &file_henge_v1_admin_proto_msgTypes[57]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5243,7 +5243,7 @@ func (x *RecoverReply_OfMember) String() string {
 func (*RecoverReply_OfMember) ProtoMessage() {}
 
 func (x *RecoverReply_OfMember) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[57]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5256,7 +5256,7 @@ func (x *RecoverReply_OfMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverReply_OfMember.ProtoReflect.Descriptor instead.
 func (*RecoverReply_OfMember) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{35, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{35, 0}
 }
 
 func (x *RecoverReply_OfMember) GetName() string {
@@ -5323,7 +5323,7 @@ type PlanReply_OfMember struct {
 
 func (x *PlanReply_OfMember) Reset() {
 	*x = PlanReply_OfMember{}
-	mi := &file_henge_v1_admin_proto_msgTypes[58]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5335,7 +5335,7 @@ func (x *PlanReply_OfMember) String() string {
 func (*PlanReply_OfMember) ProtoMessage() {}
 
 func (x *PlanReply_OfMember) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[58]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5348,7 +5348,7 @@ func (x *PlanReply_OfMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply_OfMember.ProtoReflect.Descriptor instead.
 func (*PlanReply_OfMember) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{37, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{37, 0}
 }
 
 func (x *PlanReply_OfMember) GetName() string {
@@ -5461,7 +5461,7 @@ type PlanReply_Wait struct {
 
 func (x *PlanReply_Wait) Reset() {
 	*x = PlanReply_Wait{}
-	mi := &file_henge_v1_admin_proto_msgTypes[59]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5473,7 +5473,7 @@ func (x *PlanReply_Wait) String() string {
 func (*PlanReply_Wait) ProtoMessage() {}
 
 func (x *PlanReply_Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[59]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5486,7 +5486,7 @@ func (x *PlanReply_Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReply_Wait.ProtoReflect.Descriptor instead.
 func (*PlanReply_Wait) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{37, 1}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{37, 1}
 }
 
 func (x *PlanReply_Wait) GetName() string {
@@ -5523,7 +5523,7 @@ type BackupRequest_OfBucket struct {
 
 func (x *BackupRequest_OfBucket) Reset() {
 	*x = BackupRequest_OfBucket{}
-	mi := &file_henge_v1_admin_proto_msgTypes[61]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5535,7 +5535,7 @@ func (x *BackupRequest_OfBucket) String() string {
 func (*BackupRequest_OfBucket) ProtoMessage() {}
 
 func (x *BackupRequest_OfBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[61]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5548,7 +5548,7 @@ func (x *BackupRequest_OfBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest_OfBucket.ProtoReflect.Descriptor instead.
 func (*BackupRequest_OfBucket) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{40, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{40, 0}
 }
 
 func (x *BackupRequest_OfBucket) GetFrom() string {
@@ -5593,7 +5593,7 @@ type BackupsReply_Part struct {
 
 func (x *BackupsReply_Part) Reset() {
 	*x = BackupsReply_Part{}
-	mi := &file_henge_v1_admin_proto_msgTypes[62]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5605,7 +5605,7 @@ func (x *BackupsReply_Part) String() string {
 func (*BackupsReply_Part) ProtoMessage() {}
 
 func (x *BackupsReply_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[62]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5618,7 +5618,7 @@ func (x *BackupsReply_Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupsReply_Part.ProtoReflect.Descriptor instead.
 func (*BackupsReply_Part) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{43, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{43, 0}
 }
 
 func (x *BackupsReply_Part) GetName() string {
@@ -5724,7 +5724,7 @@ type BackupsReply_Successor struct {
 
 func (x *BackupsReply_Successor) Reset() {
 	*x = BackupsReply_Successor{}
-	mi := &file_henge_v1_admin_proto_msgTypes[63]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5736,7 +5736,7 @@ func (x *BackupsReply_Successor) String() string {
 func (*BackupsReply_Successor) ProtoMessage() {}
 
 func (x *BackupsReply_Successor) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[63]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5749,7 +5749,7 @@ func (x *BackupsReply_Successor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupsReply_Successor.ProtoReflect.Descriptor instead.
 func (*BackupsReply_Successor) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{43, 1}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{43, 1}
 }
 
 func (x *BackupsReply_Successor) GetId() uint32 {
@@ -5775,7 +5775,7 @@ func (x *BackupsReply_Successor) GetConversions() uint32 {
 
 type BackupsReply_Work struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
-	Action            BackupAction           `protobuf:"varint,1,opt,name=action,proto3,enum=henge.v1.BackupAction" json:"action,omitempty"`                             // take, verify, restore or read
+	Action            BackupAction           `protobuf:"varint,1,opt,name=action,proto3,enum=henge.gosdk.BackupAction" json:"action,omitempty"`                          // take, verify, restore or read
 	Name              string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                                             // of the backup
 	Running           bool                   `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`                                                      // it has not ended
 	Code              uint32                 `protobuf:"varint,4,opt,name=code,proto3" json:"code,omitempty"`                                                            // of work that has ended
@@ -5797,7 +5797,7 @@ type BackupsReply_Work struct {
 
 func (x *BackupsReply_Work) Reset() {
 	*x = BackupsReply_Work{}
-	mi := &file_henge_v1_admin_proto_msgTypes[64]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5809,7 +5809,7 @@ func (x *BackupsReply_Work) String() string {
 func (*BackupsReply_Work) ProtoMessage() {}
 
 func (x *BackupsReply_Work) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[64]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5822,7 +5822,7 @@ func (x *BackupsReply_Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupsReply_Work.ProtoReflect.Descriptor instead.
 func (*BackupsReply_Work) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{43, 2}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{43, 2}
 }
 
 func (x *BackupsReply_Work) GetAction() BackupAction {
@@ -5941,7 +5941,7 @@ type DiagnoseReply_Setting struct {
 
 func (x *DiagnoseReply_Setting) Reset() {
 	*x = DiagnoseReply_Setting{}
-	mi := &file_henge_v1_admin_proto_msgTypes[65]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5953,7 +5953,7 @@ func (x *DiagnoseReply_Setting) String() string {
 func (*DiagnoseReply_Setting) ProtoMessage() {}
 
 func (x *DiagnoseReply_Setting) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[65]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5966,7 +5966,7 @@ func (x *DiagnoseReply_Setting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseReply_Setting.ProtoReflect.Descriptor instead.
 func (*DiagnoseReply_Setting) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{45, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{45, 0}
 }
 
 func (x *DiagnoseReply_Setting) GetName() string {
@@ -6000,7 +6000,7 @@ type DiagnoseReply_Certificate struct {
 
 func (x *DiagnoseReply_Certificate) Reset() {
 	*x = DiagnoseReply_Certificate{}
-	mi := &file_henge_v1_admin_proto_msgTypes[66]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6012,7 +6012,7 @@ func (x *DiagnoseReply_Certificate) String() string {
 func (*DiagnoseReply_Certificate) ProtoMessage() {}
 
 func (x *DiagnoseReply_Certificate) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[66]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6025,7 +6025,7 @@ func (x *DiagnoseReply_Certificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnoseReply_Certificate.ProtoReflect.Descriptor instead.
 func (*DiagnoseReply_Certificate) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{45, 1}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{45, 1}
 }
 
 func (x *DiagnoseReply_Certificate) GetPort() string {
@@ -6054,7 +6054,7 @@ type AcknowledgeLossReply_OfMember struct {
 
 func (x *AcknowledgeLossReply_OfMember) Reset() {
 	*x = AcknowledgeLossReply_OfMember{}
-	mi := &file_henge_v1_admin_proto_msgTypes[67]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6066,7 +6066,7 @@ func (x *AcknowledgeLossReply_OfMember) String() string {
 func (*AcknowledgeLossReply_OfMember) ProtoMessage() {}
 
 func (x *AcknowledgeLossReply_OfMember) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[67]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6079,7 +6079,7 @@ func (x *AcknowledgeLossReply_OfMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeLossReply_OfMember.ProtoReflect.Descriptor instead.
 func (*AcknowledgeLossReply_OfMember) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{47, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{47, 0}
 }
 
 func (x *AcknowledgeLossReply_OfMember) GetName() string {
@@ -6123,7 +6123,7 @@ type SitesReply_ReverseCheck struct {
 
 func (x *SitesReply_ReverseCheck) Reset() {
 	*x = SitesReply_ReverseCheck{}
-	mi := &file_henge_v1_admin_proto_msgTypes[68]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6135,7 +6135,7 @@ func (x *SitesReply_ReverseCheck) String() string {
 func (*SitesReply_ReverseCheck) ProtoMessage() {}
 
 func (x *SitesReply_ReverseCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[68]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6148,7 +6148,7 @@ func (x *SitesReply_ReverseCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesReply_ReverseCheck.ProtoReflect.Descriptor instead.
 func (*SitesReply_ReverseCheck) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51, 0}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{51, 0}
 }
 
 func (x *SitesReply_ReverseCheck) GetError() string {
@@ -6212,7 +6212,7 @@ type SitesReply_OfSite struct {
 
 func (x *SitesReply_OfSite) Reset() {
 	*x = SitesReply_OfSite{}
-	mi := &file_henge_v1_admin_proto_msgTypes[69]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6224,7 +6224,7 @@ func (x *SitesReply_OfSite) String() string {
 func (*SitesReply_OfSite) ProtoMessage() {}
 
 func (x *SitesReply_OfSite) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[69]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6237,7 +6237,7 @@ func (x *SitesReply_OfSite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesReply_OfSite.ProtoReflect.Descriptor instead.
 func (*SitesReply_OfSite) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51, 1}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{51, 1}
 }
 
 func (x *SitesReply_OfSite) GetName() string {
@@ -6416,7 +6416,7 @@ type SitesReply_OfBucket struct {
 
 func (x *SitesReply_OfBucket) Reset() {
 	*x = SitesReply_OfBucket{}
-	mi := &file_henge_v1_admin_proto_msgTypes[70]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6428,7 +6428,7 @@ func (x *SitesReply_OfBucket) String() string {
 func (*SitesReply_OfBucket) ProtoMessage() {}
 
 func (x *SitesReply_OfBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_admin_proto_msgTypes[70]
+	mi := &file_henge_gosdk_admin_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6441,7 +6441,7 @@ func (x *SitesReply_OfBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SitesReply_OfBucket.ProtoReflect.Descriptor instead.
 func (*SitesReply_OfBucket) Descriptor() ([]byte, []int) {
-	return file_henge_v1_admin_proto_rawDescGZIP(), []int{51, 2}
+	return file_henge_gosdk_admin_proto_rawDescGZIP(), []int{51, 2}
 }
 
 func (x *SitesReply_OfBucket) GetName() string {
@@ -6493,11 +6493,11 @@ func (x *SitesReply_OfBucket) GetDeadRecords() uint64 {
 	return 0
 }
 
-var File_henge_v1_admin_proto protoreflect.FileDescriptor
+var File_henge_gosdk_admin_proto protoreflect.FileDescriptor
 
-const file_henge_v1_admin_proto_rawDesc = "" +
+const file_henge_gosdk_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x14henge/v1/admin.proto\x12\bhenge.v1\"\r\n" +
+	"\x17henge/gosdk/admin.proto\x12\vhenge.gosdk\"\r\n" +
 	"\vRingRequest\"\\\n" +
 	"\bRingNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
@@ -6513,7 +6513,7 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\n" +
 	"first_slot\x18\x01 \x01(\rR\tfirstSlot\x12\x1b\n" +
 	"\tlast_slot\x18\x02 \x01(\rR\blastSlot\x12\x1c\n" +
-	"\tpartition\x18\x03 \x01(\rR\tpartition\"\x84\x03\n" +
+	"\tpartition\x18\x03 \x01(\rR\tpartition\"\x87\x03\n" +
 	"\n" +
 	"RingBucket\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
@@ -6528,16 +6528,16 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\bredis_db\x18\t \x01(\rH\x01R\aredisDb\x88\x01\x01\x12(\n" +
 	"\x10max_memory_bytes\x18\n" +
 	" \x01(\x04R\x0emaxMemoryBytes\x12\x1a\n" +
-	"\beviction\x18\v \x01(\tR\beviction\x12.\n" +
-	"\atablets\x18\f \x03(\v2\x14.henge.v1.RingTabletR\atabletsB\a\n" +
+	"\beviction\x18\v \x01(\tR\beviction\x121\n" +
+	"\atablets\x18\f \x03(\v2\x17.henge.gosdk.RingTabletR\atabletsB\a\n" +
 	"\x05_homeB\v\n" +
-	"\t_redis_db\"\x89\x02\n" +
+	"\t_redis_db\"\x92\x02\n" +
 	"\tRingReply\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x04R\aversion\x12(\n" +
-	"\x05nodes\x18\x03 \x03(\v2\x12.henge.v1.RingNodeR\x05nodes\x12+\n" +
-	"\x06ranges\x18\x04 \x03(\v2\x13.henge.v1.RingRangeR\x06ranges\x12.\n" +
-	"\abuckets\x18\x05 \x03(\v2\x14.henge.v1.RingBucketR\abuckets\x12\x16\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12+\n" +
+	"\x05nodes\x18\x03 \x03(\v2\x15.henge.gosdk.RingNodeR\x05nodes\x12.\n" +
+	"\x06ranges\x18\x04 \x03(\v2\x16.henge.gosdk.RingRangeR\x06ranges\x121\n" +
+	"\abuckets\x18\x05 \x03(\v2\x17.henge.gosdk.RingBucketR\abuckets\x12\x16\n" +
 	"\x06leases\x18\x06 \x01(\bR\x06leases\x12)\n" +
 	"\x10replacing_writes\x18\a \x01(\bR\x0freplacingWrites\"\xe1\x01\n" +
 	"\x13ClusterStateRequest\x12-\n" +
@@ -6577,7 +6577,7 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x05hints\x18\x02 \x01(\x04R\x05hints\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x04R\asinceMs\x12\x18\n" +
-	"\aawaited\x18\x05 \x01(\rR\aawaited\"\xdc\x04\n" +
+	"\aawaited\x18\x05 \x01(\rR\aawaited\"\xdf\x04\n" +
 	"\vEntropyPeer\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12-\n" +
 	"\x12segments_differing\x18\x02 \x01(\x04R\x11segmentsDiffering\x12 \n" +
@@ -6586,9 +6586,9 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"finishedMs\x88\x01\x01\x12'\n" +
 	"\roldest_max_ms\x18\x05 \x01(\x04H\x02R\voldestMaxMs\x88\x01\x01\x12*\n" +
 	"\x0econvergence_ms\x18\x06 \x01(\x04H\x03R\rconvergenceMs\x88\x01\x01\x121\n" +
-	"\x14partitions_differing\x18\a \x01(\x04R\x13partitionsDiffering\x12A\n" +
+	"\x14partitions_differing\x18\a \x01(\x04R\x13partitionsDiffering\x12D\n" +
 	"\n" +
-	"partitions\x18\b \x03(\v2!.henge.v1.EntropyPeer.OfPartitionR\n" +
+	"partitions\x18\b \x03(\v2$.henge.gosdk.EntropyPeer.OfPartitionR\n" +
 	"partitions\x12\x12\n" +
 	"\x04hash\x18\t \x01(\x06R\x04hash\x12\"\n" +
 	"\n" +
@@ -6609,14 +6609,14 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x06bucket\x18\x01 \x01(\rR\x06bucket\x12\x12\n" +
 	"\x04live\x18\x02 \x01(\x04R\x04live\x12\x18\n" +
 	"\arecords\x18\x03 \x01(\x04R\arecords\x12\x1c\n" +
-	"\testimated\x18\x04 \x01(\bR\testimated\"\xdf\x02\n" +
+	"\testimated\x18\x04 \x01(\bR\testimated\"\xe8\x02\n" +
 	"\x06Figure\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x124\n" +
-	"\x06labels\x18\x02 \x03(\v2\x1c.henge.v1.Figure.LabelsEntryR\x06labels\x12(\n" +
-	"\x04kind\x18\x03 \x01(\x0e2\x14.henge.v1.FigureKindR\x04kind\x12\x14\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x127\n" +
+	"\x06labels\x18\x02 \x03(\v2\x1f.henge.gosdk.Figure.LabelsEntryR\x06labels\x12+\n" +
+	"\x04kind\x18\x03 \x01(\x0e2\x17.henge.gosdk.FigureKindR\x04kind\x12\x14\n" +
 	"\x05value\x18\x04 \x01(\x04R\x05value\x12\x10\n" +
-	"\x03sum\x18\x05 \x01(\x01R\x03sum\x121\n" +
-	"\abuckets\x18\x06 \x03(\v2\x17.henge.v1.Figure.BucketR\abuckets\x12\x16\n" +
+	"\x03sum\x18\x05 \x01(\x01R\x03sum\x124\n" +
+	"\abuckets\x18\x06 \x03(\v2\x1a.henge.gosdk.Figure.BucketR\abuckets\x12\x16\n" +
 	"\x06lately\x18\a \x01(\x04R\x06lately\x1a3\n" +
 	"\x06Bucket\x12\x13\n" +
 	"\x05up_to\x18\x01 \x01(\x01R\x04upTo\x12\x14\n" +
@@ -6658,7 +6658,7 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\rR\x04slot\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\fR\x03tag\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\"\x8e\v\n" +
+	"\x05bytes\x18\x04 \x01(\x04R\x05bytes\"\xb2\v\n" +
 	"\x0fNodeStatusReply\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -6673,29 +6673,29 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	" \x01(\x04R\x0fownedPartitions\x12%\n" +
 	"\x0eresident_bytes\x18\x0e \x01(\x04R\rresidentBytes\x12\x1f\n" +
 	"\vcpu_seconds\x18\x0f \x01(\x01R\n" +
-	"cpuSeconds\x12*\n" +
-	"\x05peers\x18\x1d \x03(\v2\x14.henge.v1.PeerStatusR\x05peers\x12\x12\n" +
+	"cpuSeconds\x12-\n" +
+	"\x05peers\x18\x1d \x03(\v2\x17.henge.gosdk.PeerStatusR\x05peers\x12\x12\n" +
 	"\x04disk\x18\x1e \x01(\tR\x04disk\x12*\n" +
-	"\x11refused_as_second\x182 \x01(\tR\x0frefusedAsSecond\x12/\n" +
-	"\aentropy\x18= \x03(\v2\x15.henge.v1.EntropyPeerR\aentropy\x12:\n" +
-	"\rreaping_waits\x18? \x03(\v2\x15.henge.v1.ReapingWaitR\freapingWaits\x12,\n" +
-	"\x05hints\x18F \x03(\v2\x16.henge.v1.PendingHintsR\x05hints\x12#\n" +
+	"\x11refused_as_second\x182 \x01(\tR\x0frefusedAsSecond\x122\n" +
+	"\aentropy\x18= \x03(\v2\x18.henge.gosdk.EntropyPeerR\aentropy\x12=\n" +
+	"\rreaping_waits\x18? \x03(\v2\x18.henge.gosdk.ReapingWaitR\freapingWaits\x12/\n" +
+	"\x05hints\x18F \x03(\v2\x19.henge.gosdk.PendingHintsR\x05hints\x12#\n" +
 	"\rserves_nobody\x18S \x01(\tR\fservesNobody\x12)\n" +
 	"\x10second_processes\x18T \x03(\tR\x0fsecondProcesses\x123\n" +
 	"\x15recovering_partitions\x18U \x01(\x04R\x14recoveringPartitions\x12$\n" +
-	"\x0eclock_ahead_ms\x18V \x01(\x12R\fclockAheadMs\x12(\n" +
-	"\x04keys\x18W \x03(\v2\x14.henge.v1.BucketKeysR\x04keys\x12\x1b\n" +
-	"\tnot_ready\x18X \x01(\tR\bnotReady\x123\n" +
-	"\bwarnings\x18Y \x03(\v2\x17.henge.v1.RecentWarningR\bwarnings\x12*\n" +
-	"\afigures\x18Z \x03(\v2\x10.henge.v1.FigureR\afigures\x12+\n" +
-	"\bhot_keys\x18[ \x03(\v2\x10.henge.v1.HotKeyR\ahotKeys\x12-\n" +
-	"\x05split\x18\\ \x01(\v2\x17.henge.v1.SplitProgressR\x05split\x12#\n" +
-	"\rsplits_paused\x18] \x01(\bR\fsplitsPaused\x12M\n" +
-	"\ftablet_bytes\x18^ \x03(\v2*.henge.v1.NodeStatusReply.TabletBytesEntryR\vtabletBytes\x12%\n" +
-	"\x0eshared_buckets\x18_ \x03(\rR\rsharedBuckets\x124\n" +
-	"\vlarge_slots\x18` \x03(\v2\x13.henge.v1.LargeSlotR\n" +
-	"largeSlots\x123\n" +
-	"\aupgrade\x18d \x01(\v2\x19.henge.v1.UpgradeProgressR\aupgrade\x1a>\n" +
+	"\x0eclock_ahead_ms\x18V \x01(\x12R\fclockAheadMs\x12+\n" +
+	"\x04keys\x18W \x03(\v2\x17.henge.gosdk.BucketKeysR\x04keys\x12\x1b\n" +
+	"\tnot_ready\x18X \x01(\tR\bnotReady\x126\n" +
+	"\bwarnings\x18Y \x03(\v2\x1a.henge.gosdk.RecentWarningR\bwarnings\x12-\n" +
+	"\afigures\x18Z \x03(\v2\x13.henge.gosdk.FigureR\afigures\x12.\n" +
+	"\bhot_keys\x18[ \x03(\v2\x13.henge.gosdk.HotKeyR\ahotKeys\x120\n" +
+	"\x05split\x18\\ \x01(\v2\x1a.henge.gosdk.SplitProgressR\x05split\x12#\n" +
+	"\rsplits_paused\x18] \x01(\bR\fsplitsPaused\x12P\n" +
+	"\ftablet_bytes\x18^ \x03(\v2-.henge.gosdk.NodeStatusReply.TabletBytesEntryR\vtabletBytes\x12%\n" +
+	"\x0eshared_buckets\x18_ \x03(\rR\rsharedBuckets\x127\n" +
+	"\vlarge_slots\x18` \x03(\v2\x16.henge.gosdk.LargeSlotR\n" +
+	"largeSlots\x126\n" +
+	"\aupgrade\x18d \x01(\v2\x1c.henge.gosdk.UpgradeProgressR\aupgrade\x1a>\n" +
 	"\x10TabletBytesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01J\x04\b\v\x10\x0eJ\x04\b\x10\x10\x1dJ\x04\b(\x102J\x04\b3\x104J\x04\b<\x10=J\x04\b>\x10?J\x04\bG\x10S\"\x18\n" +
@@ -6729,15 +6729,15 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x05store\x18\x01 \x01(\x06R\x05store\x12\x1a\n" +
 	"\blifetime\x18\x02 \x01(\x06R\blifetime\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\acounter\x18\x04 \x01(\x04R\acounter\"\xb4\x03\n" +
+	"\acounter\x18\x04 \x01(\x04R\acounter\"\xba\x03\n" +
 	"\x0eExplainReplica\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\rR\x06member\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12\x14\n" +
-	"\x05found\x18\x05 \x01(\bR\x05found\x124\n" +
-	"\bsiblings\x18\x06 \x03(\v2\x18.henge.v1.ExplainSiblingR\bsiblings\x127\n" +
-	"\acontext\x18\a \x03(\v2\x1d.henge.v1.ExplainContextEntryR\acontext\x12\"\n" +
+	"\x05found\x18\x05 \x01(\bR\x05found\x127\n" +
+	"\bsiblings\x18\x06 \x03(\v2\x1b.henge.gosdk.ExplainSiblingR\bsiblings\x12:\n" +
+	"\acontext\x18\a \x03(\v2 .henge.gosdk.ExplainContextEntryR\acontext\x12\"\n" +
 	"\rwritten_at_ms\x18\b \x01(\x04R\vwrittenAtMs\x12\x16\n" +
 	"\x06digest\x18\t \x01(\x04R\x06digest\x12!\n" +
 	"\fobject_bytes\x18\n" +
@@ -6745,7 +6745,7 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x04type\x18\v \x01(\tR\x04type\x12\x16\n" +
 	"\x06length\x18\f \x01(\x04R\x06length\x12\"\n" +
 	"\rexpires_at_ms\x18\r \x01(\x03R\vexpiresAtMs\x12\x14\n" +
-	"\x05pages\x18\x0e \x01(\rR\x05pages\"\xbd\x04\n" +
+	"\x05pages\x18\x0e \x01(\rR\x05pages\"\xc6\x04\n" +
 	"\fExplainReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
@@ -6754,20 +6754,20 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\flayout_epoch\x18\x05 \x01(\x04R\vlayoutEpoch\x12#\n" +
 	"\rstate_version\x18\x06 \x01(\x04R\fstateVersion\x12\x16\n" +
 	"\x06owners\x18\a \x03(\rR\x06owners\x12\x1c\n" +
-	"\tfallbacks\x18\b \x03(\rR\tfallbacks\x124\n" +
-	"\breplicas\x18\t \x03(\v2\x18.henge.v1.ExplainReplicaR\breplicas\x12%\n" +
+	"\tfallbacks\x18\b \x03(\rR\tfallbacks\x127\n" +
+	"\breplicas\x18\t \x03(\v2\x1b.henge.gosdk.ExplainReplicaR\breplicas\x12%\n" +
 	"\x0ereplicas_equal\x18\n" +
 	" \x01(\bR\rreplicasEqual\x12\x1f\n" +
 	"\vanswered_by\x18\v \x01(\rR\n" +
-	"answeredBy\x12/\n" +
-	"\areaping\x18\f \x01(\v2\x15.henge.v1.ReapingWaitR\areaping\x12\"\n" +
+	"answeredBy\x122\n" +
+	"\areaping\x18\f \x01(\v2\x18.henge.gosdk.ReapingWaitR\areaping\x12\"\n" +
 	"\flinearizable\x18\r \x01(\bR\flinearizable\x12\x12\n" +
 	"\x04term\x18\x0e \x01(\rR\x04term\x12\x1c\n" +
 	"\tsequencer\x18\x0f \x01(\rR\tsequencer\x12\x14\n" +
-	"\x05typed\x18\x10 \x01(\bR\x05typed\x12.\n" +
-	"\x05hints\x18\x14 \x03(\v2\x18.henge.v1.ExplainReplicaR\x05hints\"\x87\x05\n" +
-	"\x13ChangeBucketRequest\x12.\n" +
-	"\x06action\x18\x01 \x01(\x0e2\x16.henge.v1.BucketActionR\x06action\x12\x12\n" +
+	"\x05typed\x18\x10 \x01(\bR\x05typed\x121\n" +
+	"\x05hints\x18\x14 \x03(\v2\x1b.henge.gosdk.ExplainReplicaR\x05hints\"\x8a\x05\n" +
+	"\x13ChangeBucketRequest\x121\n" +
+	"\x06action\x18\x01 \x01(\x0e2\x19.henge.gosdk.BucketActionR\x06action\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
 	"\bconflict\x18\x03 \x01(\tR\bconflict\x12$\n" +
 	"\vread_quorum\x18\x04 \x01(\rH\x00R\n" +
@@ -6800,12 +6800,12 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12#\n" +
 	"\rstate_version\x18\x03 \x01(\x04R\fstateVersion\x12\x16\n" +
 	"\x06shared\x18\x04 \x01(\bR\x06shared\x12#\n" +
-	"\rknows_tablets\x18\x05 \x01(\bR\fknowsTablets\"\x96\x01\n" +
-	"\x14ConvertBucketRequest\x122\n" +
-	"\x06action\x18\x01 \x01(\x0e2\x1a.henge.v1.ConversionActionR\x06action\x12\x12\n" +
+	"\rknows_tablets\x18\x05 \x01(\bR\fknowsTablets\"\x99\x01\n" +
+	"\x14ConvertBucketRequest\x125\n" +
+	"\x06action\x18\x01 \x01(\x0e2\x1d.henge.gosdk.ConversionActionR\x06action\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
 	"\tplacement\x18\x03 \x01(\tR\tplacement\x12\x18\n" +
-	"\atablets\x18\x04 \x01(\tR\atablets\"\x84\x04\n" +
+	"\atablets\x18\x04 \x01(\tR\atablets\"\x87\x04\n" +
 	"\x12ConvertBucketReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x14\n" +
@@ -6813,9 +6813,9 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x05share\x18\x04 \x01(\x01R\x05share\x12\x18\n" +
 	"\arecords\x18\x05 \x01(\x04R\arecords\x12\x16\n" +
 	"\x06behind\x18\x06 \x01(\x04R\x06behind\x12\x1b\n" +
-	"\twaits_for\x18\a \x01(\tR\bwaitsFor\x12L\n" +
+	"\twaits_for\x18\a \x01(\tR\bwaitsFor\x12O\n" +
 	"\n" +
-	"cross_slot\x18\b \x03(\v2-.henge.v1.ConvertBucketReply.CrossSlotCommandR\tcrossSlot\x12\x16\n" +
+	"cross_slot\x18\b \x03(\v20.henge.gosdk.ConvertBucketReply.CrossSlotCommandR\tcrossSlot\x12\x16\n" +
 	"\x06silent\x18\t \x03(\tR\x06silent\x12\x1c\n" +
 	"\tplacement\x18\n" +
 	" \x01(\tR\tplacement\x12\x18\n" +
@@ -6835,12 +6835,12 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\rstate_version\x18\x03 \x01(\x04R\fstateVersion\"D\n" +
 	"\x0eRecoverRequest\x12\x1c\n" +
 	"\tsurvivors\x18\x01 \x03(\tR\tsurvivors\x12\x14\n" +
-	"\x05force\x18\x02 \x01(\bR\x05force\"\x99\x04\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"\x9c\x04\n" +
 	"\fRecoverReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\bR\x04done\x129\n" +
-	"\amembers\x18\x04 \x03(\v2\x1f.henge.v1.RecoverReply.OfMemberR\amembers\x12'\n" +
+	"\x04done\x18\x03 \x01(\bR\x04done\x12<\n" +
+	"\amembers\x18\x04 \x03(\v2\".henge.gosdk.RecoverReply.OfMemberR\amembers\x12'\n" +
 	"\x0fpartitions_lost\x18\x05 \x01(\rR\x0epartitionsLost\x12,\n" +
 	"\x12partitions_at_risk\x18\x06 \x01(\rR\x10partitionsAtRisk\x12\x18\n" +
 	"\acluster\x18\a \x01(\x06R\acluster\x12#\n" +
@@ -6858,20 +6858,20 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\n" +
 	"recovering\x18\x06 \x01(\rR\n" +
 	"recovering\"\r\n" +
-	"\vPlanRequest\"\xed\n" +
+	"\vPlanRequest\"\xf6\n" +
 	"\n" +
 	"\tPlanReply\x12#\n" +
 	"\rstate_version\x18\x01 \x01(\x04R\fstateVersion\x12\x18\n" +
 	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x16\n" +
 	"\x06copies\x18\x03 \x01(\rR\x06copies\x12!\n" +
 	"\fbroken_rules\x18\x04 \x03(\tR\vbrokenRules\x12!\n" +
-	"\funkept_rules\x18\x13 \x03(\tR\vunkeptRules\x126\n" +
-	"\amembers\x18\x05 \x03(\v2\x1c.henge.v1.PlanReply.OfMemberR\amembers\x12\x18\n" +
+	"\funkept_rules\x18\x13 \x03(\tR\vunkeptRules\x129\n" +
+	"\amembers\x18\x05 \x03(\v2\x1f.henge.gosdk.PlanReply.OfMemberR\amembers\x12\x18\n" +
 	"\aplanned\x18\n" +
 	" \x01(\rR\aplanned\x12\x18\n" +
 	"\acopying\x18\v \x01(\rR\acopying\x12\x16\n" +
-	"\x06ending\x18\f \x01(\rR\x06ending\x12.\n" +
-	"\x05waits\x18\r \x03(\v2\x18.henge.v1.PlanReply.WaitR\x05waits\x12\x16\n" +
+	"\x06ending\x18\f \x01(\rR\x06ending\x121\n" +
+	"\x05waits\x18\r \x03(\v2\x1b.henge.gosdk.PlanReply.WaitR\x05waits\x12\x16\n" +
 	"\x06paused\x18\x0e \x01(\rR\x06paused\x12!\n" +
 	"\fcopies_begun\x18\x0f \x01(\rR\vcopiesBegun\x12\x1f\n" +
 	"\vcopies_left\x18\x10 \x01(\rR\n" +
@@ -6887,8 +6887,8 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\fonly_tablets\x18\x19 \x01(\bR\vonlyTablets\x12\x1f\n" +
 	"\vvalid_since\x18\x1a \x01(\x04R\n" +
 	"validSince\x12\x1a\n" +
-	"\breplicas\x18\x1b \x01(\rR\breplicas\x12M\n" +
-	"\x0eother_replicas\x18\x1c \x03(\v2&.henge.v1.PlanReply.OtherReplicasEntryR\rotherReplicas\x1a\x94\x03\n" +
+	"\breplicas\x18\x1b \x01(\rR\breplicas\x12P\n" +
+	"\x0eother_replicas\x18\x1c \x03(\v2).henge.gosdk.PlanReply.OtherReplicasEntryR\rotherReplicas\x1a\x94\x03\n" +
 	"\bOfMember\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x12\n" +
@@ -6918,9 +6918,9 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"partitions\x1a@\n" +
 	"\x12OtherReplicasEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x91\x02\n" +
-	"\x15ChangeTopologyRequest\x120\n" +
-	"\x06action\x18\x01 \x01(\x0e2\x18.henge.v1.TopologyActionR\x06action\x12\x12\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x94\x02\n" +
+	"\x15ChangeTopologyRequest\x123\n" +
+	"\x06action\x18\x01 \x01(\x0e2\x1b.henge.gosdk.TopologyActionR\x06action\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
 	"\x06weight\x18\x03 \x01(\rH\x00R\x06weight\x88\x01\x01\x12\x17\n" +
 	"\x04zone\x18\x04 \x01(\tH\x01R\x04zone\x88\x01\x01\x12\x18\n" +
@@ -6933,15 +6933,15 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x13ChangeTopologyReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12#\n" +
-	"\rstate_version\x18\x03 \x01(\x04R\fstateVersion\"\x88\x03\n" +
-	"\rBackupRequest\x12.\n" +
-	"\x06action\x18\x01 \x01(\x0e2\x16.henge.v1.BackupActionR\x06action\x12\x12\n" +
+	"\rstate_version\x18\x03 \x01(\x04R\fstateVersion\"\x8e\x03\n" +
+	"\rBackupRequest\x121\n" +
+	"\x06action\x18\x01 \x01(\x0e2\x19.henge.gosdk.BackupActionR\x06action\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
 	"\x06number\x18\x03 \x01(\x06R\x06number\x12#\n" +
 	"\rstate_version\x18\x04 \x01(\x04R\fstateVersion\x12\x12\n" +
 	"\x04base\x18\x05 \x01(\tR\x04base\x12\x18\n" +
-	"\amembers\x18\x06 \x03(\tR\amembers\x12:\n" +
-	"\abuckets\x18\a \x03(\v2 .henge.v1.BackupRequest.OfBucketR\abuckets\x12\x14\n" +
+	"\amembers\x18\x06 \x03(\tR\amembers\x12=\n" +
+	"\abuckets\x18\a \x03(\v2#.henge.gosdk.BackupRequest.OfBucketR\abuckets\x12\x14\n" +
 	"\x05share\x18\b \x01(\rR\x05share\x12\x16\n" +
 	"\x06shares\x18\t \x01(\rR\x06shares\x12\x1a\n" +
 	"\bsequence\x18\n" +
@@ -6955,14 +6955,14 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"2\n" +
 	"\x0eBackupsRequest\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tH\x00R\x04name\x88\x01\x01B\a\n" +
-	"\x05_name\"\xdd\b\n" +
+	"\x05_name\"\xe9\b\n" +
 	"\fBackupsReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\x121\n" +
-	"\x05parts\x18\x03 \x03(\v2\x1b.henge.v1.BackupsReply.PartR\x05parts\x124\n" +
-	"\x04work\x18\x04 \x01(\v2\x1b.henge.v1.BackupsReply.WorkH\x00R\x04work\x88\x01\x01\x12@\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x124\n" +
+	"\x05parts\x18\x03 \x03(\v2\x1e.henge.gosdk.BackupsReply.PartR\x05parts\x127\n" +
+	"\x04work\x18\x04 \x01(\v2\x1e.henge.gosdk.BackupsReply.WorkH\x00R\x04work\x88\x01\x01\x12C\n" +
 	"\n" +
-	"successors\x18\x05 \x03(\v2 .henge.v1.BackupsReply.SuccessorR\n" +
+	"successors\x18\x05 \x03(\v2#.henge.gosdk.BackupsReply.SuccessorR\n" +
 	"successors\x1a\xcb\x02\n" +
 	"\x04Part\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
@@ -6983,9 +6983,9 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\tSuccessor\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x19\n" +
 	"\bfirst_id\x18\x02 \x01(\rR\afirstId\x12 \n" +
-	"\vconversions\x18\x03 \x01(\rR\vconversions\x1a\xc2\x03\n" +
-	"\x04Work\x12.\n" +
-	"\x06action\x18\x01 \x01(\x0e2\x16.henge.v1.BackupActionR\x06action\x12\x12\n" +
+	"\vconversions\x18\x03 \x01(\rR\vconversions\x1a\xc5\x03\n" +
+	"\x04Work\x121\n" +
+	"\x06action\x18\x01 \x01(\x0e2\x19.henge.gosdk.BackupActionR\x06action\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
 	"\arunning\x18\x03 \x01(\bR\arunning\x12\x12\n" +
 	"\x04code\x18\x04 \x01(\rR\x04code\x12\x18\n" +
@@ -7006,9 +7006,9 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x05_work\"R\n" +
 	"\x0fDiagnoseRequest\x12\"\n" +
 	"\rlog_bytes_max\x18\x01 \x01(\rR\vlogBytesMax\x12\x1b\n" +
-	"\ttime_disk\x18\x02 \x01(\bR\btimeDisk\"\x83\x04\n" +
-	"\rDiagnoseReply\x12;\n" +
-	"\bsettings\x18\x01 \x03(\v2\x1f.henge.v1.DiagnoseReply.SettingR\bsettings\x12\x10\n" +
+	"\ttime_disk\x18\x02 \x01(\bR\btimeDisk\"\x89\x04\n" +
+	"\rDiagnoseReply\x12>\n" +
+	"\bsettings\x18\x01 \x03(\v2\".henge.gosdk.DiagnoseReply.SettingR\bsettings\x12\x10\n" +
 	"\x03log\x18\x02 \x03(\tR\x03log\x12\x17\n" +
 	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\x12!\n" +
 	"\fmemory_bytes\x18\x04 \x01(\x04R\vmemoryBytes\x12\x1d\n" +
@@ -7016,8 +7016,8 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"disk_bytes\x18\x05 \x01(\x04R\tdiskBytes\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x06 \x01(\x04R\rdiskFreeBytes\x12 \n" +
 	"\fdisk_sync_us\x18\a \x01(\x04R\n" +
-	"diskSyncUs\x12G\n" +
-	"\fcertificates\x18\b \x03(\v2#.henge.v1.DiagnoseReply.CertificateR\fcertificates\x12)\n" +
+	"diskSyncUs\x12J\n" +
+	"\fcertificates\x18\b \x03(\v2&.henge.gosdk.DiagnoseReply.CertificateR\fcertificates\x12)\n" +
 	"\x10restart_problems\x18( \x03(\tR\x0frestartProblems\x1aE\n" +
 	"\aSetting\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -7027,9 +7027,9 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x04port\x18\x01 \x01(\tR\x04port\x12 \n" +
 	"\fexpires_at_s\x18\x02 \x01(\x03R\n" +
 	"expiresAtS\"\x18\n" +
-	"\x16AcknowledgeLossRequest\"\xe7\x01\n" +
-	"\x14AcknowledgeLossReply\x12A\n" +
-	"\amembers\x18\x01 \x03(\v2'.henge.v1.AcknowledgeLossReply.OfMemberR\amembers\x12\x1e\n" +
+	"\x16AcknowledgeLossRequest\"\xea\x01\n" +
+	"\x14AcknowledgeLossReply\x12D\n" +
+	"\amembers\x18\x01 \x03(\v2*.henge.gosdk.AcknowledgeLossReply.OfMemberR\amembers\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\rR\n" +
 	"partitions\x1al\n" +
@@ -7039,22 +7039,22 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x04 \x01(\rR\n" +
-	"partitions\"A\n" +
-	"\x0eUpgradeRequest\x12/\n" +
-	"\x06action\x18\x01 \x01(\x0e2\x17.henge.v1.UpgradeActionR\x06action\"s\n" +
+	"partitions\"D\n" +
+	"\x0eUpgradeRequest\x122\n" +
+	"\x06action\x18\x01 \x01(\x0e2\x1a.henge.gosdk.UpgradeActionR\x06action\"v\n" +
 	"\fUpgradeReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\x125\n" +
-	"\bprogress\x18\x03 \x01(\v2\x19.henge.v1.UpgradeProgressR\bprogress\"\xeb\x01\n" +
-	"\fSitesRequest\x12,\n" +
-	"\x06action\x18\x01 \x01(\x0e2\x14.henge.v1.SiteActionR\x06action\x12\x12\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x128\n" +
+	"\bprogress\x18\x03 \x01(\v2\x1c.henge.gosdk.UpgradeProgressR\bprogress\"\xee\x01\n" +
+	"\fSitesRequest\x12/\n" +
+	"\x06action\x18\x01 \x01(\x0e2\x17.henge.gosdk.SiteActionR\x06action\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x1c\n" +
 	"\taddresses\x18\x03 \x03(\tR\taddresses\x12\x16\n" +
 	"\x06ticket\x18\x04 \x01(\fR\x06ticket\x12\x14\n" +
 	"\x05force\x18\x05 \x01(\bR\x05force\x12\x16\n" +
 	"\x06bucket\x18\x06 \x01(\tR\x06bucket\x12\x18\n" +
 	"\awriters\x18\a \x01(\tR\awriters\x12\x1b\n" +
-	"\tboth_ways\x18\b \x01(\bR\bbothWays\"\xae\f\n" +
+	"\tboth_ways\x18\b \x01(\bR\bbothWays\"\xb7\f\n" +
 	"\n" +
 	"SitesReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
@@ -7062,9 +7062,9 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x04site\x18\x03 \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
 	"removed_as\x18\x04 \x01(\tR\tremovedAs\x12\x15\n" +
-	"\x06now_ms\x18\x05 \x01(\x03R\x05nowMs\x121\n" +
-	"\x05sites\x18\x06 \x03(\v2\x1b.henge.v1.SitesReply.OfSiteR\x05sites\x127\n" +
-	"\abuckets\x18\a \x03(\v2\x1d.henge.v1.SitesReply.OfBucketR\abuckets\x12#\n" +
+	"\x06now_ms\x18\x05 \x01(\x03R\x05nowMs\x124\n" +
+	"\x05sites\x18\x06 \x03(\v2\x1e.henge.gosdk.SitesReply.OfSiteR\x05sites\x12:\n" +
+	"\abuckets\x18\a \x03(\v2 .henge.gosdk.SitesReply.OfBucketR\abuckets\x12#\n" +
 	"\rjournal_bytes\x18\b \x01(\x04R\fjournalBytes\x12*\n" +
 	"\x11journal_bytes_max\x18\t \x01(\x04R\x0fjournalBytesMax\x12*\n" +
 	"\x11reaping_waits_for\x18\n" +
@@ -7076,7 +7076,7 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\tR\x05error\x12'\n" +
 	"\x0fmarked_segments\x18\x02 \x01(\x04R\x0emarkedSegments\x12%\n" +
 	"\x0ewalked_records\x18\x03 \x01(\x04R\rwalkedRecords\x12#\n" +
-	"\rcheck_shipped\x18\x04 \x01(\x04R\fcheckShipped\x1a\x83\x06\n" +
+	"\rcheck_shipped\x18\x04 \x01(\x04R\fcheckShipped\x1a\x86\x06\n" +
 	"\x06OfSite\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x06R\x02id\x12\x1c\n" +
@@ -7101,8 +7101,8 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x0fshipped_records\x18\x13 \x01(\x04R\x0eshippedRecords\x12#\n" +
 	"\rshipped_bytes\x18\x14 \x01(\x04R\fshippedBytes\x12%\n" +
 	"\x0ewalked_records\x18\x15 \x01(\x04R\rwalkedRecords\x12#\n" +
-	"\rcheck_shipped\x18\x16 \x01(\x04R\fcheckShipped\x12;\n" +
-	"\areverse\x18\x17 \x01(\v2!.henge.v1.SitesReply.ReverseCheckR\areverse\x1a\xba\x01\n" +
+	"\rcheck_shipped\x18\x16 \x01(\x04R\fcheckShipped\x12>\n" +
+	"\areverse\x18\x17 \x01(\v2$.henge.gosdk.SitesReply.ReverseCheckR\areverse\x1a\xba\x01\n" +
 	"\bOfBucket\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\awriters\x18\x02 \x01(\tR\awriters\x12\x12\n" +
@@ -7172,205 +7172,206 @@ const file_henge_v1_admin_proto_rawDesc = "" +
 	"\x12SITE_ACTION_VERIFY\x10\n" +
 	"\x12\x15\n" +
 	"\x11SITE_ACTION_SHARE\x10\v\x12\x19\n" +
-	"\x15SITE_ACTION_MOVE_HOME\x10\f2\x9e\t\n" +
-	"\x05Admin\x125\n" +
-	"\aGetRing\x12\x15.henge.v1.RingRequest\x1a\x13.henge.v1.RingReply\x12M\n" +
-	"\x0fGetClusterState\x12\x1d.henge.v1.ClusterStateRequest\x1a\x1b.henge.v1.ClusterStateReply\x12G\n" +
-	"\rGetNodeStatus\x12\x1b.henge.v1.NodeStatusRequest\x1a\x19.henge.v1.NodeStatusReply\x12S\n" +
-	"\x0fCompareReplicas\x12 .henge.v1.CompareReplicasRequest\x1a\x1e.henge.v1.CompareReplicasReply\x12;\n" +
-	"\aExplain\x12\x18.henge.v1.ExplainRequest\x1a\x16.henge.v1.ExplainReply\x12J\n" +
-	"\fChangeBucket\x12\x1d.henge.v1.ChangeBucketRequest\x1a\x1b.henge.v1.ChangeBucketReply\x12A\n" +
-	"\tBootstrap\x12\x1a.henge.v1.BootstrapRequest\x1a\x18.henge.v1.BootstrapReply\x12;\n" +
-	"\aRecover\x12\x18.henge.v1.RecoverRequest\x1a\x16.henge.v1.RecoverReply\x125\n" +
-	"\aGetPlan\x12\x15.henge.v1.PlanRequest\x1a\x13.henge.v1.PlanReply\x12P\n" +
-	"\x0eChangeTopology\x12\x1f.henge.v1.ChangeTopologyRequest\x1a\x1d.henge.v1.ChangeTopologyReply\x12=\n" +
-	"\vOrderBackup\x12\x17.henge.v1.BackupRequest\x1a\x15.henge.v1.BackupReply\x12>\n" +
+	"\x15SITE_ACTION_MOVE_HOME\x10\f2\x84\n" +
 	"\n" +
-	"GetBackups\x12\x18.henge.v1.BackupsRequest\x1a\x16.henge.v1.BackupsReply\x12>\n" +
-	"\bDiagnose\x12\x19.henge.v1.DiagnoseRequest\x1a\x17.henge.v1.DiagnoseReply\x12@\n" +
-	"\fOrderUpgrade\x12\x18.henge.v1.UpgradeRequest\x1a\x16.henge.v1.UpgradeReply\x12S\n" +
-	"\x0fAcknowledgeLoss\x12 .henge.v1.AcknowledgeLossRequest\x1a\x1e.henge.v1.AcknowledgeLossReply\x12M\n" +
-	"\rConvertBucket\x12\x1e.henge.v1.ConvertBucketRequest\x1a\x1c.henge.v1.ConvertBucketReply\x12:\n" +
+	"\x05Admin\x12;\n" +
+	"\aGetRing\x12\x18.henge.gosdk.RingRequest\x1a\x16.henge.gosdk.RingReply\x12S\n" +
+	"\x0fGetClusterState\x12 .henge.gosdk.ClusterStateRequest\x1a\x1e.henge.gosdk.ClusterStateReply\x12M\n" +
+	"\rGetNodeStatus\x12\x1e.henge.gosdk.NodeStatusRequest\x1a\x1c.henge.gosdk.NodeStatusReply\x12Y\n" +
+	"\x0fCompareReplicas\x12#.henge.gosdk.CompareReplicasRequest\x1a!.henge.gosdk.CompareReplicasReply\x12A\n" +
+	"\aExplain\x12\x1b.henge.gosdk.ExplainRequest\x1a\x19.henge.gosdk.ExplainReply\x12P\n" +
+	"\fChangeBucket\x12 .henge.gosdk.ChangeBucketRequest\x1a\x1e.henge.gosdk.ChangeBucketReply\x12G\n" +
+	"\tBootstrap\x12\x1d.henge.gosdk.BootstrapRequest\x1a\x1b.henge.gosdk.BootstrapReply\x12A\n" +
+	"\aRecover\x12\x1b.henge.gosdk.RecoverRequest\x1a\x19.henge.gosdk.RecoverReply\x12;\n" +
+	"\aGetPlan\x12\x18.henge.gosdk.PlanRequest\x1a\x16.henge.gosdk.PlanReply\x12V\n" +
+	"\x0eChangeTopology\x12\".henge.gosdk.ChangeTopologyRequest\x1a .henge.gosdk.ChangeTopologyReply\x12C\n" +
+	"\vOrderBackup\x12\x1a.henge.gosdk.BackupRequest\x1a\x18.henge.gosdk.BackupReply\x12D\n" +
 	"\n" +
-	"OrderSites\x12\x16.henge.v1.SitesRequest\x1a\x14.henge.v1.SitesReplyB\x12Z\x10henge/v1;hengev1b\x06proto3"
+	"GetBackups\x12\x1b.henge.gosdk.BackupsRequest\x1a\x19.henge.gosdk.BackupsReply\x12D\n" +
+	"\bDiagnose\x12\x1c.henge.gosdk.DiagnoseRequest\x1a\x1a.henge.gosdk.DiagnoseReply\x12F\n" +
+	"\fOrderUpgrade\x12\x1b.henge.gosdk.UpgradeRequest\x1a\x19.henge.gosdk.UpgradeReply\x12Y\n" +
+	"\x0fAcknowledgeLoss\x12#.henge.gosdk.AcknowledgeLossRequest\x1a!.henge.gosdk.AcknowledgeLossReply\x12S\n" +
+	"\rConvertBucket\x12!.henge.gosdk.ConvertBucketRequest\x1a\x1f.henge.gosdk.ConvertBucketReply\x12@\n" +
+	"\n" +
+	"OrderSites\x12\x19.henge.gosdk.SitesRequest\x1a\x17.henge.gosdk.SitesReplyB\x12Z\x10henge/v1;hengev1b\x06proto3"
 
 var (
-	file_henge_v1_admin_proto_rawDescOnce sync.Once
-	file_henge_v1_admin_proto_rawDescData []byte
+	file_henge_gosdk_admin_proto_rawDescOnce sync.Once
+	file_henge_gosdk_admin_proto_rawDescData []byte
 )
 
-func file_henge_v1_admin_proto_rawDescGZIP() []byte {
-	file_henge_v1_admin_proto_rawDescOnce.Do(func() {
-		file_henge_v1_admin_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_henge_v1_admin_proto_rawDesc), len(file_henge_v1_admin_proto_rawDesc)))
+func file_henge_gosdk_admin_proto_rawDescGZIP() []byte {
+	file_henge_gosdk_admin_proto_rawDescOnce.Do(func() {
+		file_henge_gosdk_admin_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_henge_gosdk_admin_proto_rawDesc), len(file_henge_gosdk_admin_proto_rawDesc)))
 	})
-	return file_henge_v1_admin_proto_rawDescData
+	return file_henge_gosdk_admin_proto_rawDescData
 }
 
-var file_henge_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_henge_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
-var file_henge_v1_admin_proto_goTypes = []any{
-	(FigureKind)(0),                             // 0: henge.v1.FigureKind
-	(BucketAction)(0),                           // 1: henge.v1.BucketAction
-	(ConversionAction)(0),                       // 2: henge.v1.ConversionAction
-	(TopologyAction)(0),                         // 3: henge.v1.TopologyAction
-	(BackupAction)(0),                           // 4: henge.v1.BackupAction
-	(UpgradeAction)(0),                          // 5: henge.v1.UpgradeAction
-	(SiteAction)(0),                             // 6: henge.v1.SiteAction
-	(*RingRequest)(nil),                         // 7: henge.v1.RingRequest
-	(*RingNode)(nil),                            // 8: henge.v1.RingNode
-	(*RingRange)(nil),                           // 9: henge.v1.RingRange
-	(*RingTablet)(nil),                          // 10: henge.v1.RingTablet
-	(*RingBucket)(nil),                          // 11: henge.v1.RingBucket
-	(*RingReply)(nil),                           // 12: henge.v1.RingReply
-	(*ClusterStateRequest)(nil),                 // 13: henge.v1.ClusterStateRequest
-	(*ClusterStateReply)(nil),                   // 14: henge.v1.ClusterStateReply
-	(*NodeStatusRequest)(nil),                   // 15: henge.v1.NodeStatusRequest
-	(*HotKey)(nil),                              // 16: henge.v1.HotKey
-	(*PeerStatus)(nil),                          // 17: henge.v1.PeerStatus
-	(*PendingHints)(nil),                        // 18: henge.v1.PendingHints
-	(*EntropyPeer)(nil),                         // 19: henge.v1.EntropyPeer
-	(*BucketKeys)(nil),                          // 20: henge.v1.BucketKeys
-	(*Figure)(nil),                              // 21: henge.v1.Figure
-	(*ReapingWait)(nil),                         // 22: henge.v1.ReapingWait
-	(*UpgradeProgress)(nil),                     // 23: henge.v1.UpgradeProgress
-	(*RecentWarning)(nil),                       // 24: henge.v1.RecentWarning
-	(*SplitProgress)(nil),                       // 25: henge.v1.SplitProgress
-	(*LargeSlot)(nil),                           // 26: henge.v1.LargeSlot
-	(*NodeStatusReply)(nil),                     // 27: henge.v1.NodeStatusReply
-	(*CompareReplicasRequest)(nil),              // 28: henge.v1.CompareReplicasRequest
-	(*CompareReplicasReply)(nil),                // 29: henge.v1.CompareReplicasReply
-	(*ExplainRequest)(nil),                      // 30: henge.v1.ExplainRequest
-	(*ExplainSibling)(nil),                      // 31: henge.v1.ExplainSibling
-	(*ExplainContextEntry)(nil),                 // 32: henge.v1.ExplainContextEntry
-	(*ExplainReplica)(nil),                      // 33: henge.v1.ExplainReplica
-	(*ExplainReply)(nil),                        // 34: henge.v1.ExplainReply
-	(*ChangeBucketRequest)(nil),                 // 35: henge.v1.ChangeBucketRequest
-	(*ChangeBucketReply)(nil),                   // 36: henge.v1.ChangeBucketReply
-	(*ConvertBucketRequest)(nil),                // 37: henge.v1.ConvertBucketRequest
-	(*ConvertBucketReply)(nil),                  // 38: henge.v1.ConvertBucketReply
-	(*BootstrapRequest)(nil),                    // 39: henge.v1.BootstrapRequest
-	(*BootstrapReply)(nil),                      // 40: henge.v1.BootstrapReply
-	(*RecoverRequest)(nil),                      // 41: henge.v1.RecoverRequest
-	(*RecoverReply)(nil),                        // 42: henge.v1.RecoverReply
-	(*PlanRequest)(nil),                         // 43: henge.v1.PlanRequest
-	(*PlanReply)(nil),                           // 44: henge.v1.PlanReply
-	(*ChangeTopologyRequest)(nil),               // 45: henge.v1.ChangeTopologyRequest
-	(*ChangeTopologyReply)(nil),                 // 46: henge.v1.ChangeTopologyReply
-	(*BackupRequest)(nil),                       // 47: henge.v1.BackupRequest
-	(*BackupReply)(nil),                         // 48: henge.v1.BackupReply
-	(*BackupsRequest)(nil),                      // 49: henge.v1.BackupsRequest
-	(*BackupsReply)(nil),                        // 50: henge.v1.BackupsReply
-	(*DiagnoseRequest)(nil),                     // 51: henge.v1.DiagnoseRequest
-	(*DiagnoseReply)(nil),                       // 52: henge.v1.DiagnoseReply
-	(*AcknowledgeLossRequest)(nil),              // 53: henge.v1.AcknowledgeLossRequest
-	(*AcknowledgeLossReply)(nil),                // 54: henge.v1.AcknowledgeLossReply
-	(*UpgradeRequest)(nil),                      // 55: henge.v1.UpgradeRequest
-	(*UpgradeReply)(nil),                        // 56: henge.v1.UpgradeReply
-	(*SitesRequest)(nil),                        // 57: henge.v1.SitesRequest
-	(*SitesReply)(nil),                          // 58: henge.v1.SitesReply
-	(*EntropyPeer_OfPartition)(nil),             // 59: henge.v1.EntropyPeer.OfPartition
-	(*Figure_Bucket)(nil),                       // 60: henge.v1.Figure.Bucket
-	nil,                                         // 61: henge.v1.Figure.LabelsEntry
-	nil,                                         // 62: henge.v1.NodeStatusReply.TabletBytesEntry
-	(*ConvertBucketReply_CrossSlotCommand)(nil), // 63: henge.v1.ConvertBucketReply.CrossSlotCommand
-	(*RecoverReply_OfMember)(nil),               // 64: henge.v1.RecoverReply.OfMember
-	(*PlanReply_OfMember)(nil),                  // 65: henge.v1.PlanReply.OfMember
-	(*PlanReply_Wait)(nil),                      // 66: henge.v1.PlanReply.Wait
-	nil,                                         // 67: henge.v1.PlanReply.OtherReplicasEntry
-	(*BackupRequest_OfBucket)(nil),              // 68: henge.v1.BackupRequest.OfBucket
-	(*BackupsReply_Part)(nil),                   // 69: henge.v1.BackupsReply.Part
-	(*BackupsReply_Successor)(nil),              // 70: henge.v1.BackupsReply.Successor
-	(*BackupsReply_Work)(nil),                   // 71: henge.v1.BackupsReply.Work
-	(*DiagnoseReply_Setting)(nil),               // 72: henge.v1.DiagnoseReply.Setting
-	(*DiagnoseReply_Certificate)(nil),           // 73: henge.v1.DiagnoseReply.Certificate
-	(*AcknowledgeLossReply_OfMember)(nil),       // 74: henge.v1.AcknowledgeLossReply.OfMember
-	(*SitesReply_ReverseCheck)(nil),             // 75: henge.v1.SitesReply.ReverseCheck
-	(*SitesReply_OfSite)(nil),                   // 76: henge.v1.SitesReply.OfSite
-	(*SitesReply_OfBucket)(nil),                 // 77: henge.v1.SitesReply.OfBucket
+var file_henge_gosdk_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_henge_gosdk_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
+var file_henge_gosdk_admin_proto_goTypes = []any{
+	(FigureKind)(0),                             // 0: henge.gosdk.FigureKind
+	(BucketAction)(0),                           // 1: henge.gosdk.BucketAction
+	(ConversionAction)(0),                       // 2: henge.gosdk.ConversionAction
+	(TopologyAction)(0),                         // 3: henge.gosdk.TopologyAction
+	(BackupAction)(0),                           // 4: henge.gosdk.BackupAction
+	(UpgradeAction)(0),                          // 5: henge.gosdk.UpgradeAction
+	(SiteAction)(0),                             // 6: henge.gosdk.SiteAction
+	(*RingRequest)(nil),                         // 7: henge.gosdk.RingRequest
+	(*RingNode)(nil),                            // 8: henge.gosdk.RingNode
+	(*RingRange)(nil),                           // 9: henge.gosdk.RingRange
+	(*RingTablet)(nil),                          // 10: henge.gosdk.RingTablet
+	(*RingBucket)(nil),                          // 11: henge.gosdk.RingBucket
+	(*RingReply)(nil),                           // 12: henge.gosdk.RingReply
+	(*ClusterStateRequest)(nil),                 // 13: henge.gosdk.ClusterStateRequest
+	(*ClusterStateReply)(nil),                   // 14: henge.gosdk.ClusterStateReply
+	(*NodeStatusRequest)(nil),                   // 15: henge.gosdk.NodeStatusRequest
+	(*HotKey)(nil),                              // 16: henge.gosdk.HotKey
+	(*PeerStatus)(nil),                          // 17: henge.gosdk.PeerStatus
+	(*PendingHints)(nil),                        // 18: henge.gosdk.PendingHints
+	(*EntropyPeer)(nil),                         // 19: henge.gosdk.EntropyPeer
+	(*BucketKeys)(nil),                          // 20: henge.gosdk.BucketKeys
+	(*Figure)(nil),                              // 21: henge.gosdk.Figure
+	(*ReapingWait)(nil),                         // 22: henge.gosdk.ReapingWait
+	(*UpgradeProgress)(nil),                     // 23: henge.gosdk.UpgradeProgress
+	(*RecentWarning)(nil),                       // 24: henge.gosdk.RecentWarning
+	(*SplitProgress)(nil),                       // 25: henge.gosdk.SplitProgress
+	(*LargeSlot)(nil),                           // 26: henge.gosdk.LargeSlot
+	(*NodeStatusReply)(nil),                     // 27: henge.gosdk.NodeStatusReply
+	(*CompareReplicasRequest)(nil),              // 28: henge.gosdk.CompareReplicasRequest
+	(*CompareReplicasReply)(nil),                // 29: henge.gosdk.CompareReplicasReply
+	(*ExplainRequest)(nil),                      // 30: henge.gosdk.ExplainRequest
+	(*ExplainSibling)(nil),                      // 31: henge.gosdk.ExplainSibling
+	(*ExplainContextEntry)(nil),                 // 32: henge.gosdk.ExplainContextEntry
+	(*ExplainReplica)(nil),                      // 33: henge.gosdk.ExplainReplica
+	(*ExplainReply)(nil),                        // 34: henge.gosdk.ExplainReply
+	(*ChangeBucketRequest)(nil),                 // 35: henge.gosdk.ChangeBucketRequest
+	(*ChangeBucketReply)(nil),                   // 36: henge.gosdk.ChangeBucketReply
+	(*ConvertBucketRequest)(nil),                // 37: henge.gosdk.ConvertBucketRequest
+	(*ConvertBucketReply)(nil),                  // 38: henge.gosdk.ConvertBucketReply
+	(*BootstrapRequest)(nil),                    // 39: henge.gosdk.BootstrapRequest
+	(*BootstrapReply)(nil),                      // 40: henge.gosdk.BootstrapReply
+	(*RecoverRequest)(nil),                      // 41: henge.gosdk.RecoverRequest
+	(*RecoverReply)(nil),                        // 42: henge.gosdk.RecoverReply
+	(*PlanRequest)(nil),                         // 43: henge.gosdk.PlanRequest
+	(*PlanReply)(nil),                           // 44: henge.gosdk.PlanReply
+	(*ChangeTopologyRequest)(nil),               // 45: henge.gosdk.ChangeTopologyRequest
+	(*ChangeTopologyReply)(nil),                 // 46: henge.gosdk.ChangeTopologyReply
+	(*BackupRequest)(nil),                       // 47: henge.gosdk.BackupRequest
+	(*BackupReply)(nil),                         // 48: henge.gosdk.BackupReply
+	(*BackupsRequest)(nil),                      // 49: henge.gosdk.BackupsRequest
+	(*BackupsReply)(nil),                        // 50: henge.gosdk.BackupsReply
+	(*DiagnoseRequest)(nil),                     // 51: henge.gosdk.DiagnoseRequest
+	(*DiagnoseReply)(nil),                       // 52: henge.gosdk.DiagnoseReply
+	(*AcknowledgeLossRequest)(nil),              // 53: henge.gosdk.AcknowledgeLossRequest
+	(*AcknowledgeLossReply)(nil),                // 54: henge.gosdk.AcknowledgeLossReply
+	(*UpgradeRequest)(nil),                      // 55: henge.gosdk.UpgradeRequest
+	(*UpgradeReply)(nil),                        // 56: henge.gosdk.UpgradeReply
+	(*SitesRequest)(nil),                        // 57: henge.gosdk.SitesRequest
+	(*SitesReply)(nil),                          // 58: henge.gosdk.SitesReply
+	(*EntropyPeer_OfPartition)(nil),             // 59: henge.gosdk.EntropyPeer.OfPartition
+	(*Figure_Bucket)(nil),                       // 60: henge.gosdk.Figure.Bucket
+	nil,                                         // 61: henge.gosdk.Figure.LabelsEntry
+	nil,                                         // 62: henge.gosdk.NodeStatusReply.TabletBytesEntry
+	(*ConvertBucketReply_CrossSlotCommand)(nil), // 63: henge.gosdk.ConvertBucketReply.CrossSlotCommand
+	(*RecoverReply_OfMember)(nil),               // 64: henge.gosdk.RecoverReply.OfMember
+	(*PlanReply_OfMember)(nil),                  // 65: henge.gosdk.PlanReply.OfMember
+	(*PlanReply_Wait)(nil),                      // 66: henge.gosdk.PlanReply.Wait
+	nil,                                         // 67: henge.gosdk.PlanReply.OtherReplicasEntry
+	(*BackupRequest_OfBucket)(nil),              // 68: henge.gosdk.BackupRequest.OfBucket
+	(*BackupsReply_Part)(nil),                   // 69: henge.gosdk.BackupsReply.Part
+	(*BackupsReply_Successor)(nil),              // 70: henge.gosdk.BackupsReply.Successor
+	(*BackupsReply_Work)(nil),                   // 71: henge.gosdk.BackupsReply.Work
+	(*DiagnoseReply_Setting)(nil),               // 72: henge.gosdk.DiagnoseReply.Setting
+	(*DiagnoseReply_Certificate)(nil),           // 73: henge.gosdk.DiagnoseReply.Certificate
+	(*AcknowledgeLossReply_OfMember)(nil),       // 74: henge.gosdk.AcknowledgeLossReply.OfMember
+	(*SitesReply_ReverseCheck)(nil),             // 75: henge.gosdk.SitesReply.ReverseCheck
+	(*SitesReply_OfSite)(nil),                   // 76: henge.gosdk.SitesReply.OfSite
+	(*SitesReply_OfBucket)(nil),                 // 77: henge.gosdk.SitesReply.OfBucket
 }
-var file_henge_v1_admin_proto_depIdxs = []int32{
-	10, // 0: henge.v1.RingBucket.tablets:type_name -> henge.v1.RingTablet
-	8,  // 1: henge.v1.RingReply.nodes:type_name -> henge.v1.RingNode
-	9,  // 2: henge.v1.RingReply.ranges:type_name -> henge.v1.RingRange
-	11, // 3: henge.v1.RingReply.buckets:type_name -> henge.v1.RingBucket
-	59, // 4: henge.v1.EntropyPeer.partitions:type_name -> henge.v1.EntropyPeer.OfPartition
-	61, // 5: henge.v1.Figure.labels:type_name -> henge.v1.Figure.LabelsEntry
-	0,  // 6: henge.v1.Figure.kind:type_name -> henge.v1.FigureKind
-	60, // 7: henge.v1.Figure.buckets:type_name -> henge.v1.Figure.Bucket
-	17, // 8: henge.v1.NodeStatusReply.peers:type_name -> henge.v1.PeerStatus
-	19, // 9: henge.v1.NodeStatusReply.entropy:type_name -> henge.v1.EntropyPeer
-	22, // 10: henge.v1.NodeStatusReply.reaping_waits:type_name -> henge.v1.ReapingWait
-	18, // 11: henge.v1.NodeStatusReply.hints:type_name -> henge.v1.PendingHints
-	20, // 12: henge.v1.NodeStatusReply.keys:type_name -> henge.v1.BucketKeys
-	24, // 13: henge.v1.NodeStatusReply.warnings:type_name -> henge.v1.RecentWarning
-	21, // 14: henge.v1.NodeStatusReply.figures:type_name -> henge.v1.Figure
-	16, // 15: henge.v1.NodeStatusReply.hot_keys:type_name -> henge.v1.HotKey
-	25, // 16: henge.v1.NodeStatusReply.split:type_name -> henge.v1.SplitProgress
-	62, // 17: henge.v1.NodeStatusReply.tablet_bytes:type_name -> henge.v1.NodeStatusReply.TabletBytesEntry
-	26, // 18: henge.v1.NodeStatusReply.large_slots:type_name -> henge.v1.LargeSlot
-	23, // 19: henge.v1.NodeStatusReply.upgrade:type_name -> henge.v1.UpgradeProgress
-	31, // 20: henge.v1.ExplainReplica.siblings:type_name -> henge.v1.ExplainSibling
-	32, // 21: henge.v1.ExplainReplica.context:type_name -> henge.v1.ExplainContextEntry
-	33, // 22: henge.v1.ExplainReply.replicas:type_name -> henge.v1.ExplainReplica
-	22, // 23: henge.v1.ExplainReply.reaping:type_name -> henge.v1.ReapingWait
-	33, // 24: henge.v1.ExplainReply.hints:type_name -> henge.v1.ExplainReplica
-	1,  // 25: henge.v1.ChangeBucketRequest.action:type_name -> henge.v1.BucketAction
-	2,  // 26: henge.v1.ConvertBucketRequest.action:type_name -> henge.v1.ConversionAction
-	63, // 27: henge.v1.ConvertBucketReply.cross_slot:type_name -> henge.v1.ConvertBucketReply.CrossSlotCommand
-	64, // 28: henge.v1.RecoverReply.members:type_name -> henge.v1.RecoverReply.OfMember
-	65, // 29: henge.v1.PlanReply.members:type_name -> henge.v1.PlanReply.OfMember
-	66, // 30: henge.v1.PlanReply.waits:type_name -> henge.v1.PlanReply.Wait
-	67, // 31: henge.v1.PlanReply.other_replicas:type_name -> henge.v1.PlanReply.OtherReplicasEntry
-	3,  // 32: henge.v1.ChangeTopologyRequest.action:type_name -> henge.v1.TopologyAction
-	4,  // 33: henge.v1.BackupRequest.action:type_name -> henge.v1.BackupAction
-	68, // 34: henge.v1.BackupRequest.buckets:type_name -> henge.v1.BackupRequest.OfBucket
-	69, // 35: henge.v1.BackupsReply.parts:type_name -> henge.v1.BackupsReply.Part
-	71, // 36: henge.v1.BackupsReply.work:type_name -> henge.v1.BackupsReply.Work
-	70, // 37: henge.v1.BackupsReply.successors:type_name -> henge.v1.BackupsReply.Successor
-	72, // 38: henge.v1.DiagnoseReply.settings:type_name -> henge.v1.DiagnoseReply.Setting
-	73, // 39: henge.v1.DiagnoseReply.certificates:type_name -> henge.v1.DiagnoseReply.Certificate
-	74, // 40: henge.v1.AcknowledgeLossReply.members:type_name -> henge.v1.AcknowledgeLossReply.OfMember
-	5,  // 41: henge.v1.UpgradeRequest.action:type_name -> henge.v1.UpgradeAction
-	23, // 42: henge.v1.UpgradeReply.progress:type_name -> henge.v1.UpgradeProgress
-	6,  // 43: henge.v1.SitesRequest.action:type_name -> henge.v1.SiteAction
-	76, // 44: henge.v1.SitesReply.sites:type_name -> henge.v1.SitesReply.OfSite
-	77, // 45: henge.v1.SitesReply.buckets:type_name -> henge.v1.SitesReply.OfBucket
-	4,  // 46: henge.v1.BackupsReply.Work.action:type_name -> henge.v1.BackupAction
-	75, // 47: henge.v1.SitesReply.OfSite.reverse:type_name -> henge.v1.SitesReply.ReverseCheck
-	7,  // 48: henge.v1.Admin.GetRing:input_type -> henge.v1.RingRequest
-	13, // 49: henge.v1.Admin.GetClusterState:input_type -> henge.v1.ClusterStateRequest
-	15, // 50: henge.v1.Admin.GetNodeStatus:input_type -> henge.v1.NodeStatusRequest
-	28, // 51: henge.v1.Admin.CompareReplicas:input_type -> henge.v1.CompareReplicasRequest
-	30, // 52: henge.v1.Admin.Explain:input_type -> henge.v1.ExplainRequest
-	35, // 53: henge.v1.Admin.ChangeBucket:input_type -> henge.v1.ChangeBucketRequest
-	39, // 54: henge.v1.Admin.Bootstrap:input_type -> henge.v1.BootstrapRequest
-	41, // 55: henge.v1.Admin.Recover:input_type -> henge.v1.RecoverRequest
-	43, // 56: henge.v1.Admin.GetPlan:input_type -> henge.v1.PlanRequest
-	45, // 57: henge.v1.Admin.ChangeTopology:input_type -> henge.v1.ChangeTopologyRequest
-	47, // 58: henge.v1.Admin.OrderBackup:input_type -> henge.v1.BackupRequest
-	49, // 59: henge.v1.Admin.GetBackups:input_type -> henge.v1.BackupsRequest
-	51, // 60: henge.v1.Admin.Diagnose:input_type -> henge.v1.DiagnoseRequest
-	55, // 61: henge.v1.Admin.OrderUpgrade:input_type -> henge.v1.UpgradeRequest
-	53, // 62: henge.v1.Admin.AcknowledgeLoss:input_type -> henge.v1.AcknowledgeLossRequest
-	37, // 63: henge.v1.Admin.ConvertBucket:input_type -> henge.v1.ConvertBucketRequest
-	57, // 64: henge.v1.Admin.OrderSites:input_type -> henge.v1.SitesRequest
-	12, // 65: henge.v1.Admin.GetRing:output_type -> henge.v1.RingReply
-	14, // 66: henge.v1.Admin.GetClusterState:output_type -> henge.v1.ClusterStateReply
-	27, // 67: henge.v1.Admin.GetNodeStatus:output_type -> henge.v1.NodeStatusReply
-	29, // 68: henge.v1.Admin.CompareReplicas:output_type -> henge.v1.CompareReplicasReply
-	34, // 69: henge.v1.Admin.Explain:output_type -> henge.v1.ExplainReply
-	36, // 70: henge.v1.Admin.ChangeBucket:output_type -> henge.v1.ChangeBucketReply
-	40, // 71: henge.v1.Admin.Bootstrap:output_type -> henge.v1.BootstrapReply
-	42, // 72: henge.v1.Admin.Recover:output_type -> henge.v1.RecoverReply
-	44, // 73: henge.v1.Admin.GetPlan:output_type -> henge.v1.PlanReply
-	46, // 74: henge.v1.Admin.ChangeTopology:output_type -> henge.v1.ChangeTopologyReply
-	48, // 75: henge.v1.Admin.OrderBackup:output_type -> henge.v1.BackupReply
-	50, // 76: henge.v1.Admin.GetBackups:output_type -> henge.v1.BackupsReply
-	52, // 77: henge.v1.Admin.Diagnose:output_type -> henge.v1.DiagnoseReply
-	56, // 78: henge.v1.Admin.OrderUpgrade:output_type -> henge.v1.UpgradeReply
-	54, // 79: henge.v1.Admin.AcknowledgeLoss:output_type -> henge.v1.AcknowledgeLossReply
-	38, // 80: henge.v1.Admin.ConvertBucket:output_type -> henge.v1.ConvertBucketReply
-	58, // 81: henge.v1.Admin.OrderSites:output_type -> henge.v1.SitesReply
+var file_henge_gosdk_admin_proto_depIdxs = []int32{
+	10, // 0: henge.gosdk.RingBucket.tablets:type_name -> henge.gosdk.RingTablet
+	8,  // 1: henge.gosdk.RingReply.nodes:type_name -> henge.gosdk.RingNode
+	9,  // 2: henge.gosdk.RingReply.ranges:type_name -> henge.gosdk.RingRange
+	11, // 3: henge.gosdk.RingReply.buckets:type_name -> henge.gosdk.RingBucket
+	59, // 4: henge.gosdk.EntropyPeer.partitions:type_name -> henge.gosdk.EntropyPeer.OfPartition
+	61, // 5: henge.gosdk.Figure.labels:type_name -> henge.gosdk.Figure.LabelsEntry
+	0,  // 6: henge.gosdk.Figure.kind:type_name -> henge.gosdk.FigureKind
+	60, // 7: henge.gosdk.Figure.buckets:type_name -> henge.gosdk.Figure.Bucket
+	17, // 8: henge.gosdk.NodeStatusReply.peers:type_name -> henge.gosdk.PeerStatus
+	19, // 9: henge.gosdk.NodeStatusReply.entropy:type_name -> henge.gosdk.EntropyPeer
+	22, // 10: henge.gosdk.NodeStatusReply.reaping_waits:type_name -> henge.gosdk.ReapingWait
+	18, // 11: henge.gosdk.NodeStatusReply.hints:type_name -> henge.gosdk.PendingHints
+	20, // 12: henge.gosdk.NodeStatusReply.keys:type_name -> henge.gosdk.BucketKeys
+	24, // 13: henge.gosdk.NodeStatusReply.warnings:type_name -> henge.gosdk.RecentWarning
+	21, // 14: henge.gosdk.NodeStatusReply.figures:type_name -> henge.gosdk.Figure
+	16, // 15: henge.gosdk.NodeStatusReply.hot_keys:type_name -> henge.gosdk.HotKey
+	25, // 16: henge.gosdk.NodeStatusReply.split:type_name -> henge.gosdk.SplitProgress
+	62, // 17: henge.gosdk.NodeStatusReply.tablet_bytes:type_name -> henge.gosdk.NodeStatusReply.TabletBytesEntry
+	26, // 18: henge.gosdk.NodeStatusReply.large_slots:type_name -> henge.gosdk.LargeSlot
+	23, // 19: henge.gosdk.NodeStatusReply.upgrade:type_name -> henge.gosdk.UpgradeProgress
+	31, // 20: henge.gosdk.ExplainReplica.siblings:type_name -> henge.gosdk.ExplainSibling
+	32, // 21: henge.gosdk.ExplainReplica.context:type_name -> henge.gosdk.ExplainContextEntry
+	33, // 22: henge.gosdk.ExplainReply.replicas:type_name -> henge.gosdk.ExplainReplica
+	22, // 23: henge.gosdk.ExplainReply.reaping:type_name -> henge.gosdk.ReapingWait
+	33, // 24: henge.gosdk.ExplainReply.hints:type_name -> henge.gosdk.ExplainReplica
+	1,  // 25: henge.gosdk.ChangeBucketRequest.action:type_name -> henge.gosdk.BucketAction
+	2,  // 26: henge.gosdk.ConvertBucketRequest.action:type_name -> henge.gosdk.ConversionAction
+	63, // 27: henge.gosdk.ConvertBucketReply.cross_slot:type_name -> henge.gosdk.ConvertBucketReply.CrossSlotCommand
+	64, // 28: henge.gosdk.RecoverReply.members:type_name -> henge.gosdk.RecoverReply.OfMember
+	65, // 29: henge.gosdk.PlanReply.members:type_name -> henge.gosdk.PlanReply.OfMember
+	66, // 30: henge.gosdk.PlanReply.waits:type_name -> henge.gosdk.PlanReply.Wait
+	67, // 31: henge.gosdk.PlanReply.other_replicas:type_name -> henge.gosdk.PlanReply.OtherReplicasEntry
+	3,  // 32: henge.gosdk.ChangeTopologyRequest.action:type_name -> henge.gosdk.TopologyAction
+	4,  // 33: henge.gosdk.BackupRequest.action:type_name -> henge.gosdk.BackupAction
+	68, // 34: henge.gosdk.BackupRequest.buckets:type_name -> henge.gosdk.BackupRequest.OfBucket
+	69, // 35: henge.gosdk.BackupsReply.parts:type_name -> henge.gosdk.BackupsReply.Part
+	71, // 36: henge.gosdk.BackupsReply.work:type_name -> henge.gosdk.BackupsReply.Work
+	70, // 37: henge.gosdk.BackupsReply.successors:type_name -> henge.gosdk.BackupsReply.Successor
+	72, // 38: henge.gosdk.DiagnoseReply.settings:type_name -> henge.gosdk.DiagnoseReply.Setting
+	73, // 39: henge.gosdk.DiagnoseReply.certificates:type_name -> henge.gosdk.DiagnoseReply.Certificate
+	74, // 40: henge.gosdk.AcknowledgeLossReply.members:type_name -> henge.gosdk.AcknowledgeLossReply.OfMember
+	5,  // 41: henge.gosdk.UpgradeRequest.action:type_name -> henge.gosdk.UpgradeAction
+	23, // 42: henge.gosdk.UpgradeReply.progress:type_name -> henge.gosdk.UpgradeProgress
+	6,  // 43: henge.gosdk.SitesRequest.action:type_name -> henge.gosdk.SiteAction
+	76, // 44: henge.gosdk.SitesReply.sites:type_name -> henge.gosdk.SitesReply.OfSite
+	77, // 45: henge.gosdk.SitesReply.buckets:type_name -> henge.gosdk.SitesReply.OfBucket
+	4,  // 46: henge.gosdk.BackupsReply.Work.action:type_name -> henge.gosdk.BackupAction
+	75, // 47: henge.gosdk.SitesReply.OfSite.reverse:type_name -> henge.gosdk.SitesReply.ReverseCheck
+	7,  // 48: henge.gosdk.Admin.GetRing:input_type -> henge.gosdk.RingRequest
+	13, // 49: henge.gosdk.Admin.GetClusterState:input_type -> henge.gosdk.ClusterStateRequest
+	15, // 50: henge.gosdk.Admin.GetNodeStatus:input_type -> henge.gosdk.NodeStatusRequest
+	28, // 51: henge.gosdk.Admin.CompareReplicas:input_type -> henge.gosdk.CompareReplicasRequest
+	30, // 52: henge.gosdk.Admin.Explain:input_type -> henge.gosdk.ExplainRequest
+	35, // 53: henge.gosdk.Admin.ChangeBucket:input_type -> henge.gosdk.ChangeBucketRequest
+	39, // 54: henge.gosdk.Admin.Bootstrap:input_type -> henge.gosdk.BootstrapRequest
+	41, // 55: henge.gosdk.Admin.Recover:input_type -> henge.gosdk.RecoverRequest
+	43, // 56: henge.gosdk.Admin.GetPlan:input_type -> henge.gosdk.PlanRequest
+	45, // 57: henge.gosdk.Admin.ChangeTopology:input_type -> henge.gosdk.ChangeTopologyRequest
+	47, // 58: henge.gosdk.Admin.OrderBackup:input_type -> henge.gosdk.BackupRequest
+	49, // 59: henge.gosdk.Admin.GetBackups:input_type -> henge.gosdk.BackupsRequest
+	51, // 60: henge.gosdk.Admin.Diagnose:input_type -> henge.gosdk.DiagnoseRequest
+	55, // 61: henge.gosdk.Admin.OrderUpgrade:input_type -> henge.gosdk.UpgradeRequest
+	53, // 62: henge.gosdk.Admin.AcknowledgeLoss:input_type -> henge.gosdk.AcknowledgeLossRequest
+	37, // 63: henge.gosdk.Admin.ConvertBucket:input_type -> henge.gosdk.ConvertBucketRequest
+	57, // 64: henge.gosdk.Admin.OrderSites:input_type -> henge.gosdk.SitesRequest
+	12, // 65: henge.gosdk.Admin.GetRing:output_type -> henge.gosdk.RingReply
+	14, // 66: henge.gosdk.Admin.GetClusterState:output_type -> henge.gosdk.ClusterStateReply
+	27, // 67: henge.gosdk.Admin.GetNodeStatus:output_type -> henge.gosdk.NodeStatusReply
+	29, // 68: henge.gosdk.Admin.CompareReplicas:output_type -> henge.gosdk.CompareReplicasReply
+	34, // 69: henge.gosdk.Admin.Explain:output_type -> henge.gosdk.ExplainReply
+	36, // 70: henge.gosdk.Admin.ChangeBucket:output_type -> henge.gosdk.ChangeBucketReply
+	40, // 71: henge.gosdk.Admin.Bootstrap:output_type -> henge.gosdk.BootstrapReply
+	42, // 72: henge.gosdk.Admin.Recover:output_type -> henge.gosdk.RecoverReply
+	44, // 73: henge.gosdk.Admin.GetPlan:output_type -> henge.gosdk.PlanReply
+	46, // 74: henge.gosdk.Admin.ChangeTopology:output_type -> henge.gosdk.ChangeTopologyReply
+	48, // 75: henge.gosdk.Admin.OrderBackup:output_type -> henge.gosdk.BackupReply
+	50, // 76: henge.gosdk.Admin.GetBackups:output_type -> henge.gosdk.BackupsReply
+	52, // 77: henge.gosdk.Admin.Diagnose:output_type -> henge.gosdk.DiagnoseReply
+	56, // 78: henge.gosdk.Admin.OrderUpgrade:output_type -> henge.gosdk.UpgradeReply
+	54, // 79: henge.gosdk.Admin.AcknowledgeLoss:output_type -> henge.gosdk.AcknowledgeLossReply
+	38, // 80: henge.gosdk.Admin.ConvertBucket:output_type -> henge.gosdk.ConvertBucketReply
+	58, // 81: henge.gosdk.Admin.OrderSites:output_type -> henge.gosdk.SitesReply
 	65, // [65:82] is the sub-list for method output_type
 	48, // [48:65] is the sub-list for method input_type
 	48, // [48:48] is the sub-list for extension type_name
@@ -7378,35 +7379,35 @@ var file_henge_v1_admin_proto_depIdxs = []int32{
 	0,  // [0:48] is the sub-list for field type_name
 }
 
-func init() { file_henge_v1_admin_proto_init() }
-func file_henge_v1_admin_proto_init() {
-	if File_henge_v1_admin_proto != nil {
+func init() { file_henge_gosdk_admin_proto_init() }
+func file_henge_gosdk_admin_proto_init() {
+	if File_henge_gosdk_admin_proto != nil {
 		return
 	}
-	file_henge_v1_admin_proto_msgTypes[4].OneofWrappers = []any{}
-	file_henge_v1_admin_proto_msgTypes[10].OneofWrappers = []any{}
-	file_henge_v1_admin_proto_msgTypes[12].OneofWrappers = []any{}
-	file_henge_v1_admin_proto_msgTypes[16].OneofWrappers = []any{}
-	file_henge_v1_admin_proto_msgTypes[28].OneofWrappers = []any{}
-	file_henge_v1_admin_proto_msgTypes[38].OneofWrappers = []any{}
-	file_henge_v1_admin_proto_msgTypes[42].OneofWrappers = []any{}
-	file_henge_v1_admin_proto_msgTypes[43].OneofWrappers = []any{}
+	file_henge_gosdk_admin_proto_msgTypes[4].OneofWrappers = []any{}
+	file_henge_gosdk_admin_proto_msgTypes[10].OneofWrappers = []any{}
+	file_henge_gosdk_admin_proto_msgTypes[12].OneofWrappers = []any{}
+	file_henge_gosdk_admin_proto_msgTypes[16].OneofWrappers = []any{}
+	file_henge_gosdk_admin_proto_msgTypes[28].OneofWrappers = []any{}
+	file_henge_gosdk_admin_proto_msgTypes[38].OneofWrappers = []any{}
+	file_henge_gosdk_admin_proto_msgTypes[42].OneofWrappers = []any{}
+	file_henge_gosdk_admin_proto_msgTypes[43].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_henge_v1_admin_proto_rawDesc), len(file_henge_v1_admin_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_henge_gosdk_admin_proto_rawDesc), len(file_henge_gosdk_admin_proto_rawDesc)),
 			NumEnums:      7,
 			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_henge_v1_admin_proto_goTypes,
-		DependencyIndexes: file_henge_v1_admin_proto_depIdxs,
-		EnumInfos:         file_henge_v1_admin_proto_enumTypes,
-		MessageInfos:      file_henge_v1_admin_proto_msgTypes,
+		GoTypes:           file_henge_gosdk_admin_proto_goTypes,
+		DependencyIndexes: file_henge_gosdk_admin_proto_depIdxs,
+		EnumInfos:         file_henge_gosdk_admin_proto_enumTypes,
+		MessageInfos:      file_henge_gosdk_admin_proto_msgTypes,
 	}.Build()
-	File_henge_v1_admin_proto = out.File
-	file_henge_v1_admin_proto_goTypes = nil
-	file_henge_v1_admin_proto_depIdxs = nil
+	File_henge_gosdk_admin_proto = out.File
+	file_henge_gosdk_admin_proto_goTypes = nil
+	file_henge_gosdk_admin_proto_depIdxs = nil
 }

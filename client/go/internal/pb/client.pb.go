@@ -59,7 +59,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        v3.21.12
-// source: henge/v1/client.proto
+// source: henge/gosdk/client.proto
 
 package pb
 
@@ -159,11 +159,11 @@ func (x Op) String() string {
 }
 
 func (Op) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_client_proto_enumTypes[0].Descriptor()
+	return file_henge_gosdk_client_proto_enumTypes[0].Descriptor()
 }
 
 func (Op) Type() protoreflect.EnumType {
-	return &file_henge_v1_client_proto_enumTypes[0]
+	return &file_henge_gosdk_client_proto_enumTypes[0]
 }
 
 func (x Op) Number() protoreflect.EnumNumber {
@@ -172,7 +172,7 @@ func (x Op) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Op.Descriptor instead.
 func (Op) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{0}
 }
 
 // What must hold for OP_SET or OP_DELETE_IF.
@@ -212,11 +212,11 @@ func (x Condition) String() string {
 }
 
 func (Condition) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_client_proto_enumTypes[1].Descriptor()
+	return file_henge_gosdk_client_proto_enumTypes[1].Descriptor()
 }
 
 func (Condition) Type() protoreflect.EnumType {
-	return &file_henge_v1_client_proto_enumTypes[1]
+	return &file_henge_gosdk_client_proto_enumTypes[1]
 }
 
 func (x Condition) Number() protoreflect.EnumNumber {
@@ -225,7 +225,7 @@ func (x Condition) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Condition.Descriptor instead.
 func (Condition) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{1}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{1}
 }
 
 // Which nodes count towards the quorum of a request.
@@ -259,11 +259,11 @@ func (x QuorumMode) String() string {
 }
 
 func (QuorumMode) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_client_proto_enumTypes[2].Descriptor()
+	return file_henge_gosdk_client_proto_enumTypes[2].Descriptor()
 }
 
 func (QuorumMode) Type() protoreflect.EnumType {
-	return &file_henge_v1_client_proto_enumTypes[2]
+	return &file_henge_gosdk_client_proto_enumTypes[2]
 }
 
 func (x QuorumMode) Number() protoreflect.EnumNumber {
@@ -272,7 +272,7 @@ func (x QuorumMode) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use QuorumMode.Descriptor instead.
 func (QuorumMode) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{2}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{2}
 }
 
 // The result of a mutation, as far as it is known.
@@ -312,11 +312,11 @@ func (x Outcome) String() string {
 }
 
 func (Outcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_client_proto_enumTypes[3].Descriptor()
+	return file_henge_gosdk_client_proto_enumTypes[3].Descriptor()
 }
 
 func (Outcome) Type() protoreflect.EnumType {
-	return &file_henge_v1_client_proto_enumTypes[3]
+	return &file_henge_gosdk_client_proto_enumTypes[3]
 }
 
 func (x Outcome) Number() protoreflect.EnumNumber {
@@ -325,7 +325,7 @@ func (x Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Outcome.Descriptor instead.
 func (Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{3}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{3}
 }
 
 type CommandValue_Kind int32
@@ -379,11 +379,11 @@ func (x CommandValue_Kind) String() string {
 }
 
 func (CommandValue_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_henge_v1_client_proto_enumTypes[4].Descriptor()
+	return file_henge_gosdk_client_proto_enumTypes[4].Descriptor()
 }
 
 func (CommandValue_Kind) Type() protoreflect.EnumType {
-	return &file_henge_v1_client_proto_enumTypes[4]
+	return &file_henge_gosdk_client_proto_enumTypes[4]
 }
 
 func (x CommandValue_Kind) Number() protoreflect.EnumNumber {
@@ -392,7 +392,7 @@ func (x CommandValue_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CommandValue_Kind.Descriptor instead.
 func (CommandValue_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{17, 0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{17, 0}
 }
 
 type Request struct {
@@ -400,7 +400,7 @@ type Request struct {
 	// Chosen by the client, unique among its requests in flight on the stream. The reply repeats it.
 	Id uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Set by the client on the stream only.
-	Op Op `protobuf:"varint,2,opt,name=op,proto3,enum=henge.v1.Op" json:"op,omitempty"`
+	Op Op `protobuf:"varint,2,opt,name=op,proto3,enum=henge.gosdk.Op" json:"op,omitempty"`
 	// Empty = "default".
 	Bucket string `protobuf:"bytes,3,opt,name=bucket,proto3" json:"bucket,omitempty"`
 	// 1 to 4,096 bytes.
@@ -424,7 +424,7 @@ type Request struct {
 	// How many replicas must take part: R of a read, W of a write. Absent = as the bucket sets, else a majority.
 	Quorum *uint32 `protobuf:"varint,11,opt,name=quorum,proto3,oneof" json:"quorum,omitempty"`
 	// A strict bucket serves every request strictly.
-	Mode QuorumMode `protobuf:"varint,12,opt,name=mode,proto3,enum=henge.v1.QuorumMode" json:"mode,omitempty"`
+	Mode QuorumMode `protobuf:"varint,12,opt,name=mode,proto3,enum=henge.gosdk.QuorumMode" json:"mode,omitempty"`
 	// How long the client still waits, in microseconds. 0 = not given. A single call then ends shortly before its
 	// deadline, so that its reply still arrives. On the stream, or without a deadline, the node's default holds.
 	BudgetUs uint64 `protobuf:"varint,13,opt,name=budget_us,json=budgetUs,proto3" json:"budget_us,omitempty"`
@@ -464,7 +464,7 @@ type Request struct {
 	// code is 0 in both cases; Facts.sites tells which one it was.
 	Sites uint32 `protobuf:"varint,26,opt,name=sites,proto3" json:"sites,omitempty"`
 	// The rest is for linearizable buckets; Op says which operation takes which field.
-	Condition Condition `protobuf:"varint,19,opt,name=condition,proto3,enum=henge.v1.Condition" json:"condition,omitempty"`
+	Condition Condition `protobuf:"varint,19,opt,name=condition,proto3,enum=henge.gosdk.Condition" json:"condition,omitempty"`
 	// From an earlier Reply.version.
 	Version uint64 `protobuf:"varint,20,opt,name=version,proto3" json:"version,omitempty"`
 	// At most 1 MiB; may be empty.
@@ -485,7 +485,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_henge_v1_client_proto_msgTypes[0]
+	mi := &file_henge_gosdk_client_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -497,7 +497,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[0]
+	mi := &file_henge_gosdk_client_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -510,7 +510,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Request) GetId() uint64 {
@@ -779,7 +779,7 @@ type Facts struct {
 
 func (x *Facts) Reset() {
 	*x = Facts{}
-	mi := &file_henge_v1_client_proto_msgTypes[1]
+	mi := &file_henge_gosdk_client_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +791,7 @@ func (x *Facts) String() string {
 func (*Facts) ProtoMessage() {}
 
 func (x *Facts) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[1]
+	mi := &file_henge_gosdk_client_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +804,7 @@ func (x *Facts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Facts.ProtoReflect.Descriptor instead.
 func (*Facts) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{1}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *Facts) GetStateVersion() uint64 {
@@ -922,7 +922,7 @@ type Reply struct {
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// Of a mutation. With `code` 0 it is always OUTCOME_APPLIED. Of a get with `code` 5: OUTCOME_NOT_APPLIED if there is
 	// no such bucket.
-	Outcome Outcome `protobuf:"varint,4,opt,name=outcome,proto3,enum=henge.v1.Outcome" json:"outcome,omitempty"`
+	Outcome Outcome `protobuf:"varint,4,opt,name=outcome,proto3,enum=henge.gosdk.Outcome" json:"outcome,omitempty"`
 	// Of a get: one value, or several if writers were concurrent. The newest first.
 	Values [][]byte `protobuf:"bytes,5,rep,name=values,proto3" json:"values,omitempty"`
 	// For the next mutation of the key. Of a get: it covers `values`. Of a put or a delete: it covers what was written,
@@ -965,7 +965,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_henge_v1_client_proto_msgTypes[2]
+	mi := &file_henge_gosdk_client_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -977,7 +977,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[2]
+	mi := &file_henge_gosdk_client_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -990,7 +990,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{2}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -1130,7 +1130,7 @@ type ClientFrame struct {
 
 func (x *ClientFrame) Reset() {
 	*x = ClientFrame{}
-	mi := &file_henge_v1_client_proto_msgTypes[3]
+	mi := &file_henge_gosdk_client_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1142,7 @@ func (x *ClientFrame) String() string {
 func (*ClientFrame) ProtoMessage() {}
 
 func (x *ClientFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[3]
+	mi := &file_henge_gosdk_client_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1155,7 @@ func (x *ClientFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientFrame.ProtoReflect.Descriptor instead.
 func (*ClientFrame) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{3}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ClientFrame) GetRequests() []*Request {
@@ -1180,7 +1180,7 @@ type ServerFrame struct {
 
 func (x *ServerFrame) Reset() {
 	*x = ServerFrame{}
-	mi := &file_henge_v1_client_proto_msgTypes[4]
+	mi := &file_henge_gosdk_client_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1192,7 @@ func (x *ServerFrame) String() string {
 func (*ServerFrame) ProtoMessage() {}
 
 func (x *ServerFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[4]
+	mi := &file_henge_gosdk_client_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1205,7 @@ func (x *ServerFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerFrame.ProtoReflect.Descriptor instead.
 func (*ServerFrame) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{4}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ServerFrame) GetReplies() []*Reply {
@@ -1263,7 +1263,7 @@ type ScanPageRequest struct {
 
 func (x *ScanPageRequest) Reset() {
 	*x = ScanPageRequest{}
-	mi := &file_henge_v1_client_proto_msgTypes[5]
+	mi := &file_henge_gosdk_client_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1275,7 @@ func (x *ScanPageRequest) String() string {
 func (*ScanPageRequest) ProtoMessage() {}
 
 func (x *ScanPageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[5]
+	mi := &file_henge_gosdk_client_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1288,7 @@ func (x *ScanPageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanPageRequest.ProtoReflect.Descriptor instead.
 func (*ScanPageRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{5}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ScanPageRequest) GetBucket() string {
@@ -1393,7 +1393,7 @@ type HashField struct {
 
 func (x *HashField) Reset() {
 	*x = HashField{}
-	mi := &file_henge_v1_client_proto_msgTypes[6]
+	mi := &file_henge_gosdk_client_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1405,7 @@ func (x *HashField) String() string {
 func (*HashField) ProtoMessage() {}
 
 func (x *HashField) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[6]
+	mi := &file_henge_gosdk_client_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +1418,7 @@ func (x *HashField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashField.ProtoReflect.Descriptor instead.
 func (*HashField) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{6}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *HashField) GetName() []byte {
@@ -1461,7 +1461,7 @@ type ScanEntry struct {
 
 func (x *ScanEntry) Reset() {
 	*x = ScanEntry{}
-	mi := &file_henge_v1_client_proto_msgTypes[7]
+	mi := &file_henge_gosdk_client_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1473,7 @@ func (x *ScanEntry) String() string {
 func (*ScanEntry) ProtoMessage() {}
 
 func (x *ScanEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[7]
+	mi := &file_henge_gosdk_client_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1486,7 @@ func (x *ScanEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanEntry.ProtoReflect.Descriptor instead.
 func (*ScanEntry) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{7}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ScanEntry) GetKey() []byte {
@@ -1568,7 +1568,7 @@ type ScanPageReply struct {
 
 func (x *ScanPageReply) Reset() {
 	*x = ScanPageReply{}
-	mi := &file_henge_v1_client_proto_msgTypes[8]
+	mi := &file_henge_gosdk_client_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1580,7 +1580,7 @@ func (x *ScanPageReply) String() string {
 func (*ScanPageReply) ProtoMessage() {}
 
 func (x *ScanPageReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[8]
+	mi := &file_henge_gosdk_client_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1593,7 +1593,7 @@ func (x *ScanPageReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanPageReply.ProtoReflect.Descriptor instead.
 func (*ScanPageReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{8}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ScanPageReply) GetCode() uint32 {
@@ -1673,7 +1673,7 @@ type RangeRequest struct {
 	// As in Request.
 	Quorum *uint32 `protobuf:"varint,9,opt,name=quorum,proto3,oneof" json:"quorum,omitempty"`
 	// As in Request.
-	Mode QuorumMode `protobuf:"varint,10,opt,name=mode,proto3,enum=henge.v1.QuorumMode" json:"mode,omitempty"`
+	Mode QuorumMode `protobuf:"varint,10,opt,name=mode,proto3,enum=henge.gosdk.QuorumMode" json:"mode,omitempty"`
 	// As in Request.
 	BudgetUs uint64 `protobuf:"varint,11,opt,name=budget_us,json=budgetUs,proto3" json:"budget_us,omitempty"`
 	// As in Request.
@@ -1684,7 +1684,7 @@ type RangeRequest struct {
 
 func (x *RangeRequest) Reset() {
 	*x = RangeRequest{}
-	mi := &file_henge_v1_client_proto_msgTypes[9]
+	mi := &file_henge_gosdk_client_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1696,7 +1696,7 @@ func (x *RangeRequest) String() string {
 func (*RangeRequest) ProtoMessage() {}
 
 func (x *RangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[9]
+	mi := &file_henge_gosdk_client_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1709,7 +1709,7 @@ func (x *RangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeRequest.ProtoReflect.Descriptor instead.
 func (*RangeRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{9}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RangeRequest) GetBucket() string {
@@ -1818,7 +1818,7 @@ type RangeReply struct {
 
 func (x *RangeReply) Reset() {
 	*x = RangeReply{}
-	mi := &file_henge_v1_client_proto_msgTypes[10]
+	mi := &file_henge_gosdk_client_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1830,7 +1830,7 @@ func (x *RangeReply) String() string {
 func (*RangeReply) ProtoMessage() {}
 
 func (x *RangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[10]
+	mi := &file_henge_gosdk_client_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1843,7 +1843,7 @@ func (x *RangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeReply.ProtoReflect.Descriptor instead.
 func (*RangeReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{10}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RangeReply) GetCode() uint32 {
@@ -1909,7 +1909,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_henge_v1_client_proto_msgTypes[11]
+	mi := &file_henge_gosdk_client_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +1921,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[11]
+	mi := &file_henge_gosdk_client_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +1934,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{11}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WatchRequest) GetBucket() string {
@@ -1972,7 +1972,7 @@ type WatchChange struct {
 
 func (x *WatchChange) Reset() {
 	*x = WatchChange{}
-	mi := &file_henge_v1_client_proto_msgTypes[12]
+	mi := &file_henge_gosdk_client_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1984,7 +1984,7 @@ func (x *WatchChange) String() string {
 func (*WatchChange) ProtoMessage() {}
 
 func (x *WatchChange) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[12]
+	mi := &file_henge_gosdk_client_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1997,7 +1997,7 @@ func (x *WatchChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchChange.ProtoReflect.Descriptor instead.
 func (*WatchChange) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{12}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WatchChange) GetKey() []byte {
@@ -2035,7 +2035,7 @@ type WatchReply struct {
 
 func (x *WatchReply) Reset() {
 	*x = WatchReply{}
-	mi := &file_henge_v1_client_proto_msgTypes[13]
+	mi := &file_henge_gosdk_client_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2047,7 @@ func (x *WatchReply) String() string {
 func (*WatchReply) ProtoMessage() {}
 
 func (x *WatchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[13]
+	mi := &file_henge_gosdk_client_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2060,7 @@ func (x *WatchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchReply.ProtoReflect.Descriptor instead.
 func (*WatchReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{13}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WatchReply) GetBeginsSnapshot() bool {
@@ -2096,7 +2096,7 @@ type WatchOrders struct {
 
 func (x *WatchOrders) Reset() {
 	*x = WatchOrders{}
-	mi := &file_henge_v1_client_proto_msgTypes[14]
+	mi := &file_henge_gosdk_client_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2108,7 +2108,7 @@ func (x *WatchOrders) String() string {
 func (*WatchOrders) ProtoMessage() {}
 
 func (x *WatchOrders) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[14]
+	mi := &file_henge_gosdk_client_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +2121,7 @@ func (x *WatchOrders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchOrders.ProtoReflect.Descriptor instead.
 func (*WatchOrders) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{14}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WatchOrders) GetOpen() []*WatchOrders_Open {
@@ -2155,7 +2155,7 @@ type WatchFrame struct {
 
 func (x *WatchFrame) Reset() {
 	*x = WatchFrame{}
-	mi := &file_henge_v1_client_proto_msgTypes[15]
+	mi := &file_henge_gosdk_client_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2167,7 @@ func (x *WatchFrame) String() string {
 func (*WatchFrame) ProtoMessage() {}
 
 func (x *WatchFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[15]
+	mi := &file_henge_gosdk_client_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2180,7 @@ func (x *WatchFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFrame.ProtoReflect.Descriptor instead.
 func (*WatchFrame) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{15}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WatchFrame) GetItems() []*WatchFrame_Item {
@@ -2218,7 +2218,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_henge_v1_client_proto_msgTypes[16]
+	mi := &file_henge_gosdk_client_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2230,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[16]
+	mi := &file_henge_gosdk_client_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2243,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{16}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExecuteRequest) GetBucket() string {
@@ -2312,17 +2312,17 @@ func (x *ExecuteRequest) GetEndsWait() bool {
 // The result of a Redis command, with the types of RESP3.
 type CommandValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          CommandValue_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=henge.v1.CommandValue_Kind" json:"kind,omitempty"` // which of the other fields counts
-	Text          []byte                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`                                  // may be empty
-	Integer       int64                  `protobuf:"zigzag64,3,opt,name=integer,proto3" json:"integer,omitempty"`                         // may be negative
-	Elements      []*CommandValue        `protobuf:"bytes,4,rep,name=elements,proto3" json:"elements,omitempty"`                          // at most 64 levels deep
+	Kind          CommandValue_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=henge.gosdk.CommandValue_Kind" json:"kind,omitempty"` // which of the other fields counts
+	Text          []byte                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`                                     // may be empty
+	Integer       int64                  `protobuf:"zigzag64,3,opt,name=integer,proto3" json:"integer,omitempty"`                            // may be negative
+	Elements      []*CommandValue        `protobuf:"bytes,4,rep,name=elements,proto3" json:"elements,omitempty"`                             // at most 64 levels deep
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CommandValue) Reset() {
 	*x = CommandValue{}
-	mi := &file_henge_v1_client_proto_msgTypes[17]
+	mi := &file_henge_gosdk_client_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2334,7 +2334,7 @@ func (x *CommandValue) String() string {
 func (*CommandValue) ProtoMessage() {}
 
 func (x *CommandValue) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[17]
+	mi := &file_henge_gosdk_client_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2347,7 +2347,7 @@ func (x *CommandValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandValue.ProtoReflect.Descriptor instead.
 func (*CommandValue) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{17}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CommandValue) GetKind() CommandValue_Kind {
@@ -2386,7 +2386,7 @@ type ExecuteReply struct {
 	// For people. Empty if `code` is 0.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// With a `code`: OUTCOME_NOT_APPLIED if no command has written anything, so that the request may be sent again.
-	Outcome Outcome `protobuf:"varint,3,opt,name=outcome,proto3,enum=henge.v1.Outcome" json:"outcome,omitempty"`
+	Outcome Outcome `protobuf:"varint,3,opt,name=outcome,proto3,enum=henge.gosdk.Outcome" json:"outcome,omitempty"`
 	// Of the first commands; with `code` 0 at least one. The others have not run, because the results are large or the
 	// next one may block: send them again.
 	Results []*CommandValue `protobuf:"bytes,4,rep,name=results,proto3" json:"results,omitempty"`
@@ -2400,7 +2400,7 @@ type ExecuteReply struct {
 
 func (x *ExecuteReply) Reset() {
 	*x = ExecuteReply{}
-	mi := &file_henge_v1_client_proto_msgTypes[18]
+	mi := &file_henge_gosdk_client_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2412,7 @@ func (x *ExecuteReply) String() string {
 func (*ExecuteReply) ProtoMessage() {}
 
 func (x *ExecuteReply) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[18]
+	mi := &file_henge_gosdk_client_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2425,7 @@ func (x *ExecuteReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteReply.ProtoReflect.Descriptor instead.
 func (*ExecuteReply) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{18}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExecuteReply) GetCode() uint32 {
@@ -2480,7 +2480,7 @@ type WatchOrders_Open struct {
 
 func (x *WatchOrders_Open) Reset() {
 	*x = WatchOrders_Open{}
-	mi := &file_henge_v1_client_proto_msgTypes[19]
+	mi := &file_henge_gosdk_client_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2492,7 @@ func (x *WatchOrders_Open) String() string {
 func (*WatchOrders_Open) ProtoMessage() {}
 
 func (x *WatchOrders_Open) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[19]
+	mi := &file_henge_gosdk_client_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2505,7 @@ func (x *WatchOrders_Open) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchOrders_Open.ProtoReflect.Descriptor instead.
 func (*WatchOrders_Open) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{14, 0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{14, 0}
 }
 
 func (x *WatchOrders_Open) GetId() uint64 {
@@ -2534,7 +2534,7 @@ type WatchFrame_Item struct {
 
 func (x *WatchFrame_Item) Reset() {
 	*x = WatchFrame_Item{}
-	mi := &file_henge_v1_client_proto_msgTypes[20]
+	mi := &file_henge_gosdk_client_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +2546,7 @@ func (x *WatchFrame_Item) String() string {
 func (*WatchFrame_Item) ProtoMessage() {}
 
 func (x *WatchFrame_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[20]
+	mi := &file_henge_gosdk_client_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +2559,7 @@ func (x *WatchFrame_Item) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFrame_Item.ProtoReflect.Descriptor instead.
 func (*WatchFrame_Item) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{15, 0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{15, 0}
 }
 
 func (x *WatchFrame_Item) GetId() uint64 {
@@ -2599,7 +2599,7 @@ type ExecuteRequest_Command struct {
 
 func (x *ExecuteRequest_Command) Reset() {
 	*x = ExecuteRequest_Command{}
-	mi := &file_henge_v1_client_proto_msgTypes[21]
+	mi := &file_henge_gosdk_client_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2611,7 @@ func (x *ExecuteRequest_Command) String() string {
 func (*ExecuteRequest_Command) ProtoMessage() {}
 
 func (x *ExecuteRequest_Command) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[21]
+	mi := &file_henge_gosdk_client_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2624,7 @@ func (x *ExecuteRequest_Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest_Command.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest_Command) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{16, 0}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *ExecuteRequest_Command) GetWords() [][]byte {
@@ -2644,7 +2644,7 @@ type ExecuteRequest_Watched struct {
 
 func (x *ExecuteRequest_Watched) Reset() {
 	*x = ExecuteRequest_Watched{}
-	mi := &file_henge_v1_client_proto_msgTypes[22]
+	mi := &file_henge_gosdk_client_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2656,7 +2656,7 @@ func (x *ExecuteRequest_Watched) String() string {
 func (*ExecuteRequest_Watched) ProtoMessage() {}
 
 func (x *ExecuteRequest_Watched) ProtoReflect() protoreflect.Message {
-	mi := &file_henge_v1_client_proto_msgTypes[22]
+	mi := &file_henge_gosdk_client_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2669,7 +2669,7 @@ func (x *ExecuteRequest_Watched) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest_Watched.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest_Watched) Descriptor() ([]byte, []int) {
-	return file_henge_v1_client_proto_rawDescGZIP(), []int{16, 1}
+	return file_henge_gosdk_client_proto_rawDescGZIP(), []int{16, 1}
 }
 
 func (x *ExecuteRequest_Watched) GetKey() []byte {
@@ -2686,14 +2686,14 @@ func (x *ExecuteRequest_Watched) GetVersion() int64 {
 	return 0
 }
 
-var File_henge_v1_client_proto protoreflect.FileDescriptor
+var File_henge_gosdk_client_proto protoreflect.FileDescriptor
 
-const file_henge_v1_client_proto_rawDesc = "" +
+const file_henge_gosdk_client_proto_rawDesc = "" +
 	"\n" +
-	"\x15henge/v1/client.proto\x12\bhenge.v1\"\xd7\a\n" +
+	"\x18henge/gosdk/client.proto\x12\vhenge.gosdk\"\xe0\a\n" +
 	"\aRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1c\n" +
-	"\x02op\x18\x02 \x01(\x0e2\f.henge.v1.OpR\x02op\x12\x16\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1f\n" +
+	"\x02op\x18\x02 \x01(\x0e2\x0f.henge.gosdk.OpR\x02op\x12\x16\n" +
 	"\x06bucket\x18\x03 \x01(\tR\x06bucket\x12\x10\n" +
 	"\x03key\x18\x04 \x01(\fR\x03key\x12\x14\n" +
 	"\x05value\x18\x05 \x01(\fR\x05value\x12\x18\n" +
@@ -2705,8 +2705,8 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\rexpires_at_ms\x18\n" +
 	" \x01(\x03R\vexpiresAtMs\x12\x1a\n" +
 	"\x06ttl_ms\x18\x0f \x01(\x04H\x00R\x05ttlMs\x88\x01\x01\x12\x1b\n" +
-	"\x06quorum\x18\v \x01(\rH\x01R\x06quorum\x88\x01\x01\x12(\n" +
-	"\x04mode\x18\f \x01(\x0e2\x14.henge.v1.QuorumModeR\x04mode\x12\x1b\n" +
+	"\x06quorum\x18\v \x01(\rH\x01R\x06quorum\x88\x01\x01\x12+\n" +
+	"\x04mode\x18\f \x01(\x0e2\x17.henge.gosdk.QuorumModeR\x04mode\x12\x1b\n" +
 	"\tbudget_us\x18\r \x01(\x04R\bbudgetUs\x12!\n" +
 	"\fif_unchanged\x18\x10 \x01(\bR\vifUnchanged\x12\x18\n" +
 	"\areplace\x18\x1b \x01(\bR\areplace\x12!\n" +
@@ -2719,8 +2719,8 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x0ewants_majority\x18  \x01(\bR\rwantsMajority\x12$\n" +
 	"\x0evalid_until_us\x18\x12 \x01(\x04R\fvalidUntilUs\x12\x19\n" +
 	"\bclock_id\x18! \x01(\x06R\aclockId\x12\x14\n" +
-	"\x05sites\x18\x1a \x01(\rR\x05sites\x121\n" +
-	"\tcondition\x18\x13 \x01(\x0e2\x13.henge.v1.ConditionR\tcondition\x12\x18\n" +
+	"\x05sites\x18\x1a \x01(\rR\x05sites\x124\n" +
+	"\tcondition\x18\x13 \x01(\x0e2\x16.henge.gosdk.ConditionR\tcondition\x12\x18\n" +
 	"\aversion\x18\x14 \x01(\x04R\aversion\x12\x1a\n" +
 	"\bexpected\x18\x15 \x01(\fR\bexpected\x12\x14\n" +
 	"\x05delta\x18\x16 \x01(\x12R\x05delta\x12\x16\n" +
@@ -2746,17 +2746,17 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x05typed\x18\f \x01(\bR\x05typed\x12\x14\n" +
 	"\x05sites\x18\r \x01(\rR\x05sites\x12\x18\n" +
 	"\apartial\x18\x0e \x01(\bR\apartial\x12\x16\n" +
-	"\x06leased\x18\x0f \x01(\bR\x06leased\"\xf6\x03\n" +
+	"\x06leased\x18\x0f \x01(\bR\x06leased\"\xfc\x03\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\x12+\n" +
-	"\aoutcome\x18\x04 \x01(\x0e2\x11.henge.v1.OutcomeR\aoutcome\x12\x16\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12.\n" +
+	"\aoutcome\x18\x04 \x01(\x0e2\x14.henge.gosdk.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06values\x18\x05 \x03(\fR\x06values\x12\x18\n" +
 	"\acontext\x18\x06 \x01(\fR\acontext\x12\x1a\n" +
 	"\bsiblings\x18\a \x01(\rR\bsiblings\x12$\n" +
-	"\x0eretry_after_ms\x18\b \x01(\x03R\fretryAfterMs\x12%\n" +
-	"\x05facts\x18\t \x01(\v2\x0f.henge.v1.FactsR\x05facts\x12\"\n" +
+	"\x0eretry_after_ms\x18\b \x01(\x03R\fretryAfterMs\x12(\n" +
+	"\x05facts\x18\t \x01(\v2\x12.henge.gosdk.FactsR\x05facts\x12\"\n" +
 	"\rexpires_at_ms\x18\n" +
 	" \x03(\x03R\vexpiresAtMs\x12\x10\n" +
 	"\x03own\x18\v \x01(\rR\x03own\x12\x15\n" +
@@ -2766,11 +2766,11 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x06number\x18\x0f \x01(\x12R\x06number\x12\x19\n" +
 	"\bmay_redo\x18\x10 \x01(\bR\amayRedo\x12\x17\n" +
 	"\atime_us\x18\x11 \x01(\x04R\x06timeUs\x12\x19\n" +
-	"\bclock_id\x18\x12 \x01(\x06R\aclockId\"<\n" +
-	"\vClientFrame\x12-\n" +
-	"\brequests\x18\x01 \x03(\v2\x11.henge.v1.RequestR\brequests\"v\n" +
-	"\vServerFrame\x12)\n" +
-	"\areplies\x18\x01 \x03(\v2\x0f.henge.v1.ReplyR\areplies\x12#\n" +
+	"\bclock_id\x18\x12 \x01(\x06R\aclockId\"?\n" +
+	"\vClientFrame\x120\n" +
+	"\brequests\x18\x01 \x03(\v2\x14.henge.gosdk.RequestR\brequests\"y\n" +
+	"\vServerFrame\x12,\n" +
+	"\areplies\x18\x01 \x03(\v2\x12.henge.gosdk.ReplyR\areplies\x12#\n" +
 	"\rstate_version\x18\x02 \x01(\x04R\fstateVersion\x12\x17\n" +
 	"\atime_us\x18\x03 \x01(\x04R\x06timeUs\"\x91\x03\n" +
 	"\x0fScanPageRequest\x12\x16\n" +
@@ -2793,25 +2793,25 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\a_quorum\"5\n" +
 	"\tHashField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\xf7\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\xfa\x01\n" +
 	"\tScanEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x16\n" +
 	"\x06values\x18\x02 \x03(\fR\x06values\x12\x18\n" +
 	"\acontext\x18\x03 \x01(\fR\acontext\x12\"\n" +
 	"\rexpires_at_ms\x18\x04 \x03(\x03R\vexpiresAtMs\x12\x18\n" +
 	"\aversion\x18\x05 \x01(\x04R\aversion\x12\x12\n" +
-	"\x04type\x18\x06 \x01(\tR\x04type\x12+\n" +
-	"\x06fields\x18\a \x03(\v2\x13.henge.v1.HashFieldR\x06fields\x12'\n" +
-	"\x0fmembers_omitted\x18\b \x01(\bR\x0emembersOmitted\"\xee\x01\n" +
+	"\x04type\x18\x06 \x01(\tR\x04type\x12.\n" +
+	"\x06fields\x18\a \x03(\v2\x16.henge.gosdk.HashFieldR\x06fields\x12'\n" +
+	"\x0fmembers_omitted\x18\b \x01(\bR\x0emembersOmitted\"\xf1\x01\n" +
 	"\rScanPageReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\x12-\n" +
-	"\aentries\x18\x03 \x03(\v2\x13.henge.v1.ScanEntryR\aentries\x12\x16\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x120\n" +
+	"\aentries\x18\x03 \x03(\v2\x16.henge.gosdk.ScanEntryR\aentries\x12\x16\n" +
 	"\x06cursor\x18\x04 \x01(\fR\x06cursor\x12\x12\n" +
 	"\x04done\x18\x05 \x01(\bR\x04done\x12'\n" +
 	"\x0fpartitions_done\x18\x06 \x01(\rR\x0epartitionsDone\x12\x15\n" +
 	"\x06now_ms\x18\a \x01(\x03R\x05nowMs\x12\x14\n" +
-	"\x05parts\x18\b \x01(\rR\x05parts\"\xdb\x02\n" +
+	"\x05parts\x18\b \x01(\rR\x05parts\"\xde\x02\n" +
 	"\fRangeRequest\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x16\n" +
 	"\x06prefix\x18\x02 \x01(\fR\x06prefix\x12\x14\n" +
@@ -2821,22 +2821,22 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x05limit\x18\x06 \x01(\rR\x05limit\x12\x16\n" +
 	"\x06cursor\x18\a \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tbytes_max\x18\b \x01(\rR\bbytesMax\x12\x1b\n" +
-	"\x06quorum\x18\t \x01(\rH\x00R\x06quorum\x88\x01\x01\x12(\n" +
+	"\x06quorum\x18\t \x01(\rH\x00R\x06quorum\x88\x01\x01\x12+\n" +
 	"\x04mode\x18\n" +
-	" \x01(\x0e2\x14.henge.v1.QuorumModeR\x04mode\x12\x1b\n" +
+	" \x01(\x0e2\x17.henge.gosdk.QuorumModeR\x04mode\x12\x1b\n" +
 	"\tbudget_us\x18\v \x01(\x04R\bbudgetUs\x12\x1f\n" +
 	"\vasks_others\x18\f \x01(\bR\n" +
 	"asksOthersB\t\n" +
-	"\a_quorum\"\xd3\x01\n" +
+	"\a_quorum\"\xd9\x01\n" +
 	"\n" +
 	"RangeReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\x12-\n" +
-	"\aentries\x18\x03 \x03(\v2\x13.henge.v1.ScanEntryR\aentries\x12\x16\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x120\n" +
+	"\aentries\x18\x03 \x03(\v2\x16.henge.gosdk.ScanEntryR\aentries\x12\x16\n" +
 	"\x06cursor\x18\x04 \x01(\fR\x06cursor\x12\x12\n" +
 	"\x04done\x18\x05 \x01(\bR\x04done\x12\x15\n" +
-	"\x06now_ms\x18\x06 \x01(\x03R\x05nowMs\x12%\n" +
-	"\x05facts\x18\a \x01(\v2\x0f.henge.v1.FactsR\x05facts\"P\n" +
+	"\x06now_ms\x18\x06 \x01(\x03R\x05nowMs\x12(\n" +
+	"\x05facts\x18\a \x01(\v2\x12.henge.gosdk.FactsR\x05facts\"P\n" +
 	"\fWatchRequest\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x16\n" +
@@ -2844,33 +2844,33 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\vWatchChange\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x16\n" +
 	"\x06values\x18\x02 \x03(\fR\x06values\x12\x18\n" +
-	"\aversion\x18\x03 \x01(\x04R\aversion\"\x8b\x01\n" +
+	"\aversion\x18\x03 \x01(\x04R\aversion\"\x8e\x01\n" +
 	"\n" +
 	"WatchReply\x12'\n" +
-	"\x0fbegins_snapshot\x18\x01 \x01(\bR\x0ebeginsSnapshot\x12/\n" +
-	"\achanges\x18\x02 \x03(\v2\x15.henge.v1.WatchChangeR\achanges\x12#\n" +
-	"\rends_snapshot\x18\x03 \x01(\bR\fendsSnapshot\"\xb1\x01\n" +
-	"\vWatchOrders\x12.\n" +
-	"\x04open\x18\x01 \x03(\v2\x1a.henge.v1.WatchOrders.OpenR\x04open\x12\x12\n" +
+	"\x0fbegins_snapshot\x18\x01 \x01(\bR\x0ebeginsSnapshot\x122\n" +
+	"\achanges\x18\x02 \x03(\v2\x18.henge.gosdk.WatchChangeR\achanges\x12#\n" +
+	"\rends_snapshot\x18\x03 \x01(\bR\fendsSnapshot\"\xb7\x01\n" +
+	"\vWatchOrders\x121\n" +
+	"\x04open\x18\x01 \x03(\v2\x1d.henge.gosdk.WatchOrders.OpenR\x04open\x12\x12\n" +
 	"\x04next\x18\x02 \x03(\x04R\x04next\x12\x14\n" +
-	"\x05close\x18\x03 \x03(\x04R\x05close\x1aH\n" +
+	"\x05close\x18\x03 \x03(\x04R\x05close\x1aK\n" +
 	"\x04Open\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x120\n" +
-	"\arequest\x18\x02 \x01(\v2\x16.henge.v1.WatchRequestR\arequest\"\xaf\x01\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x123\n" +
+	"\arequest\x18\x02 \x01(\v2\x19.henge.gosdk.WatchRequestR\arequest\"\xb5\x01\n" +
 	"\n" +
-	"WatchFrame\x12/\n" +
-	"\x05items\x18\x01 \x03(\v2\x19.henge.v1.WatchFrame.ItemR\x05items\x1ap\n" +
+	"WatchFrame\x122\n" +
+	"\x05items\x18\x01 \x03(\v2\x1c.henge.gosdk.WatchFrame.ItemR\x05items\x1as\n" +
 	"\x04Item\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
-	"\x05reply\x18\x02 \x01(\v2\x14.henge.v1.WatchReplyR\x05reply\x12\x12\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12-\n" +
+	"\x05reply\x18\x02 \x01(\v2\x17.henge.gosdk.WatchReplyR\x05reply\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\xa0\x03\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\xa6\x03\n" +
 	"\x0eExecuteRequest\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x19\n" +
-	"\bredis_db\x18\x02 \x01(\rR\aredisDb\x12<\n" +
-	"\bcommands\x18\x03 \x03(\v2 .henge.v1.ExecuteRequest.CommandR\bcommands\x12 \n" +
-	"\vtransaction\x18\x04 \x01(\bR\vtransaction\x12:\n" +
-	"\awatched\x18\x05 \x03(\v2 .henge.v1.ExecuteRequest.WatchedR\awatched\x12\x1b\n" +
+	"\bredis_db\x18\x02 \x01(\rR\aredisDb\x12?\n" +
+	"\bcommands\x18\x03 \x03(\v2#.henge.gosdk.ExecuteRequest.CommandR\bcommands\x12 \n" +
+	"\vtransaction\x18\x04 \x01(\bR\vtransaction\x12=\n" +
+	"\awatched\x18\x05 \x03(\v2#.henge.gosdk.ExecuteRequest.WatchedR\awatched\x12\x1b\n" +
 	"\tbudget_us\x18\x06 \x01(\x04R\bbudgetUs\x12\x14\n" +
 	"\x05retry\x18\a \x01(\bR\x05retry\x12\x17\n" +
 	"\await_id\x18\b \x01(\x06R\x06waitId\x12\x1b\n" +
@@ -2879,12 +2879,12 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x05words\x18\x01 \x03(\fR\x05words\x1a5\n" +
 	"\aWatched\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x12R\aversion\"\xbe\x02\n" +
-	"\fCommandValue\x12/\n" +
-	"\x04kind\x18\x01 \x01(\x0e2\x1b.henge.v1.CommandValue.KindR\x04kind\x12\x12\n" +
+	"\aversion\x18\x02 \x01(\x12R\aversion\"\xc4\x02\n" +
+	"\fCommandValue\x122\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x1e.henge.gosdk.CommandValue.KindR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\fR\x04text\x12\x18\n" +
-	"\ainteger\x18\x03 \x01(\x12R\ainteger\x122\n" +
-	"\belements\x18\x04 \x03(\v2\x16.henge.v1.CommandValueR\belements\"\x9a\x01\n" +
+	"\ainteger\x18\x03 \x01(\x12R\ainteger\x125\n" +
+	"\belements\x18\x04 \x03(\v2\x19.henge.gosdk.CommandValueR\belements\"\x9a\x01\n" +
 	"\x04Kind\x12\r\n" +
 	"\tKIND_NULL\x10\x00\x12\x0f\n" +
 	"\vKIND_STRING\x10\x01\x12\x0f\n" +
@@ -2896,12 +2896,12 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\vKIND_NUMBER\x10\x06\x12\x0e\n" +
 	"\n" +
 	"KIND_ARRAY\x10\a\x12\f\n" +
-	"\bKIND_MAP\x10\b\"\xde\x01\n" +
+	"\bKIND_MAP\x10\b\"\xe4\x01\n" +
 	"\fExecuteReply\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\x12+\n" +
-	"\aoutcome\x18\x03 \x01(\x0e2\x11.henge.v1.OutcomeR\aoutcome\x120\n" +
-	"\aresults\x18\x04 \x03(\v2\x16.henge.v1.CommandValueR\aresults\x12\x1c\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12.\n" +
+	"\aoutcome\x18\x03 \x01(\x0e2\x14.henge.gosdk.OutcomeR\aoutcome\x123\n" +
+	"\aresults\x18\x04 \x03(\v2\x19.henge.gosdk.CommandValueR\aresults\x12\x1c\n" +
 	"\texclusive\x18\x05 \x01(\bR\texclusive\x12#\n" +
 	"\rstate_version\x18\x06 \x01(\x04R\fstateVersion*\xd5\x01\n" +
 	"\x02Op\x12\x12\n" +
@@ -2938,128 +2938,128 @@ const file_henge_v1_client_proto_rawDesc = "" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fOUTCOME_APPLIED\x10\x01\x12\x17\n" +
 	"\x13OUTCOME_NOT_APPLIED\x10\x02\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x032\xdb\x06\n" +
-	"\x02Kv\x12;\n" +
-	"\aSession\x12\x15.henge.v1.ClientFrame\x1a\x15.henge.v1.ServerFrame(\x010\x01\x12)\n" +
-	"\x03Get\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12)\n" +
-	"\x03Put\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12,\n" +
-	"\x06Delete\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12+\n" +
-	"\x05Touch\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12-\n" +
-	"\aPersist\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12)\n" +
-	"\x03Set\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12.\n" +
-	"\bDeleteIf\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12/\n" +
-	"\tIncrement\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12*\n" +
-	"\x04Lock\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12+\n" +
-	"\x05Renew\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12,\n" +
-	"\x06Unlock\x12\x11.henge.v1.Request\x1a\x0f.henge.v1.Reply\x12;\n" +
-	"\aExecute\x12\x18.henge.v1.ExecuteRequest\x1a\x16.henge.v1.ExecuteReply\x127\n" +
-	"\x05Watch\x12\x16.henge.v1.WatchRequest\x1a\x14.henge.v1.WatchReply0\x01\x12<\n" +
-	"\tWatchMany\x12\x15.henge.v1.WatchOrders\x1a\x14.henge.v1.WatchFrame(\x010\x01\x12:\n" +
-	"\x04Scan\x12\x19.henge.v1.ScanPageRequest\x1a\x17.henge.v1.ScanPageReply\x125\n" +
-	"\x05Range\x12\x16.henge.v1.RangeRequest\x1a\x14.henge.v1.RangeReplyB\x12Z\x10henge/v1;hengev1b\x06proto3"
+	"\x0fOUTCOME_UNKNOWN\x10\x032\xc1\a\n" +
+	"\x02Kv\x12A\n" +
+	"\aSession\x12\x18.henge.gosdk.ClientFrame\x1a\x18.henge.gosdk.ServerFrame(\x010\x01\x12/\n" +
+	"\x03Get\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x12/\n" +
+	"\x03Put\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x122\n" +
+	"\x06Delete\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x121\n" +
+	"\x05Touch\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x123\n" +
+	"\aPersist\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x12/\n" +
+	"\x03Set\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x124\n" +
+	"\bDeleteIf\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x125\n" +
+	"\tIncrement\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x120\n" +
+	"\x04Lock\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x121\n" +
+	"\x05Renew\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x122\n" +
+	"\x06Unlock\x12\x14.henge.gosdk.Request\x1a\x12.henge.gosdk.Reply\x12A\n" +
+	"\aExecute\x12\x1b.henge.gosdk.ExecuteRequest\x1a\x19.henge.gosdk.ExecuteReply\x12=\n" +
+	"\x05Watch\x12\x19.henge.gosdk.WatchRequest\x1a\x17.henge.gosdk.WatchReply0\x01\x12B\n" +
+	"\tWatchMany\x12\x18.henge.gosdk.WatchOrders\x1a\x17.henge.gosdk.WatchFrame(\x010\x01\x12@\n" +
+	"\x04Scan\x12\x1c.henge.gosdk.ScanPageRequest\x1a\x1a.henge.gosdk.ScanPageReply\x12;\n" +
+	"\x05Range\x12\x19.henge.gosdk.RangeRequest\x1a\x17.henge.gosdk.RangeReplyB\x12Z\x10henge/v1;hengev1b\x06proto3"
 
 var (
-	file_henge_v1_client_proto_rawDescOnce sync.Once
-	file_henge_v1_client_proto_rawDescData []byte
+	file_henge_gosdk_client_proto_rawDescOnce sync.Once
+	file_henge_gosdk_client_proto_rawDescData []byte
 )
 
-func file_henge_v1_client_proto_rawDescGZIP() []byte {
-	file_henge_v1_client_proto_rawDescOnce.Do(func() {
-		file_henge_v1_client_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_henge_v1_client_proto_rawDesc), len(file_henge_v1_client_proto_rawDesc)))
+func file_henge_gosdk_client_proto_rawDescGZIP() []byte {
+	file_henge_gosdk_client_proto_rawDescOnce.Do(func() {
+		file_henge_gosdk_client_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_henge_gosdk_client_proto_rawDesc), len(file_henge_gosdk_client_proto_rawDesc)))
 	})
-	return file_henge_v1_client_proto_rawDescData
+	return file_henge_gosdk_client_proto_rawDescData
 }
 
-var file_henge_v1_client_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_henge_v1_client_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
-var file_henge_v1_client_proto_goTypes = []any{
-	(Op)(0),                        // 0: henge.v1.Op
-	(Condition)(0),                 // 1: henge.v1.Condition
-	(QuorumMode)(0),                // 2: henge.v1.QuorumMode
-	(Outcome)(0),                   // 3: henge.v1.Outcome
-	(CommandValue_Kind)(0),         // 4: henge.v1.CommandValue.Kind
-	(*Request)(nil),                // 5: henge.v1.Request
-	(*Facts)(nil),                  // 6: henge.v1.Facts
-	(*Reply)(nil),                  // 7: henge.v1.Reply
-	(*ClientFrame)(nil),            // 8: henge.v1.ClientFrame
-	(*ServerFrame)(nil),            // 9: henge.v1.ServerFrame
-	(*ScanPageRequest)(nil),        // 10: henge.v1.ScanPageRequest
-	(*HashField)(nil),              // 11: henge.v1.HashField
-	(*ScanEntry)(nil),              // 12: henge.v1.ScanEntry
-	(*ScanPageReply)(nil),          // 13: henge.v1.ScanPageReply
-	(*RangeRequest)(nil),           // 14: henge.v1.RangeRequest
-	(*RangeReply)(nil),             // 15: henge.v1.RangeReply
-	(*WatchRequest)(nil),           // 16: henge.v1.WatchRequest
-	(*WatchChange)(nil),            // 17: henge.v1.WatchChange
-	(*WatchReply)(nil),             // 18: henge.v1.WatchReply
-	(*WatchOrders)(nil),            // 19: henge.v1.WatchOrders
-	(*WatchFrame)(nil),             // 20: henge.v1.WatchFrame
-	(*ExecuteRequest)(nil),         // 21: henge.v1.ExecuteRequest
-	(*CommandValue)(nil),           // 22: henge.v1.CommandValue
-	(*ExecuteReply)(nil),           // 23: henge.v1.ExecuteReply
-	(*WatchOrders_Open)(nil),       // 24: henge.v1.WatchOrders.Open
-	(*WatchFrame_Item)(nil),        // 25: henge.v1.WatchFrame.Item
-	(*ExecuteRequest_Command)(nil), // 26: henge.v1.ExecuteRequest.Command
-	(*ExecuteRequest_Watched)(nil), // 27: henge.v1.ExecuteRequest.Watched
+var file_henge_gosdk_client_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_henge_gosdk_client_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_henge_gosdk_client_proto_goTypes = []any{
+	(Op)(0),                        // 0: henge.gosdk.Op
+	(Condition)(0),                 // 1: henge.gosdk.Condition
+	(QuorumMode)(0),                // 2: henge.gosdk.QuorumMode
+	(Outcome)(0),                   // 3: henge.gosdk.Outcome
+	(CommandValue_Kind)(0),         // 4: henge.gosdk.CommandValue.Kind
+	(*Request)(nil),                // 5: henge.gosdk.Request
+	(*Facts)(nil),                  // 6: henge.gosdk.Facts
+	(*Reply)(nil),                  // 7: henge.gosdk.Reply
+	(*ClientFrame)(nil),            // 8: henge.gosdk.ClientFrame
+	(*ServerFrame)(nil),            // 9: henge.gosdk.ServerFrame
+	(*ScanPageRequest)(nil),        // 10: henge.gosdk.ScanPageRequest
+	(*HashField)(nil),              // 11: henge.gosdk.HashField
+	(*ScanEntry)(nil),              // 12: henge.gosdk.ScanEntry
+	(*ScanPageReply)(nil),          // 13: henge.gosdk.ScanPageReply
+	(*RangeRequest)(nil),           // 14: henge.gosdk.RangeRequest
+	(*RangeReply)(nil),             // 15: henge.gosdk.RangeReply
+	(*WatchRequest)(nil),           // 16: henge.gosdk.WatchRequest
+	(*WatchChange)(nil),            // 17: henge.gosdk.WatchChange
+	(*WatchReply)(nil),             // 18: henge.gosdk.WatchReply
+	(*WatchOrders)(nil),            // 19: henge.gosdk.WatchOrders
+	(*WatchFrame)(nil),             // 20: henge.gosdk.WatchFrame
+	(*ExecuteRequest)(nil),         // 21: henge.gosdk.ExecuteRequest
+	(*CommandValue)(nil),           // 22: henge.gosdk.CommandValue
+	(*ExecuteReply)(nil),           // 23: henge.gosdk.ExecuteReply
+	(*WatchOrders_Open)(nil),       // 24: henge.gosdk.WatchOrders.Open
+	(*WatchFrame_Item)(nil),        // 25: henge.gosdk.WatchFrame.Item
+	(*ExecuteRequest_Command)(nil), // 26: henge.gosdk.ExecuteRequest.Command
+	(*ExecuteRequest_Watched)(nil), // 27: henge.gosdk.ExecuteRequest.Watched
 }
-var file_henge_v1_client_proto_depIdxs = []int32{
-	0,  // 0: henge.v1.Request.op:type_name -> henge.v1.Op
-	2,  // 1: henge.v1.Request.mode:type_name -> henge.v1.QuorumMode
-	1,  // 2: henge.v1.Request.condition:type_name -> henge.v1.Condition
-	3,  // 3: henge.v1.Reply.outcome:type_name -> henge.v1.Outcome
-	6,  // 4: henge.v1.Reply.facts:type_name -> henge.v1.Facts
-	5,  // 5: henge.v1.ClientFrame.requests:type_name -> henge.v1.Request
-	7,  // 6: henge.v1.ServerFrame.replies:type_name -> henge.v1.Reply
-	11, // 7: henge.v1.ScanEntry.fields:type_name -> henge.v1.HashField
-	12, // 8: henge.v1.ScanPageReply.entries:type_name -> henge.v1.ScanEntry
-	2,  // 9: henge.v1.RangeRequest.mode:type_name -> henge.v1.QuorumMode
-	12, // 10: henge.v1.RangeReply.entries:type_name -> henge.v1.ScanEntry
-	6,  // 11: henge.v1.RangeReply.facts:type_name -> henge.v1.Facts
-	17, // 12: henge.v1.WatchReply.changes:type_name -> henge.v1.WatchChange
-	24, // 13: henge.v1.WatchOrders.open:type_name -> henge.v1.WatchOrders.Open
-	25, // 14: henge.v1.WatchFrame.items:type_name -> henge.v1.WatchFrame.Item
-	26, // 15: henge.v1.ExecuteRequest.commands:type_name -> henge.v1.ExecuteRequest.Command
-	27, // 16: henge.v1.ExecuteRequest.watched:type_name -> henge.v1.ExecuteRequest.Watched
-	4,  // 17: henge.v1.CommandValue.kind:type_name -> henge.v1.CommandValue.Kind
-	22, // 18: henge.v1.CommandValue.elements:type_name -> henge.v1.CommandValue
-	3,  // 19: henge.v1.ExecuteReply.outcome:type_name -> henge.v1.Outcome
-	22, // 20: henge.v1.ExecuteReply.results:type_name -> henge.v1.CommandValue
-	16, // 21: henge.v1.WatchOrders.Open.request:type_name -> henge.v1.WatchRequest
-	18, // 22: henge.v1.WatchFrame.Item.reply:type_name -> henge.v1.WatchReply
-	8,  // 23: henge.v1.Kv.Session:input_type -> henge.v1.ClientFrame
-	5,  // 24: henge.v1.Kv.Get:input_type -> henge.v1.Request
-	5,  // 25: henge.v1.Kv.Put:input_type -> henge.v1.Request
-	5,  // 26: henge.v1.Kv.Delete:input_type -> henge.v1.Request
-	5,  // 27: henge.v1.Kv.Touch:input_type -> henge.v1.Request
-	5,  // 28: henge.v1.Kv.Persist:input_type -> henge.v1.Request
-	5,  // 29: henge.v1.Kv.Set:input_type -> henge.v1.Request
-	5,  // 30: henge.v1.Kv.DeleteIf:input_type -> henge.v1.Request
-	5,  // 31: henge.v1.Kv.Increment:input_type -> henge.v1.Request
-	5,  // 32: henge.v1.Kv.Lock:input_type -> henge.v1.Request
-	5,  // 33: henge.v1.Kv.Renew:input_type -> henge.v1.Request
-	5,  // 34: henge.v1.Kv.Unlock:input_type -> henge.v1.Request
-	21, // 35: henge.v1.Kv.Execute:input_type -> henge.v1.ExecuteRequest
-	16, // 36: henge.v1.Kv.Watch:input_type -> henge.v1.WatchRequest
-	19, // 37: henge.v1.Kv.WatchMany:input_type -> henge.v1.WatchOrders
-	10, // 38: henge.v1.Kv.Scan:input_type -> henge.v1.ScanPageRequest
-	14, // 39: henge.v1.Kv.Range:input_type -> henge.v1.RangeRequest
-	9,  // 40: henge.v1.Kv.Session:output_type -> henge.v1.ServerFrame
-	7,  // 41: henge.v1.Kv.Get:output_type -> henge.v1.Reply
-	7,  // 42: henge.v1.Kv.Put:output_type -> henge.v1.Reply
-	7,  // 43: henge.v1.Kv.Delete:output_type -> henge.v1.Reply
-	7,  // 44: henge.v1.Kv.Touch:output_type -> henge.v1.Reply
-	7,  // 45: henge.v1.Kv.Persist:output_type -> henge.v1.Reply
-	7,  // 46: henge.v1.Kv.Set:output_type -> henge.v1.Reply
-	7,  // 47: henge.v1.Kv.DeleteIf:output_type -> henge.v1.Reply
-	7,  // 48: henge.v1.Kv.Increment:output_type -> henge.v1.Reply
-	7,  // 49: henge.v1.Kv.Lock:output_type -> henge.v1.Reply
-	7,  // 50: henge.v1.Kv.Renew:output_type -> henge.v1.Reply
-	7,  // 51: henge.v1.Kv.Unlock:output_type -> henge.v1.Reply
-	23, // 52: henge.v1.Kv.Execute:output_type -> henge.v1.ExecuteReply
-	18, // 53: henge.v1.Kv.Watch:output_type -> henge.v1.WatchReply
-	20, // 54: henge.v1.Kv.WatchMany:output_type -> henge.v1.WatchFrame
-	13, // 55: henge.v1.Kv.Scan:output_type -> henge.v1.ScanPageReply
-	15, // 56: henge.v1.Kv.Range:output_type -> henge.v1.RangeReply
+var file_henge_gosdk_client_proto_depIdxs = []int32{
+	0,  // 0: henge.gosdk.Request.op:type_name -> henge.gosdk.Op
+	2,  // 1: henge.gosdk.Request.mode:type_name -> henge.gosdk.QuorumMode
+	1,  // 2: henge.gosdk.Request.condition:type_name -> henge.gosdk.Condition
+	3,  // 3: henge.gosdk.Reply.outcome:type_name -> henge.gosdk.Outcome
+	6,  // 4: henge.gosdk.Reply.facts:type_name -> henge.gosdk.Facts
+	5,  // 5: henge.gosdk.ClientFrame.requests:type_name -> henge.gosdk.Request
+	7,  // 6: henge.gosdk.ServerFrame.replies:type_name -> henge.gosdk.Reply
+	11, // 7: henge.gosdk.ScanEntry.fields:type_name -> henge.gosdk.HashField
+	12, // 8: henge.gosdk.ScanPageReply.entries:type_name -> henge.gosdk.ScanEntry
+	2,  // 9: henge.gosdk.RangeRequest.mode:type_name -> henge.gosdk.QuorumMode
+	12, // 10: henge.gosdk.RangeReply.entries:type_name -> henge.gosdk.ScanEntry
+	6,  // 11: henge.gosdk.RangeReply.facts:type_name -> henge.gosdk.Facts
+	17, // 12: henge.gosdk.WatchReply.changes:type_name -> henge.gosdk.WatchChange
+	24, // 13: henge.gosdk.WatchOrders.open:type_name -> henge.gosdk.WatchOrders.Open
+	25, // 14: henge.gosdk.WatchFrame.items:type_name -> henge.gosdk.WatchFrame.Item
+	26, // 15: henge.gosdk.ExecuteRequest.commands:type_name -> henge.gosdk.ExecuteRequest.Command
+	27, // 16: henge.gosdk.ExecuteRequest.watched:type_name -> henge.gosdk.ExecuteRequest.Watched
+	4,  // 17: henge.gosdk.CommandValue.kind:type_name -> henge.gosdk.CommandValue.Kind
+	22, // 18: henge.gosdk.CommandValue.elements:type_name -> henge.gosdk.CommandValue
+	3,  // 19: henge.gosdk.ExecuteReply.outcome:type_name -> henge.gosdk.Outcome
+	22, // 20: henge.gosdk.ExecuteReply.results:type_name -> henge.gosdk.CommandValue
+	16, // 21: henge.gosdk.WatchOrders.Open.request:type_name -> henge.gosdk.WatchRequest
+	18, // 22: henge.gosdk.WatchFrame.Item.reply:type_name -> henge.gosdk.WatchReply
+	8,  // 23: henge.gosdk.Kv.Session:input_type -> henge.gosdk.ClientFrame
+	5,  // 24: henge.gosdk.Kv.Get:input_type -> henge.gosdk.Request
+	5,  // 25: henge.gosdk.Kv.Put:input_type -> henge.gosdk.Request
+	5,  // 26: henge.gosdk.Kv.Delete:input_type -> henge.gosdk.Request
+	5,  // 27: henge.gosdk.Kv.Touch:input_type -> henge.gosdk.Request
+	5,  // 28: henge.gosdk.Kv.Persist:input_type -> henge.gosdk.Request
+	5,  // 29: henge.gosdk.Kv.Set:input_type -> henge.gosdk.Request
+	5,  // 30: henge.gosdk.Kv.DeleteIf:input_type -> henge.gosdk.Request
+	5,  // 31: henge.gosdk.Kv.Increment:input_type -> henge.gosdk.Request
+	5,  // 32: henge.gosdk.Kv.Lock:input_type -> henge.gosdk.Request
+	5,  // 33: henge.gosdk.Kv.Renew:input_type -> henge.gosdk.Request
+	5,  // 34: henge.gosdk.Kv.Unlock:input_type -> henge.gosdk.Request
+	21, // 35: henge.gosdk.Kv.Execute:input_type -> henge.gosdk.ExecuteRequest
+	16, // 36: henge.gosdk.Kv.Watch:input_type -> henge.gosdk.WatchRequest
+	19, // 37: henge.gosdk.Kv.WatchMany:input_type -> henge.gosdk.WatchOrders
+	10, // 38: henge.gosdk.Kv.Scan:input_type -> henge.gosdk.ScanPageRequest
+	14, // 39: henge.gosdk.Kv.Range:input_type -> henge.gosdk.RangeRequest
+	9,  // 40: henge.gosdk.Kv.Session:output_type -> henge.gosdk.ServerFrame
+	7,  // 41: henge.gosdk.Kv.Get:output_type -> henge.gosdk.Reply
+	7,  // 42: henge.gosdk.Kv.Put:output_type -> henge.gosdk.Reply
+	7,  // 43: henge.gosdk.Kv.Delete:output_type -> henge.gosdk.Reply
+	7,  // 44: henge.gosdk.Kv.Touch:output_type -> henge.gosdk.Reply
+	7,  // 45: henge.gosdk.Kv.Persist:output_type -> henge.gosdk.Reply
+	7,  // 46: henge.gosdk.Kv.Set:output_type -> henge.gosdk.Reply
+	7,  // 47: henge.gosdk.Kv.DeleteIf:output_type -> henge.gosdk.Reply
+	7,  // 48: henge.gosdk.Kv.Increment:output_type -> henge.gosdk.Reply
+	7,  // 49: henge.gosdk.Kv.Lock:output_type -> henge.gosdk.Reply
+	7,  // 50: henge.gosdk.Kv.Renew:output_type -> henge.gosdk.Reply
+	7,  // 51: henge.gosdk.Kv.Unlock:output_type -> henge.gosdk.Reply
+	23, // 52: henge.gosdk.Kv.Execute:output_type -> henge.gosdk.ExecuteReply
+	18, // 53: henge.gosdk.Kv.Watch:output_type -> henge.gosdk.WatchReply
+	20, // 54: henge.gosdk.Kv.WatchMany:output_type -> henge.gosdk.WatchFrame
+	13, // 55: henge.gosdk.Kv.Scan:output_type -> henge.gosdk.ScanPageReply
+	15, // 56: henge.gosdk.Kv.Range:output_type -> henge.gosdk.RangeReply
 	40, // [40:57] is the sub-list for method output_type
 	23, // [23:40] is the sub-list for method input_type
 	23, // [23:23] is the sub-list for extension type_name
@@ -3067,30 +3067,30 @@ var file_henge_v1_client_proto_depIdxs = []int32{
 	0,  // [0:23] is the sub-list for field type_name
 }
 
-func init() { file_henge_v1_client_proto_init() }
-func file_henge_v1_client_proto_init() {
-	if File_henge_v1_client_proto != nil {
+func init() { file_henge_gosdk_client_proto_init() }
+func file_henge_gosdk_client_proto_init() {
+	if File_henge_gosdk_client_proto != nil {
 		return
 	}
-	file_henge_v1_client_proto_msgTypes[0].OneofWrappers = []any{}
-	file_henge_v1_client_proto_msgTypes[5].OneofWrappers = []any{}
-	file_henge_v1_client_proto_msgTypes[9].OneofWrappers = []any{}
+	file_henge_gosdk_client_proto_msgTypes[0].OneofWrappers = []any{}
+	file_henge_gosdk_client_proto_msgTypes[5].OneofWrappers = []any{}
+	file_henge_gosdk_client_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_henge_v1_client_proto_rawDesc), len(file_henge_v1_client_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_henge_gosdk_client_proto_rawDesc), len(file_henge_gosdk_client_proto_rawDesc)),
 			NumEnums:      5,
 			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_henge_v1_client_proto_goTypes,
-		DependencyIndexes: file_henge_v1_client_proto_depIdxs,
-		EnumInfos:         file_henge_v1_client_proto_enumTypes,
-		MessageInfos:      file_henge_v1_client_proto_msgTypes,
+		GoTypes:           file_henge_gosdk_client_proto_goTypes,
+		DependencyIndexes: file_henge_gosdk_client_proto_depIdxs,
+		EnumInfos:         file_henge_gosdk_client_proto_enumTypes,
+		MessageInfos:      file_henge_gosdk_client_proto_msgTypes,
 	}.Build()
-	File_henge_v1_client_proto = out.File
-	file_henge_v1_client_proto_goTypes = nil
-	file_henge_v1_client_proto_depIdxs = nil
+	File_henge_gosdk_client_proto = out.File
+	file_henge_gosdk_client_proto_goTypes = nil
+	file_henge_gosdk_client_proto_depIdxs = nil
 }
