@@ -9,6 +9,8 @@ import (
 	"sync"
 
 	"google.golang.org/grpc/codes"
+
+	"henge/internal/pb"
 )
 
 const (
@@ -41,7 +43,8 @@ func (e *BatchError) Is(target error) bool {
 
 // GetMany reads many keys concurrently, with one request each. The first failure ends the batch with a [*BatchError].
 func (c *Client) GetMany(ctx context.Context, keys []string, options ...Option) (map[string]Read, error) {
-	return batch(keys, batchCallsMax, func(key string) (Read, error) { return c.Get(ctx, key, options...) })
+	c = c.With(options...)
+	return batch(ctx, c, "get_many", keys, batchCallsMax, func(key string) (Read, error) { return c.get(ctx, key) })
 }
 
 // PutMany writes many keys concurrently, not atomically. It fails as [Client.GetMany] does.
@@ -50,17 +53,30 @@ func (c *Client) PutMany(ctx context.Context, values map[string][]byte, options 
 	for _, value := range values {
 		calls = min(calls, batchBytesMax/max(len(value), 1))
 	}
-	return batch(slices.Collect(maps.Keys(values)), max(calls, 1), func(key string) (Receipt, error) {
-		return c.Put(ctx, key, values[key], options...)
+	c = c.With(options...)
+	return batch(ctx, c, "put_many", slices.Collect(maps.Keys(values)), max(calls, 1), func(key string) (Receipt, error) {
+		return c.replace(ctx, key, pb.Op_OP_PUT, values[key], c.ttlMs())
 	})
 }
 
 // DeleteMany deletes many keys concurrently, not atomically. It fails as [Client.GetMany] does.
 func (c *Client) DeleteMany(ctx context.Context, keys []string, options ...Option) (map[string]Receipt, error) {
-	return batch(keys, batchCallsMax, func(key string) (Receipt, error) { return c.Delete(ctx, key, options...) })
+	c = c.With(options...)
+	return batch(ctx, c, "delete_many", keys, batchCallsMax, func(key string) (Receipt, error) {
+		return c.replace(ctx, key, pb.Op_OP_DELETE, nil, nil)
+	})
 }
 
-func batch[T any](keys []string, callsMax int, call func(key string) (T, error)) (map[string]T, error) {
+func batch[T any](ctx context.Context, c *Client, operation string, keys []string, callsMax int,
+	call func(key string) (T, error)) (map[string]T, error) {
+	results, err := perform(ctx, c, operation, func() (map[string]T, error) { return forEach(keys, callsMax, call) })
+	if results == nil { // The client is closed. Callers look into a BatchError for that, too.
+		return forEach(keys, 1, func(string) (none T, _ error) { return none, err })
+	}
+	return results, err
+}
+
+func forEach[T any](keys []string, callsMax int, call func(key string) (T, error)) (map[string]T, error) {
 	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
 	results, failures := make(map[string]T, len(keys)), &BatchError{Failed: map[string]error{}}
 	var mutex sync.Mutex

@@ -250,6 +250,11 @@ func TestBadArgumentsAreExplained(t *testing.T) {
 		"no token":       errorOf(henge.Connect(ctx, address, henge.Token("two words"))),
 		"no such file":   errorOf(henge.Connect(ctx, address, henge.TokenFile(t.TempDir()+"/none"))),
 		"PEM":            errorOf(henge.Connect(ctx, address, henge.TLSFiles("go.mod", "", ""))),
+		"PEM texts":      errorOf(henge.New(address, henge.TLSPEM([]byte("none"), nil, nil))),
+		"no function":    errorOf(client.Update(ctx, key, nil)),
+		"bucket's TTL":   client.CreateBucket(ctx, "b", henge.BucketConfig{TTL: -1}),
+		"not UTF-8":      client.CreateBucket(ctx, "b", henge.BucketConfig{Kind: "\xff"}),
+		"an election":    func() error { _, _, err := client.Leader(ctx, key); return err }(),
 		"above 0":        errorOf(henge.Connect(ctx, address, henge.FailoverTimeout(0))),
 	} {
 		fails(t, err, words, henge.ErrInvalidArgument, henge.ErrNotApplied)
@@ -287,7 +292,9 @@ func TestAnInterruptedWriteTellsWhetherItHasLeft(t *testing.T) {
 		go func() { result <- errorOf(client.PutOver(ctx, key, value, nil)) }()
 		until(t, "the write", func() bool { return strings.Contains(held(t, direct, key), string(value)) })
 		if end == henge.ErrClosed {
-			client.Close()
+			expired, stop := context.WithTimeout(ctx, 0)
+			defer stop()
+			equal(t, client.Shutdown(expired), context.DeadlineExceeded)
 		} else {
 			cancel()
 		}

@@ -6,7 +6,6 @@
 package henge
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -38,9 +37,29 @@ type Client struct {
 // Connect returns once the nodes have answered. The endpoints are host:port of any nodes, separated by commas.
 // The context bounds only this wait; the client lives until [Client.Close].
 func Connect(ctx context.Context, endpoints string, options ...ConnectOption) (*Client, error) {
+	client, err := newClient(ctx, endpoints, options)
+	if err != nil {
+		return nil, err
+	}
+	if err := client.cluster.settle(ctx); err != nil {
+		client.Close()
+		return nil, err
+	}
+	return client, nil
+}
+
+// New is like [Connect], but waits for no node, so it succeeds while the cluster is down. The client connects in the
+// background, and each call waits for a connection within its own timeout.
+func New(endpoints string, options ...ConnectOption) (*Client, error) {
+	return newClient(context.Background(), endpoints, options)
+}
+
+func newClient(ctx context.Context, endpoints string, options []ConnectOption) (*Client, error) {
 	how := dialing{connectTimeout: defaultConnectTimeout, failoverTimeout: defaultFailoverTimeout}
 	for _, option := range options {
-		option.configure(&how)
+		if option != nil {
+			option.configure(&how)
+		}
 	}
 	for address := range strings.SplitSeq(endpoints, ",") {
 		address = strings.TrimSpace(address)
@@ -53,23 +72,15 @@ func Connect(ctx context.Context, endpoints string, options ...ConnectOption) (*
 	if how.connectTimeout <= 0 || how.failoverTimeout <= 0 {
 		return nil, invalid("ConnectTimeout or FailoverTimeout leaves no time: give one above 0")
 	}
-	_, _, unreadable := how.secrets()
-	if err := cmp.Or(unreadable, how.defaults.check()); err != nil {
+	if err := how.defaults.check(); err != nil {
 		return nil, err
 	}
-	client := &Client{newCluster(how), how.defaults}
-	if err := client.cluster.settle(ctx); err != nil {
-		client.cluster.close()
+	cluster := newCluster(how)
+	if err := cluster.readSecrets(ctx).unreadable; err != nil {
 		return nil, err
 	}
-	return client, nil
-}
-
-// Close ends all calls, watches and lock renewals of the client and of all clients made from it by [Client.With], and
-// waits until the connections are closed. The error is always nil.
-func (c *Client) Close() error {
-	c.cluster.close()
-	return nil
+	cluster.start()
+	return &Client{cluster, how.defaults}, nil
 }
 
 // With returns a view of the client whose calls have these options. The view shares the client's connections.
@@ -79,12 +90,13 @@ func (c *Client) With(options ...Option) *Client {
 	}
 	view := *c
 	for _, option := range options {
-		option(&view.settings)
+		option.apply(&view.settings)
 	}
 	return &view
 }
 
-// Owners returns the addresses of the nodes that own a key, in the order in which to ask them.
+// Owners returns the addresses of the nodes that own a key, in the order in which to ask them. It returns none
+// before the first connection.
 func (c *Client) Owners(key string, options ...Option) []string {
 	return slices.Clone(c.cluster.ring.Load().owners(c.With(options...).bucket, key))
 }
@@ -119,15 +131,6 @@ func checkValues(values ...[]byte) error {
 		}
 	}
 	return nil
-}
-
-// deadline returns the deadline of a call that begins now.
-func (s *settings) deadline(ctx context.Context) time.Time {
-	own := time.Now().Add(cmp.Or(s.timeout, defaultTimeout))
-	if given, ok := ctx.Deadline(); ok && (s.timeout == 0 || given.Before(own)) {
-		return given
-	}
-	return own
 }
 
 func (c *Client) isStrict() bool {

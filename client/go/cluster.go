@@ -3,7 +3,6 @@ package henge
 import (
 	"context"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -15,11 +14,7 @@ import (
 	"henge/internal/pb"
 )
 
-const (
-	settleTime        = 250 * time.Millisecond // Connect waits this long for the other nodes after the first.
-	reconnectPauseMin = 50 * time.Millisecond
-	reconnectPauseMax = time.Second
-)
+const settleTime = 250 * time.Millisecond // Connect waits this long for the other nodes after the first.
 
 // A cluster holds the connections that a client shares with its views, the clients that [Client.With] returns.
 type cluster struct {
@@ -32,35 +27,35 @@ type cluster struct {
 	changed       chan struct{} // Wakes settle() when a node connects or fails.
 	quota         retryQuota
 
-	mutex     sync.Mutex
-	nodes     map[string]*node
-	addresses []string         // The keys of the map `nodes`, sorted.
-	links     map[string]*link // The links that currently take requests, by address.
-}
+	requests, lockWaits, siteWaits turns
 
-// A node is an address that a goroutine keeps connected.
-type node struct {
-	stop    context.CancelFunc
-	failure *failure // Why the node is not connected.
+	gate         gate
+	closing      context.Context // It ends when the client begins to close, some time before the context `life`.
+	beginClosing context.CancelFunc
+	closeOnce    sync.Once
+
+	mutex       sync.Mutex
+	nodes       map[string]*node
+	addresses   []string         // The keys of the map `nodes`, sorted.
+	links       map[string]*link // The links that currently take requests, by address.
+	locks       map[*Lock]bool   // The locks that a close has to release.
+	lastSecrets secrets
 }
 
 func newCluster(how dialing) *cluster {
-	c := &cluster{dialing: how, changed: make(chan struct{}, 1), nodes: map[string]*node{}, links: map[string]*link{}}
+	c := &cluster{dialing: how, changed: make(chan struct{}, 1), gate: gate{isEmpty: make(chan struct{}, 1)},
+		requests: turns{free: requestsMax}, lockWaits: turns{free: lockWaitsMax}, siteWaits: turns{free: siteWaitsMax},
+		nodes: map[string]*node{}, links: map[string]*link{}, locks: map[*Lock]bool{}}
 	c.life, c.end = context.WithCancel(context.Background())
+	c.closing, c.beginClosing = context.WithCancel(context.Background())
 	c.ring.Store(newRing(&pb.RingReply{Cluster: how.clusterID}))
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	c.keep(how.endpoints)
 	return c
 }
 
-func (c *cluster) close() {
-	// Goroutines start only under the mutex and before the context ends. So once the mutex has been taken here, no new
-	// goroutine can start during the wait below.
+func (c *cluster) start() {
 	c.mutex.Lock()
-	c.end()
-	c.mutex.Unlock()
-	c.goroutines.Wait()
+	defer c.mutex.Unlock()
+	c.keep(c.endpoints)
 }
 
 // settle waits for the first connections. Calls would otherwise begin at nodes that don't own their keys.
@@ -123,38 +118,23 @@ func (c *cluster) keep(addresses []string) {
 	for _, address := range addresses {
 		if c.nodes[address] == nil {
 			ctx, stop := context.WithCancel(c.life)
-			n := &node{stop: stop}
+			n := &node{cluster: c, address: address, stop: stop}
 			c.nodes[address] = n
-			c.goroutines.Go(func() { c.stayConnected(ctx, address, n) })
+			c.goroutines.Go(func() { n.stayConnected(ctx) })
 		}
 	}
 	c.addresses = slices.Sorted(maps.Keys(c.nodes))
 }
 
-// stayConnected keeps a node connected until ctx ends. Each attempt makes a new gRPC connection, which uses the current
-// certificates and starts without gRPC's backoff.
-func (c *cluster) stayConnected(ctx context.Context, address string, n *node) {
-	publish := func(l *link, why *failure) {
-		c.mutex.Lock()
-		defer c.mutex.Unlock()
-		if n.failure = why; c.nodes[address] != n {
-			return
+func (c *cluster) hasHealthyNodeBeside(address string) bool {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	for other, l := range c.links {
+		if other != address && !l.health.suspect {
+			return true
 		}
-		if c.links[address] = l; l == nil {
-			delete(c.links, address)
-		}
-		signal(c.changed)
 	}
-	for pause := reconnectPauseMin; ctx.Err() == nil; pause = min(2*pause, reconnectPauseMax) {
-		l := &link{cluster: c, address: address}
-		why := l.run(ctx, func() {
-			pause = reconnectPauseMin
-			publish(l, nil)
-		})
-		publish(nil, why)
-		l.end(why)
-		c.sleep(ctx, pause/2+rand.N(pause/2))
-	}
+	return false
 }
 
 // install adopts the ring if it belongs to the client's cluster and is newer than the current ring, and returns the id
@@ -177,17 +157,28 @@ func (c *cluster) install(reply *pb.RingReply) string {
 	return c.ring.Load().Cluster
 }
 
-// whyNone explains why no node is connected. The caller must hold the mutex.
+// whyNone explains why no node is connected. If all nodes have denied the credentials, the failure is the oldest of
+// these denials. The caller must hold the mutex.
 func (c *cluster) whyNone() *failure {
 	var parts []string
+	var denials []*failure
 	for _, address := range c.addresses {
-		if why := c.nodes[address].failure; why != nil {
-			parts = append(parts, why.message)
-		} else {
+		why := c.nodes[address].failure
+		if why == nil {
 			parts = append(parts, address+": no answer yet")
+			continue
+		}
+		parts = append(parts, why.message)
+		if why.isDenial() {
+			denials = append(denials, why)
 		}
 	}
-	return &failure{cause: unsent, code: codes.Unavailable, message: "no node is connected: " + strings.Join(parts, "; ")}
+	none := &failure{cause: unsent, code: codes.Unavailable, message: "no node is connected: " + strings.Join(parts, "; ")}
+	if len(denials) == len(c.addresses) {
+		oldest := slices.MinFunc(denials, func(a, b *failure) int { return a.deniedAt.Compare(b.deniedAt) })
+		none.code, none.deniedAt = oldest.code, oldest.deniedAt
+	}
+	return none
 }
 
 // codeOfRefusal turns a refusal by a node with an older cluster state into Unavailable, so that the call is retried.
@@ -203,9 +194,12 @@ func (c *cluster) codeOfRefusal(code codes.Code, version uint64) codes.Code {
 // interruption returns an error if the call was cancelled or the client is closed, and nil otherwise.
 func (c *cluster) interruption(ctx context.Context) *Error {
 	if c.life.Err() != nil {
-		return &Error{Code: codes.Canceled, Message: ErrClosed.Error(), cause: ErrClosed}
+		return closedError()
 	}
 	if ctx.Err() == context.Canceled {
+		if context.Cause(ctx) == errClosing {
+			return closedError()
+		}
 		return notApplied(codes.Canceled, "the call was cancelled").because(context.Cause(ctx))
 	}
 	return nil
@@ -226,6 +220,24 @@ func signal(wake chan<- struct{}) {
 	select {
 	case wake <- struct{}{}:
 	default:
+	}
+}
+
+func awaits(ctx context.Context, wake <-chan struct{}) bool {
+	select {
+	case <-wake:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func isClosed(channel <-chan struct{}) bool {
+	select {
+	case <-channel:
+		return true
+	default:
+		return false
 	}
 }
 

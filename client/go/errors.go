@@ -21,6 +21,7 @@ var (
 	ErrNotFound        = errors.New("henge: there is no such bucket, or no value to touch")
 	ErrAccessDenied    = errors.New("henge: the nodes don't know this client, or it lacks the role")
 	ErrConditionFailed = errors.New("henge: the key has changed")
+	ErrBucketExists    = errors.New("henge: a bucket of this name exists")
 	ErrLockHeld        = errors.New("another client has the lock")
 	ErrClosed          = errors.New("the client is closed: make a new one")
 )
@@ -83,6 +84,10 @@ func (e *Error) because(cause error) *Error {
 
 func notApplied(code codes.Code, format string, values ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, values...)}
+}
+
+func closedError() *Error {
+	return &Error{Code: codes.Canceled, Message: ErrClosed.Error(), cause: ErrClosed}
 }
 
 func unknown(code codes.Code, format string, values ...any) *Error {

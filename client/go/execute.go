@@ -1,16 +1,21 @@
 package henge
 
 import (
-	"cmp"
 	"context"
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/proto"
 
 	"henge/internal/pb"
 )
 
-const commandBytesMax = 8<<20 - 64<<10 // A node takes 8 MiB. The rest is left for the request's other fields.
+const (
+	// A node takes requests of this size. gRPC's error for a larger one looks like a lost reply.
+	requestBytesMax = 10 << 20
+	// The most bytes that the fields of an attempt add to the request.
+	attemptBytesMax = 16
+)
 
 // A CommandError is the answer of a Redis command that has failed, such as WRONGTYPE.
 type CommandError string
@@ -23,41 +28,60 @@ func (e CommandError) Error() string { return string(e) }
 // If a reply is lost, a read command runs again. Any other command fails with [ErrOutcomeUnknown].
 func (c *Client) Execute(ctx context.Context, words []string, options ...Option) (any, error) {
 	c = c.With(options...)
-	command, way, size := &pb.ExecuteRequest_Command{}, route{bucket: c.bucket, traffic: pinned}, 0
+	return perform(ctx, c, "execute", func() (any, error) { return c.execute(ctx, words) })
+}
+
+func (c *Client) execute(ctx context.Context, words []string) (any, error) {
+	commands, way := []*pb.ExecuteRequest_Command{{}}, route{bucket: c.bucket, traffic: pinned}
 	for _, word := range words {
-		command.Words, size = append(command.Words, []byte(word)), size+len(word)
+		commands[0].Words = append(commands[0].Words, []byte(word))
 	}
+	size := proto.Size(&pb.ExecuteRequest{Bucket: c.bucketName(), Commands: commands}) + attemptBytesMax
 	if err := c.check(); err != nil {
 		return nil, err
-	} else if len(words) == 0 || size > commandBytesMax {
-		return nil, invalid("the command has %d words of %d bytes: give a name, and at most %d bytes",
-			len(words), size, commandBytesMax)
+	} else if len(words) == 0 {
+		return nil, invalid("the command has 0 words: give its name and its arguments")
+	} else if size > requestBytesMax {
+		return nil, invalid("the command has %d bytes, and a node takes at most 10 MiB: split it", size)
 	} else if c.sites != 0 {
 		return nil, invalid("Execute can't wait for other sites: give it Sites(0), or use WAITSITES on a Redis port")
 	} else if len(words) > 1 {
 		// Most commands name their key first, and a wrong guess only makes the node forward the command.
 		way.key = words[1]
 	}
-	request := &pb.ExecuteRequest{Bucket: cmp.Or(c.bucket, defaultBucket), Commands: []*pb.ExecuteRequest_Command{command}}
-	var reply *pb.ExecuteReply
+	reply, err := c.sendCommands(ctx, way, commands, size)
+	if err != nil {
+		return nil, err
+	}
+	result := valueOf(reply.Results[0])
+	if failed, ok := result.(CommandError); ok {
+		return nil, failed
+	}
+	return result, nil
+}
+
+func (c *Client) sendCommands(ctx context.Context, way route, commands []*pb.ExecuteRequest_Command,
+	size int) (reply *pb.ExecuteReply, err error) {
 	var unanswered *failure
-	a := attempts{ctx: ctx, cluster: c.cluster, deadline: c.deadline(ctx)}
-	err := a.run(way, func(to choice, now time.Time) (*failure, error) {
-		ask := func(request *pb.ExecuteRequest, limit time.Duration) *failure {
-			return to.call(ctx, limit, func(ctx context.Context) (err error) {
-				reply, err = to.kv.Execute(ctx, request)
-				return err
-			})
+	a := attempts{ctx: ctx, cluster: c.cluster, term: c.term(ctx)}
+	err = a.run(way, func(to choice, now time.Time) (*failure, error) {
+		ask := func(request *pb.ExecuteRequest, size int, limit time.Duration) (why *failure) {
+			reply, why = single[*pb.ExecuteReply]{limit, size,
+				func(ctx context.Context, budgetUs uint64) (*pb.ExecuteReply, error) {
+					request.BudgetUs = budgetUs
+					return to.kv.Execute(ctx, request)
+				}}.send(&a, to)
+			return why
 		}
 		// Probe a node that is suspected to be down first, because a write that got no answer would have an unknown
 		// outcome.
 		if to.isTrial && to.hasOthers {
-			if why := ask(&pb.ExecuteRequest{}, to.patience(c.cluster.failoverTimeout)); why != nil {
+			if why := ask(&pb.ExecuteRequest{}, 0, to.patience(c.cluster.failoverTimeout)); why != nil {
 				return why, nil
 			}
 		}
-		request.Retry, request.BudgetUs = unanswered != nil, budgetUs(time.Until(a.deadline), to.roundTrip)
-		if why := ask(request, time.Until(a.deadline)); why != nil {
+		request := &pb.ExecuteRequest{Bucket: c.bucketName(), Commands: commands, Retry: unanswered != nil}
+		if why := ask(request, size, time.Until(a.deadline)); why != nil {
 			if why.mayHaveRun() {
 				unanswered, a.doubt = why, why.message
 			}
@@ -75,14 +99,7 @@ func (c *Client) Execute(ctx context.Context, words []string, options ...Option)
 			return refusal(c.cluster.codeOfRefusal(code, reply.StateVersion), reply.Message), nil
 		}
 	})
-	if err != nil {
-		return nil, err
-	}
-	result := valueOf(reply.Results[0])
-	if failed, ok := result.(CommandError); ok {
-		return nil, failed
-	}
-	return result, nil
+	return reply, err
 }
 
 func valueOf(value *pb.CommandValue) any {

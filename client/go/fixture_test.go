@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"log/slog"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -23,6 +24,7 @@ const patience = 30 * time.Second
 var (
 	linearizable = henge.Bucket("linearizable")
 	typed        = henge.Bucket("typed")
+	quiet        = henge.Logger(slog.New(slog.DiscardHandler))
 )
 
 func endpoints(t *testing.T) []string {
@@ -33,7 +35,7 @@ func endpoints(t *testing.T) []string {
 }
 
 func connectTo(t *testing.T, addresses []string, options ...henge.ConnectOption) *henge.Client {
-	options = append([]henge.ConnectOption{henge.Timeout(patience), henge.ConnectTimeout(patience)}, options...)
+	options = append([]henge.ConnectOption{henge.Timeout(patience), henge.ConnectTimeout(patience), quiet}, options...)
 	client := must(henge.Connect(t.Context(), strings.Join(addresses, ","), options...))
 	t.Cleanup(func() { client.Close() })
 	return client
@@ -109,7 +111,7 @@ type relay struct {
 	delay    atomic.Int64
 	isBroken atomic.Bool
 	answers  sync.RWMutex // The relay holds back answers while a test holds this lock.
-	open     sync.Map
+	open     sync.Map     // For each connection, whether the relay drops its answers.
 }
 
 func newRelay(t *testing.T, target string) *relay {
@@ -126,7 +128,7 @@ func newRelay(t *testing.T, target string) *relay {
 
 func (r *relay) serve(near net.Conn, target string) {
 	defer near.Close()
-	if r.open.Store(near, nil); r.isBroken.Load() {
+	if r.open.Store(near, false); r.isBroken.Load() {
 		return
 	}
 	far := must(net.Dial("tcp", target))
@@ -137,9 +139,19 @@ func (r *relay) serve(near net.Conn, target string) {
 	buffer := make([]byte, 1<<16)
 	for size, err := far.Read(buffer); err == nil; size, err = far.Read(buffer) {
 		time.Sleep(time.Duration(r.delay.Load()))
+		if isMuted, _ := r.open.Load(near); isMuted == true {
+			continue
+		}
 		r.answers.RLock()
 		near.Write(buffer[:size])
 		r.answers.RUnlock()
+	}
+}
+
+// mute drops all further answers on the open connections, as if their node had frozen behind a load balancer.
+func (r *relay) mute() {
+	for near := range r.open.Range {
+		r.open.Store(near, true)
 	}
 }
 

@@ -15,7 +15,11 @@ const coversNothing = "this Seen covers no value: read the key, and pass the See
 // write.
 func (c *Client) Get(ctx context.Context, key string, options ...Option) (Read, error) {
 	c = c.With(options...)
-	reply, err := c.newRequest(ctx, c.deadline(ctx), key, &pb.Request{Op: pb.Op_OP_GET}).send()
+	return c.reading(ctx, "get", func() (Read, error) { return c.get(ctx, key) })
+}
+
+func (c *Client) get(ctx context.Context, key string) (Read, error) {
+	reply, err := c.newRequest(ctx, c.term(ctx), key, &pb.Request{Op: pb.Op_OP_GET}).send()
 	if err != nil {
 		return Read{}, err
 	}
@@ -25,12 +29,13 @@ func (c *Client) Get(ctx context.Context, key string, options ...Option) (Read, 
 // Put replaces whatever the key holds.
 func (c *Client) Put(ctx context.Context, key string, value []byte, options ...Option) (Receipt, error) {
 	c = c.With(options...)
-	return c.replace(ctx, key, pb.Op_OP_PUT, value, c.ttlMs())
+	return c.writing(ctx, "put", func() (Receipt, error) { return c.replace(ctx, key, pb.Op_OP_PUT, value, c.ttlMs()) })
 }
 
 // Delete deletes whatever the key holds.
 func (c *Client) Delete(ctx context.Context, key string, options ...Option) (Receipt, error) {
-	return c.With(options...).replace(ctx, key, pb.Op_OP_DELETE, nil, nil)
+	c = c.With(options...)
+	return c.writing(ctx, "delete", func() (Receipt, error) { return c.replace(ctx, key, pb.Op_OP_DELETE, nil, nil) })
 }
 
 // PutOver replaces only the values that seen covers, which are those that the call that returned seen has shown. Other
@@ -38,36 +43,51 @@ func (c *Client) Delete(ctx context.Context, key string, options ...Option) (Rec
 // error is [ErrConditionFailed] if the key has changed, or if it has a value and seen covers none.
 func (c *Client) PutOver(ctx context.Context, key string, value []byte, seen Seen, options ...Option) (Receipt, error) {
 	c = c.With(options...)
-	return c.writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_PUT, Value: value, Context: seen, TtlMs: c.ttlMs()})
+	return c.writing(ctx, "put", func() (Receipt, error) {
+		return c.writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_PUT, Value: value, Context: seen, TtlMs: c.ttlMs()})
+	})
 }
 
 // DeleteSeen deletes only the values that seen covers, and fails as [Client.PutOver] does.
 func (c *Client) DeleteSeen(ctx context.Context, key string, seen Seen, options ...Option) (Receipt, error) {
-	if seen.coversNothing() {
-		return Receipt{}, invalid(coversNothing)
-	}
-	return c.With(options...).writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_DELETE, Context: seen})
+	c = c.With(options...)
+	return c.writing(ctx, "delete", func() (Receipt, error) {
+		if seen.coversNothing() {
+			return Receipt{}, invalid(coversNothing)
+		}
+		return c.writeOver(ctx, key, &pb.Request{Op: pb.Op_OP_DELETE, Context: seen})
+	})
 }
 
 func (c *Client) writeOver(ctx context.Context, key string, m *pb.Request) (Receipt, error) {
+	within := c.term(ctx)
+	known, err := c.awaitRing(ctx, within)
+	if err != nil {
+		return Receipt{}, err
+	}
 	// Nodes before release 0.7 don't know the context that covers nothing. They also ignore KeepsUnseen, and compare the
 	// context in a typed bucket only with IfUnchanged.
 	if m.KeepsUnseen = true; Seen(m.Context).coversNothing() {
 		m.Context = nil
 	}
-	m.IfUnchanged = len(m.Context) > 0 && c.cluster.ring.Load().bucket(c.bucket).GetKind() == "typed"
-	return c.write(ctx, key, m)
+	m.IfUnchanged = len(m.Context) > 0 && known.bucket(c.bucket).GetKind() == "typed"
+	return c.newRequest(ctx, within, key, m).write()
 }
 
 // Touch makes the values of a key expire after the [TTL], counted from now. The default is the bucket's TTL.
 func (c *Client) Touch(ctx context.Context, key string, options ...Option) (Receipt, error) {
 	c = c.With(options...)
-	return c.write(ctx, key, &pb.Request{Op: pb.Op_OP_TOUCH, TtlMs: c.ttlMs()})
+	return c.writing(ctx, "touch", func() (Receipt, error) {
+		return c.write(ctx, key, &pb.Request{Op: pb.Op_OP_TOUCH, TtlMs: c.ttlMs()})
+	})
 }
 
 // Persist removes the expiry of a key's values.
 func (c *Client) Persist(ctx context.Context, key string, options ...Option) (Receipt, error) {
-	return c.With(options...).write(ctx, key, &pb.Request{Op: pb.Op_OP_PERSIST})
+	c = c.With(options...)
+	return c.writing(ctx, "persist", func() (Receipt, error) {
+		return c.write(ctx, key, &pb.Request{Op: pb.Op_OP_PERSIST})
+	})
 }
 
 // A Condition must hold for [Client.PutIf] and [Client.DeleteIf].
@@ -101,12 +121,17 @@ func HasVersion(version uint64) Condition {
 func (c *Client) PutIf(ctx context.Context, key string, value []byte, when Condition,
 	options ...Option) (Receipt, error) {
 	c = c.With(options...)
-	return c.writeIf(ctx, key, when, pb.Op_OP_PUT, &pb.Request{Op: pb.Op_OP_SET, Value: value, TtlMs: c.ttlMs()})
+	return c.writing(ctx, "put_if", func() (Receipt, error) {
+		return c.writeIf(ctx, key, when, pb.Op_OP_PUT, &pb.Request{Op: pb.Op_OP_SET, Value: value, TtlMs: c.ttlMs()})
+	})
 }
 
 // DeleteIf deletes the key if the condition holds. Otherwise the error is [ErrConditionFailed].
 func (c *Client) DeleteIf(ctx context.Context, key string, when Condition, options ...Option) (Receipt, error) {
-	return c.With(options...).writeIf(ctx, key, when, pb.Op_OP_DELETE, &pb.Request{Op: pb.Op_OP_DELETE_IF})
+	c = c.With(options...)
+	return c.writing(ctx, "delete_if", func() (Receipt, error) {
+		return c.writeIf(ctx, key, when, pb.Op_OP_DELETE, &pb.Request{Op: pb.Op_OP_DELETE_IF})
+	})
 }
 
 func (c *Client) writeIf(ctx context.Context, key string, when Condition, withSeen pb.Op,
@@ -124,23 +149,32 @@ func (c *Client) writeIf(ctx context.Context, key string, when Condition, withSe
 // Increment adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new counter gets the
 // [TTL].
 func (c *Client) Increment(ctx context.Context, key string, by int64, options ...Option) (int64, error) {
-	if c = c.With(options...); c.sites != 0 {
+	c = c.With(options...)
+	return perform(ctx, c, "increment", func() (int64, error) { return c.increment(ctx, key, by) })
+}
+
+func (c *Client) increment(ctx context.Context, key string, by int64) (int64, error) {
+	if c.sites != 0 {
 		return 0, invalid("Increment can't tell how many sites have it: give it Sites(0), or use WAITSITES on a Redis port")
 	}
 	m := &pb.Request{Op: pb.Op_OP_INCREMENT, Delta: by, TtlMs: c.ttlMs()}
-	reply, err := c.newRequest(ctx, c.deadline(ctx), key, m).send()
+	reply, err := c.newRequest(ctx, c.term(ctx), key, m).send()
 	return reply.GetNumber(), err
 }
 
 func (c *Client) write(ctx context.Context, key string, m *pb.Request) (Receipt, error) {
-	return c.newRequest(ctx, c.deadline(ctx), key, m).write()
+	return c.newRequest(ctx, c.term(ctx), key, m).write()
 }
 
 func (c *Client) replace(ctx context.Context, key string, op pb.Op, value []byte, ttlMs *uint64) (Receipt, error) {
-	deadline, known := c.deadline(ctx), c.cluster.ring.Load()
+	within := c.term(ctx)
+	known, err := c.awaitRing(ctx, within)
+	if err != nil {
+		return Receipt{}, err
+	}
 	write := func(op pb.Op, replace bool, seen Seen) (Receipt, error) {
 		m := &pb.Request{Op: op, Value: value, TtlMs: ttlMs, Replace: replace, Context: seen}
-		return c.newRequest(ctx, deadline, key, m).write()
+		return c.newRequest(ctx, within, key, m).write()
 	}
 	bucket := known.bucket(c.bucket)
 	mayBeVersioned := bucket == nil || bucket.Kind == "versioned"
@@ -148,11 +182,12 @@ func (c *Client) replace(ctx context.Context, key string, op pb.Op, value []byte
 		return write(op, true, nil)
 	}
 	// Before cluster version 0.6, the client must read the key to get the context of the values that it replaces.
-	for rounds := (attempts{ctx: ctx, cluster: c.cluster, deadline: deadline}); mayBeVersioned; {
-		read, err := c.readBefore(ctx, deadline, key, op == pb.Op_OP_PUT)
+	for rounds := (attempts{ctx: ctx, cluster: c.cluster, term: within}); mayBeVersioned; {
+		read, err := c.readBefore(ctx, within.deadline, key, op == pb.Op_OP_PUT)
 		if err != nil {
 			return Receipt{}, err
 		}
+		within.isUnderWay = true
 		if facts := read.GetFacts(); facts.GetLinearizable() || facts.GetTyped() {
 			break
 		} else if facts.GetWithoutOwner() && op == pb.Op_OP_DELETE {
@@ -181,7 +216,7 @@ func (c *Client) replace(ctx context.Context, key string, op pb.Op, value []byte
 func (c *Client) readBefore(ctx context.Context, deadline time.Time, key string, forPut bool) (*pb.Reply, error) {
 	mayBeBlind := forPut && !c.isStrict()
 	read := func(quorum int, limit time.Duration) (*pb.Reply, bool, error) {
-		r := c.With(Quorum(quorum)).newRequest(ctx, time.Now().Add(limit), key, &pb.Request{Op: pb.Op_OP_GET})
+		r := c.With(Quorum(quorum)).newRequest(ctx, termOf(limit), key, &pb.Request{Op: pb.Op_OP_GET})
 		r.givesWay = mayBeBlind
 		reply, err := r.send()
 		return reply, refusalOf(err) == codes.Unavailable || refusalOf(err) == codes.DeadlineExceeded, err

@@ -3,8 +3,8 @@ package henge
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -18,22 +18,16 @@ const (
 	// The client counts the lock as lost for the last tenth of its TTL. This margin allows for clock drift, and gives
 	// the application time to stop.
 	marginsPerTTL = 10
-	nodeWaitMax   = 5 * time.Second
-	// The time to answer, beyond the time that the node may wait for the lock. It covers an election and a write.
-	lockAnswerTime = time.Second
-	leaveTimeout   = time.Second
-	overtakePause  = 200 * time.Millisecond
-	lockPause      = 20 * time.Millisecond
-	lockPauseMax   = 160 * time.Millisecond
+	leaveTimeout  = time.Second
 )
 
-// A Lock is held in a linearizable bucket. A goroutine renews it until [Lock.Unlock].
+// A Lock is held in a linearizable bucket. A goroutine renews it until [Lock.Unlock]. The nil Lock
+// that comes with an error is one that is not held.
 type Lock struct {
 	client        *Client
 	name          string
 	ttl           time.Duration
 	holder, token uint64
-	mayBeListed   bool // True if a node may have recorded this client as the lock's holder or as a waiter.
 	life          context.Context
 	end           context.CancelCauseFunc
 
@@ -59,16 +53,55 @@ func (c *Client) Campaign(ctx context.Context, name string, value []byte, ttl ti
 	return c.With(options...).lock(ctx, name, value, ttl, true)
 }
 
+// A Leader is the winner of an election, or the holder of a lock.
+type Leader struct {
+	Value []byte // The value that it has campaigned with.
+	Token uint64 // Its fencing token.
+}
+
+// Leader returns who leads the election of this name, and whether anybody does. [Client.Watch] shows each change.
+func (c *Client) Leader(ctx context.Context, name string, options ...Option) (leader Leader, exists bool, err error) {
+	c = c.With(options...)
+	read, err := c.reading(ctx, "get", func() (Read, error) {
+		read, err := c.get(ctx, name)
+		if err == nil && !read.Facts.Linearizable {
+			return Read{}, invalid("an election needs a linearizable bucket: name one with the option Bucket")
+		}
+		return read, err
+	})
+	if err != nil || !read.Exists() {
+		return Leader{}, false, err
+	}
+	return Leader{read.Values[0], read.Version}, true, nil
+}
+
 // Token returns the fencing token, which is greater than the token of each earlier holder. The protected resource
 // should refuse a token below the greatest that it has seen.
-func (l *Lock) Token() uint64 { return l.token }
+func (l *Lock) Token() uint64 {
+	if l == nil {
+		return 0
+	}
+	return l.token
+}
 
 // Context returns a context that ends when the lock is released or lost. A loss ends it with the cause [ErrLockLost], a
 // tenth of the TTL before another client can get the lock.
-func (l *Lock) Context() context.Context { return l.life }
+func (l *Lock) Context() context.Context {
+	if l.wasNeverHeld() {
+		ended, end := context.WithCancel(context.Background())
+		end()
+		return ended
+	}
+	return l.life
+}
+
+func (l *Lock) wasNeverHeld() bool { return l == nil || l.life == nil }
 
 // Held reports whether the lock is still held. It checks the clock, so it is right even after a pause of the process.
 func (l *Lock) Held() bool {
+	if l.wasNeverHeld() {
+		return false
+	}
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if !time.Now().Before(l.trustedUntil) {
@@ -80,13 +113,22 @@ func (l *Lock) Held() bool {
 // Unlock releases the lock, even if the context has ended. The error is [ErrLockLost] if the lock was lost before.
 // Unlock succeeds if no node answers, because the lock has protected the work and expires with its TTL.
 func (l *Lock) Unlock(ctx context.Context) error {
+	if l.wasNeverHeld() {
+		return nil
+	}
+	_, err := perform(ctx, l.client, "unlock", func() (none struct{}, err error) { return none, l.unlock() })
+	return err
+}
+
+func (l *Lock) unlock() error {
 	wasHeld := l.Held()
 	if l.end(nil); context.Cause(l.life) != context.Canceled {
 		return context.Cause(l.life)
 	} else if !wasHeld {
 		return nil // The lock was already released.
 	}
-	err := l.release(ctx, min(cmp.Or(l.client.timeout, defaultTimeout), l.ttl))
+	defer l.delist()
+	err := l.release(min(cmp.Or(l.client.timeout, defaultTimeout), l.ttl))
 	if refusalOf(err) == codes.FailedPrecondition {
 		return fmt.Errorf("%w: %q: %v", ErrLockLost, l.name, err)
 	}
@@ -95,103 +137,30 @@ func (l *Lock) Unlock(ctx context.Context) error {
 
 func (l *Lock) lose(why any) { l.end(fmt.Errorf("%w: %q: %v", ErrLockLost, l.name, why)) }
 
-func (l *Lock) release(ctx context.Context, timeout time.Duration) error {
+func (l *Lock) release(timeout time.Duration) error {
 	m := &pb.Request{Op: pb.Op_OP_UNLOCK, Holder: l.holder, Version: l.token}
-	_, err := l.client.newRequest(context.WithoutCancel(ctx), time.Now().Add(timeout), l.name, m).send()
+	_, err := l.client.newRequest(context.Background(), termOf(timeout), l.name, m).send()
 	return err
 }
 
-func (c *Client) lock(ctx context.Context, name string, value []byte, ttl time.Duration, waits bool) (*Lock, error) {
-	if err := cmp.Or(c.check(), checkKey(name, 1), checkValues(value)); err != nil {
-		return nil, err
-	} else if ttl <= 0 {
-		return nil, invalid("the TTL of the lock is %v: give a time above 0, such as 10 seconds", ttl)
+// enlist begins the renewals, and has a close of the client release the lock. It fails if that close has begun.
+func (l *Lock) enlist(asked time.Time) error {
+	cluster := l.client.cluster
+	cluster.mutex.Lock()
+	defer cluster.mutex.Unlock()
+	if cluster.closing.Err() != nil {
+		return closedError()
 	}
-	l := &Lock{client: c, name: name, ttl: ttl, holder: rand.Uint64() | 1}
-	asked, err := l.acquire(ctx, value, waits)
-	if err != nil {
-		// Give up the lock, or this client's place in the queue of waiters. If that fails, both expire with the TTL.
-		// The release may reach the node before the Lock call does, so a refused release is repeated once.
-		if l.mayBeListed && refusalOf(l.release(ctx, leaveTimeout)) == codes.FailedPrecondition {
-			c.cluster.sleep(context.WithoutCancel(ctx), overtakePause)
-			l.release(ctx, leaveTimeout)
-		}
-		return nil, err
-	}
-	l.life, l.end = context.WithCancelCause(context.WithoutCancel(ctx))
-	l.confirm(asked)
-	c.cluster.mutex.Lock()
-	defer c.cluster.mutex.Unlock()
-	if err := c.cluster.interruption(l.life); err != nil {
-		return nil, err
-	}
-	c.cluster.goroutines.Go(func() { l.keep(asked) })
-	return l, nil
-}
-
-// acquire waits for the lock. It returns the time at which the successful request was sent.
-func (l *Lock) acquire(ctx context.Context, value []byte, waits bool) (asked time.Time, err error) {
-	cluster, tried, pause := l.client.cluster, []string(nil), time.Duration(0)
-	deadline, isBounded := ctx.Deadline()
-	if !waits {
-		deadline, isBounded = l.client.deadline(ctx), true
-	}
-	var held *Error
-	for {
-		if err := cluster.interruption(ctx); err != nil {
-			return asked, err
-		}
-		asked = time.Now()
-		limit := lockAnswerTime + min(l.ttl/renewalsPerTTL, nodeWaitMax)*time.Duration(oneIf(waits))
-		if isBounded {
-			limit = min(limit, deadline.Sub(asked))
-		}
-		to, why := cluster.choose(route{l.client.bucket, l.name, pinned}, &tried, asked)
-		if why == nil {
-			why = l.ask(ctx, to, limit, &pb.Request{Value: value, Wait: waits})
-		}
-		if why == nil && time.Since(asked) < l.ttl-l.ttl/renewalsPerTTL {
-			return asked, nil
-		} else if why == nil {
-			why = refusal(codes.DeadlineExceeded, "the lock was granted too late for its TTL: give a longer one")
-		}
-		if why.code == codes.Aborted {
-			// Ask the same node again at once, so that this client keeps its place in the queue.
-			held, tried, pause = &Error{Code: why.code, Message: why.message, cause: ErrLockHeld}, tried[:len(tried)-1], 0
-		}
-		isOver := isBounded && time.Until(deadline) < pause+returnMax+to.roundTrip
-		switch {
-		case held != nil && (!waits || (isOver && (why.code == codes.Aborted || why.cause == silent))):
-			return asked, held
-		case why.code != codes.Aborted && (isOver || !isTransient(why.code)):
-			return asked, cmp.Or(cluster.interruption(ctx), notApplied(why.code, "%s", why.message))
-		}
-		cluster.sleep(ctx, pause)
-		pause = min(pause+lockPause, lockPauseMax)
-	}
-}
-
-func (l *Lock) ask(ctx context.Context, to choice, limit time.Duration, m *pb.Request) *failure {
-	m.Bucket, m.Key, m.Holder, m.TtlMs = l.client.bucket, []byte(l.name), l.holder, milliseconds(l.ttl)
-	m.BudgetUs, m.AsksOthers = budgetUs(limit, to.roundTrip), to.hasOthers
-	wasListed := l.mayBeListed
-	l.mayBeListed = true
-	var reply *pb.Reply
-	if why := to.call(ctx, limit, func(ctx context.Context) (err error) {
-		reply, err = to.kv.Lock(ctx, m)
-		return err
-	}); why != nil {
-		return why
-	}
-	to.noteVersion(reply.Facts.GetStateVersion())
-	if reply.Outcome == pb.Outcome_OUTCOME_NOT_APPLIED && !(m.Wait && reply.Facts.GetNeeded() > 0) {
-		l.mayBeListed = wasListed
-	}
-	if reply.Code != 0 {
-		return refusal(to.cluster.codeOfRefusal(codes.Code(reply.Code), reply.Facts.GetStateVersion()), reply.Message)
-	}
-	l.token = reply.Version
+	cluster.locks[l] = true
+	cluster.goroutines.Go(func() { l.keep(asked) })
 	return nil
+}
+
+func (l *Lock) delist() {
+	cluster := l.client.cluster
+	cluster.mutex.Lock()
+	defer cluster.mutex.Unlock()
+	delete(cluster.locks, l)
 }
 
 // confirm extends the time for which the client considers the lock held. That time counts from when the request was
@@ -205,22 +174,30 @@ func (l *Lock) confirm(asked time.Time) {
 // keep renews the lock until it is released or lost. No other goroutine changes trustedUntil, so keep reads that field
 // without the mutex.
 func (l *Lock) keep(asked time.Time) {
+	lastFailure := codes.DeadlineExceeded
 	for due := asked.Add(l.ttl / renewalsPerTTL); ; {
 		l.client.cluster.sleep(l.life, min(time.Until(due), time.Until(l.trustedUntil)))
 		if asked = time.Now(); !l.Held() {
-			return
+			break
 		}
 		m := &pb.Request{Op: pb.Op_OP_RENEW, Holder: l.holder, Version: l.token, TtlMs: milliseconds(l.ttl)}
-		_, err := l.client.newRequest(l.life, l.trustedUntil, l.name, m).send()
+		_, err := l.client.newRequest(l.life, term{begun: asked, deadline: l.trustedUntil}, l.name, m).send()
+		lastFailure = cmp.Or(refusalOf(err), codes.DeadlineExceeded)
 		switch code := refusalOf(err); {
 		case err == nil && l.Held(): // A lock that has once counted as lost stays lost.
 			l.confirm(asked)
 			due = asked.Add(l.ttl / renewalsPerTTL)
 		case err != nil && (code == codes.FailedPrecondition || code == codes.NotFound ||
-			l.client.cluster.life.Err() != nil || time.Until(l.trustedUntil) < attemptMin):
+			time.Until(l.trustedUntil) < attemptMin):
 			l.lose(err)
 		default:
 			due = time.Now().Add(l.ttl / marginsPerTTL)
 		}
+	}
+	if errors.Is(context.Cause(l.life), ErrLockLost) && l.client.cluster.closing.Err() == nil {
+		l.delist()
+		// The node's message may name the key, so only the holder gets it.
+		l.client.cluster.log().WarnContext(l.life, "henge: a lock is lost",
+			"bucket", l.client.bucketName(), "code", lastFailure.String())
 	}
 }

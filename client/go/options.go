@@ -1,20 +1,15 @@
 package henge
 
 import (
-	"crypto/tls"
-	"crypto/x509"
-	"os"
-	"regexp"
-	"strings"
+	"context"
+	"log/slog"
 	"time"
-
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
 
 	"henge/internal/pb"
 )
 
-// An Option applies to one call. Given to [Connect] or [Client.With], it applies to all calls of the returned client.
+// An Option applies to one call. Given to [Connect], [New] or [Client.With], it applies to all calls of the returned
+// client.
 type Option func(*settings)
 
 type settings struct {
@@ -23,6 +18,8 @@ type settings struct {
 	strict, hasTTL bool
 	timeout, ttl   time.Duration
 	resolver       func(values [][]byte) ([]byte, error)
+	hook           func(context.Context, Call) func(error)
+	onSynced       func()
 }
 
 // Bucket names the bucket. Without it, calls go to the bucket "default".
@@ -63,13 +60,7 @@ func milliseconds(ttl time.Duration) *uint64 {
 	return &count
 }
 
-func (s *settings) quorumField() *uint32 {
-	if s.quorum == 0 {
-		return nil
-	}
-	count := uint32(s.quorum)
-	return &count
-}
+func (s *settings) quorumField() *uint32 { return unlessZero(uint32(s.quorum)) }
 
 func (s *settings) mode() pb.QuorumMode {
 	if s.strict {
@@ -78,13 +69,20 @@ func (s *settings) mode() pb.QuorumMode {
 	return pb.QuorumMode_QUORUM_MODE_SLOPPY
 }
 
-// A ConnectOption says how [Connect] reaches the nodes. Each [Option] is also a ConnectOption.
+// A ConnectOption says how a client reaches the nodes. Each [Option] is also a ConnectOption.
 type ConnectOption interface{ configure(*dialing) }
 
 type dialOption func(*dialing)
 
 func (o dialOption) configure(d *dialing) { o(d) }
-func (o Option) configure(d *dialing)     { o(&d.defaults) }
+func (o Option) configure(d *dialing)     { o.apply(&d.defaults) }
+
+// apply lets a nil option stand for none.
+func (o Option) apply(s *settings) {
+	if o != nil {
+		o(s)
+	}
+}
 
 type dialing struct {
 	defaults                        settings
@@ -92,8 +90,9 @@ type dialing struct {
 	endpointsOnly                   bool
 	clusterID                       string
 	connectTimeout, failoverTimeout time.Duration
-	tls                             func() (*tls.Config, error)
-	token                           func() ([]byte, error)
+	tls                             func() (*certificates, error)
+	token                           func(context.Context) (string, error)
+	logger                          *slog.Logger
 }
 
 // EndpointsOnly dials no other node than the endpoints. Use it behind a load balancer.
@@ -113,62 +112,15 @@ func FailoverTimeout(timeout time.Duration) ConnectOption {
 	return dialOption(func(d *dialing) { d.failoverTimeout = timeout })
 }
 
-// Token authenticates the client to nodes that have an access file.
-func Token(token string) ConnectOption {
-	return dialOption(func(d *dialing) { d.token = func() ([]byte, error) { return []byte(token), nil } })
+// Logger gets a warning when a node is out of reach, a watch fails or a lock is lost, and a line when a node is back.
+// The lines name addresses and buckets, but no key, value or token. The default is [slog.Default].
+func Logger(logger *slog.Logger) ConnectOption {
+	return dialOption(func(d *dialing) { d.logger = logger })
 }
 
-// TokenFile is like [Token]. The file is read again for each connection.
-func TokenFile(path string) ConnectOption {
-	return dialOption(func(d *dialing) { d.token = func() ([]byte, error) { return os.ReadFile(path) } })
-}
-
-// TLS encrypts the connections.
-func TLS(config *tls.Config) ConnectOption {
-	return dialOption(func(d *dialing) { d.tls = func() (*tls.Config, error) { return config, nil } })
-}
-
-// TLSFiles is like [TLS], with the PEM files of `henge pki`. They are read again for each connection. A client with a
-// token leaves the certificate and its key empty.
-func TLSFiles(ca, certificate, key string) ConnectOption {
-	load := func() (*tls.Config, error) {
-		config := &tls.Config{RootCAs: x509.NewCertPool()}
-		text, err := os.ReadFile(ca)
-		if err != nil || !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, invalid("%q is no readable certificate in PEM format: name the file of the authority", ca).because(err)
-		}
-		if certificate != "" || key != "" {
-			pair, err := tls.LoadX509KeyPair(certificate, key)
-			if err != nil {
-				return nil, invalid("%q and %q are no certificate and its key: name both, or neither",
-					certificate, key).because(err)
-			}
-			config.Certificates = []tls.Certificate{pair}
-		}
-		return config, nil
+func (d *dialing) log() *slog.Logger {
+	if d.logger == nil {
+		return slog.Default()
 	}
-	return dialOption(func(d *dialing) { d.tls = load })
-}
-
-var tokenForm = regexp.MustCompile(`^[!-~]+$`)
-
-// secrets returns the credentials and the metadata for a new connection.
-func (d *dialing) secrets() (transport credentials.TransportCredentials, pairs []string, err error) {
-	transport = insecure.NewCredentials()
-	if d.tls != nil {
-		config, err := d.tls()
-		if err != nil {
-			return nil, nil, err
-		}
-		transport = credentials.NewTLS(config)
-	}
-	if d.token != nil {
-		text, err := d.token()
-		token := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
-		if err != nil || !tokenForm.MatchString(token) {
-			return nil, nil, invalid("there is no token: give one word, as `henge access token` writes it").because(err)
-		}
-		pairs = []string{"authorization", "Bearer " + token}
-	}
-	return transport, pairs, nil
+	return d.logger
 }

@@ -1,6 +1,7 @@
 package henge
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -22,7 +23,7 @@ const (
 // ErrValueOmitted says that a string is too long for a scan, which has listed its key without the value.
 var ErrValueOmitted = errors.New("henge: the string is too long for a scan")
 
-// An Item is a key of a scan or a range. In a range, its Facts are those of its page.
+// An Item is a key of a scan or a range. Its Facts are those of its page.
 type Item struct {
 	Read
 	Type   string // The key's Redis type, in a typed bucket. Keys of types other than string come without a value.
@@ -43,6 +44,15 @@ func (i Item) Value() ([]byte, error) {
 	return i.State.Value()
 }
 
+// A Page is one reply of a scan or a range. It may be short or empty before the last one.
+type Page struct {
+	Items []Item
+	// Cursor leads to the next page, in a query that is otherwise the same. It works in any process and in any SDK.
+	Cursor []byte
+	Done   bool   // True if no key follows this page.
+	Facts  *Facts // How the cluster has served a range. In a scan they are all zero.
+}
+
 // A ScanQuery selects keys. Its zero value is the whole bucket.
 type ScanQuery struct {
 	Prefix      string
@@ -55,7 +65,7 @@ type RangeQuery struct {
 	Prefix     string // The prefix must contain a whole hash tag, as "{user7}:order:" does.
 	Start, End string // Each bound is a whole key with the prefix, or empty. Start is included, and End is not.
 	Reverse    bool
-	Limit      int // The most keys to yield, or 0 for all.
+	Limit      int // The most keys of the whole range, or of the one page of [Client.RangePage]. 0 sets no limit.
 	Cursor     []byte
 	// OnPartial gets the facts of each page that fewer than R owners have answered, before the page's items, and also if
 	// it has none. Such a page may lack keys, and show deleted keys or older values.
@@ -65,14 +75,55 @@ type RangeQuery struct {
 // Scan yields the live keys of a bucket in the order of the ring. The sequence ends after an error.
 func (c *Client) Scan(ctx context.Context, query ScanQuery, options ...Option) iter.Seq2[Item, error] {
 	c = c.With(options...)
-	parts := cmp.Or(query.Parts, 1)
+	return itemsOf(query.Cursor, 0, func(cursor []byte, _ int) (Page, error) {
+		next := query
+		next.Cursor = cursor
+		return c.ScanPage(ctx, next)
+	})
+}
+
+// Range yields the live keys under a hash tag in sorted order. The sequence ends after an error.
+func (c *Client) Range(ctx context.Context, query RangeQuery, options ...Option) iter.Seq2[Item, error] {
+	c = c.With(options...)
+	return itemsOf(query.Cursor, query.Limit, func(cursor []byte, missing int) (Page, error) {
+		next := query
+		next.Cursor, next.Limit = cursor, min(missing, pageKeys)
+		return c.RangePage(ctx, next)
+	})
+}
+
+// itemsOf yields the items of one page after another. A limit of 0 stands for all.
+func itemsOf(first []byte, limit int, fetch func(cursor []byte, missing int) (Page, error)) iter.Seq2[Item, error] {
+	return func(yield func(Item, error) bool) {
+		for cursor, missing := first, cmp.Or(limit, math.MaxInt); ; {
+			page, err := fetch(cursor, missing)
+			if err != nil {
+				yield(Item{Read: Read{Facts: page.Facts}}, err)
+				return
+			}
+			for _, item := range page.Items {
+				if !yield(item, nil) {
+					return
+				}
+			}
+			if cursor, missing = page.Cursor, missing-len(page.Items); page.Done || missing <= 0 {
+				return
+			}
+		}
+	}
+}
+
+// ScanPage returns the page of a scan that begins at the query's cursor.
+func (c *Client) ScanPage(ctx context.Context, query ScanQuery, options ...Option) (Page, error) {
+	c = c.With(options...)
+	parts, cursor := cmp.Or(query.Parts, 1), bytes.Clone(query.Cursor)
 	wrong := checkKey(query.Prefix, 0)
 	if parts > partsMax || query.Part < 0 || query.Part >= parts {
 		wrong = invalid("there is no part %d of %d: give 1 to %d parts, and count them from 0", query.Part, parts, partsMax)
 	}
-	call := func(ctx context.Context, to choice, ask pageRequest) (page, error) {
-		reply, err := to.kv.Scan(ctx, &pb.ScanPageRequest{Bucket: c.bucket, Prefix: []byte(query.Prefix), Cursor: ask.cursor,
-			Quorum: c.quorumField(), Strict: c.strict, BudgetUs: ask.budgetUs, AsksOthers: to.hasOthers,
+	call := func(ctx context.Context, to choice, budgetUs uint64) (pageReply, error) {
+		reply, err := to.kv.Scan(ctx, &pb.ScanPageRequest{Bucket: c.bucket, Prefix: []byte(query.Prefix), Cursor: cursor,
+			Quorum: c.quorumField(), Strict: c.strict, BudgetUs: budgetUs, AsksOthers: to.hasOthers,
 			KnowsTypes: true, KnowsCollections: true, KnowsTablets: true, Part: uint32(query.Part), Parts: uint32(parts)})
 		if err == nil && reply.Code == 0 && parts > 1 && int(reply.Parts) != parts {
 			reply.Code = uint32(codes.Unimplemented)
@@ -80,26 +131,32 @@ func (c *Client) Scan(ctx context.Context, query ScanQuery, options ...Option) i
 		}
 		return reply, err
 	}
-	return c.pages(ctx, wrong, RangeQuery{Cursor: query.Cursor}, call)
+	return c.page(ctx, pageRequest{"scan", query.Prefix, cursor, wrong, call})
 }
 
-// Range yields the live keys under a hash tag in sorted order. The sequence ends after an error.
-func (c *Client) Range(ctx context.Context, query RangeQuery, options ...Option) iter.Seq2[Item, error] {
+// RangePage returns the page of a range that begins at the query's cursor. The page has at most query.Limit keys, or
+// 1,000 without a limit.
+func (c *Client) RangePage(ctx context.Context, query RangeQuery, options ...Option) (Page, error) {
 	c = c.With(options...)
+	cursor := bytes.Clone(query.Cursor)
 	wrong := cmp.Or(checkKey(query.Prefix, 0), checkKey(query.Start, 0), checkKey(query.End, 0))
 	if query.Limit < 0 {
 		wrong = invalid("the limit is %d: give a number of keys, or 0 for all", query.Limit)
 	}
-	call := func(ctx context.Context, to choice, ask pageRequest) (page, error) {
+	call := func(ctx context.Context, to choice, budgetUs uint64) (pageReply, error) {
 		return to.kv.Range(ctx, &pb.RangeRequest{Bucket: c.bucket, Prefix: []byte(query.Prefix), Start: []byte(query.Start),
-			End: []byte(query.End), Reverse: query.Reverse, Limit: uint32(min(ask.missing, pageKeys)), Cursor: ask.cursor,
-			Quorum: c.quorumField(), Mode: c.mode(), BudgetUs: ask.budgetUs, AsksOthers: to.hasOthers})
+			End: []byte(query.End), Reverse: query.Reverse, Limit: uint32(min(query.Limit, math.MaxInt32)), Cursor: cursor,
+			Quorum: c.quorumField(), Mode: c.mode(), BudgetUs: budgetUs, AsksOthers: to.hasOthers})
 	}
-	return c.pages(ctx, wrong, query, call)
+	page, err := c.page(ctx, pageRequest{"range", query.Prefix, cursor, wrong, call})
+	if page.Facts.Partial && query.OnPartial != nil {
+		query.OnPartial(page.Facts)
+	}
+	return page, err
 }
 
-// A page is the reply to a scan or a range.
-type page interface {
+// A pageReply is the reply to a scan or a range.
+type pageReply interface {
 	GetCode() uint32
 	GetMessage() string
 	GetEntries() []*pb.ScanEntry
@@ -109,59 +166,39 @@ type page interface {
 }
 
 type pageRequest struct {
-	cursor   []byte
-	missing  int
-	budgetUs uint64
+	operation, prefix string
+	cursor            []byte
+	wrong             error // What is wrong with the query, if anything.
+	call              func(ctx context.Context, to choice, budgetUs uint64) (pageReply, error)
 }
 
-type pageCall func(context.Context, choice, pageRequest) (page, error)
-
-// pages yields the items of the pages that call returns. The query of a scan has only a cursor.
-func (c *Client) pages(ctx context.Context, wrong error, query RangeQuery, call pageCall) iter.Seq2[Item, error] {
-	return func(yield func(Item, error) bool) {
-		if err := cmp.Or(wrong, c.check(), checkValues(query.Cursor)); err != nil {
-			yield(Item{}, err)
-			return
-		}
-		for ask := (pageRequest{cursor: query.Cursor, missing: cmp.Or(query.Limit, math.MaxInt)}); ask.missing > 0; {
-			reply, err := c.fetchPage(ctx, query.Prefix, ask, call)
-			if err != nil {
-				yield(Item{}, err)
-				return
-			}
-			var facts *Facts
-			if sorted, ok := reply.(*pb.RangeReply); ok {
-				facts = sorted.Facts
-			}
-			if facts.GetPartial() && query.OnPartial != nil {
-				query.OnPartial(facts)
-			}
-			for _, one := range reply.GetEntries() {
-				read := Read{State{string(one.Key), one.Values, one.Version}, one.Context, facts, one.ExpiresAtMs, reply.GetNowMs()}
-				if !yield(Item{read, one.Type, ask.cursor}, nil) {
-					return
-				}
-			}
-			if reply.GetDone() {
-				return
-			}
-			ask.cursor, ask.missing = reply.GetCursor(), ask.missing-len(reply.GetEntries())
-		}
+func (c *Client) page(ctx context.Context, request pageRequest) (Page, error) {
+	reply, err := perform(ctx, c, request.operation, func() (pageReply, error) { return c.fetchPage(ctx, request) })
+	if err != nil {
+		return Page{Facts: &Facts{}}, err
 	}
+	sorted, _ := reply.(*pb.RangeReply)
+	page := Page{Cursor: reply.GetCursor(), Done: reply.GetDone(), Facts: orNoFacts(sorted.GetFacts())}
+	page.Items = make([]Item, len(reply.GetEntries()))
+	for i, one := range reply.GetEntries() {
+		state := State{string(one.Key), one.Values, one.Version}
+		page.Items[i] = Item{Read{state, one.Context, page.Facts, one.ExpiresAtMs, reply.GetNowMs()}, one.Type, request.cursor}
+	}
+	return page, nil
 }
 
-func (c *Client) fetchPage(ctx context.Context, key string, ask pageRequest, call pageCall) (reply page, err error) {
-	a := attempts{ctx: ctx, cluster: c.cluster, deadline: c.deadline(ctx)}
-	err = a.run(route{c.bucket, key, reads}, func(to choice, sent time.Time) (*failure, error) {
-		limit := a.deadline.Sub(sent)
+func (c *Client) fetchPage(ctx context.Context, request pageRequest) (reply pageReply, err error) {
+	if err := cmp.Or(request.wrong, c.check(), checkValues(request.cursor)); err != nil {
+		return nil, err
+	}
+	a := attempts{ctx: ctx, cluster: c.cluster, term: c.term(ctx)}
+	err = a.run(route{c.bucket, request.prefix, reads}, func(to choice, sent time.Time) (why *failure, _ error) {
+		call := single[pageReply]{limit: a.deadline.Sub(sent),
+			invoke: func(ctx context.Context, budgetUs uint64) (pageReply, error) { return request.call(ctx, to, budgetUs) }}
 		if to.hasOthers { // A shorter timeout loses no work: the node then returns a partial page.
-			limit = min(limit, a.stretched(to.patience(2*c.cluster.failoverTimeout)))
+			call.limit = min(call.limit, a.stretched(to.patience(2*c.cluster.failoverTimeout)))
 		}
-		ask.budgetUs = budgetUs(limit, to.roundTrip)
-		if why := to.call(ctx, limit, func(ctx context.Context) (err error) {
-			reply, err = call(ctx, to, ask)
-			return err
-		}); why != nil {
+		if reply, why = call.send(&a, to); why != nil {
 			return why, nil
 		}
 		if code := codes.Code(reply.GetCode()); code != codes.OK {
@@ -174,20 +211,4 @@ func (c *Client) fetchPage(ctx context.Context, key string, ask pageRequest, cal
 		return nil, nil
 	})
 	return reply, err
-}
-
-// call makes a unary call outside the request stream, and records in the link's health whether the node has answered.
-func (l *link) call(ctx context.Context, limit time.Duration, invoke func(context.Context) error) *failure {
-	ctx, cancel := context.WithTimeout(l.outgoing(ctx), limit)
-	defer cancel()
-	err := invoke(ctx)
-	if err == nil {
-		l.cluster.note(l, (*health).noteServed)
-		return nil
-	}
-	why := l.failureOf(err)
-	if why.cause == silent && limit >= trialTimeout {
-		l.cluster.note(l, func(h *health, now time.Time) { h.noteSilence(now, limit) })
-	}
-	return why
 }

@@ -29,17 +29,17 @@ const passedOnMax = 3
 // A request is one message for one key, through all its attempts.
 type request struct {
 	attempts
-	client   *Client
-	route    route
-	message  *pb.Request
-	reply    *pb.Reply
-	begun    time.Time
-	givesWay bool // If true, this read fails at once when no owner is reachable.
-	mayRedo  bool // Reply.MayRedo of the last attempt that has failed.
-	passedOn int  // The number of attempts with WantsMajority that a node has refused.
+	client    *Client
+	route     route
+	message   *pb.Request
+	reply     *pb.Reply
+	firstSent time.Time
+	givesWay  bool // If true, this read fails at once when no owner is reachable.
+	mayRedo   bool // Reply.MayRedo of the last attempt that has failed.
+	passedOn  int  // The number of attempts with WantsMajority that a node has refused.
 }
 
-func (c *Client) newRequest(ctx context.Context, deadline time.Time, key string, m *pb.Request) *request {
+func (c *Client) newRequest(ctx context.Context, within term, key string, m *pb.Request) *request {
 	m.Key, m.Bucket, m.Quorum, m.Mode = []byte(key), c.bucket, c.quorumField(), c.mode()
 	way := route{c.bucket, key, reads}
 	if m.Op != pb.Op_OP_GET {
@@ -53,8 +53,14 @@ func (c *Client) newRequest(ctx context.Context, deadline time.Time, key string,
 			way.traffic = pinned
 		}
 	}
-	return &request{attempts: attempts{ctx: ctx, cluster: c.cluster, deadline: deadline},
-		client: c, route: way, message: m}
+	r := &request{attempts: attempts{ctx: ctx, cluster: c.cluster, term: within}, client: c, route: way, message: m}
+	r.weight = weightOf(len(m.Value) + len(m.Expected) + len(m.Context))
+	if m.Sites > 0 {
+		r.turns = &c.cluster.siteWaits
+	} else if m.Holder == 0 { // The renewal and the release of a lock wait for no turn.
+		r.turns = &c.cluster.requests
+	}
+	return r
 }
 
 func (r *request) send() (*pb.Reply, error) {
@@ -102,14 +108,14 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 	// A conditional write may ask all nodes, since it would lose its lease on the wrong side.
 	mayPassOn := r.passedOn < passedOnMax || (m.IfUnchanged && r.passedOn < to.others)
 	m.WantsMajority = mayPassOn && to.hasUntriedOwner
-	if r.begun.IsZero() {
-		r.begun = now
+	if r.firstSent.IsZero() {
+		r.firstSent = now
 	}
 	if r.writes() {
 		m.Attempt, m.ValidUntilUs = uint32(r.retries+1), to.nodeTimeUs(due)
 	}
 	if r.doubt != "" {
-		m.Retry, m.RetryAgeUs = true, uint64(due.Sub(r.begun).Microseconds())+1
+		m.Retry, m.RetryAgeUs = true, uint64(due.Sub(r.firstSent).Microseconds())+1
 	}
 	p, err := to.send(m)
 	if err != nil {

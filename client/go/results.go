@@ -18,8 +18,16 @@ const seenNothing = "\x00"
 
 func (s Seen) coversNothing() bool { return len(s) == 0 || string(s) == seenNothing }
 
-// Facts tell how the cluster has served a call. docs/reference/api.md explains the fields.
+// Facts tell how the cluster has served a call. docs/reference/api.md explains the fields. No call returns nil
+// Facts: they are all zero beside an error, and in a scan.
 type Facts = pb.Facts
+
+func orNoFacts(facts *Facts) *Facts {
+	if facts == nil {
+		return &Facts{}
+	}
+	return facts
+}
 
 // A State is what a key holds.
 type State struct {
@@ -89,7 +97,8 @@ func (r Read) resolved(merge func([][]byte) ([]byte, error)) (Read, error) {
 }
 
 func readOf(key string, reply *pb.Reply) Read {
-	return Read{State{key, reply.Values, reply.Version}, reply.Context, reply.Facts, reply.ExpiresAtMs, reply.NowMs}
+	return Read{State{key, reply.Values, reply.Version}, reply.Context, orNoFacts(reply.Facts),
+		reply.ExpiresAtMs, reply.NowMs}
 }
 
 // A Receipt is the result of a write that the quorum has on disk.

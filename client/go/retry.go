@@ -50,6 +50,30 @@ type failure struct {
 	retryAfter time.Duration
 	// For this long the node may still begin the write, which could then overwrite later writes.
 	validFor time.Duration
+	// Of a dial that the node has denied: when the credentials for it were read.
+	deniedAt time.Time
+	endsCall bool // True if no retry may follow, whatever the code.
+}
+
+func (f *failure) isDenial() bool { return reasons[f.code] == ErrAccessDenied }
+
+// isFinal reports whether no retry can help a call that has begun at this time. A dial that was denied before then says
+// nothing about the present credentials, so the call waits for the next one.
+func (f *failure) isFinal(begun time.Time) bool {
+	if !f.deniedAt.IsZero() {
+		return f.deniedAt.After(begun)
+	}
+	return f.endsCall || !isTransient(f.code)
+}
+
+// asLoss returns the failure of a stream as its requests see it: any of them may have run, and another node may help.
+func (f *failure) asLoss() *failure {
+	return &failure{cause: lost, code: codes.Unavailable, message: f.message}
+}
+
+func noTurn(endsCall bool) *failure {
+	return &failure{cause: unsent, code: codes.DeadlineExceeded, endsCall: endsCall, message: "the call did not get its " +
+		"turn in time, because the client has too many others under way: make fewer at once, or give a longer timeout"}
 }
 
 func (f *failure) mayHaveRun() bool { return f.cause >= failed }
@@ -92,9 +116,11 @@ func (q *retryQuota) refund(amount time.Duration) {
 
 // attempts is the history of one call. It decides whether and when the call tries again.
 type attempts struct {
-	ctx           context.Context
-	cluster       *cluster
-	deadline      time.Time
+	ctx     context.Context
+	cluster *cluster
+	term
+	turns         *turns // If not nil, each attempt waits for a turn of this weight.
+	weight        int
 	tried         []string
 	retries, slow int
 	cost          time.Duration // How much of the retry quota the last attempt has cost.
@@ -109,25 +135,51 @@ func (a *attempts) run(way route, ask func(to choice, now time.Time) (*failure, 
 		if err := a.cluster.interruption(a.ctx); err != nil {
 			return a.conclude(err)
 		}
-		now := time.Now()
-		if !now.Before(a.deadline) {
-			return a.conclude(notApplied(codes.DeadlineExceeded, "no time is left for the call: give it a longer timeout"))
+		to, why, err := a.attempt(way, ask)
+		if err != nil {
+			return err
+		} else if why == nil {
+			a.cluster.quota.refund(successRefund + 2*a.cost)
+			return nil
 		}
-		to, why := a.cluster.choose(way, &a.tried, now)
-		if why == nil {
-			var err error
-			a.roundTrip = to.roundTrip
-			if why, err = ask(to, now); err != nil {
-				return err
-			} else if why == nil {
-				a.cluster.quota.refund(successRefund + 2*a.cost)
-				return nil
-			}
+		if to != nil && why.isDenial() {
+			why = to.reconsider(a.ctx, time.After(time.Until(a.deadline)), why)
 		}
 		if err := a.pause(why); err != nil {
 			return err
 		}
 	}
+}
+
+// attempt asks one node, and returns its link. It chooses the node only when the call's turn has come, because the
+// health of the nodes may change during that wait.
+func (a *attempts) attempt(way route, ask func(choice, time.Time) (*failure, error)) (*link, *failure, error) {
+	if a.turns != nil {
+		if !a.turns.take(a.ctx, a.cluster.life.Done(), a.claim(a.weight)) {
+			return nil, noTurn(true), nil
+		}
+		defer a.turns.give(a.weight)
+	}
+	now := time.Now()
+	if !now.Before(a.deadline) {
+		return nil, nil, a.conclude(notApplied(codes.DeadlineExceeded,
+			"no time is left for the call: give it a longer timeout"))
+	}
+	to, why := a.cluster.choose(way, &a.tried, now)
+	if why != nil {
+		return nil, why, nil
+	}
+	a.roundTrip = to.roundTrip
+	why, err := ask(to, now)
+	return to.link, why, err
+}
+
+func (a *attempts) claim(weight int) turn {
+	claim := turn{weight: weight, isUnderWay: a.isUnderWay || a.retries > 0, lastStart: a.lastStart()}
+	if a.doubt != "" { // The outcome is unknown already, so even a late attempt can only help.
+		claim.lastStart = a.deadline
+	}
+	return claim
 }
 
 // stretched doubles a timeout for each attempt that took too long.
@@ -150,7 +202,7 @@ func (a *attempts) pause(why *failure) error {
 	}
 	pause := max(min(max(rand.N(backoff+1), why.retryAfter), left/2), why.validFor)
 	disksAreFull := why.code == codes.ResourceExhausted && why.retryAfter == 0 && a.retries+1 >= fullDisksMax
-	if !isTransient(why.code) || disksAreFull || left-pause < attemptMin ||
+	if why.isFinal(a.begun) || disksAreFull || left-pause < attemptMin ||
 		(why.code == codes.DeadlineExceeded && left < returnMax) {
 		return a.giveUp(why)
 	}
@@ -174,7 +226,7 @@ func (a *attempts) giveUp(why *failure) error {
 		return a.conclude(err)
 	}
 	err := &Error{Code: why.code, Message: why.message}
-	if why.cause == silent && a.answer != "" && a.answer != a.doubt {
+	if (why.cause == silent || why.endsCall) && a.answer != "" && a.answer != a.doubt {
 		err.Message += "; before that: " + a.answer
 	}
 	return a.conclude(err)

@@ -38,20 +38,32 @@ var (
 func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]byte, error),
 	options ...Option) (Receipt, error) {
 	c = c.With(options...)
-	deadline, known := c.deadline(ctx), c.cluster.ring.Load()
+	return c.writing(ctx, "update", func() (Receipt, error) { return c.update(ctx, key, change) })
+}
+
+func (c *Client) update(ctx context.Context, key string, change func(Read) ([]byte, error)) (Receipt, error) {
+	if change == nil {
+		return Receipt{}, invalid("the update has no function: give one that returns the new value")
+	}
+	within := c.term(ctx)
+	known, err := c.awaitRing(ctx, within)
+	if err != nil {
+		return Receipt{}, err
+	}
 	p := &updatePlan{settings: &c.settings, change: change, isStrict: c.isStrict(), isLeased: known.ReplacingWrites}
 	if p.isStrict {
 		p.isLeased = known.Leases
 	}
 	for round := 1; ; round++ {
 		get := &pb.Request{Op: pb.Op_OP_GET, OpIdHigh: p.sought[0], OpIdLow: p.sought[1]}
-		reply, err := c.newRequest(ctx, deadline, key, get).send()
+		reply, err := c.newRequest(ctx, within, key, get).send()
 		if err != nil {
 			return p.onError(err)
 		}
+		within.isUnderWay = true
 		write, done, err := p.onRead(readOf(key, reply), int(reply.Own), time.Now())
 		if write != nil {
-			r := c.newRequest(ctx, deadline, key, write)
+			r := c.newRequest(ctx, within, key, write)
 			receipt, failure := r.write()
 			done, err = p.onWritten(write, receipt, failure, r.retries > 0, r.mayRedo, time.Now())
 		}
@@ -62,7 +74,7 @@ func (c *Client) Update(ctx context.Context, key string, change func(Read) ([]by
 		}
 		// Writers that have collided would do so again if they all came back at once.
 		c.cluster.sleep(ctx, rand.N(min(time.Duration(round)*roundPause, roundPauseMax)))
-		if time.Until(deadline) < attemptMin {
+		if time.Until(within.deadline) < attemptMin {
 			return p.onError(notApplied(codes.DeadlineExceeded,
 				"other writers came between %d times: give the update a longer timeout", round))
 		}

@@ -15,9 +15,8 @@ import (
 )
 
 const (
-	watchSilenceMax = 6 * time.Second // A node sends something every 2 seconds.
-	watchPause      = 50 * time.Millisecond
-	watchPauseMax   = time.Second
+	watchPause    = 50 * time.Millisecond
+	watchPauseMax = time.Second
 )
 
 // Watch yields the state of a key if the key exists, and then its state after each change. A slow reader misses
@@ -34,6 +33,10 @@ func (c *Client) WatchPrefix(ctx context.Context, prefix string, options ...Opti
 	return c.With(options...).watch(ctx, prefix, true)
 }
 
+// OnSynced has a watch call the function once, as soon as its loop has had all keys that were present at its start.
+// That is before any later change, and also if there are no keys. The function runs in the goroutine of the loop.
+func OnSynced(synced func()) Option { return func(s *settings) { s.onSynced = synced } }
+
 type watcher struct {
 	client  *Client
 	request *pb.WatchRequest
@@ -49,7 +52,9 @@ type watcher struct {
 func (c *Client) watch(ctx context.Context, key string, isPrefix bool) iter.Seq2[State, error] {
 	return func(yield func(State, error) bool) {
 		w := watcher{client: c, request: &pb.WatchRequest{Bucket: c.bucket, Key: []byte(key), Prefix: isPrefix},
-			yield: yield, present: map[string]State{}, beginBy: c.deadline(context.Background())}
+			yield: yield, present: map[string]State{}, beginBy: c.term(context.Background()).deadline}
+		ctx, cancel := c.cluster.untilClosing(ctx)
+		defer cancel()
 		if err := cmp.Or(c.check(), checkKey(key, oneIf(!isPrefix))); err != nil {
 			yield(State{}, err)
 		} else if err := w.run(ctx); err != nil {
@@ -61,58 +66,74 @@ func (c *Client) watch(ctx context.Context, key string, isPrefix bool) iter.Seq2
 // run reads the watch from one node, and moves to another node after each failure. It returns nil once the caller has
 // left its range loop.
 func (w *watcher) run(ctx context.Context) error {
-	cluster := w.client.cluster
+	cluster, begun := w.client.cluster, time.Now()
 	for tried := []string(nil); ; w.failures++ {
 		to, why := cluster.choose(route{traffic: pinned}, &tried, time.Now())
 		if why == nil {
 			if why = w.follow(ctx, to); why == nil {
 				return nil
+			} else if why.isDenial() {
+				why = to.reconsider(ctx, nil, why)
 			}
 		}
-		code := w.client.codeWithoutVersion(why.code, w.failures)
 		if err := cluster.interruption(ctx); err != nil {
 			return err
 		} else if ctx.Err() != nil {
 			return notApplied(codes.DeadlineExceeded, "the watch has ended with its context").because(context.Cause(ctx))
-		} else if !isTransient(code) || (!w.beginBy.IsZero() && time.Now().After(w.beginBy)) {
+		}
+		code := w.client.codeWithoutVersion(why.code, w.failures)
+		if (code == why.code && why.isFinal(begun)) || (!w.beginBy.IsZero() && time.Now().After(w.beginBy)) {
+			// The node's message may name the key, so only the caller gets it.
+			cluster.log().WarnContext(ctx, "henge: a watch has ended with an error",
+				"bucket", w.client.bucketName(), "code", code.String())
 			return notApplied(code, "%s", why.message)
 		}
 		cluster.sleep(ctx, min(time.Duration(w.failures)*watchPause, watchPauseMax))
 	}
 }
 
-// follow reads the watch from one node until the stream fails. It returns nil once the caller has left its range loop.
+// follow reads the watch from one node until it fails there. It returns nil once the caller has left its range loop.
 func (w *watcher) follow(ctx context.Context, to choice) *failure {
-	ctx, cancel := context.WithCancel(to.outgoing(ctx))
-	defer cancel()
-	patience := watchSilenceMax
-	if !w.beginBy.IsZero() && to.hasOthers { // A silent node must not use up the time for the first snapshot.
-		patience = min(patience, max(time.Until(w.beginBy)/2, w.client.cluster.failoverTimeout))
+	watch := to.openWatch(w.request)
+	if watch == nil {
+		return to.retirement()
 	}
-	silence := time.AfterFunc(patience, cancel)
-	defer silence.Stop()
-	stream, err := to.kv.Watch(ctx, w.request)
-	for err == nil {
-		var reply *pb.WatchReply
-		if reply, err = stream.Recv(); err == nil {
-			silence.Stop() // The time that the caller spends on a reply does not count as the node's silence.
-			if !w.take(reply) {
+	defer watch.close()
+	var impatience <-chan time.Time
+	if !w.beginBy.IsZero() && to.hasOthers { // A silent node must not use up the time for the first snapshot.
+		impatience = time.After(max(time.Until(w.beginBy)/2, w.client.cluster.failoverTimeout))
+	}
+	frames := watch.stream.frames.Load()
+	for watch.next(); ctx.Err() == nil; {
+		select {
+		case news := <-watch.news:
+			if news.why != nil {
+				return news.why
+			} else if !w.take(ctx, news.reply) {
 				return nil
 			}
-			silence.Reset(watchSilenceMax)
+			watch.next()
+		case <-impatience:
+			if watch.stream.frames.Load() == frames {
+				return to.silence(ctx, 0)
+			}
+		case <-to.retired:
+			return to.retirement()
+		case <-ctx.Done():
 		}
 	}
-	if !silence.Stop() {
-		err = context.DeadlineExceeded
-	}
-	return to.failureOf(err)
+	return to.silence(ctx, 0)
 }
 
-func (w *watcher) take(reply *pb.WatchReply) bool {
+// take yields the changes of a reply until ctx ends. It returns false once the caller has left its range loop.
+func (w *watcher) take(ctx context.Context, reply *pb.WatchReply) bool {
 	if reply.BeginsSnapshot {
 		w.unnamed = maps.Clone(w.present)
 	}
 	for _, change := range reply.Changes {
+		if ctx.Err() != nil {
+			return true
+		}
 		delete(w.unnamed, string(change.Key))
 		if !w.apply(State{string(change.Key), change.Values, change.Version}) {
 			return false
@@ -124,9 +145,12 @@ func (w *watcher) take(reply *pb.WatchReply) bool {
 				return false
 			}
 		}
+		if !w.beginBy.IsZero() && w.client.onSynced != nil {
+			w.client.onSynced()
+		}
 		w.unnamed, w.beginBy, w.failures = nil, time.Time{}, 0
 	} else if !w.beginBy.IsZero() && len(reply.Changes) > 0 {
-		w.beginBy = w.client.deadline(context.Background())
+		w.beginBy = w.client.term(context.Background()).deadline
 	}
 	return true
 }
