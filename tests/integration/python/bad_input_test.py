@@ -40,7 +40,7 @@ class BadInputTest(SdkTest):
                     (TypeError, "not NoneType", lambda c: c.execute("SET", "k", None)),
                     (TypeError, "keyword argument 'tll'", lambda c: c.put("k", b"v", tll=5)),
                     (invalid, "at most 1,048,576", lambda c: c.put("k", bytes(2**20 + 1))),
-                    (invalid, "less than 8 MiB", lambda c: c.execute("SET", "k", bytes(9 << 20))),
+                    (invalid, "less than 10 MiB", lambda c: c.execute("SET", "k", bytes(11 << 20))),
                     (invalid, "give 1 to 4,096", lambda c: c.get("")),
                     (invalid, "ttl is nan", lambda c: c.put("k", b"v", ttl=float("nan"))),
                     (invalid, "timeout is 0", lambda c: c.get("k", timeout=0)),
@@ -75,7 +75,7 @@ class BadInputTest(SdkTest):
             self.until("the wait", lambda: self.nodes.figure(0, "henge_typed_blocked_commands"))
             client.close()
             self.assertEqual([type(wait.exception(TIMEOUT_S)) for wait in waits],
-                             [henge.Closed, henge.Closed, henge.OutcomeUnknown])
+                             [henge.Closed] * 3)
         self.assertRaisesRegex(henge.Closed, "is closed", client.get, "k")
 
     def test_a_client_lasts_as_long_as_one_of_its_views(self):

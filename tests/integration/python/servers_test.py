@@ -7,7 +7,6 @@ import unittest
 
 from fixture import TIMEOUT_S, SdkTest, henge
 from henge._bounds import RetryQuota
-from relay import RelayedNodes
 
 MANY = 3000  # More calls than one connection takes.
 
@@ -156,15 +155,6 @@ class ServersTest(SdkTest):
         quota, now = RetryQuota(), time.monotonic()
         self.assertEqual(sum(quota.take(now) for _ in range(100)), 35)
         self.assertEqual(sum(quota.take(now + 1) for _ in range(100)), 18)
-
-
-class EarlierReleaseTest(SdkTest):
-    Nodes, SIZE = RelayedNodes, 1
-
-    def test_a_watch_works_without_the_common_stream(self):
-        with self.client.watch("old") as watch:
-            self.client.put("old", b"new")
-            self.assertEqual(next(watch).value, b"new")
 
 
 if __name__ == "__main__":

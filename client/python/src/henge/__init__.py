@@ -6,8 +6,9 @@
 """
 
 from ._async_client import AsyncClient
-from ._channel import Tls
 from ._client import Client
+from ._codec import AsyncCodecView, Codec, CodecView, Decoded
+from ._credentials import Tls
 from ._errors import (
     AccessDenied,
     AlreadyExists,
@@ -26,17 +27,20 @@ from ._errors import (
     NotFound,
     OutcomeUnknown,
     Unavailable,
+    Undecodable,
     WrongCluster,
 )
 from ._locks import AsyncLock, Lock
 from ._results import Bucket, Change, Item, Leader, Member, Page, Read, Receipt, Replies
+from ._running import Call
 from ._update_plan import DELETE, KEEP, Action
 from ._watches import AsyncWatch, LiveMap, Watch
 
 __version__ = "0.7.0"
 __all__ = [
-    "DELETE", "KEEP", "AccessDenied", "Action", "AlreadyExists", "AsyncClient", "AsyncLock", "AsyncWatch", "BatchError",
-    "Bucket", "Change", "Client", "Closed", "Code", "CommandError", "ConditionFailed", "Conflict", "Error", "Forked",
-    "InvalidArgument", "Item", "Leader", "LiveMap", "Lock", "LockHeld", "LockLost", "Member", "NotApplied", "NotFound",
-    "OutcomeUnknown", "Page", "Read", "Receipt", "Replies", "Tls", "Unavailable", "Watch", "WrongCluster",
+    "DELETE", "KEEP", "AccessDenied", "Action", "AlreadyExists", "AsyncClient", "AsyncCodecView", "AsyncLock",
+    "AsyncWatch", "BatchError", "Bucket", "Call", "Change", "Client", "Closed", "Code", "Codec", "CodecView",
+    "CommandError", "ConditionFailed", "Conflict", "Decoded", "Error", "Forked", "InvalidArgument", "Item", "Leader",
+    "LiveMap", "Lock", "LockHeld", "LockLost", "Member", "NotApplied", "NotFound", "OutcomeUnknown", "Page", "Read",
+    "Receipt", "Replies", "Tls", "Unavailable", "Undecodable", "Watch", "WrongCluster",
 ]

@@ -1,5 +1,6 @@
 """The limits on retries and on calls in flight, which all calls of a client share. Thread-safe."""
 
+import collections
 import threading
 from time import monotonic
 
@@ -9,6 +10,12 @@ from ._steps import Slot, Steps
 RETRY_TOKENS = 500
 RETRY_COST = 14
 TOKENS_PER_S = 250  # The retry quota also refills with time, so that retries never stop for good.
+LATE_SHARE = 0.2
+
+
+def last_begin(begun: float, deadline: float) -> float:
+    """Returns until when a call may wait for its turn. A later attempt would likely end with an unknown outcome."""
+    return deadline - LATE_SHARE * (deadline - begun)
 
 
 class RetryQuota:
@@ -47,7 +54,8 @@ class InFlight:
         self._lock = threading.RLock()
         self._sizes: dict[object, int] = {}  # The size of each call in flight, in bytes.
         self._bytes = 0
-        self._waiting: dict[object, tuple[int, Slot[bool]]] = {}  # The waiting calls, oldest first.
+        # The waiting calls, oldest first. A plain dict gets slow when many of its first entries are removed.
+        self._waiting: collections.OrderedDict[object, tuple[int, Slot[bool]]] = collections.OrderedDict()
 
     def _admit(self, call: object, size: int) -> bool:
         if self._sizes and (len(self._sizes) >= self._calls_max or self._bytes + size > self._bytes_max):
@@ -63,11 +71,14 @@ class InFlight:
                 return
             turn: Slot[bool] = Slot()
             self._waiting[call] = size, turn
-        while turn.value is None:
-            if monotonic() >= deadline:
-                raise Unavailable(f"{len(self._sizes):,} calls of {self._bytes:,} bytes are in flight: start fewer at "
-                                  "once, or raise in_flight_max or in_flight_bytes_max", Code.RESOURCE_EXHAUSTED)
-            yield turn, deadline
+        until = last_begin(monotonic(), deadline)
+        while monotonic() < until:
+            if turn.value:
+                return
+            yield turn, until
+        raise Unavailable(f"the call didn't get its turn in time, with {len(self._sizes):,} calls of {self._bytes:,} "
+                          "bytes in flight: start fewer at once, give a longer timeout, or raise in_flight_max or "
+                          "in_flight_bytes_max", Code.RESOURCE_EXHAUSTED)
 
     def leave(self, call: object) -> None:
         turns = []

@@ -10,6 +10,7 @@ from ._results import Bucket, Member
 from ._retry import Attempts, Cause, Failure
 from ._ring import Ring
 from ._scope import Options, Scope
+from ._single_calls import Kind
 from ._steps import Steps
 from .v1 import admin_pb2 as pb
 
@@ -31,16 +32,19 @@ class BucketSettings(TypedDict, total=False):
 def _fresh_ring(scope: Scope) -> Steps[Ring]:
     cluster, attempts = scope.cluster, Attempts((yield from scope.begin()), scope.cluster.quota)
     while True:
-        choice, time = cluster.choose((), attempts.tried), min(attempts.deadline - monotonic(), FETCH_S)
-        answer = (yield from choice[0].fetch_ring(choice[1], time)) if choice else cluster.why_none()
+        if not (choice := cluster.choose((), attempts.tried)):
+            yield from attempts.retry(cluster.why_none(attempts.begun))
+            continue
+        node, link = choice
+        answer = yield from node.fetch_ring(link, min(attempts.deadline - monotonic(), FETCH_S), Kind.READ)
         if not isinstance(answer, Failure):
             return cluster.ring
-        yield from attempts.retry(answer)
+        yield from attempts.retry((yield from node.weigh_denial(link, answer, attempts.deadline)))
 
 
 def connect(scope: Scope) -> Steps[str]:
     """Connects now rather than at the first call. Returns the cluster's id."""
-    yield from scope.begin()
+    yield from scope.cluster.connect(monotonic() + min(scope.timeout, scope.cluster.settings.dials.connect_timeout))
     return scope.cluster.ring.cluster
 
 
@@ -77,10 +81,11 @@ def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = Fals
     attempts = Attempts(max((yield from scope.begin()), monotonic() + CHANGE_S), cluster.quota)
     while True:
         if not (choice := cluster.choose((), attempts.tried)):
-            yield from attempts.retry(cluster.why_none())
+            yield from attempts.retry(cluster.why_none(attempts.begun))
             continue
         node, link = choice
-        end = yield from link.ask("Admin/ChangeBucket", request, pb.ChangeBucketReply, attempts.deadline - monotonic())
+        end = yield from link.ask(Kind.WRITE, "Admin/ChangeBucket", request, pb.ChangeBucketReply,
+                                  attempts.deadline - monotonic())
         if not end.code or (exist_ok and end.code == Code.ALREADY_EXISTS):
             yield from node.fetch_ring(link, FETCH_S)  # If this fetch fails, the next reply triggers another.
             is_ignored = not isinstance(end, Failure) and not end.code and not end.knows_tablets
@@ -94,7 +99,7 @@ def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = Fals
             attempts.doubt = failure.message
             if not exist_ok:
                 raise attempts.error(failure)
-        yield from attempts.retry(failure)
+        yield from attempts.retry((yield from node.weigh_denial(link, failure, attempts.deadline)))
 
 
 def create_bucket(scope: Scope, name: str, *,

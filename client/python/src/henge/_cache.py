@@ -10,10 +10,11 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass
 from time import monotonic
-from typing import Any, ParamSpec, Protocol, TypeVar, Unpack, cast
+from typing import Any, ParamSpec, TypeVar, Unpack, cast
 
 from . import _checks
 from ._checks import Key, Seconds
+from ._codec import Codec
 from ._commands import execute
 from ._errors import TRANSIENT, Code, Error, InvalidArgument, Unavailable
 from ._scope import Options, Scope
@@ -25,13 +26,6 @@ T = TypeVar("T")
 TIME_MAX_S = 30 * 86_400  # The longest lifetime. The meta commands read a greater number as a Unix time.
 PAUSE_FIRST_S, PAUSE_MAX_S = 0.005, 0.2
 RENEWALS_PER_CLAIM = 3
-
-
-class Codec(Protocol):
-    """Converts results to bytes and back. The module json is a Codec."""
-
-    def dumps(self, value: Any, /) -> str | bytes: ...
-    def loads(self, data: bytes, /) -> Any: ...
 
 
 def _whole_seconds(given: Seconds, name: str, least: int = 0) -> int:
@@ -48,7 +42,7 @@ class _Found:
 
 class _Cached:
     def __init__(self, scope: Scope, key: str | Callable[..., Key], *, ttl: Seconds = 0, refresh_before: Seconds = 0,
-                 compute_timeout: Seconds = 5, wait: Seconds = 30, codec: Codec | None = None,
+                 compute_timeout: Seconds = 5, wait: Seconds = 30, codec: Codec[Any] | None = None,
                  **options: Unpack[Options]) -> None:
         self._scope, self._codec, self._wait = scope.using(options), codec, _checks.seconds(wait, "wait")
         self._key = key if callable(key) else _checks.text(key, "the pattern of the key")
@@ -72,6 +66,10 @@ class _Cached:
 
         return key
 
+    def _warn(self, what: str, cause: Exception | None = None) -> None:
+        logging.getLogger("henge").warning("a value for the bucket %s %s", self._scope.bucket_of_commands(), what,
+                                           exc_info=cause)
+
     def _find(self, name: Key) -> Steps[_Found]:
         key, deadline, pause = _checks.key(name), monotonic() + self._wait, PAUSE_FIRST_S
         while True:
@@ -80,7 +78,7 @@ class _Cached:
             except Error as error:
                 if error.code not in (*TRANSIENT, Code.UNKNOWN) and not str(error).startswith("OOM"):
                     raise
-                logging.getLogger("henge").warning("computing %r without the cache: %s", key, error)
+                self._warn(f"is computed without the cache: {error}")
                 return _Found(key)
             flags = {flag[:1]: flag[1:] for flag in reply[1].split()}
             value = reply[2] if flags.get(b"e") == b"0" else None
@@ -125,10 +123,10 @@ class _Cached:
             try:
                 reply = yield from execute(self._scope, "META.SET", found.key, result, found.claim, f"T{self._ttl}")
                 if reply[0] != b"HD":
-                    logging.getLogger("henge").warning("%r is not cached: it has changed meanwhile", found.key)
+                    self._warn("is not cached: it has changed meanwhile")
                 return self._decode(result)
             except Error as error:
-                logging.getLogger("henge").warning("%r is not cached: %s", found.key, error)
+                self._warn(f"is not cached: {error}")
         if found.claim and found.value is None:
             with contextlib.suppress(Error):  # If the delete fails, the right to compute the value expires by itself.
                 yield from execute(self._scope, "META.DELETE", found.key, found.claim)
@@ -136,7 +134,7 @@ class _Cached:
             return self._decode(result)
         if found.value is None or not isinstance(result, Exception):
             raise result
-        logging.getLogger("henge").warning("returning the earlier value of %r", found.key, exc_info=result)
+        self._warn("could not be computed, so the caller gets the earlier one", result)
         return self._decode(found.value)
 
 
@@ -158,20 +156,23 @@ class Cached(_Cached):
 
         @functools.wraps(function)
         def cached(*arguments: P.args, **keywords: P.kwargs) -> T:
-            found = run(self._find(key(*arguments, **keywords)))
-            if found.value is not None and not found.claim:
-                return cast(T, self._decode(found.value))
-            computed: Slot[bool] = Slot()
-            renewal = self._renew(found, computed)
-            try:
-                threading.Thread(target=run, args=(renewal,), name="henge claim", daemon=True).start()
-                result: bytes | BaseException = self._encode(function(*arguments, **keywords))
-            except BaseException as error:
-                result = error
-            computed.fill(True)
-            return cast(T, run(self._settle(found, result)))
+            with self._scope.call("get_or_compute", threading.get_ident(), {}):
+                return cast(T, self._get(key(*arguments, **keywords), lambda: function(*arguments, **keywords)))
 
         return cached
+
+    def _get(self, key: Key, compute: Callable[[], object]) -> Any:
+        found = run(self._find(key))
+        if found.value is not None and not found.claim:
+            return self._decode(found.value)
+        computed: Slot[bool] = Slot()
+        try:
+            self._scope.cluster.background.start(self._renew(found, computed))
+            result: bytes | BaseException = self._encode(compute())
+        except BaseException as error:
+            result = error
+        computed.fill(True)
+        return run(self._settle(found, result))
 
 
 class AsyncCached(_Cached):
@@ -182,18 +183,22 @@ class AsyncCached(_Cached):
 
         @functools.wraps(function)
         async def cached(*arguments: P.args, **keywords: P.kwargs) -> T:
-            found = await Waker().run(self._find(key(*arguments, **keywords)))
-            if found.value is not None and not found.claim:
-                return cast(T, self._decode(found.value))
-            renewal = asyncio.create_task(Waker().run(self._renew(found, Slot())))
-            try:
-                result: bytes | BaseException = self._encode(await function(*arguments, **keywords))
-            except BaseException as error:
-                result = error
-            renewal.cancel()
-            return cast(T, await Waker().run(self._settle(found, result)))
+            with self._scope.call("get_or_compute", asyncio.current_task(), {}):
+                return cast(T, await self._get(key(*arguments, **keywords), lambda: function(*arguments, **keywords)))
 
         return cached
+
+    async def _get(self, key: Key, compute: Callable[[], Awaitable[object]]) -> Any:
+        found = await Waker().run(self._find(key))
+        if found.value is not None and not found.claim:
+            return self._decode(found.value)
+        renewal = asyncio.create_task(Waker().run(self._renew(found, Slot())))
+        try:
+            result: bytes | BaseException = self._encode(await compute())
+        except BaseException as error:
+            result = error
+        renewal.cancel()
+        return await Waker().run(self._settle(found, result))
 
 
 def invalidate(scope: Scope, key: Key, stale_for: Seconds = 0, **options: Unpack[Options]) -> Steps[None]:

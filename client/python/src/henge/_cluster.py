@@ -2,7 +2,6 @@
 
 import atexit
 import os
-import queue
 import random
 import threading
 import zlib
@@ -10,24 +9,27 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from time import monotonic
 
+from ._background import Background
 from ._bounds import InFlight, RetryQuota
-from ._channel import Dialer
-from ._errors import TRANSIENT, Closed, Code, Forked, WrongCluster, refusal
+from ._channel import without_thread
+from ._errors import DENIALS, TRANSIENT, Closed, Code, Forked, Unavailable, WrongCluster, refusal
 from ._latency import RecentLatency
 from ._link import Link
-from ._node import TRIAL_INTERVAL_S, Node
+from ._node import TRIAL_INTERVAL_S, DialSettings, Node
 from ._process import fit_to_green_threads, forks
 from ._results import Member
 from ._retry import Cause, Failure
 from ._ring import Ring
-from ._steps import Steps, run, sleep
+from ._running import CLOSE_S, CLOSED, Caller, Hook, Running
+from ._steps import Slot, Steps, sleep
 from .v1 import admin_pb2
 from .v1 import client_pb2 as pb
 
 SETTLE_S = 0.25  # How long connect() waits for the other nodes once the first is connected.
-CONNECT_POLL_S = 0.005
+CONNECT_POLL_S, CONNECT_POLL_MAX_S = 0.005, 0.1
 FETCH_S = 2.0
-CLOSED = "the client is closed: make a new one"
+THREAD_PAUSE_S = 0.1
+JOIN_S = 5.0  # A node's thread takes longer to end only while the program's function for the token hangs.
 
 
 @dataclass(frozen=True)
@@ -35,60 +37,72 @@ class Settings:
     endpoints: list[str]
     endpoints_only: bool
     cluster: str | None
-    connect_timeout: float
-    failover_timeout: float
+    first_connection_max: float  # The longest that a call waits for the client's first connection.
+    dials: DialSettings
     in_flight_max: int
     in_flight_bytes_max: int
+    hook: Hook | None
 
 
 class Cluster:
-    def __init__(self, settings: Settings, dialer: Dialer) -> None:
+    def __init__(self, settings: Settings) -> None:
         self.settings = settings
+        self.failover_timeout = settings.dials.failover_timeout
         self.ring = Ring(admin_pb2.RingReply(cluster=settings.cluster))
         self.newest_version = 0  # The highest cluster state version that any node has reported.
-        self.closed = False
+        self.closed = False  # True once a close has stopped waiting for calls.
         # Draws the operation ids. os.urandom() would release the GIL at each request, so the sending thread would send
         # frames before they are full.
         self.random = random.Random()
         self.quota = RetryQuota()
         self.in_flight = InFlight(settings.in_flight_max, settings.in_flight_bytes_max)
-        self._dialer = dialer
+        self.running = Running()
+        self.background = Background()
         self._pid = 0  # The id of the process that has connected, or 0 before the first call.
         self._settled = False
         self._lock = threading.Lock()
         self._nodes: dict[str, Node] = {}  # The nodes by address. The dict is replaced as a whole, under the lock.
-        # The nodes to ask for a newer ring. A None in this queue closes the client.
-        self._to_ask: queue.SimpleQueue[Node | None] = queue.SimpleQueue()
-        self._asking: set[Node] = set()
+        self._asking: set[Node] = set()  # The nodes that are being asked for a newer ring.
 
-    def connect(self, deadline: float) -> Steps[None]:
-        """Connects on the first call and not in the constructor, so that a server can fork its workers in between."""
+    def connect(self, deadline: float, closing: Slot[bool] | None = None) -> Steps[None]:
+        """Connects on the first call and not in the constructor, so that a server can fork its workers in between.
+
+        Raises Closed as soon as `closing` is filled.
+        """
         if self.closed or self._pid != os.getpid():
             self._start()
         if self._settled:
             return
-        until = min(deadline, monotonic() + self.settings.connect_timeout)
+        begun = monotonic()
+        until = min(deadline, begun + self.settings.first_connection_max)
         while True:
             nodes, now = self._nodes.values(), monotonic()
-            ready = any(node.link for node in nodes)
-            if ready:
+            if self.closed or (closing and closing.value):
+                raise Closed(CLOSED)
+            if ready := any(node.link for node in nodes):
                 until = min(until, now + min(SETTLE_S, (deadline - now) / 2))
-            pending = any(not node.link and (not node.failure or (not ready and node.failure.code in TRANSIENT))
-                          for node in nodes)
-            if not pending or now >= until or self.closed:
+            if now >= until or not any(self._may_connect(node, ready, begun) for node in nodes):
                 break
-            yield sleep(CONNECT_POLL_S)
+            yield sleep(min(CONNECT_POLL_S + (now - begun) / 10, CONNECT_POLL_MAX_S, until - now))
         for node in nodes if not (ready and self.settings.cluster) else ():
             if node.foreign and node.failure and node.address in self.settings.endpoints:
                 raise WrongCluster(f"{node.failure.message}: check the endpoints")
         if not ready:
-            failure = self.why_none()
-            if forks.is_doubtful and not self.closed and not any(node.failure for node in nodes):
+            failure = self.why_none(begun)
+            if forks.is_doubtful and all(not node.failure or node.failure.cause is Cause.SILENT for node in nodes):
                 raise Forked(f"{failure.message}. This process was forked while gRPC may have run, which it doesn't "
                              "survive: start processes with 'spawn' or 'forkserver'")
             lasting = (node.failure.code for node in nodes if node.failure and node.failure.code not in TRANSIENT)
             raise refusal(next(lasting, failure.code), failure.message)
         self._settled = True
+
+    @staticmethod
+    def _may_connect(node: Node, is_any_ready: bool, since: float) -> bool:
+        if node.link:
+            return False
+        if not (failure := node.failure):
+            return True
+        return not is_any_ready and (failure.code in TRANSIENT or (failure.code in DENIALS and not node.denial(since)))
 
     def check_process(self) -> None:
         if forks.is_spoiled():
@@ -100,52 +114,73 @@ class Cluster:
         fit_to_green_threads()
         # gevent may have patched the process since the client was made, as under gunicorn --preload. The lock and the
         # queue must then be replaced by gevent's versions.
-        if self._pid == 0 and not isinstance(self._to_ask, queue.SimpleQueue):
-            self._lock, self._to_ask = threading.Lock(), queue.SimpleQueue()
+        if self._pid == 0 and self.background.predates_patch():
+            self._lock, self.background = threading.Lock(), Background()
         with self._lock:
             if self.closed:
                 raise Closed(CLOSED)
             if self._pid == 0:
+                try:
+                    threading.Thread(target=self._run_background, name="henge background", daemon=True).start()
+                except RuntimeError as error:
+                    raise Unavailable(f"{error}: raise the process's limit on threads") from None
                 self.random.seed()  # Without a new seed, all forked workers of a server would draw the same op ids.
                 forks.note_connected(self)
                 self._keep(self.settings.endpoints)
                 self._pid = os.getpid()
                 atexit.register(self.close)
-                threading.Thread(target=self._follow_ring, name="henge ring", daemon=True).start()
 
-    def close(self) -> None:
-        if self._pid not in (0, os.getpid()):
-            return  # The connections belong to the parent process.
+    def _run_background(self) -> None:
+        self.background.run()
+        if not self.closed:
+            self.close()
+
+    def is_ours(self) -> bool:
+        """Returns False in a forked child, whose parent owns the connections and the locks."""
+        return self._pid in (0, os.getpid())
+
+    def close(self, timeout: float = CLOSE_S, closer: Caller = None) -> None:
+        if not self.is_ours():
+            return
+        try:
+            if not self.closed:
+                self.running.close(timeout, closer or threading.get_ident())
+        finally:
+            self._disconnect()
+
+    def _disconnect(self) -> None:
         with self._lock:
             self.closed = True
         self.abandon()
         for node in self._nodes.values():
             node.close()
+        until = monotonic() + JOIN_S
         for node in self._nodes.values():
-            if node.thread.is_alive():  # An interrupt may have kept the thread from starting.
-                node.thread.join()
+            if node.thread.is_alive() and node.thread is not threading.current_thread():
+                node.thread.join(max(until - monotonic(), 0))
         atexit.unregister(self.close)
         forks.note_closed(self)
 
     def abandon(self) -> None:
-        """Asks the ring thread to close the client. Takes no lock, so the garbage collector may call it."""
-        self._to_ask.put(None)
+        """Asks the background thread to close the client. Takes no lock, so the garbage collector may call it."""
+        self.background.stop()
 
     def note_version(self, node: Node, version: int) -> None:
         if version > self.ring.version and node not in self._asking:
             self.newest_version = max(self.newest_version, version)
             self._asking.add(node)
-            self._to_ask.put(node)
+            self.background.start(self._follow_ring(node))
 
-    def _follow_ring(self) -> None:
-        while node := self._to_ask.get():
-            if self.newest_version > self.ring.version and (link := node.link):
-                run(node.fetch_ring(link, FETCH_S))  # If this fetch fails, the next reply triggers another.
-            self._asking.discard(node)
-        if not self.closed:
-            self.close()
+    def _follow_ring(self, node: Node) -> Steps[None]:
+        if self.newest_version > self.ring.version and (link := node.link):
+            yield from node.fetch_ring(link, FETCH_S)  # If this fetch fails, the next reply triggers another.
+        self._asking.discard(node)
 
-    def _install(self, reply: admin_pb2.RingReply) -> str:
+    def note_new_credentials(self) -> None:
+        for node in self._nodes.values():
+            node.check_credentials()
+
+    def install(self, reply: admin_pb2.RingReply) -> str:
         with self._lock:
             if self.ring.cluster in ("", reply.cluster) and reply.version > self.ring.version and not self.closed:
                 self.ring = Ring(reply)
@@ -156,13 +191,20 @@ class Cluster:
 
     def _keep(self, addresses: list[str]) -> None:
         before = self._nodes
-        self._nodes = {address: before.get(address) or Node(address, self._dialer, self.settings.connect_timeout,
-                                                            self._install, self.note_version) for address in addresses}
-        for node in self._nodes.values():
-            if node.thread.ident is None:
-                node.thread.start()
+        self._nodes = {address: before.get(address) or Node(address, self.settings.dials, self)
+                       for address in addresses}
+        for address in self._nodes.keys() - before.keys():
+            self.background.start(self._start_node(self._nodes[address]))
         for address in before.keys() - self._nodes.keys():
             before[address].close()
+
+    def _start_node(self, node: Node) -> Steps[None]:
+        while node.thread.ident is None and not self.closed:
+            try:
+                node.thread.start()
+            except RuntimeError as error:
+                node.failure = without_thread(node.address, error)
+                yield sleep(THREAD_PAUSE_S)
 
     def choose(self, owners: Sequence[Member], tried: list[str],
                request: pb.Request | None = None) -> tuple[Node, Link] | None:
@@ -223,6 +265,10 @@ class Cluster:
     def has_other(self, than: Node) -> bool:
         return any(node.link and node is not than for node in self._nodes.values())
 
+    def has_healthy_other(self, than: Node) -> bool:
+        return any(node is not than and (link := node.link) and not (node.health.suspect or link.is_silent())
+                   for node in self._nodes.values())
+
     def size(self) -> int:
         """Returns the number of nodes that the client dials."""
         return len(self._nodes)
@@ -247,12 +293,15 @@ class Cluster:
         nodes = self._nodes
         return [member.name for member in members if (node := nodes.get(member.address)) and not node.link]
 
-    def why_none(self) -> Failure:
+    def why_none(self, since: float) -> Failure:
+        """Returns why no node is connected. A refusal of credentials that were read after `since` is final."""
         if self.closed:
             return Failure(Cause.UNSENT, Code.CANCELLED, CLOSED)
-        reasons = (failure.message if (failure := node.failure) else f"{node.address}: no answer yet"
-                   for node in self._nodes.values())
-        return Failure(Cause.UNSENT, Code.UNAVAILABLE, f"no node is connected: {'; '.join(reasons)}")
+        nodes = self._nodes.values()
+        reasons = (failure.message if (failure := node.failure) else f"{node.address}: no answer yet" for node in nodes)
+        denials = [denial.code for node in nodes if (denial := node.denial(since))]
+        return Failure(Cause.UNSENT, denials[0] if denials else Code.UNAVAILABLE,
+                       f"no node is connected: {'; '.join(reasons)}")
 
     def code_of_refusal(self, code: int, version: int) -> int:
         """Turns a refusal by a node with an older cluster state into UNAVAILABLE, so that the call is retried.

@@ -15,15 +15,17 @@ from ._errors import Code, CommandError, ConditionFailed, Error, InvalidArgument
 from ._link import Link
 from ._node import Node
 from ._results import Replies
-from ._retry import Attempts, Failure, budget_us, refused
+from ._retry import Attempts, Cause, Failure, budget_us, refused
+from ._running import CLOSED
 from ._scope import Options, Scope
+from ._single_calls import Kind, SingleCall
 from ._steps import LOOK_S, Interrupted, Slot, Steps, any_of
 from .v1 import client_pb2 as pb
 
 Word = _checks.Key | int | float
 K = TypeVar("K", bound=_checks.Key)
 
-REQUEST_BYTES_MAX = (8 << 20) - 1024
+REQUEST_BYTES_MAX = (10 << 20) - 1024  # The rest of what a node takes is left for the fields of each attempt.
 ENDLESS_S = 365 * 86_400.0
 PROBE_S = 0.1
 LEAVE_S = 1.0  # How long an interrupted call waits for its blocking command to end.
@@ -104,7 +106,8 @@ class _Round:
         self._wait = 0 if request.transaction else wait_of(words)
         self._attempts = Attempts(monotonic() + scope.timeout, scope.cluster.quota)
         request.wait_id = scope.cluster.random.getrandbits(64) if self._wait else 0
-        self._open: dict[Slot[pb.ExecuteReply | Failure], Node] = {}
+        self._open: dict[SingleCall[pb.ExecuteReply], tuple[Node, Link]] = {}
+        self._closing: Slot[bool] = Slot()  # A close of the client ends only a blocking command.
         self._lost: Failure | None = None
         self._writes = False
 
@@ -112,46 +115,53 @@ class _Round:
         try:
             # A blocking command doesn't count towards the limit on calls in flight. Otherwise blocked commands could
             # keep out the push that they wait for.
-            if not self._wait:
+            if self._wait:
+                self._closing = self._calls.enter_context(self._cluster.running.until_close())
+            else:
                 yield from self._cluster.in_flight.enter(self, self._request.ByteSize(), self._attempts.deadline)
             return (yield from self._attempt())
         except Interrupted:
             if self._request.wait_id:
-                yield from self._leave()
+                yield from self._end_wait()
+                for call in self._open:
+                    if isinstance(reply := call.slot.value, pb.ExecuteReply) and reply.results:
+                        yield from self._give_back(_value(reply.results[0]))
             raise
         finally:
             self._cluster.in_flight.leave(self)
 
-    def _leave(self) -> Steps[None]:
+    def _end_wait(self) -> Steps[None]:
         """Ends the blocking command at the node, so that it pops nothing that is pushed later.
 
         Cancelling the gRPC call would not tell whether the command has already popped an item.
         """
         until, end = monotonic() + LEAVE_S, pb.ExecuteRequest(wait_id=self._request.wait_id, ends_wait=True)
-        for slot, node in self._open.items():
-            while slot.value is None and (left := until - monotonic()) > 0 and (link := node.link):
-                answer = yield from link.ask("Kv/Execute", end, pb.ExecuteReply, left)
+        for call, (_, link) in self._open.items():
+            link.calls.withdraw(call)
+            while call.slot.value is None and (left := until - monotonic()) > 0:
+                answer = yield from link.ask(Kind.URGENT, "Kv/Execute", end, pb.ExecuteReply, left, beside=call)
                 # NOT_FOUND means that this call has reached the node before the blocking command did, so the loop asks
-                # again. Nodes before release 0.4 refuse the call.
+                # again.
                 if isinstance(answer, Failure) or answer.code not in (Code.OK, Code.NOT_FOUND):
                     break
-                yield any_of([slot]), monotonic() + LEAVE_PAUSE_S if answer.code else until
-            if isinstance(slot.value, pb.ExecuteReply) and slot.value.results:
-                yield from self._give_back(_value(slot.value.results[0]))
+                yield any_of([call.slot]), monotonic() + LEAVE_PAUSE_S if answer.code else until
 
     def _give_back(self, result: Any) -> Steps[None]:
         if words := _undoing(self._request.commands[0].words, result):
             try:
                 yield from execute(self._scope, *words)
             except Error as error:
-                logging.getLogger("henge").error("an interrupted pop has taken an item of %r: %s", words[1], error)
+                logging.getLogger("henge").error("an interrupted pop in the bucket %s has taken an item, and can't put "
+                                                 "it back: %s", self._scope.bucket_of_commands(), error.code.name)
 
     def _attempt(self) -> Steps[pb.ExecuteReply]:
         while True:
+            if self._closing.value and not self._open:
+                raise self._attempts.error(Failure(Cause.UNSENT, Code.CANCELLED, CLOSED))
             choice = yield from self._choose()
             if choice:
                 self._send(*choice)
-            answer = (yield from self._collect()) if self._open else self._cluster.why_none()
+            answer = (yield from self._collect()) if self._open else self._cluster.why_none(self._attempts.begun)
             if isinstance(answer, pb.ExecuteReply):
                 self._attempts.succeed()
                 return answer
@@ -171,7 +181,7 @@ class _Round:
             if not choice or not choice[0].health.suspect or choice[0] in probed:
                 return choice
             time = PROBE_S + choice[0].health.round_trip()
-            answer = yield from choice[1].ask("Kv/Execute", pb.ExecuteRequest(), pb.ExecuteReply, time)
+            answer = yield from choice[1].ask(Kind.READ, "Kv/Execute", pb.ExecuteRequest(), pb.ExecuteReply, time)
             if not isinstance(answer, Failure):
                 choice[0].health.note_served()
                 return choice
@@ -181,31 +191,46 @@ class _Round:
         time = self._attempts.deadline - monotonic() + self._wait
         self._attempts.round_trip = round_trip = node.health.round_trip()
         self._request.retry, self._request.budget_us = bool(self._open or self._lost), budget_us(time, round_trip)
-        self._open[self._calls.enter_context(link.begin("Kv/Execute", self._request, pb.ExecuteReply, time))] = node
+        kind = Kind.BLOCKING if self._request.wait_id else Kind.WRITE
+        call = SingleCall(kind, "Kv/Execute", self._request, pb.ExecuteReply, time)
+        self._open[self._calls.enter_context(link.begin(call))] = node, link
 
     def _collect(self) -> Steps[pb.ExecuteReply | Failure | None]:
         """Waits for a reply, and returns it. Returns the last failure once no attempt is in flight.
 
         Returns None if the node is silent and the caller should ask another node meanwhile.
         """
-        timeout = self._attempts.stretched(self._cluster.settings.failover_timeout)
+        timeout = self._attempts.stretched(self._cluster.failover_timeout)
         while True:
-            begun = monotonic()
-            yield any_of(self._open), begun + max(timeout, min(self._wait, LOOK_S))
+            begun, end = monotonic(), self._attempts.deadline + self._wait
+            slots: list[Slot[Any]] = [self._closing, *(call.slot for call in self._open)]
+            yield any_of(slots), min(begun + max(timeout, min(self._wait, LOOK_S)), end)
             waited = min(monotonic() - begun, self._wait)
             self._wait -= waited
             self._attempts.deadline += waited
-            ended = [(slot, slot.value) for slot in self._open if slot.value is not None]
-            for slot, value in ended:
-                answer = self._judge(self._open.pop(slot), value)
-                if isinstance(answer, pb.ExecuteReply) or not self._open:
+            if is_closing := bool(self._closing.value):
+                yield from self._end_wait()
+            ended = [call for call in self._open if call.slot.value is not None or is_closing or monotonic() >= end]
+            for call in ended:
+                node, link = self._open.pop(call)
+                answer = self._judge(node, link.calls.give_up(call))
+                if isinstance(answer, pb.ExecuteReply):
                     return answer
-            if not (ended or waited or self._writes):
-                silent = next(reversed(self._open.values()))
-                silent.health.note_silence(timeout)
-                if self._cluster.has_other(silent):
-                    self._attempts.slow += 1
-                    return None
+                if not self._open and is_closing:
+                    return Failure(Cause.UNSENT, Code.CANCELLED, CLOSED)
+                if not self._open:
+                    return (yield from node.weigh_denial(link, answer, self._attempts.deadline))
+            if not (ended or waited or self._writes) and self._leaves_silent_node(timeout):
+                self._attempts.slow += 1
+                return None
+
+    def _leaves_silent_node(self, timeout: float) -> bool:
+        call, (node, link) = next(reversed(self._open.items()))
+        if link.is_superseded:
+            return True
+        link.note_no_answer(call.begun)
+        node.health.note_silence(timeout)
+        return self._cluster.has_other(node)
 
     def _judge(self, node: Node, answer: pb.ExecuteReply | Failure) -> pb.ExecuteReply | Failure:
         if isinstance(answer, Failure):
@@ -216,7 +241,9 @@ class _Round:
         self._cluster.note_version(node, answer.state_version)
         if not answer.code:
             return answer
-        if answer.outcome != pb.OUTCOME_NOT_APPLIED:
+        # A command whose wait was ended has taken nothing.
+        is_ended = answer.code == Code.CANCELLED and self._closing.value
+        if answer.outcome != pb.OUTCOME_NOT_APPLIED and not is_ended:
             raise OutcomeUnknown(answer.message, answer.code)
         self._writes |= answer.code == Code.ABORTED
         code = Code.UNAVAILABLE if answer.code == Code.ABORTED else answer.code
@@ -231,7 +258,7 @@ def _run(scope: Scope, commands: Iterable[Sequence[Word]], request: pb.ExecuteRe
         if not request.commands.add(words=[_word(word) for word in command]).words:
             raise InvalidArgument("a command is empty: give its name and its arguments")
     if request.ByteSize() > REQUEST_BYTES_MAX:
-        raise InvalidArgument(f"the commands have {request.ByteSize():,} bytes: send less than 8 MiB at once")
+        raise InvalidArgument(f"the commands have {request.ByteSize():,} bytes: send less than 10 MiB at once")
     yield from scope.begin()
     replies = Replies()
     while request.commands:

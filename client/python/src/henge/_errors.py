@@ -32,6 +32,8 @@ class Code(enum.IntEnum):
 
 # After an error with one of these codes, the same call may succeed a moment later.
 TRANSIENT = frozenset({Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.RESOURCE_EXHAUSTED})
+# With these codes a node refuses the credentials of a connection.
+DENIALS = frozenset({Code.UNAUTHENTICATED, Code.PERMISSION_DENIED})
 
 
 class Error(Exception):
@@ -87,6 +89,12 @@ class ConditionFailed(NotApplied):
 
 class LockHeld(ConditionFailed):
     """Another client has the lock, and the wait is over."""
+
+
+class Undecodable(NotApplied):
+    """The codec can't read a stored value. `__cause__` is the codec's exception."""
+
+    code = Code.INVALID_ARGUMENT
 
 
 class Closed(NotApplied):

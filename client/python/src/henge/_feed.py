@@ -1,14 +1,17 @@
 """The changes of watched keys, across reconnections. A feed has one reader at a time; any thread may close the feed."""
 
 import collections
+import logging
 import weakref
 from time import monotonic
 
 from . import _checks
-from ._errors import TRANSIENT, Code, Error, refusal
+from ._errors import TRANSIENT, Closed, Code, Error, refusal
 from ._link import Link
+from ._node import Node
 from ._results import Change
 from ._retry import Cause, Failure
+from ._running import CLOSED
 from ._scope import Scope
 from ._steps import LOOK_S, Slot, Steps, any_of
 from ._watch_stream import Answer
@@ -20,21 +23,27 @@ PAUSE_S, PAUSE_MAX_S = 0.05, 1.0
 class _Stream:
     """A watch at one node. The watch is closed when this object is garbage collected."""
 
-    def __init__(self, link: Link, request: pb.WatchRequest) -> None:
-        self._address = link.address
+    def __init__(self, node: Node, link: Link, request: pb.WatchRequest) -> None:
+        self._node, self._link = node, link
         self._watch = link.watch(request)
         self._next: Answer | None = None  # The read in flight. It is kept if the reader is cancelled.
-        self._silent_at = 0.0
+        self._has_answered = False
         self.cancel = weakref.finalize(self, self._watch.close)
 
-    def read(self, until: float, closed: Slot[bool]) -> Steps[pb.WatchReply | Failure]:
+    def read(self, until: float, scope: Scope, ends: list[Slot[bool]]) -> Steps[pb.WatchReply | Failure]:
+        """Waits for the next reply until the time `until`, or until one of the slots in `ends` is filled."""
         if self._next is None:
-            self._next, self._silent_at = self._watch.read(), monotonic() + self._watch.patience
-        until = min(self._silent_at, until)
-        while self._next.value is None and not closed.value and (now := monotonic()) < until:
-            yield any_of([self._next, closed]), min(until, now + LOOK_S)
-        answer, self._next = self._next.value, None
-        return answer or Failure(Cause.SILENT, Code.UNAVAILABLE, f"{self._address}: no answer in time")
+            self._next = self._watch.read()
+        while self._next.value is None and not any(end.value for end in ends) and (now := monotonic()) < until:
+            # Only the first reply comes at once.
+            patience = LOOK_S if self._has_answered else scope.cluster.failover_timeout
+            yield any_of([self._next, *ends]), min(until, now + patience)
+            if self._next.value is None and not self._has_answered:
+                self._link.note_no_answer(now)
+        answer, self._next, self._has_answered = self._next.value, None, True
+        if isinstance(answer, Failure):
+            return (yield from self._node.weigh_denial(self._link, answer, min(until, monotonic() + scope.timeout)))
+        return answer or Failure(Cause.SILENT, Code.UNAVAILABLE, f"{self._link.address}: no answer in time")
 
 
 class Feed:
@@ -53,6 +62,7 @@ class Feed:
         self._stream: _Stream | None = None
         self._tried: list[str] = []
         self._failures = 0
+        self._begun = monotonic()
         self._closed: Slot[bool] = Slot()
 
     def close(self) -> None:
@@ -66,7 +76,9 @@ class Feed:
 
     def open(self) -> Steps[None]:
         """Waits for the first snapshot. The timeout applies to each part of the snapshot."""
-        deadline = yield from self.scope.begin()
+        cluster, deadline = self.scope.cluster, monotonic() + self.scope.timeout
+        with cluster.running.until_close() as closing:
+            yield from cluster.connect(deadline, closing)
         while not self._has_snapshot and not self._closed.value:
             known = len(self.present)
             yield from self._advance(deadline)
@@ -74,6 +86,11 @@ class Feed:
                 deadline = monotonic() + self.scope.timeout
             elif self.error and monotonic() >= deadline:
                 raise self.error
+
+    def snapshot(self) -> Steps[list[Change]]:
+        yield from self.open()
+        self.changes.clear()
+        return list(self.present.values())
 
     def next_change(self) -> Steps[Change | None]:
         """Waits for the next change and returns it. Returns None after close()."""
@@ -84,19 +101,34 @@ class Feed:
         return None if self._closed.value else self.changes.popleft()
 
     def _advance(self, deadline: float) -> Steps[None]:
+        with self.scope.cluster.running.until_close() as closing:
+            answer = yield from self._read(deadline, closing)
+            if not isinstance(answer, Failure):
+                self._take(answer)
+                return
+            self._hang_up()
+            if self._closed.value:
+                return
+            if closing.value:
+                self.error = Closed(CLOSED)
+                raise self.error
+            self._failures += 1
+            self.error = refusal(self.scope.code_without_version(answer.code, self._failures), answer.message)
+            if self.error.code not in TRANSIENT:
+                if self._has_snapshot:
+                    logging.getLogger("henge").warning("a watch in the bucket %s has ended: %s",
+                                                       self.scope.bucket_name(), self.error)
+                raise self.error
+            pause = min((self._failures - 1) * PAUSE_S, PAUSE_MAX_S)
+            yield any_of([self._closed, closing]), min(monotonic() + pause, deadline)
+
+    def _read(self, deadline: float, closing: Slot[bool]) -> Steps[pb.WatchReply | Failure]:
         cluster, stream = self.scope.cluster, self._stream
-        if not stream and (choice := cluster.choose((), self._tried)):
-            self._stream = stream = _Stream(choice[1], self._request)
-        answer = (yield from stream.read(deadline, self._closed)) if stream else cluster.why_none()
-        if not isinstance(answer, Failure):
-            self._take(answer)
-            return
-        self._hang_up()
-        self._failures += 1
-        self.error = refusal(self.scope.code_without_version(answer.code, self._failures), answer.message)
-        if self.error.code not in TRANSIENT and not self._closed.value:
-            raise self.error
-        yield any_of([self._closed]), min(monotonic() + min((self._failures - 1) * PAUSE_S, PAUSE_MAX_S), deadline)
+        if not stream and not closing.value and (choice := cluster.choose((), self._tried)):
+            self._stream = stream = _Stream(*choice, self._request)
+        if not stream:
+            return cluster.why_none(self._begun)
+        return (yield from stream.read(deadline, self.scope, [self._closed, closing]))
 
     def _take(self, reply: pb.WatchReply) -> None:
         if reply.begins_snapshot:

@@ -3,19 +3,25 @@
 import copy
 import functools
 import inspect
+import math
 import sys
 import weakref
-from collections.abc import Callable, Iterable
-from typing import Concatenate, ParamSpec, Self, TypeVar, Unpack
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, Concatenate, ParamSpec, Self, TypeVar, Unpack
 
 from . import _checks
-from ._channel import Dialer, File, Tls
 from ._checks import Seconds
 from ._cluster import Cluster, Settings
+from ._credentials import CredentialSource, File, Tls, Token
+from ._node import DialSettings
+from ._running import Hook
 from ._scope import Options, Scope
 
 P = ParamSpec("P")
 T = TypeVar("T")
+
+CONNECT_S = 3
+BUCKET_CHANGES = ("create_bucket", "set_bucket", "drop_bucket")
 
 
 class _Keepalive:
@@ -24,27 +30,37 @@ class _Keepalive:
 
 class Handle:
     def __init__(self, endpoints: str | Iterable[str] = "127.0.0.1:7400", *, tls: Tls | None = None,
-                 token: str | None = None, token_file: File | None = None, connect_timeout: Seconds = 3,
+                 token: Token | None = None, token_file: File | None = None, connect_timeout: Seconds | None = None,
                  failover_timeout: Seconds = 0.5, cluster: str | None = None, endpoints_only: bool = False,
-                 use_proxy: bool = False, in_flight_max: int = 65_536, in_flight_bytes_max: int = 256 << 20,
-                 **options: Unpack[Options]) -> None:
+                 use_proxy: bool = False, in_flight_max: int = 2048, in_flight_bytes_max: int = 64 << 20,
+                 hook: Hook | None = None, **options: Unpack[Options]) -> None:
         """Makes a client, which connects at its first call.
 
         `endpoints`: host:port of any nodes, separated by commas.
+        `token`: the token, or a function that returns it. The client's threads call it for each connection, and after
+        a refusal.
+        `connect_timeout`: the time for a dial, by default 3 s. If it is given, no call waits longer for the client's
+        first connection. Otherwise each call waits within its own timeout.
         `failover_timeout`: a call goes to another node once its node has served no call for this long.
         `cluster`: the id of the cluster. By default the client stays with the first cluster that answers.
         `endpoints_only`: dial no node other than the endpoints.
         `use_proxy`: obey http_proxy and the related environment variables.
         `in_flight_max` and `in_flight_bytes_max`: calls beyond these limits wait for their turn.
+        `hook`: gets a henge.Call, and returns a context manager that the client enters around that call.
         `options`: the defaults of all calls.
         """
+        if hook is not None and not callable(hook):
+            raise TypeError("hook must be a function that takes a henge.Call and returns a context manager")
+        dial_s = _checks.seconds(CONNECT_S if connect_timeout is None else connect_timeout, "connect_timeout",
+                                 may_be_zero=False)
+        dials = DialSettings(CredentialSource(tls, token, token_file), use_proxy, dial_s,
+                             _checks.seconds(failover_timeout, "failover_timeout", may_be_zero=False))
         settings = Settings(_checks.endpoints(endpoints), endpoints_only,
                             None if cluster is None else _checks.text(cluster, "cluster"),
-                            _checks.seconds(connect_timeout, "connect_timeout", may_be_zero=False),
-                            _checks.seconds(failover_timeout, "failover_timeout", may_be_zero=False),
+                            math.inf if connect_timeout is None else dial_s, dials,
                             _checks.integer(in_flight_max, "in_flight_max", 1, sys.maxsize),
-                            _checks.integer(in_flight_bytes_max, "in_flight_bytes_max", 1, sys.maxsize))
-        self._scope = Scope(Cluster(settings, Dialer(tls, token, token_file, use_proxy)), _Keepalive()).using(options)
+                            _checks.integer(in_flight_bytes_max, "in_flight_bytes_max", 1, sys.maxsize), hook)
+        self._scope = Scope(Cluster(settings), _Keepalive()).using(options)
         weakref.finalize(self._scope.keepalive, self._scope.cluster.abandon).atexit = False
 
     def with_options(self, **options: Unpack[Options]) -> Self:
@@ -60,6 +76,13 @@ class Handle:
     def __repr__(self) -> str:
         bucket = f", bucket={self._scope.bucket!r}" if self._scope.bucket else ""
         return f"henge.{type(self).__name__}({','.join(self._scope.cluster.settings.endpoints)!r}{bucket})"
+
+
+def options_of(operation: str | None, arguments: tuple[Any, ...], keywords: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Returns the options from which the hook learns the bucket of a call."""
+    if operation in BUCKET_CHANGES:
+        return {"bucket": arguments[0] if arguments else keywords.get("name")}
+    return keywords
 
 
 def describe(method: Callable[..., object], like: Callable[..., object]) -> None:

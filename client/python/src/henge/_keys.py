@@ -90,7 +90,7 @@ def _read_before(scope: Scope, deadline: float, key: bytes, may_be_blind: bool) 
     quorums = [None, 1] if sloppy and scope.quorum == 1 else [None]
     for quorum in quorums:
         left, last = deadline - monotonic(), quorum == quorums[-1]
-        time = min(left / 2, scope.cluster.settings.failover_timeout) if not last else left / (1 + may_be_blind)
+        time = min(left / 2, scope.cluster.failover_timeout) if not last else left / (1 + may_be_blind)
         reader = scope if scope.quorum == quorum else dataclasses.replace(scope, quorum=quorum)
         request = Request(reader, monotonic() + time, pb.OP_GET, key)
         request.gives_way = may_be_blind

@@ -1,49 +1,49 @@
-"""The gRPC channels to a node, with its pipelined stream. Owned by the Node's thread; any thread may send.
-
-Callers' threads never enter gRPC: a KeyboardInterrupt in there leaves the channel stuck.
-"""
+"""One connection to a node, with its pipelined stream. Owned by the Node; any thread may send."""
 
 import contextlib
-import dataclasses
 import itertools
 import queue
 import threading
 from collections.abc import Callable, Iterator
 from time import monotonic
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 from google.protobuf.message import Message
 
-from ._channel import Dialer, failure_of
+from ._channel import failure_of
+from ._credentials import Credentials
 from ._errors import Code
 from ._retry import Cause, Failure
-from ._steps import Slot, Steps, filled
+from ._single_calls import Kind, M, SingleCall, SingleCalls
+from ._steps import Slot, Steps, run
 from ._validity import ReplaceValidity
-from ._watch_stream import NodeWatch, SingleWatch, WatchStream
+from ._watch_stream import NodeWatch, WatchStream
+from .v1 import admin_pb2
 from .v1 import client_pb2 as pb
-
-M = TypeVar("M", bound=Message)
 
 FRAME_REQUESTS_MAX = 1024
 FRAME_BYTES = 1 << 20  # A frame ends with the request that takes it past this size.
-# A node takes 1,024 calls on one connection. Further calls would wait for blocked commands to end.
-CALLS_PER_CHANNEL = 1000
 CLOCK_DRIFT_MAX = 1 / 2000
+OPEN_POLL_S = 0.1
+SLOW_BYTES_PER_S, UPLOAD_MAX_S = 256 << 10, 4.0
 
 
 class Link:
-    def __init__(self, address: str, dialer: Dialer) -> None:
-        self.address = address
-        self._channel = dialer.dial(address)
-        self._dialer = dialer
-        # The calls in flight on each channel. The worker thread adds channels.
-        self._calls: dict[grpc.Channel, set[Any]] = {self._channel: set()}
+    def __init__(self, address: str, credentials: Credentials, dial: Callable[[], grpc.Channel], patience: float,
+                 on_silence: Callable[[], object]) -> None:
+        """`on_silence` is called when a call has had no answer for `patience` seconds, or has ended without one."""
+        self.address, self.credentials = address, credentials
+        self.dialed_at = monotonic()
+        self.missed_at = float("-inf")  # Since when an answer is missing. Only a time after heard_at() counts.
+        self.is_superseded = False  # True once the link has been replaced for its silence.
+        self.replace_validity = ReplaceValidity()
+        self.greeting_took = 0.0
+        metadata = () if credentials.token is None else (("authorization", f"Bearer {credentials.token}"),)
+        self.calls = SingleCalls(address, dial, metadata)
+        self._patience, self._on_silence = patience, on_silence
         self._watches: WatchStream | None = None
         self._watching = threading.Lock()
-        self.replace_validity = ReplaceValidity()
-        self._metadata = dialer.metadata()
-        self._gone = Failure(Cause.UNSENT, Code.UNAVAILABLE, f"{address}: the connection has ended")
         self._ids = itertools.count(1)
         # The ids of the requests to send. A 0 ends the stream.
         self._outbox: queue.SimpleQueue[int] = queue.SimpleQueue()
@@ -51,94 +51,75 @@ class Link:
         self._waiting: dict[int, Slot[pb.Reply | Failure]] = {}
         self._ended = False
         self._clock = (float("-inf"), 0.0)  # How far the node's clock is ahead of ours, and when that was measured.
-        self.greeting_took = 0.0
-        self._starting = threading.Lock()  # gRPC can't start a call while its channel closes.
-        self._closed = False
-        self._tasks: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
-        self.worker = threading.Thread(target=self._work, name=f"henge calls {address}", daemon=True)
-        self.worker.start()
-
-    def _work(self) -> None:
-        while task := self._tasks.get():
-            task()
-        with self._starting:
-            for channel in self._calls:
-                channel.close()
-        if self._watches:
-            self._watches.end(self._gone)
-        # gRPC ends its threads only once no channel is left. A process that is forked before then can't use gRPC.
-        self._calls.clear()
-        del self._channel
+        self._probe: SingleCall[admin_pb2.RingReply] | None = None
 
     def close(self) -> None:
-        self._closed = True
-        self._tasks.put(None)
+        self.calls.close()
+        self.end_watches()
 
-    def _call(self, kind: str, method: str, reply: type[Message], start: Callable[[Any], Any]) -> Any:
-        """Picks a channel with room for another call, and calls `start` with its stub. Runs on the worker thread."""
-        free = (channel for channel, calls in self._calls.items() if len(calls) < CALLS_PER_CHANNEL)
-        channel = next(free, None) or self._dialer.dial(self.address)
-        calls = self._calls.setdefault(channel, set())
-        call = start(getattr(channel, kind)(f"/henge.v1.{method}", response_deserializer=reply.FromString))
-        calls.add(call)
-        call.add_done_callback(calls.discard)
-        return call
+    def heard_at(self) -> float:
+        return max(self.dialed_at, self.calls.heard_at)
 
-    def _open(self, start: Callable[[], Any]) -> Callable[[], None]:
-        """Queues `start` for the worker thread, which skips it if the link closes first. Returns a cancel function."""
-        calls = []
-        self._tasks.put(lambda: calls.append(start()))
-        return lambda: self._tasks.put(lambda: calls and calls.pop().cancel())
+    def is_silent(self) -> bool:
+        return self.missed_at >= self.heard_at()
+
+    def upload_time(self) -> float:
+        """Returns how long a slow network may need for the requests that the node has not reacted to."""
+        return min(self.calls.unheard_bytes / SLOW_BYTES_PER_S, UPLOAD_MAX_S)
+
+    def is_awaited(self) -> bool:
+        """Returns whether any call or watch waits for this connection."""
+        return bool(self._waiting or self.calls.awaited - {self._probe} or (self._watches and self._watches.is_open()))
+
+    def note_no_answer(self, since: float) -> None:
+        if not self.is_silent():
+            self.missed_at = max(since, self.heard_at())
+            self._on_silence()
+
+    def probe(self) -> None:
+        """Asks for the ring, unless the last such question is still open. Only the sign of life matters."""
+        if self._probe and self._probe.slot.value is None:
+            return
+        if self._probe:
+            self.calls.forget(self._probe)
+        self._probe = SingleCall(Kind.URGENT, "Admin/GetRing", admin_pb2.RingRequest(), admin_pb2.RingReply, 0)
+        self.calls.begin(self._probe)
 
     @contextlib.contextmanager
-    def begin(self, method: str, request: Message, reply: type[M], timeout: float) -> Iterator[Slot[M | Failure]]:
-        """Starts a unary call, and yields the slot for its result. Cancels the call at the end of the with block."""
-        slot: Slot[M | Failure] = Slot()
-        data, was_closed = request.SerializeToString(), self._closed
-
-        def start() -> Any:
-            call = self._call("unary_unary", method, reply, lambda stub: stub.future(data, timeout, self._metadata))
-            call.add_done_callback(lambda end: slot.fill(
-                end.result() if end.code() == grpc.StatusCode.OK else failure_of(self.address, end)))
-            return call
-
-        cancel = None if was_closed else self._open(start)
+    def begin(self, call: SingleCall[M]) -> Iterator[SingleCall[M]]:
+        """Starts a single call, and gives it up at the end of the with block."""
         try:
-            if self._closed:
-                slot.fill(self._gone if was_closed else dataclasses.replace(self._gone, cause=Cause.LOST))
-            yield slot
+            self.calls.begin(call)
+            yield call
         finally:
-            if cancel:
-                cancel()
+            if call.slot.value is None and call.kind is not Kind.BLOCKING:
+                self.note_no_answer(call.begun)
+            self.calls.forget(call)
 
-    def ask(self, method: str, request: Message, reply: type[M], timeout: float) -> Steps[M | Failure]:
-        with self.begin(method, request, reply, timeout) as slot:
-            return (yield from filled(slot))
+    def ask(self, kind: Kind, method: str, request: Message, reply: type[M], timeout: float,
+            beside: SingleCall[Any] | None = None) -> Steps[M | Failure]:
+        with self.begin(SingleCall(kind, method, request, reply, timeout, beside)) as call:
+            while call.slot.value is None and (now := monotonic()) < call.deadline:
+                yield call.slot, min(now + self._patience, call.deadline)
+                if call.slot.value is None:
+                    self.note_no_answer(call.begun)
+            return call.slot.value or self.calls.give_up(call)
 
     def watch(self, request: pb.WatchRequest) -> NodeWatch:
         with self._watching:
-            if self._watches and self._watches.is_unknown:
-                single = SingleWatch(self.address)
-                single.cancel = self._follow("unary_stream", "Kv/Watch", pb.WatchReply, request.SerializeToString(),
-                                             single.receive)
-                return single
             while not (watch := self._watches and self._watches.open(request)):
-                self._watches = stream = WatchStream(self.address)
+                self._watches = stream = WatchStream(self.address, self.calls.note_life)
                 if watch := stream.open(request):
-                    self._follow("stream_stream", "Kv/WatchMany", pb.WatchFrame, stream.orders(), stream.receive)
+                    self.calls.open_stream("Kv/WatchMany", stream.orders(), pb.WatchFrame, stream.follow)
                     break
-            if self._closed and self._watches:
-                self._watches.end(self._gone)
-            return watch
+        if self.calls.is_closed:
+            self.end_watches()
+        return watch
 
-    def _follow(self, kind: str, method: str, reply: type[Message], requests: object,
-                receive: Callable[[Any], None]) -> Callable[[], None]:
-        def start() -> Any:
-            call = self._call(kind, method, reply, lambda stub: stub(requests, metadata=self._metadata))
-            threading.Thread(target=receive, args=(call,), name="henge watch", daemon=True).start()
-            return call
-
-        return self._open(start)
+    def end_watches(self) -> None:
+        """Makes the watches go on at another connection."""
+        if self._watches:
+            self._watches.end(self.calls.gone)
 
     def send(self, frame: pb.ClientFrame) -> Slot[pb.Reply | Failure]:
         """Gives the frame's only request an id, and queues it."""
@@ -147,7 +128,7 @@ class Link:
         self._unsent[number] = frame.SerializeToString()
         self._waiting[number] = slot
         if self._ended:
-            slot.fill(self._gone)
+            slot.fill(self.calls.gone)
         else:
             self._outbox.put(number)
         return slot
@@ -165,6 +146,7 @@ class Link:
         return ours + lead - (ours - heard) * CLOCK_DRIFT_MAX
 
     def _hear(self, time_us: int) -> None:
+        self.calls.note_life()
         now = monotonic()
         self._clock = (max(time_us / 1e6, self.node_time(now)) - now, now)
 
@@ -175,20 +157,25 @@ class Link:
             parts.append(self._unsent.pop(number, b""))
             size += len(parts[-1])
             if size and (self._outbox.empty() or size >= FRAME_BYTES or len(parts) >= FRAME_REQUESTS_MAX):
+                self.calls.unheard_bytes += size
                 yield b"".join(parts)
                 parts, size = [], 0
 
+    def _open_session(self) -> Steps[Any]:
+        stream: Slot[Any] = Slot()
+        self.calls.open_stream("Kv/Session", self._frames(), pb.ServerFrame, stream.fill)
+        while stream.value is None and not self.calls.is_closed:
+            yield stream, monotonic() + OPEN_POLL_S
+        return stream.value
+
     def serve(self, cluster: str, on_ready: Callable[[], None], on_version: Callable[[int], None]) -> Failure:
         """Opens the request stream, and delivers its replies until it ends. Returns why it has ended."""
-        self._metadata += (("henge-cluster", cluster),)
-        message = self._gone.message
+        self.calls.metadata += (("henge-cluster", cluster),)
+        opened = monotonic()
+        if (stream := run(self._open_session())) is None:
+            return self.calls.gone
+        message = self.calls.gone.message
         try:
-            with self._starting:
-                if self._closed:
-                    return self._gone
-                stub: Any = self._channel.stream_stream("/henge.v1.Kv/Session", None, pb.ServerFrame.FromString)
-                stream = stub(self._frames(), metadata=self._metadata)
-            opened = monotonic()
             greeting = dict(stream.initial_metadata() or ())
             self.greeting_took = monotonic() - opened
             if greeting.get("henge-cluster") == cluster:
@@ -205,8 +192,16 @@ class Link:
         return Failure(Cause.LOST, Code.UNAVAILABLE, message)
 
     def end(self, failure: Failure) -> None:
-        """Fails the requests in flight after the stream has ended."""
+        """Fails the requests in flight, and ends the stream."""
         self._ended = True
         self._outbox.put(0)
         for number, slot in self._waiting.copy().items():
-            slot.fill(self._gone if self._unsent.pop(number, None) else failure)
+            slot.fill(self.calls.gone if self._unsent.pop(number, None) else failure)
+            self._waiting.pop(number, None)
+
+    def supersede(self) -> None:
+        """Makes the waiting calls fail over, because another connection has replaced this silent one."""
+        self.is_superseded = True
+        failure = Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, f"{self.address}: no answer in time")
+        self.end(failure)
+        self.calls.fail_over(failure)

@@ -1,14 +1,17 @@
 """Locks with fencing tokens, and elections. Both need a linearizable bucket."""
 
+import asyncio
+import contextlib
 import math
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Self, Unpack
 
 from . import _checks, _keys
 from ._checks import Bytes, Key, Seconds
 from ._errors import InvalidArgument, LockLost
 from ._results import Leader
+from ._running import Caller
 from ._scope import Options, Scope
 from ._steps import Steps, Waker, run
 from ._tenure import LockSettings, Tenure
@@ -42,12 +45,31 @@ class _Lock:
         self._tenure = Tenure(self._settings)
         return self._tenure
 
-    def _end(self, failed: bool) -> Steps[None]:
-        """Releases the lock. Raises nothing if the with block has raised (`failed`), to keep that exception."""
-        if self._in_use.locked():
-            tenure = self._tenure
+    def _call(self, operation: str, caller: Caller) -> contextlib.AbstractContextManager[None]:
+        return self._settings.scope.call(operation, caller, {})
+
+    def _give_up(self) -> Steps[None]:
+        """Cleans up after an acquire that has failed."""
+        tenure = self._tenure
+        self._in_use.release()
+        try:
+            yield from tenure.leave()
+        finally:
+            tenure.forget()
+
+    @contextlib.contextmanager
+    def _ending(self, failed: bool, caller: Caller) -> Iterator[Steps[None] | None]:
+        """Yields the steps of the release, if any is due. They raise nothing if the with block has (`failed`)."""
+        if not self._in_use.locked():
+            yield None
+            return
+        tenure = self._tenure
+        try:
             self._in_use.release()
-            yield from tenure.leave() if failed else tenure.release()
+            with self._call("unlock", caller):
+                yield tenure.leave() if failed else tenure.release()
+        finally:
+            tenure.forget()
 
 
 class Lock(_Lock):
@@ -56,28 +78,34 @@ class Lock(_Lock):
     `ttl`: how long the lock outlives a holder that has died.
     `wait`: how long to wait for another holder. None waits without limit, and 0 takes only a free lock.
     `value`: what reads and watches of the lock's key show.
-    `on_lost`: called in another thread if the lock is lost.
+    `on_lost`: called in another thread if the lock is lost, or if the client closes.
     """
 
     def acquire(self) -> Self:
         """Waits for the lock and takes it. Raises LockHeld if another client still holds it when the wait is over."""
         tenure = self._begin()
         try:
-            run(tenure.acquire())
+            with self._call("lock", threading.get_ident()):
+                run(tenure.acquire())
         except BaseException:
-            run(self._end(failed=True))
+            run(self._give_up())
             raise
         return self
 
     def release(self) -> None:
         """Releases the lock. Raises LockLost if the lock was lost before."""
-        run(self._end(failed=False))
+        self._end(failed=False)
+
+    def _end(self, failed: bool) -> None:
+        with self._ending(failed, threading.get_ident()) as steps:
+            if steps:
+                run(steps)
 
     def __enter__(self) -> Self:
         return self.acquire()
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        run(self._end(failed=kind is not None))
+        self._end(failed=kind is not None)
 
 
 class AsyncLock(_Lock):
@@ -86,20 +114,26 @@ class AsyncLock(_Lock):
     async def acquire(self) -> Self:
         tenure = self._begin()
         try:
-            await Waker().run(tenure.acquire())
+            with self._call("lock", asyncio.current_task()):
+                await Waker().run(tenure.acquire())
         except BaseException:
-            await Waker().run(self._end(failed=True))
+            await Waker().run(self._give_up())
             raise
         return self
 
     async def release(self) -> None:
-        await Waker().run(self._end(failed=False))
+        await self._end(failed=False)
+
+    async def _end(self, failed: bool) -> None:
+        with self._ending(failed, asyncio.current_task()) as steps:
+            if steps:
+                await Waker().run(steps)
 
     async def __aenter__(self) -> Self:
         return await self.acquire()
 
     async def __aexit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        await Waker().run(self._end(failed=kind is not None))
+        await self._end(failed=kind is not None)
 
 
 def leader(scope: Scope, name: Key, **options: Unpack[Options]) -> Steps[Leader | None]:

@@ -1,20 +1,44 @@
-"""One node as the client sees it: a thread that keeps it connected, and its health. Owned by the Cluster."""
+"""One node as the client sees it: a thread that keeps it connected, and its health. Owned by the Cluster.
 
+"Connections" in docs/reference/other-languages.md says when a new connection replaces a working one.
+"""
+
+import contextlib
+import dataclasses
+import functools
+import logging
+import queue
 import random
 import threading
 from collections.abc import Callable
 from time import monotonic
+from typing import Protocol
 
-from ._channel import Dialer
-from ._errors import Code
+from ._channel import dial, without_thread
+from ._credentials import CredentialSource
+from ._errors import DENIALS, Code
 from ._latency import RecentLatency
 from ._link import Link
 from ._retry import Cause, Failure
-from ._steps import Steps, run
+from ._single_calls import Kind
+from ._steps import Slot, Steps, run
 from .v1 import admin_pb2
 from .v1 import client_pb2 as pb
 
 RECONNECT_FIRST_S, RECONNECT_MAX_S = 0.05, 1.0
+DIAL_GAP_S, DIAL_GAP_MAX_S = 0.1, 2.0  # The time between two dials, unless the first one has failed.
+QUICK_DIALS = 4  # After so many dials without an answer, the time between them grows.
+# A large reply on a slow network looks like silence. So each replacement for silence doubles the next link's time.
+MOVES_MAX, MOVES_MEMORY_S = 5, 30.0
+DIALS_MAX = 8
+# A dial gets this many connect timeouts for its ring, and as many again for its greeting. So gRPC gives up first:
+# version 1.51 leaks the socket of a channel that is closed while it connects. For that reason, too, a dial that nobody
+# needs any more runs to its end.
+DIAL_TIMEOUTS = 1.5
+# A connection on which only watches, locks and blocked commands wait is probed after this long without life. A watch
+# shows life every 2 s.
+QUIET_S = 2.5
+LOOK_S = 0.5
 AVOID_S = 0.1
 TRIAL_INTERVAL_S = 1.0
 FAILURES_TO_SUSPECT = 3
@@ -27,7 +51,9 @@ class Health:
     Threads share it without a lock: a lost update only sends a call to another node.
     """
 
-    def __init__(self, greeting_took: float = 0) -> None:
+    def __init__(self, on_change: Callable[[str | None], None], greeting_took: float = 0) -> None:
+        """`on_change` gets the reason when the node becomes a suspect, and None when it serves calls again."""
+        self._on_change = on_change
         self.served_at = float("-inf")
         self.avoid_until = 0.0
         # True if the node is suspected to be down. It then gets only one trial call every TRIAL_INTERVAL_S.
@@ -60,6 +86,7 @@ class Health:
         self.served_at, self._failures = monotonic(), 0
         if self.suspect:
             self.suspect, self.avoid_until = False, 0
+            self._on_change(None)
 
     def note_refusal(self) -> None:
         self.avoid_until = max(self.avoid_until, monotonic() + AVOID_S)
@@ -76,62 +103,254 @@ class Health:
     def note_silence(self, timeout: float) -> None:
         if self.served_at + timeout <= monotonic():
             self.suspect, self.avoid_until = True, monotonic() + TRIAL_INTERVAL_S
+            self._on_change("it doesn't serve calls in time")
+
+
+@dataclasses.dataclass(frozen=True)
+class DialSettings:
+    credentials: CredentialSource
+    use_proxy: bool
+    connect_timeout: float
+    failover_timeout: float
+
+
+class Owner(Protocol):
+    """What a node needs of the Cluster."""
+
+    def install(self, reply: admin_pb2.RingReply) -> str: ...
+    def note_version(self, node: "Node", version: int) -> None: ...
+    def note_new_credentials(self) -> None: ...
+    def has_healthy_other(self, than: "Node") -> bool: ...
 
 
 class Node:
-    def __init__(self, address: str, dialer: Dialer, connect_timeout: float,
-                 on_ring: Callable[[admin_pb2.RingReply], str], on_version: Callable[["Node", int], None]) -> None:
-        """`on_ring` receives each fetched ring, and returns the id of the client's cluster."""
+    """The node's thread makes all changes to its links. Other threads post events to it."""
+
+    def __init__(self, address: str, settings: DialSettings, owner: Owner) -> None:
         self.address = address
-        self.health = Health()
+        self.health = Health(self._log_loss)
         self.link: Link | None = None  # Set while the node takes requests.
         self.failure: Failure | None = None  # Why the node takes no requests.
+        self._failure_dialed_at = 0.0  # When the dial began that has ended with `failure`.
         self.foreign = False
-        self._dialer, self._connect_timeout = dialer, connect_timeout
-        self._on_ring, self._on_version = on_ring, on_version
-        self._dialed: Link | None = None
-        self._closed = threading.Event()
+        self._settings, self._owner = settings, owner
+        self._events: queue.SimpleQueue[Callable[[], object]] = queue.SimpleQueue()
+        self._is_closed = self._is_lost = False
+        self._dials: list[Link] = []  # The links that are not ready yet, oldest first.
+        self._retired: dict[Link, float] = {}  # The replaced links, each with the time of its replacement.
+        self._threads: list[threading.Thread] = []
+        self._dialed_at = self._rests_until = float("-inf")
         self._pause = RECONNECT_FIRST_S
+        self._vain_dials = 0  # The dials since the node last had a working link.
+        self._moves, self._moved_at = 0, float("-inf")  # The recent replacements for silence.
+        # Each refused link, with the slot that learns whether there are other credentials.
+        self._refusals: list[tuple[Link, Slot[bool] | None]] = []
+        self._is_outdated = False  # True if `link` is to be replaced for its credentials.
+        self._await_dial: list[Slot[bool]] = []
         self.thread = threading.Thread(target=self._stay_connected, name=f"henge {address}", daemon=True)
 
     def close(self) -> None:
-        self._closed.set()
-        self.link = None
-        if self._dialed is not None:
-            self._dialed.close()
+        self._is_closed = True
+        self._wake()
 
-    def fetch_ring(self, link: Link, timeout: float) -> Steps[str | Failure]:
-        """Fetches the ring from this node and passes it to `on_ring`. Returns the cluster's id."""
-        reply = yield from link.ask("Admin/GetRing", admin_pb2.RingRequest(), admin_pb2.RingReply, timeout)
+    def denial(self, since: float) -> Failure | None:
+        """Returns the failure if the node has refused credentials that were read after `since`.
+
+        After an earlier refusal the node is dialed again soon, because the credentials may have changed.
+        """
+        dialed_at, failure = self._failure_dialed_at, self.failure
+        if failure is None or failure.code not in DENIALS:
+            return None
+        if dialed_at >= since:
+            return failure
+        if self._rests_until > self._dialed_at + DIAL_GAP_S:
+            self._rests_until = self._dialed_at + DIAL_GAP_S
+            self._wake()
+        return None
+
+    def check_credentials(self) -> None:
+        if link := self.link:
+            self._events.put(lambda: self._refusals.append((link, None)))
+
+    def weigh_denial(self, link: Link, failure: Failure, deadline: float) -> Steps[Failure]:
+        """Makes a refusal of the link's credentials transient if they have changed, and replaces the link then."""
+        if failure.code not in DENIALS:
+            return failure
+        may_repeat: Slot[bool] = Slot()
+        self._events.put(lambda: self._refusals.append((link, may_repeat)))
+        while may_repeat.value is None and not self._is_closed and (now := monotonic()) < deadline:
+            yield may_repeat, min(deadline, now + LOOK_S)
+        return dataclasses.replace(failure, code=Code.UNAVAILABLE) if may_repeat.value else self._explained(failure)
+
+    def fetch_ring(self, link: Link, timeout: float, kind: Kind = Kind.URGENT) -> Steps[str | Failure]:
+        """Fetches the ring from this node and passes it to the owner. Returns the cluster's id."""
+        reply = yield from link.ask(kind, "Admin/GetRing", admin_pb2.RingRequest(), admin_pb2.RingReply, timeout)
         if isinstance(reply, Failure):
             return reply
-        ours = self._on_ring(reply)
+        ours = self._owner.install(reply)
         self.foreign = reply.cluster != ours
         if self.foreign:
             return Failure(Cause.UNSENT, Code.FAILED_PRECONDITION,
                            f"{self.address} belongs to cluster {reply.cluster}, and this client works with {ours}")
         return ours
 
+    def _wake(self) -> None:
+        self._events.put(lambda: None)
+
+    def _explained(self, failure: Failure) -> Failure:
+        if not (problem := self._settings.credentials.problem):
+            return failure
+        return dataclasses.replace(failure, message=f"{failure.message}. The client lacks new credentials: {problem}")
+
+    def _log_loss(self, why: str | None) -> None:
+        """Logs that the node is lost, or with None that it is back, unless the last line has said so."""
+        was_lost, self._is_lost = self._is_lost, why is not None
+        if self._is_closed or was_lost == (why is not None):
+            return
+        if why is None:
+            logging.getLogger("henge").info("the node %s is back", self.address)
+        else:
+            logging.getLogger("henge").warning("lost the node %s: %s", self.address, why)
+
     def _stay_connected(self) -> None:
-        # Each connection gets a new channel. A new channel resolves the host name again, uses the current certificates,
-        # and starts without gRPC's backoff.
-        while not self._closed.is_set():
-            self._dialed = link = Link(self.address, self._dialer)
-            if not self._closed.is_set():
-                self.failure = failure = self._serve(link)
-                self.link = None
-                link.end(failure)
-            self._closed.wait(self._pause * random.SystemRandom().uniform(0.5, 1))
-            self._pause = min(2 * self._pause, RECONNECT_MAX_S)
+        while not self._is_closed:
+            self._handle_events(self._tend())
+        link, self.link = self.link, None
+        for one in filter(None, (link, *self._dials, *self._retired)):
+            one.end(Failure(Cause.LOST, Code.UNAVAILABLE, one.calls.gone.message))
+            one.close()
+        for thread in self._threads:
+            thread.join()
+
+    def _handle_events(self, until: float) -> None:
+        with contextlib.suppress(queue.Empty):
+            self._events.get(timeout=max(until - monotonic(), 0))()
+            for _ in range(self._events.qsize()):
+                self._events.get()()
+
+    def _tend(self) -> float:
+        """Does what is due, and returns when to look again."""
+        if self._refusals:
+            self._judge_refusals()
+        now = monotonic()
+        for link, retired_at in list(self._retired.items()):
+            # A call may have chosen the link just before its replacement, and not have begun yet.
+            if now >= retired_at + LOOK_S and not link.is_awaited():
+                del self._retired[link]
+                link.close()
+        for link in self._dials:
+            if now >= link.dialed_at + 2 * DIAL_TIMEOUTS * self._settings.connect_timeout:
+                link.close()
+        due = self._next_dial(now)
+        if len(self._dials) >= DIALS_MAX:
+            return now + LOOK_S
+        if due <= now:
+            self._dial()
+            return now
+        return min(due, now + LOOK_S)
+
+    def _next_dial(self, now: float) -> float:
+        """Returns when to dial next. Probes a silent link."""
+        link, gap = self.link, max(self._settings.failover_timeout, DIAL_GAP_S)
+        gap = max(gap, min(gap * (1 + self._vain_dials - QUICK_DIALS), DIAL_GAP_MAX_S))
+        is_alone = not self._owner.has_healthy_other(self)
+        further = max(self._dialed_at + gap, self._rests_until)
+        if link is None or self._is_outdated:
+            if not self._dials:
+                return self._rests_until
+            return further if is_alone else float("inf")
+        if is_alone and now >= link.heard_at() + QUIET_S and link.is_awaited():
+            link.note_no_answer(now)
+        if is_alone and link.is_silent():
+            link.probe()
+            return max(self._given_up_at(link), further)
+        self._pause, self._vain_dials = RECONNECT_FIRST_S, 0
+        return float("inf")
+
+    def _given_up_at(self, silent: Link) -> float:
+        if silent.missed_at >= self._moved_at + MOVES_MEMORY_S:
+            self._moves = 0
+        return silent.missed_at + self._settings.failover_timeout * (1 << self._moves) + silent.upload_time()
+
+    def _dial(self) -> None:
+        """Begins a link. Its new channel resolves the host name again, and starts without gRPC's backoff."""
+        settings, credentials = self._settings, self._settings.credentials.read()
+        channel = functools.partial(dial, self.address, credentials, settings.use_proxy, settings.connect_timeout)
+        link = Link(self.address, credentials, channel, settings.failover_timeout, self._wake)
+        self._dials.append(link)
+        self._dialed_at, self._vain_dials = link.dialed_at, self._vain_dials + 1
+        self._threads = [thread for thread in self._threads if thread.is_alive()]
+        reader = threading.Thread(target=self._serve, args=(link,), name=f"henge replies {self.address}", daemon=True)
+        try:
+            for thread in link.calls.worker, reader:
+                thread.start()
+                self._threads.append(thread)
+        except RuntimeError as error:
+            self._note_end(link, without_thread(self.address, error))
+
+    def _serve(self, link: Link) -> None:
+        """Runs in the link's own thread."""
+        end = run(self.fetch_ring(link, DIAL_TIMEOUTS * self._settings.connect_timeout))
+        if not isinstance(end, Failure):
+            end = link.serve(end, lambda: self._events.put(functools.partial(self._note_ready, link)),
+                             functools.partial(self._owner.note_version, self))
+        self._events.put(functools.partial(self._note_end, link, end))
+
+    def _note_ready(self, link: Link) -> None:
+        old = self.link
+        self._dials.remove(link)
+        is_given_up = old is not None and old.is_silent() and monotonic() >= self._given_up_at(old)
+        if old and not self._is_outdated and not is_given_up:
             link.close()
-            link.worker.join()
+            return
+        self.health = Health(self._log_loss, link.greeting_took)
+        self.link, self.failure, self._pause, self._vain_dials = link, None, RECONNECT_FIRST_S, 0
+        if old:
+            self._retired[old] = monotonic()
+            if is_given_up:
+                self._moves, self._moved_at = min(self._moves + 1, MOVES_MAX), monotonic()
+                self._log_loss("its connection is silent, so a new one takes over")
+                old.supersede()
+            old.end_watches()
+        self._log_loss(None)
+        self._is_outdated = False
+        self._answer_refusals(True)
 
-    def _serve(self, link: Link) -> Failure:
-        def on_ready() -> None:
-            self.health = Health(link.greeting_took)
-            self.link, self.failure, self._pause = link, None, RECONNECT_FIRST_S
+    def _note_end(self, link: Link, failure: Failure) -> None:
+        if link is self.link:
+            self.link, self.failure = None, failure
+            self._retired[link] = monotonic()  # Its single calls may still get their answers.
+            self._log_loss(failure.message.removeprefix(f"{self.address}: "))
+            self._rest(monotonic())
+        elif link in self._dials:
+            self._dials.remove(link)
+            link.close()
+            if self.link is None:
+                self.failure, self._failure_dialed_at = self._explained(failure), link.dialed_at
+            self._is_outdated &= failure.code not in DENIALS
+            self._answer_refusals(failure.code not in DENIALS)
+            self._rest(link.dialed_at)
+        link.end(failure)
 
-        cluster = run(self.fetch_ring(link, self._connect_timeout))
-        if isinstance(cluster, Failure):
-            return cluster
-        return link.serve(cluster, on_ready, lambda version: self._on_version(self, version))
+    def _rest(self, since: float) -> None:
+        self._rests_until = since + self._pause * random.SystemRandom().uniform(0.5, 1)
+        self._pause = min(2 * self._pause, RECONNECT_MAX_S)
+
+    def _judge_refusals(self) -> None:
+        """Reads the credentials once for all refusals so far."""
+        refusals, self._refusals = self._refusals, []
+        present = self._settings.credentials.read()
+        for refused, may_repeat in refusals:
+            has_changed = present != refused.credentials
+            needs_dial = has_changed and self.link is not None and present != self.link.credentials
+            if needs_dial and may_repeat and not self._is_outdated:
+                self._owner.note_new_credentials()
+            self._is_outdated |= needs_dial
+            if may_repeat and needs_dial:
+                self._await_dial.append(may_repeat)
+            elif may_repeat:
+                may_repeat.fill(has_changed)
+
+    def _answer_refusals(self, may_repeat: bool) -> None:
+        while self._await_dial:
+            self._await_dial.pop().fill(may_repeat)

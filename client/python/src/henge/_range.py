@@ -63,8 +63,8 @@ class Range:
         elif page.facts.partial and not self._has_warned:
             self._has_warned = True
             logging.getLogger("henge").warning(
-                "only %d of the %d owners that the range %r asks for answered: it may lack keys, and show deleted keys "
-                "or older values", page.facts.primaries, page.facts.needed, self._request.prefix)
+                "only %d of the %d owners that a range in the bucket %s asks for answered: it may lack keys, and show "
+                "deleted keys or older values", page.facts.primaries, page.facts.needed, self._scope.bucket_name())
         return page
 
 

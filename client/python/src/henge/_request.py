@@ -42,7 +42,6 @@ class Request:
 
     def __init__(self, scope: Scope, deadline: float, op: pb.Op, key: bytes, **fields: Any) -> None:
         self._scope, self._key, self._writes = scope, key, op != pb.OP_GET
-        self._begun = monotonic()
         self._size = len(key) + len(fields.get("value") or b"") + len(fields.get("context") or b"")
         self._frame = pb.ClientFrame()
         self.attempts = Attempts(deadline, scope.cluster.quota)
@@ -81,7 +80,7 @@ class Request:
             passed_on_max = max(PASSED_ON_MAX, cluster.size() - 1) if self.message.if_unchanged else PASSED_ON_MAX
             self.message.wants_majority = (self._passed_on < passed_on_max
                                            and cluster.has_untried_owner(owners, attempts.tried))
-            answer = (yield from self._ask(*choice)) if choice else cluster.why_none()
+            answer = (yield from self._ask(*choice)) if choice else cluster.why_none(attempts.begun)
             if not isinstance(answer, Failure):
                 attempts.succeed()
                 return answer
@@ -93,7 +92,7 @@ class Request:
         cluster, message, deadline, now = self._scope.cluster, self.message, self.attempts.deadline, monotonic()
         if now >= deadline:
             return Failure(Cause.UNSENT, Code.DEADLINE_EXCEEDED, "no time is left for the call: give a longer timeout")
-        timeout = cluster.settings.failover_timeout
+        timeout = cluster.failover_timeout
         self.attempts.round_trip = round_trip = node.health.round_trip()
         timeout = self.attempts.stretched(min(timeout, TRIAL_S + round_trip) if node.health.suspect else timeout)
         # A write that waits for other sites does not fail over, because another node would have to wait just as long.
@@ -105,18 +104,22 @@ class Request:
             message.attempt = self.attempts.count
             message.valid_until_us = max(int(link.node_time(due) * 1e6), 1)
             if self.attempts.doubt is not None:
-                message.retry, message.retry_age_us = True, int((due - self._begun) * 1e6) + 1
+                message.retry, message.retry_age_us = True, int((due - self.attempts.begun) * 1e6) + 1
         slot, sent = link.send(self._frame), now
         try:
             while slot.value is None and now < until:
                 yield slot, until
                 if slot.value is None and (now := monotonic()) >= until:
+                    if not message.sites:
+                        link.note_no_answer(sent)
                     # Keep waiting while the node serves other calls: the node is then healthy, and only this call is
                     # slow.
                     until = min((node.health.served_at if cluster.has_other(node) else now) + timeout, deadline)
         finally:
             # Only the success of the last attempt says that the earlier ones are overruled, so a late reply is dropped.
             link.forget(message.id)
+            if slot.value is None and not message.sites:
+                link.note_no_answer(sent)
         answer = slot.value
         if message.replace and not message.sites and isinstance(answer, pb.Reply):
             link.replace_validity.note_answer(monotonic() - sent)
@@ -124,7 +127,9 @@ class Request:
             return self._judge_silence(node, timeout, deadline - sent)
         if not isinstance(answer, Failure):
             judged = self._judge(node, answer)
-            if judged is answer and (latency := node.health.latency_of(message)):
+            if isinstance(judged, Failure):
+                return (yield from node.weigh_denial(link, judged, deadline))
+            if latency := node.health.latency_of(message):
                 latency.note_answer((now := monotonic()) - sent, now)
             return judged
         if answer.may_have_run and self._may_undo_later_writes():
@@ -188,7 +193,7 @@ class Request:
             if not (self.message.replace and self.attempts.count == 1 and code == Code.DEADLINE_EXCEEDED):
                 node.health.note_refusal()
         elif code in TRANSIENT:
-            node.health.note_failure(cluster.settings.failover_timeout)
+            node.health.note_failure(cluster.failover_timeout)
         if refused and code == Code.DATA_LOSS:
             code = Code.UNAVAILABLE  # Only this node's copy is damaged, so another node may succeed.
         return Failure(Cause.REFUSED if refused else Cause.FAILED, code, reply.message, reply.retry_after_ms / 1000)

@@ -76,13 +76,13 @@ class Item(Record):
 
 
 class Page(list[Item]):
-    """The keys of one page of a range."""
+    """The keys of one page of a range or a scan."""
 
     def __init__(self, items: list[Item], cursor: bytes, done: bool, facts: pb.Facts) -> None:
         super().__init__(items)
-        self.cursor = cursor  # A range from this cursor continues after the last item.
+        self.cursor = cursor  # A range or scan from this cursor continues after the last item.
         self.done = done  # True on the last page.
-        self.facts = facts
+        self.facts = facts  # A scan leaves them empty.
 
 
 @dataclass(slots=True)

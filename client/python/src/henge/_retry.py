@@ -80,7 +80,7 @@ class Attempts:
     _answer = ""  # The message of the last node that has answered.
 
     def __init__(self, deadline: float, quota: RetryQuota) -> None:
-        self.deadline, self._quota = deadline, quota
+        self.begun, self.deadline, self._quota = monotonic(), deadline, quota
         self.tried: list[str] = []  # The addresses that the call has tried, in order.
 
     def stretched(self, timeout: float) -> float:

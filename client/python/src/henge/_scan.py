@@ -1,19 +1,26 @@
 """A scan, page by page. Any node gathers a page from the owners."""
 
 from time import monotonic
-from typing import TypeVar
+from typing import TypeVar, Unpack
 
 from . import _checks
 from ._errors import Code, NotApplied
 from ._request import TRIAL_S
-from ._results import Item
+from ._results import Item, Page
 from ._retry import Attempts, Cause, Failure, budget_us, refused
-from ._scope import Scope
+from ._scope import Options, Scope
+from ._single_calls import Kind
 from ._steps import Steps
 from .v1 import client_pb2 as pb
 
 PARTS_MAX = 16_384
 R = TypeVar("R", pb.ScanPageReply, pb.RangeReply)
+
+
+def scan_page(scope: Scope, prefix: _checks.Key = "", *, cursor: _checks.Bytes = b"", part: int = 0, parts: int = 1,
+              **options: Unpack[Options]) -> Steps[Page]:
+    """Returns one page of scan(), with the cursor of the next one. A page may be empty: only `done` marks the end."""
+    return Scan(scope.using(options), prefix, cursor, part, parts).next_page()
 
 
 class Scan:
@@ -26,13 +33,13 @@ class Scan:
                                            part=_checks.integer(part, "part", 0, parts - 1))
         self.done = False
 
-    def next_page(self) -> Steps[list[Item]]:
+    def next_page(self) -> Steps[Page]:
         page = yield from fetch_page(self._scope, "Kv/Scan", self._request, pb.ScanPageReply)
         if self._request.parts not in (1, page.parts):
             raise NotApplied("this node is of a release without parallel scans: upgrade the cluster to 0.6, or scan "
                              "in one part", Code.UNIMPLEMENTED)
         cursor, self._request.cursor, self.done = self._request.cursor, page.cursor, page.done
-        return items_of(page, cursor)
+        return Page(items_of(page, cursor), page.cursor, page.done, pb.Facts())
 
 
 def items_of(page: pb.ScanPageReply | pb.RangeReply, cursor: bytes) -> list[Item]:
@@ -57,25 +64,28 @@ def _ask(scope: Scope, attempts: Attempts, method: str, request: pb.ScanPageRequ
     owners = () if key is None else cluster.ring.owners(scope.bucket, key)
     like = None if key is None else pb.Request(op=pb.OP_GET, key=key)
     if not (choice := cluster.choose(owners, attempts.tried, like)):
-        return cluster.why_none()
+        return cluster.why_none(attempts.begun)
     node, link = choice
     time = attempts.deadline - (sent := monotonic())
     attempts.round_trip = node.health.round_trip()
     request.asks_others = cluster.has_other(node)
     if request.asks_others:  # A shorter timeout loses no work: the node then returns a partial page.
-        patience = 2 * cluster.settings.failover_timeout
+        patience = 2 * cluster.failover_timeout
         if node.health.suspect:  # This request is a trial call, which finds out whether the node is back.
             patience = min(patience, TRIAL_S + attempts.round_trip)
         time = min(time, attempts.stretched(patience))
     request.budget_us = budget_us(time, attempts.round_trip)
-    page = yield from link.ask(method, request, reply, time)
+    page = yield from link.ask(Kind.READ, method, request, reply, time)
     if isinstance(page, Failure):
         if page.cause is Cause.SILENT:
             node.health.note_silence(time)
-        return page
+        return (yield from node.weigh_denial(link, page, attempts.deadline))
     node.health.note_served()
     if isinstance(page, pb.RangeReply):
         cluster.note_version(node, page.facts.state_version)
         if not page.code:
             node.health.reads.note_answer((now := monotonic()) - sent, now)
-    return refused(scope.code_without_version(page.code, attempts.count), page.message) if page.code else page
+    if not page.code:
+        return page
+    failure = refused(scope.code_without_version(page.code, attempts.count), page.message)
+    return (yield from node.weigh_denial(link, failure, attempts.deadline))

@@ -1,13 +1,16 @@
 """The cluster, bucket, quorum and timeout of a call. Immutable."""
 
 import dataclasses
+from collections.abc import Mapping
+from contextlib import AbstractContextManager
 from time import monotonic
-from typing import TypedDict
+from typing import Any, TypedDict
 
 from . import _checks
 from ._cluster import Cluster
 from ._errors import Code, InvalidArgument
 from ._results import Bucket
+from ._running import Call, Caller, Underway, hooked
 from ._steps import Steps
 
 REPLICAS_MAX = 255
@@ -52,6 +55,17 @@ class Scope:
                      _checks.integer(options.get("redis_db", self.redis_db), "redis_db", 0, DATABASES - 1),
                      _checks.integer(options.get("sites", self.sites), "sites", 0, OTHER_SITES_MAX))
 
+    def call(self, operation: str | None, caller: Caller, options: Mapping[str, Any]) -> AbstractContextManager[None]:
+        """Returns the with block around a call of the program. The hook sees the call if it has an `operation`."""
+        underway = Underway(self.cluster.running, caller, is_refusable=operation != "unlock")
+        if (hook := self.cluster.settings.hook) is None or operation is None:
+            return underway
+        bucket = options.get("bucket", self.bucket)
+        if not bucket and operation in ("execute", "get_or_compute"):
+            database = options.get("redis_db", self.redis_db)
+            bucket = self.cluster.ring.databases.get(database, f"redis-{database}")
+        return hooked(hook, Call(operation, str(bucket or "default")), underway)
+
     def begin(self) -> Steps[float]:
         """Connects if necessary, and returns the deadline of a call that begins now."""
         deadline = monotonic() + self.timeout
@@ -63,8 +77,14 @@ class Scope:
         if self.sites:
             raise InvalidArgument(f"{what} can't wait for other sites: give sites=0, or use WAITSITES on a Redis port")
 
+    def bucket_name(self) -> str:
+        return self.bucket or "default"
+
+    def bucket_of_commands(self) -> str:
+        return self.bucket or self.cluster.ring.databases.get(self.redis_db, f"redis-{self.redis_db}")
+
     def known_bucket(self) -> Bucket | None:
-        return self.cluster.ring.buckets.get(self.bucket or "default")
+        return self.cluster.ring.buckets.get(self.bucket_name())
 
     def is_strict(self) -> bool:
         bucket = self.known_bucket()

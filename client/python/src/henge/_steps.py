@@ -50,16 +50,6 @@ def sleep(seconds: float) -> Wait:
     return Slot(), monotonic() + seconds
 
 
-def filled(slot: Slot[T]) -> Steps[T]:
-    """Waits until the slot is filled, and returns its value.
-
-    This wait has no deadline, so whoever fills the slot must have a deadline.
-    """
-    while slot.value is None:
-        yield slot, monotonic() + LOOK_S
-    return slot.value
-
-
 def any_of(slots: Iterable[Slot[Any]]) -> Slot[bool]:
     first: Slot[bool] = Slot()
     for slot in slots:

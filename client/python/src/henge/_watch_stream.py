@@ -5,11 +5,11 @@ import queue
 import threading
 from collections.abc import Callable, Iterator
 from time import monotonic
-from typing import Any, Protocol
+from typing import Any
 
 import grpc
 
-from ._channel import failure_of
+from ._channel import failure_of, without_thread
 from ._errors import Code
 from ._retry import Cause, Failure
 from ._steps import Slot
@@ -23,21 +23,10 @@ ORDERS_MAX = 512
 Answer = Slot[pb.WatchReply | Failure]
 
 
-class NodeWatch(Protocol):
+class NodeWatch:
     """One watch at a node. The node sends one reply for each read(), so it notices a slow reader."""
 
-    patience: float  # The node counts as gone after this many seconds without an answer.
-
-    def read(self) -> Answer: ...
-
-    def close(self) -> None:
-        """Ends the watch. Takes no lock, so the garbage collector may call it."""
-
-
-class _Shared:
-    patience = float("inf")  # A single watch needs no timeout, because the WatchStream detects a silent node.
-
-    def __init__(self, orders: "queue.SimpleQueue[tuple[str, _Shared] | None]", number: int,
+    def __init__(self, orders: "queue.SimpleQueue[tuple[str, NodeWatch] | None]", number: int,
                  request: pb.WatchRequest) -> None:
         self.number, self.request, self._orders = number, request, orders
         self.answer: Answer = Slot()
@@ -52,6 +41,7 @@ class _Shared:
         return answer
 
     def close(self) -> None:
+        """Ends the watch. Takes no lock, so the garbage collector may call it."""
         self._orders.put(("close", self))
 
     def fail(self, failure: Failure) -> None:
@@ -63,28 +53,30 @@ class _Shared:
 class WatchStream:
     """A Kv.WatchMany stream, which ends with its last watch.
 
-    A thread of gRPC runs orders(), and another thread runs receive().
+    A thread of gRPC runs orders(), and follow() starts another thread for the replies.
     """
 
-    def __init__(self, address: str) -> None:
-        self.is_unknown = False  # True if the node doesn't know WatchMany, because its release is before 0.4.
-        self._address = address
+    def __init__(self, address: str, on_life: Callable[[], None]) -> None:
+        self._address, self._on_life = address, on_life
         self._lock = threading.Lock()
-        self._orders: queue.SimpleQueue[tuple[str, _Shared] | None] = queue.SimpleQueue()
-        self._watches: dict[int, _Shared] = {}
+        self._orders: queue.SimpleQueue[tuple[str, NodeWatch] | None] = queue.SimpleQueue()
+        self._watches: dict[int, NodeWatch] = {}
         self._numbers = itertools.count(1)
         self._heard_at = monotonic()
         self._ended = False
 
     def open(self, request: pb.WatchRequest) -> NodeWatch | None:
         """Opens a watch on this stream. Returns None if the stream has ended."""
-        watch = _Shared(self._orders, next(self._numbers), request)
+        watch = NodeWatch(self._orders, next(self._numbers), request)
         with self._lock:
             if self._ended:
                 return None
             self._watches[watch.number] = watch
         self._orders.put(("open", watch))
         return watch
+
+    def is_open(self) -> bool:
+        return not self._ended
 
     def end(self, failure: Failure) -> None:
         with self._lock:
@@ -114,7 +106,7 @@ class WatchStream:
             if data := message.SerializeToString():
                 yield data
 
-    def _add(self, kind: str, watch: _Shared, message: pb.WatchOrders) -> None:
+    def _add(self, kind: str, watch: NodeWatch, message: pb.WatchOrders) -> None:
         if kind == "open":
             message.open.add(id=watch.number, request=watch.request)
         elif kind == "next":
@@ -122,45 +114,24 @@ class WatchStream:
         elif self._watches.pop(watch.number, None):
             message.close.append(watch.number)
 
-    def receive(self, call: Any) -> None:
+    def follow(self, call: Any) -> None:
+        try:
+            threading.Thread(target=self._receive, args=(call,), name="henge watch", daemon=True).start()
+        except RuntimeError as error:
+            call.cancel()
+            self.end(without_thread(self._address, error))
+
+    def _receive(self, call: Any) -> None:
         failure = Failure(Cause.LOST, Code.UNAVAILABLE, f"{self._address}: the connection has ended")
         try:
             for frame in call:
                 self._heard_at = monotonic()
+                self._on_life()
                 for item in frame.items:
                     if item.code and (watch := self._watches.pop(item.id, None)):
                         watch.fail(Failure(Cause.REFUSED, item.code, f"{self._address}: {item.message}"))
                     elif watch := self._watches.get(item.id):
                         watch.answer.fill(item.reply)
         except grpc.RpcError as error:
-            self.is_unknown = error.code() == grpc.StatusCode.UNIMPLEMENTED
-            failure = failure if self.is_unknown else failure_of(self._address, error)
+            failure = failure_of(self._address, error)
         self.end(failure)
-
-
-class SingleWatch:
-    """A watch with its own Kv.Watch stream, for nodes without WatchMany. A thread of its own runs receive()."""
-
-    patience = SILENCE_MAX_S
-
-    def __init__(self, address: str) -> None:
-        self.cancel: Callable[[], None] = lambda: None
-        self._address = address
-        self._wanted: queue.SimpleQueue[Answer | None] = queue.SimpleQueue()
-
-    def read(self) -> Answer:
-        answer: Answer = Slot()
-        self._wanted.put(answer)
-        return answer
-
-    def close(self) -> None:
-        self.cancel()
-        self._wanted.put(None)
-
-    def receive(self, call: Any) -> None:
-        ended = Failure(Cause.LOST, Code.UNAVAILABLE, f"{self._address}: the connection has ended")
-        while answer := self._wanted.get():
-            try:
-                answer.fill(next(call, ended))
-            except grpc.RpcError as error:
-                answer.fill(failure_of(self._address, error))

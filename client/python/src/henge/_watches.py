@@ -29,6 +29,10 @@ class Watch(_Watch):
     The watch survives the loss of nodes. It keeps a copy of the watched keys to find out what changed meanwhile.
     """
 
+    def snapshot(self) -> list[Change]:
+        """Waits until the watch knows all present keys, and returns them. The iteration then yields only changes."""
+        return run(self._feed.snapshot())
+
     def __iter__(self) -> Self:
         return self
 
@@ -48,6 +52,10 @@ class Watch(_Watch):
 
 class AsyncWatch(_Watch):
     """Yields the present keys, and then each change, to `async for`. See Watch."""
+
+    async def snapshot(self) -> list[Change]:
+        """Waits until the watch knows all present keys, and returns them. See Watch.snapshot()."""
+        return await Waker().run(self._feed.snapshot())
 
     def __aiter__(self) -> Self:
         return self
