@@ -25,8 +25,6 @@ const (
 	pingInterval = 20 * time.Second
 	ringTimeout  = 2 * time.Second
 	drainPoll    = 50 * time.Millisecond
-	// A connection with only watches and waits for locks may be silent for so long. Watches have a beat every 2 seconds.
-	waitSilenceMax = 2250 * time.Millisecond
 )
 
 // A link is one connection to a node. It carries the stream of requests (session.go), single calls (single.go), and
@@ -65,10 +63,7 @@ type link struct {
 	review    *review
 	isRetired bool
 	ended     *failure
-	owed      int           // The calls that wait for an answer, without the waits for locks.
-	lifeDue   time.Time     // When the silence of the node becomes suspicious. Zero while nothing is expected of it.
-	isAsked   bool          // True if a call is behind lifeDue, and not only a watch or a wait for a lock.
-	heard     chan struct{} // If not nil, the next sign of life closes it.
+	liveness
 }
 
 // connect returns a link that is ready for calls, and that lives at most as long as ctx. It gives up once the context
@@ -181,37 +176,6 @@ func (l *link) followRing() {
 	}
 }
 
-// expectAnswer notes that the node was asked something that it answers at once. The caller must hold the mutex.
-func (l *link) expectAnswer() {
-	if !l.isAsked {
-		l.isAsked = true
-		l.expectLife(l.cluster.failoverTimeout)
-	}
-}
-
-// expectWaitToEnd notes that the node was asked something that it answers later. The caller must hold the mutex.
-func (l *link) expectWaitToEnd() { l.expectLife(max(waitSilenceMax, l.cluster.failoverTimeout)) }
-
-func (l *link) expectLife(within time.Duration) {
-	if due := time.Now().Add(within); l.lifeDue.IsZero() || due.Before(l.lifeDue) {
-		l.lifeDue = due
-		signal(l.expectsLife)
-	}
-}
-
-// noteLife notes that the node has sent something. The caller must hold the mutex.
-func (l *link) noteLife() {
-	if l.heard != nil {
-		close(l.heard)
-	}
-	l.lifeDue, l.isAsked, l.heard = time.Time{}, false, nil
-	if l.owed > 0 {
-		l.expectAnswer()
-	} else if len(l.waiting) > 0 || l.watches != nil {
-		l.expectWaitToEnd()
-	}
-}
-
 // retire makes the link refuse new calls, and its watches move on.
 func (l *link) retire() {
 	l.mutex.Lock()
@@ -247,7 +211,7 @@ func (l *link) drain() {
 func (l *link) isIdle() bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	return l.owed == 0 && len(l.waiting) == 0
+	return l.owed.calls == 0 && len(l.waiting) == 0
 }
 
 // close fails the pending requests, and only then closes the connection, because that may take a while.

@@ -136,7 +136,7 @@ func (w *lockWait) askInTurn(ctx context.Context) (choice, *failure) {
 func (w *lockWait) ask(ctx context.Context, to choice, limit time.Duration) *failure {
 	p, err := to.send(&pb.Request{Op: pb.Op_OP_LOCK, Bucket: w.client.bucket, Key: []byte(w.name), Value: w.value,
 		Wait: w.waits, Holder: w.holder, TtlMs: milliseconds(w.ttl), BudgetUs: budgetUs(limit, to.roundTrip),
-		AsksOthers: to.hasOthers})
+		AsksOthers: to.hasOthers}, 0)
 	if err != nil {
 		return refusal(codes.InvalidArgument, err.Error())
 	}

@@ -17,8 +17,9 @@ const (
 	// The question to a silent link has this part of the failover timeout before the first dial. It spares a healthy node
 	// a handshake for each slow call.
 	headStartParts = 10
-	// So many bytes show that a large reply is on its way, behind which other answers wait. Fewer may be a proxy's own.
-	busyBytesMin = 16 << 10
+	// After so many dials without an answer, each further pause is twice as long, up to the maximum.
+	quickDials   = 4
+	dialPauseMax = 5 * time.Second
 )
 
 // A node is an address that a goroutine keeps connected. Behind a load balancer, each connection may lead to another
@@ -102,30 +103,6 @@ func (n *node) tend(ctx context.Context, l *link) {
 	}
 }
 
-func (l *link) dueTime() time.Time {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	return l.lifeDue
-}
-
-// doubt returns nil unless the link has been silent for too long. Otherwise it returns a channel that the next sign of
-// life closes, and whether a call has waited for that.
-func (l *link) doubt() (heard <-chan struct{}, isAsked bool) {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	if l.lifeDue.IsZero() || time.Now().Before(l.lifeDue) {
-		return nil, false
-	}
-	l.heard = make(chan struct{})
-	return l.heard, l.isAsked
-}
-
-func (l *link) showLife() {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	l.noteLife()
-}
-
 // replaceIfSilent asks a silent link for the ring, and dials the address again. It returns the link that answers first.
 func (n *node) replaceIfSilent(ctx context.Context, old *link) *link {
 	heard, isAsked := old.doubt()
@@ -147,7 +124,7 @@ func (n *node) replaceIfSilent(ctx context.Context, old *link) *link {
 		nextDial = time.After(timeout / headStartParts)
 	}
 	isSilent := func() bool { return !isClosed(heard) && old.received.Load() < received+busyBytesMin }
-	why := &failure{cause: lost, code: codes.Unavailable, message: n.address + ": no answer in time"}
+	why := &failure{cause: lost, code: codes.Unavailable, message: n.address + ": no answer in time", isMove: true}
 	for isSilent() {
 		select {
 		case <-heard:
@@ -158,8 +135,7 @@ func (n *node) replaceIfSilent(ctx context.Context, old *link) *link {
 				n.noteLost(ctx, why.message)
 			}
 		case <-nextDial:
-			race.addIfNeeded()
-			nextDial = time.After(timeout)
+			nextDial = race.addIfNeeded()
 		case end := <-race.ends:
 			race.pending--
 			if end.link != nil && isSilent() {
@@ -192,8 +168,7 @@ func (n *node) dial(ctx context.Context) (*link, *failure) {
 			}
 		case <-nextDial:
 			if time.Now().Before(lastDial) {
-				race.addIfNeeded()
-				nextDial = time.After(n.cluster.failoverTimeout)
+				nextDial = race.addIfNeeded()
 			}
 		case <-ctx.Done():
 			return nil, &failure{cause: unsent, code: codes.Unavailable, message: n.address + ": no longer dialed"}
@@ -203,11 +178,11 @@ func (n *node) dial(ctx context.Context) (*link, *failure) {
 
 // A race is a number of dials to one address. Those that nobody has taken from the channel end with cancel.
 type race struct {
-	node         *node
-	life, wanted context.Context
-	cancel       context.CancelFunc
-	ends         chan dialEnd
-	pending      int
+	node           *node
+	life, wanted   context.Context
+	cancel         context.CancelFunc
+	ends           chan dialEnd
+	begun, pending int
 }
 
 type dialEnd struct {
@@ -221,6 +196,7 @@ func (n *node) newRace(ctx context.Context) *race {
 }
 
 func (r *race) add() {
+	r.begun++
 	r.pending++
 	r.node.cluster.goroutines.Go(func() {
 		l, why := r.node.cluster.connect(r.life, r.wanted, r.node.address)
@@ -235,9 +211,12 @@ func (r *race) add() {
 }
 
 // addIfNeeded dials unless calls can go to another node. With EndpointsOnly, the other addresses may lead to this node.
-func (r *race) addIfNeeded() {
+// The channel that it returns tells when to call it again.
+func (r *race) addIfNeeded() <-chan time.Time {
 	c := r.node.cluster
 	if r.pending < dialsMax && (c.endpointsOnly || !c.hasHealthyNodeBeside(r.node.address)) {
 		r.add()
 	}
+	grown := c.failoverTimeout << min(max(r.begun-quickDials, 0), doublingsMax)
+	return time.After(max(c.failoverTimeout, min(grown, dialPauseMax)))
 }

@@ -117,7 +117,7 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 	if r.doubt != "" {
 		m.Retry, m.RetryAgeUs = true, uint64(due.Sub(r.firstSent).Microseconds())+1
 	}
-	p, err := to.send(m)
+	p, err := to.send(m, r.slow)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func (r *request) ask(to choice, now time.Time) (*failure, error) {
 	why := &failure{cause: silent, code: codes.DeadlineExceeded, message: "no answer from " + to.address + " in time"}
 	switch {
 	case ended != nil:
-		why = &failure{cause: lost, code: codes.Unavailable, message: ended.message}
+		why = ended.asLoss()
 	case r.ctx.Err() == context.Canceled:
 		why.message = "no answer from " + to.address + " yet"
 	case left < 2*to.roundTrip:

@@ -53,6 +53,7 @@ type failure struct {
 	// Of a dial that the node has denied: when the credentials for it were read.
 	deniedAt time.Time
 	endsCall bool // True if no retry may follow, whatever the code.
+	isMove   bool // True if the client has left the connection for its silence.
 }
 
 func (f *failure) isDenial() bool { return reasons[f.code] == ErrAccessDenied }
@@ -68,7 +69,7 @@ func (f *failure) isFinal(begun time.Time) bool {
 
 // asLoss returns the failure of a stream as its requests see it: any of them may have run, and another node may help.
 func (f *failure) asLoss() *failure {
-	return &failure{cause: lost, code: codes.Unavailable, message: f.message}
+	return &failure{cause: lost, code: codes.Unavailable, message: f.message, isMove: f.isMove}
 }
 
 func noTurn(endsCall bool) *failure {
@@ -217,7 +218,7 @@ func (a *attempts) pause(why *failure) error {
 		}
 	}
 	a.retries++
-	a.slow += oneIf(why.code == codes.DeadlineExceeded)
+	a.slow += oneIf(why.code == codes.DeadlineExceeded || why.isMove)
 	return nil
 }
 

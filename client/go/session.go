@@ -21,6 +21,7 @@ type pending struct {
 	data   []byte // The encoded request, or nil once it was sent or withdrawn.
 	reply  chan *pb.Reply
 	isWait bool // True if the request waits for a lock, so that the node holds its reply back.
+	debt   debt
 }
 
 // elapsedUs returns a lower bound for the time that has passed on the node's clock since the stream was opened.
@@ -57,9 +58,8 @@ func (l *link) read(stream pb.Kv_SessionClient) *failure {
 // remove returns the request that has waited under this id, if any. The caller must hold the mutex.
 func (l *link) remove(id uint64) *pending {
 	p := l.waiting[id]
-	if p != nil {
-		delete(l.waiting, id)
-		l.owed -= oneIf(!p.isWait)
+	if delete(l.waiting, id); p != nil && !p.isWait {
+		l.settle(p.debt)
 	}
 	return p
 }
@@ -93,13 +93,13 @@ func (l *link) write(stream pb.Kv_SessionClient) {
 
 // send queues an encoded copy of the request, so the caller may reuse the request's bytes whenever the call ends. The
 // caller must call forget afterwards.
-func (l *link) send(request *pb.Request) (*pending, error) {
+func (l *link) send(request *pb.Request, slowAttempts int) (*pending, error) {
 	request.Id = l.lastID.Add(1)
 	data, err := proto.Marshal(&pb.ClientFrame{Requests: []*pb.Request{request}})
 	if err != nil {
 		return nil, invalid("the request can't be encoded: check its arguments").because(err)
 	}
-	p := &pending{request.Id, data, make(chan *pb.Reply, 1), request.Wait}
+	p := &pending{request.Id, data, make(chan *pb.Reply, 1), request.Wait, debt{len(data), slowAttempts}}
 	l.inFlight.Add(int64(oneIf(!p.isWait)))
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
@@ -111,8 +111,7 @@ func (l *link) send(request *pb.Request) (*pending, error) {
 	if p.isWait {
 		l.expectWaitToEnd()
 	} else {
-		l.owed++
-		l.expectAnswer()
+		l.owe(p.debt)
 	}
 	if len(l.queue) == 1 {
 		signal(l.hasQueued)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // A node takes 1,024 calls at once on a connection, and cuts a connection that cancels 2,048 in a second.
@@ -53,7 +54,8 @@ func (s single[Reply]) send(a *attempts, to choice) (none Reply, why *failure) {
 	}
 	limit := min(s.limit, time.Until(a.deadline))
 	ctx, cancel := context.WithCancel(to.life)
-	call, ends := &openCall{link: to.link, cancel: cancel}, make(chan singleEnd[Reply], 1)
+	call := &openCall{link: to.link, cancel: cancel, debt: debt{s.bytes, a.slow}}
+	ends := make(chan singleEnd[Reply], 1)
 	isBegun := call.begin(func() {
 		reply, err := s.invoke(ctx, budgetUs(limit, to.roundTrip))
 		to.singles.give(weight)
@@ -68,7 +70,7 @@ func (s single[Reply]) send(a *attempts, to choice) (none Reply, why *failure) {
 	select {
 	case end := <-ends:
 		if end.err != nil {
-			return none, to.failureOf(end.err)
+			return none, to.failureOfSingle(end.err)
 		}
 		to.cluster.note(to.link, (*health).noteServed)
 		return end.reply, nil
@@ -95,6 +97,17 @@ func (l *link) awaitTurn(a *attempts, weight int, limit time.Duration) *failure 
 	return noTurn(!movesOn)
 }
 
+// failureOfSingle prefers the reason for which the client has closed the link to gRPC's word that it is closed.
+func (l *link) failureOfSingle(err error) *failure {
+	l.mutex.Lock()
+	ended := l.ended
+	l.mutex.Unlock()
+	if ended != nil && status.Code(err) == codes.Canceled {
+		return ended.asLoss()
+	}
+	return l.failureOf(err)
+}
+
 // silence returns the failure of a call whose caller has stopped waiting for the answer.
 func (l *link) silence(ctx context.Context, waited time.Duration) *failure {
 	if ctx.Err() == context.Canceled {
@@ -110,6 +123,7 @@ func (l *link) silence(ctx context.Context, waited time.Duration) *failure {
 type openCall struct {
 	link      *link
 	cancel    context.CancelFunc
+	debt      debt
 	isAwaited bool
 }
 
@@ -121,8 +135,7 @@ func (c *openCall) begin(run func()) bool {
 		return false
 	}
 	c.isAwaited = true
-	l.owed++
-	l.expectAnswer()
+	l.owe(c.debt)
 	l.cluster.goroutines.Go(run)
 	return true
 }
@@ -132,8 +145,10 @@ func (c *openCall) end(isAnswered bool) {
 	l := c.link
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	l.owed -= oneIf(c.isAwaited)
-	c.isAwaited = false
+	if c.isAwaited {
+		c.isAwaited = false
+		l.settle(c.debt)
+	}
 	if isAnswered {
 		l.cancels.noteAnswer(time.Now())
 		l.noteLife()
@@ -149,7 +164,7 @@ func (c *openCall) abandon() {
 		return
 	}
 	c.isAwaited = false
-	l.owed--
+	l.settle(c.debt)
 	if l.cancels.take() {
 		c.cancel()
 	}
