@@ -11,10 +11,14 @@
     <maven.compiler.release>17</maven.compiler.release>
     <grpc.version>1.73.0</grpc.version>
     <protobuf.version>3.25.8</protobuf.version>
+    <!-- Its code runs with each protobuf-java from this release on, whichever one the application has. -->
+    <protoc.version>3.21.7</protoc.version>
     <!-- The tests need a cluster, so an installation only compiles them. The profile "cluster" runs them. -->
     <skipTests>true</skipTests>
   </properties>
 
+  <!-- The SDK's interface has types of protobuf-java and grpc-api. The rest of gRPC is here for applications that use
+       the stubs in henge.v1. The SDK itself connects with a private copy: see the plugin maven-shade-plugin below. -->
   <dependencies>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -35,6 +39,19 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
       <version>${protobuf.version}</version>
+    </dependency>
+    <!-- These two are only compiled against and bundled. -->
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-protobuf-lite</artifactId>
+      <version>${grpc.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <version>2.11.0</version>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -63,7 +80,7 @@
             <include>henge/v1/client.proto</include>
             <include>henge/v1/admin.proto</include>
           </includes>
-          <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
+          <protocArtifact>com.google.protobuf:protoc:${protoc.version}:exe:${os.detected.classifier}</protocArtifact>
           <pluginId>grpc-java</pluginId>
           <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
           <pluginParameter>@generated=omit</pluginParameter>
@@ -93,6 +110,146 @@
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.2</version>
+        <configuration>
+          <!-- The jar of an earlier build already has the private copies. -->
+          <forceCreation>true</forceCreation>
+        </configuration>
+      </plugin>
+      <!-- gRPC works only if all its jars are of one release, and if their service files are all there. Neither holds
+           in many applications. So the package henge.bundled gets private copies of its libraries, under the name
+           henge.shaded. The other packages must keep the original names, which takes two steps. -->
+      <plugin>
+        <artifactId>maven-shade-plugin</artifactId>
+        <version>3.6.0</version>
+        <configuration>
+          <createDependencyReducedPom>false</createDependencyReducedPom>
+        </configuration>
+        <executions>
+          <execution>
+            <id>make-private-copies</id>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+            <configuration>
+              <outputFile>${project.build.directory}/bundled/bundled.jar</outputFile>
+              <artifactSet>
+                <includes>
+                  <include>io.grpc:grpc-api</include>
+                  <include>io.grpc:grpc-core</include>
+                  <include>io.grpc:grpc-netty-shaded</include>
+                  <include>io.grpc:grpc-protobuf-lite</include>
+                  <include>io.grpc:grpc-util</include>
+                  <include>io.perfmark:perfmark-api</include>
+                  <include>com.google.code.gson:gson</include>
+                  <include>com.google.guava:guava</include>
+                  <include>com.google.guava:failureaccess</include>
+                </includes>
+              </artifactSet>
+              <filters>
+                <filter>
+                  <artifact>henge:henge-client</artifact>
+                  <includes>
+                    <include>henge/bundled/**</include>
+                  </includes>
+                </filter>
+                <!-- Without Netty's native code the SDK uses Java's own sockets and TLS, on any platform. -->
+                <filter>
+                  <artifact>*:*</artifact>
+                  <excludes>
+                    <exclude>io/grpc/netty/shaded/io/netty/channel/epoll/**</exclude>
+                    <exclude>io/grpc/netty/shaded/io/netty/internal/tcnative/**</exclude>
+                    <exclude>META-INF/native/**</exclude>
+                    <exclude>META-INF/native-image/**</exclude>
+                    <exclude>META-INF/proguard/**</exclude>
+                    <exclude>META-INF/versions/**</exclude>
+                    <exclude>META-INF/services/reactor.*</exclude>
+                    <exclude>META-INF/io.netty.versions.properties</exclude>
+                    <exclude>META-INF/INDEX.LIST</exclude>
+                    <exclude>META-INF/MANIFEST.MF</exclude>
+                    <exclude>META-INF/LICENSE</exclude>
+                  </excludes>
+                </filter>
+              </filters>
+              <relocations>
+                <relocation>
+                  <pattern>io.grpc.</pattern>
+                  <shadedPattern>henge.shaded.io.grpc.</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.perfmark.</pattern>
+                  <shadedPattern>henge.shaded.io.perfmark.</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.google.common.</pattern>
+                  <shadedPattern>henge.shaded.com.google.common.</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.google.thirdparty.</pattern>
+                  <shadedPattern>henge.shaded.com.google.thirdparty.</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.google.gson.</pattern>
+                  <shadedPattern>henge.shaded.com.google.gson.</shadedPattern>
+                </relocation>
+              </relocations>
+              <transformers>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+              </transformers>
+            </configuration>
+          </execution>
+          <execution>
+            <id>add-private-copies</id>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+            <configuration>
+              <artifactSet>
+                <includes>
+                  <include>henge:henge-client</include>
+                </includes>
+              </artifactSet>
+              <filters>
+                <filter>
+                  <artifact>henge:henge-client</artifact>
+                  <excludes>
+                    <exclude>henge/bundled/**</exclude>
+                  </excludes>
+                </filter>
+              </filters>
+              <extraJars>
+                <extraJar>${project.build.directory}/bundled/bundled.jar</extraJar>
+              </extraJars>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.3.1</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>jar-no-fork</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <version>3.11.2</version>
+        <configuration>
+          <sourcepath>${project.basedir}/src/main/java</sourcepath>
+          <excludePackageNames>henge.bundled:henge.internal</excludePackageNames>
+          <doclint>all,-missing</doclint>
+          <quiet>true</quiet>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-install-plugin</artifactId>

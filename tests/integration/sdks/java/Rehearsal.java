@@ -1,3 +1,4 @@
+import henge.Codec;
 import henge.HengeClient;
 import henge.v1.AdminGrpc;
 import henge.v1.AdminOuterClass.RingReply;
@@ -11,14 +12,13 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCalls;
-import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /** Makes a few calls to a server of its own, so that the JVM can archive their classes before any node runs. */
 public final class Rehearsal {
   private Rehearsal() {}
 
-  public static void main(String[] arguments) throws IOException {
+  public static void main(String[] arguments) throws Exception {
     RingReply ring = RingReply.newBuilder().setCluster("rehearsal").setVersion(1).build();
     Server server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
         .addService(ServerServiceDefinition.builder(AdminGrpc.SERVICE_NAME)
@@ -32,6 +32,7 @@ public final class Rehearsal {
     try (var client = HengeClient.connect("127.0.0.1:" + server.getPort())) {
       client.bucket("default").put("key", "value").join();
       client.bucket("default").get("key").join();
+      Codec.json(Object.class).encode("result");
     } finally {
       server.shutdownNow();
     }

@@ -17,6 +17,17 @@
       <artifactId>henge-client</artifactId>
       <version>${henge.version}</version>
     </dependency>
+    <!-- For the examples of the SDK's page. -->
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <version>1.68.0</version>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>2.22.4</version>
+    </dependency>
   </dependencies>
 
   <build>

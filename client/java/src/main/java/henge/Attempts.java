@@ -1,8 +1,13 @@
 package henge;
 
 import com.google.protobuf.ByteString;
-import henge.Failure.Cause;
-import henge.Health.Pace;
+import henge.internal.Cluster;
+import henge.internal.Failure;
+import henge.internal.Failure.Cause;
+import henge.internal.Health.Pace;
+import henge.internal.Link;
+import henge.internal.Loop;
+import henge.internal.Turns;
 import io.grpc.Status.Code;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,40 +40,82 @@ abstract class Attempts<T> {
   /** Why a write may have been applied, or null. */
   Failure doubt;
   private final ByteString key;
+  private final Turns turns;
+  private final int bytes;
+  private final double made = Loop.now();
+  private Link asked;
   private int slow;
   private boolean paid;
   private String lastAnswer;
 
-  /** Prepares a request for the owners of the key. If the key is null, any node will do. */
-  Attempts(Call call, ByteString key, Pace pace) {
+  /**
+   * Prepares a request for the owners of the key. If the key is null, any node will do.
+   *
+   * @param turns where the request waits for its turn, which it keeps through its retries; null if it needs none
+   */
+  Attempts(Call call, ByteString key, Pace pace, Turns turns, int bytes) {
     this.call = call;
     this.cluster = call.cluster();
     this.key = key;
     this.pace = pace;
+    this.turns = turns;
+    this.bytes = bytes;
   }
 
   /** Makes one attempt, which must lead to succeed(), retry() or an error in the result. */
   abstract void ask(Link link);
 
   final CompletableFuture<T> start() {
-    cluster.loop.run(this::next);
+    cluster.loop.run(this::queue);
     return result;
   }
 
+  private void queue() {
+    if (turns == null || cluster.loop.isClosed()) {
+      next();
+    } else if (made < call.turnBy() && Loop.now() > call.turnBy()) {
+      onMissedTurn(); // It has waited that long for the I/O thread.
+    } else if (turns.tryTake(bytes)) {
+      onTurn();
+    } else {
+      turns.await(call.begun(), bytes, call.turnBy(), this::onTurn, this::onMissedTurn);
+    }
+  }
+
+  private void onTurn() {
+    result.whenComplete((value, error) -> turns.giveBack(bytes));
+    next();
+  }
+
+  private void onMissedTurn() {
+    if (cluster.loop.isClosed()) {
+      giveUp(Failure.CLOSED);
+    } else if (!cluster.isConnected()) {
+      giveUp(cluster.whyNone(call.begun()));
+    } else {
+      giveUp(new Failure(Cause.UNSENT, Code.DEADLINE_EXCEEDED, "the call was not sent, because its time ran out while "
+          + "it waited behind earlier calls: make fewer at once, or give a longer timeout"));
+    }
+  }
+
   final void next() {
-    if (cluster.loop.closed || call.future().isDone()) {
-      giveUp(cluster.loop.closed ? Failure.CLOSED : new Failure(Cause.UNSENT, Code.CANCELLED, "it was cancelled"));
+    if (cluster.loop.isClosed() || call.future().isDone() || result.isDone()) {
+      giveUp(cluster.loop.isClosed() ? Failure.CLOSED : Failure.CANCELLED);
       return;
     }
-    owners = key == null ? List.of() : cluster.ring.owners(call.options().bucket(), key);
-    Link link = cluster.choose(owners, tried, pace, spread);
-    if (link == null) {
-      retry(cluster.whyNone());
+    owners = key == null ? List.of() : cluster.ring().owners(call.options().bucket(), key);
+    asked = cluster.choose(owners, tried, pace, spread);
+    if (asked == null) {
+      retry(cluster.whyNone(made));
     } else if (call.left() <= 0) {
       giveUp(new Failure(Cause.UNSENT, Code.DEADLINE_EXCEEDED, "no time is left for the call: give a longer timeout"));
     } else {
-      roundTrip = link.health.roundTrip();
-      ask(link);
+      roundTrip = asked.health.roundTrip();
+      try {
+        ask(asked);
+      } catch (RuntimeException | Error thrown) {
+        giveUp(Failure.ofBug(thrown));
+      }
     }
   }
 
@@ -92,6 +139,23 @@ abstract class Attempts<T> {
   }
 
   final void retry(Failure failure) {
+    if (cluster.loop.isClosed()) {
+      giveUp(Failure.CLOSED);
+    } else if (asked != null && Failure.isAboutCredentials(failure.code())) {
+      cluster.renewCredentials(asked, failure, call.left()).thenAccept(lasting -> {
+        if (lasting == null) {
+          count++;
+          next();
+        } else {
+          giveUp(lasting);
+        }
+      });
+    } else {
+      backOff(failure);
+    }
+  }
+
+  private void backOff(Failure failure) {
     boolean answered = failure.cause() == Cause.REFUSED || failure.cause() == Cause.FAILED;
     lastAnswer = answered ? failure.message() : lastAnswer;
     // Retry only if there is time for the next attempt's answer. Otherwise the caller would get a timeout in place of
@@ -122,7 +186,7 @@ abstract class Attempts<T> {
   private void pay(Failure failure) {
     paid = failure.mayHaveRun() && failure.code() != Code.RESOURCE_EXHAUSTED
         && (count > 1 || failure.cause() == Cause.FAILED);
-    if (!paid || cluster.loop.closed || cluster.takeRetry()) {
+    if (!paid || cluster.loop.isClosed() || cluster.takeRetry()) {
       count++;
       slow += failure.code() == Code.DEADLINE_EXCEEDED ? 1 : 0;
       next();

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -20,14 +21,14 @@ final class Batch<K, T> {
   private final CompletableFuture<Map<K, T>> future = new CompletableFuture<>();
   private final Map<K, T> results = new LinkedHashMap<>();
   private final Map<K, Throwable> failures = new LinkedHashMap<>();
-  private final Loop loop;
+  private final Call whole;
   private final int window;
   private final Iterator<K> unsent;
   private final Function<K, CompletableFuture<T>> call;
   private int inFlight;
 
-  Batch(Loop loop, Collection<K> keys, int valueBytesMax, Function<K, CompletableFuture<T>> call) {
-    this.loop = loop;
+  Batch(Call whole, Collection<K> keys, int valueBytesMax, Function<K, CompletableFuture<T>> call) {
+    this.whole = whole;
     this.window = Math.max(Math.min(BYTES_MAX / Math.max(valueBytesMax, 1), WINDOW_MAX), 1);
     Set<K> distinct = new LinkedHashSet<>(keys);
     this.unsent = distinct.iterator();
@@ -50,15 +51,19 @@ final class Batch<K, T> {
       }
       inFlight -= ended == null ? 0 : 1;
       // Nothing more is sent after a failure, because each further group of calls might wait for a whole timeout.
-      while (inFlight < window && unsent.hasNext() && failures.isEmpty() && !future.isDone()) {
+      while (inFlight < window && unsent.hasNext() && failures.isEmpty() && !whole.future().isDone()) {
         K key = unsent.next();
         inFlight++;
-        CompletableFuture.completedFuture(key).thenCompose(call)
-            .whenComplete((value, failure) -> loop.callBack(() -> advance(key, value, failure)));
+        CompletableFuture.completedFuture(key).thenCompose(one -> whole.calls().asPartOfBatch(() -> call.apply(one)))
+            .whenComplete((value, failure) -> whole.steps().execute(() -> advance(key, value, failure)));
       }
       if (inFlight > 0) {
         return;
       }
+    }
+    if (failures.isEmpty() && unsent.hasNext()) {
+      future.completeExceptionally(new CancellationException("the batch was cancelled"));
+      return;
     }
     if (failures.isEmpty()) {
       future.complete(Collections.unmodifiableMap(results));

@@ -1,5 +1,6 @@
 package henge;
 
+import static com.google.protobuf.ByteString.copyFrom;
 import static henge.Checks.utf8;
 
 import com.google.protobuf.ByteString;
@@ -14,25 +15,27 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * The calls on the keys of one bucket. A Bucket is immutable and cheap to copy, so a setting for one call can be
- * chained: {@code bucket.withQuorum(3).get("k")}. Strings are encoded as UTF-8. A future fails with a {@link
- * HengeException}. Cancelling a future ends the retries, and leaves the outcome of a write unknown.
+ * chained: {@code bucket.withQuorum(3).get("k")}. Strings are encoded as UTF-8, and arrays are copied. A future fails
+ * with a {@link HengeException}. Cancelling a future ends the retries, and leaves the outcome of a write unknown.
  */
 public final class Bucket {
   private static final int OTHER_SITES_MAX = 4;
 
-  private final Cluster cluster;
+  private final Calls calls;
   private final Options of;
 
-  Bucket(Cluster cluster, Options options) {
-    this.cluster = cluster;
+  Bucket(Calls calls, Options options) {
+    this.calls = calls;
     this.of = options;
   }
 
@@ -67,30 +70,48 @@ public final class Bucket {
 
   /** Returns a view whose gets and updates merge concurrent values with this resolver. */
   public Bucket withResolver(Resolver resolver) {
-    return new Bucket(cluster, new Options(of.bucket(), of.timeout(), of.quorum(), of.strict(), of.ttlMs(), of.sites(),
+    return new Bucket(calls, new Options(of.bucket(), of.timeout(), of.quorum(), of.strict(), of.ttlMs(), of.sites(),
         resolver));
   }
 
   private Bucket with(double timeout, int quorum, boolean strict, Long ttlMs, int sites) {
-    return new Bucket(cluster, new Options(of.bucket(), timeout, quorum, strict, ttlMs, sites, of.resolver()));
+    return new Bucket(calls, new Options(of.bucket(), timeout, quorum, strict, ttlMs, sites, of.resolver()));
+  }
+
+  /** Returns a view whose values have a type of the program. */
+  public <T> BucketOf<T> as(Codec<T> codec) {
+    return new BucketOf<>(this, codec);
+  }
+
+  /** Returns the same calls, with the same settings, in a form that blocks. */
+  public BlockingBucket blocking() {
+    return new BlockingBucket(this);
+  }
+
+  /**
+   * Creates this bucket in the cluster, which needs the role admin. Fails with ALREADY_EXISTS if there is one of this
+   * name, unless the spec has {@link BucketSpec#ifAbsent}.
+   */
+  public CompletableFuture<Bucket> create(BucketSpec spec) {
+    return run(Operation.CREATE_BUCKET, call -> new BucketCreation(call, spec).start().thenApply(none -> this));
   }
 
   /** Reads a key. The result for an absent key has no values, but it has a causal context for a later write. */
   public CompletableFuture<Read> get(ByteString key) {
-    return run(call -> {
-      var read = call.send(call.request(Op.OP_GET, key)).thenApply(reply -> Read.of(key, reply));
-      return of.resolver() == null ? read
-          : read.thenApplyAsync(found -> found.resolvedBy(of.resolver()), cluster.loop::callBack);
-    });
+    return of.resolver() == null ? run(Operation.GET, call -> fetch(call, key)) : read(key, Function.identity());
   }
 
   public CompletableFuture<Read> get(String key) {
     return get(utf8(key));
   }
 
+  public CompletableFuture<Read> get(byte[] key) {
+    return get(copyFrom(key));
+  }
+
   /** Replaces whatever the key holds. */
   public CompletableFuture<Receipt> put(ByteString key, ByteString value) {
-    return write(call -> Writes.replace(call, call.expiring(Op.OP_PUT, key).setValue(value)));
+    return write(Operation.PUT, call -> Writes.replace(call, call.expiring(Op.OP_PUT, key).setValue(value)));
   }
 
   public CompletableFuture<Receipt> put(String key, ByteString value) {
@@ -101,43 +122,63 @@ public final class Bucket {
     return put(utf8(key), utf8(value));
   }
 
+  public CompletableFuture<Receipt> put(String key, byte[] value) {
+    return put(utf8(key), copyFrom(value));
+  }
+
+  public CompletableFuture<Receipt> put(byte[] key, byte[] value) {
+    return put(copyFrom(key), copyFrom(value));
+  }
+
   /**
    * Replaces only the values that the causal context covers: those that the read which returned the context has seen.
    * An empty context replaces nothing, so the value becomes a sibling. Linearizable and typed buckets keep no siblings:
    * there the put fails with {@link HengeException.ConditionFailed} if the key holds anything else.
    */
   public CompletableFuture<Receipt> put(ByteString key, ByteString value, ByteString context) {
-    return write(call -> Writes.over(call, call.expiring(Op.OP_PUT, key).setValue(value), context));
+    return write(Operation.PUT, call -> Writes.over(call, call.expiring(Op.OP_PUT, key).setValue(value), context));
   }
 
   public CompletableFuture<Receipt> put(String key, ByteString value, ByteString context) {
     return put(utf8(key), value, context);
   }
 
+  public CompletableFuture<Receipt> put(String key, byte[] value, ByteString context) {
+    return put(utf8(key), copyFrom(value), context);
+  }
+
   /** Writes only if the condition holds, and otherwise fails with {@link HengeException.ConditionFailed}. */
   public CompletableFuture<Receipt> putIf(ByteString key, ByteString value, Condition condition) {
     Op op = condition.fields.getIfUnchanged() ? Op.OP_PUT : Op.OP_SET;
-    return write(call -> call.send(conditional(call.expiring(op, key).setValue(value), condition)));
+    return write(Operation.PUT_IF, call -> call.send(conditional(call.expiring(op, key).setValue(value), condition)));
   }
 
   public CompletableFuture<Receipt> putIf(String key, ByteString value, Condition condition) {
     return putIf(utf8(key), value, condition);
   }
 
+  public CompletableFuture<Receipt> putIf(String key, byte[] value, Condition condition) {
+    return putIf(utf8(key), copyFrom(value), condition);
+  }
+
   /** Deletes whatever the key holds. */
   public CompletableFuture<Receipt> delete(ByteString key) {
-    return write(call -> Writes.replace(call, call.request(Op.OP_DELETE, key)));
+    return write(Operation.DELETE, call -> Writes.replace(call, call.request(Op.OP_DELETE, key)));
   }
 
   public CompletableFuture<Receipt> delete(String key) {
     return delete(utf8(key));
   }
 
+  public CompletableFuture<Receipt> delete(byte[] key) {
+    return delete(copyFrom(key));
+  }
+
   /**
    * Deletes only the values that the causal context covers: those that the read which returned the context has seen.
    */
   public CompletableFuture<Receipt> delete(ByteString key, ByteString context) {
-    return write(call -> Writes.over(call, call.request(Op.OP_DELETE, key), covering(context)));
+    return write(Operation.DELETE, call -> Writes.over(call, call.request(Op.OP_DELETE, key), covering(context)));
   }
 
   public CompletableFuture<Receipt> delete(String key, ByteString context) {
@@ -147,7 +188,7 @@ public final class Bucket {
   /** Deletes only if the condition holds, and otherwise fails with {@link HengeException.ConditionFailed}. */
   public CompletableFuture<Receipt> deleteIf(ByteString key, Condition condition) {
     Op op = condition.fields.getIfUnchanged() ? Op.OP_DELETE : Op.OP_DELETE_IF;
-    return write(call -> call.send(conditional(call.request(op, key), condition)));
+    return write(Operation.DELETE_IF, call -> call.send(conditional(call.request(op, key), condition)));
   }
 
   public CompletableFuture<Receipt> deleteIf(String key, Condition condition) {
@@ -159,11 +200,15 @@ public final class Bucket {
    * again, so the function may run several times. The value keeps its expiry, unless {@link #withTtl} gives another.
    */
   public CompletableFuture<Receipt> update(ByteString key, Function<Read, Edit> function) {
-    return run(call -> new Update(call, key, function).read());
+    return run(Operation.UPDATE, call -> call.whenStarted(() -> new Update(call, key, function).read()));
   }
 
   public CompletableFuture<Receipt> update(String key, Function<Read, Edit> function) {
     return update(utf8(key), function);
+  }
+
+  public CompletableFuture<Receipt> update(byte[] key, Function<Read, Edit> function) {
+    return update(copyFrom(key), function);
   }
 
   /**
@@ -171,8 +216,11 @@ public final class Bucket {
    * value.
    */
   public CompletableFuture<Receipt> touch(ByteString key, Duration ttl) {
-    return write(call -> call.send(ttl.isZero() ? call.request(Op.OP_PERSIST, key)
-        : call.request(Op.OP_TOUCH, key).setTtlMs(Checks.millis(ttl, true, "the TTL"))));
+    if (ttl.isZero()) {
+      return write(Operation.PERSIST, call -> call.send(call.request(Op.OP_PERSIST, key)));
+    }
+    return write(Operation.TOUCH, call -> call.send(call.request(Op.OP_TOUCH, key)
+        .setTtlMs(Checks.millis(ttl, true, "the TTL"))));
   }
 
   public CompletableFuture<Receipt> touch(String key, Duration ttl) {
@@ -181,7 +229,7 @@ public final class Bucket {
 
   /** Adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new counter gets the TTL. */
   public CompletableFuture<Long> increment(ByteString key, long delta) {
-    return run(call -> {
+    return run(Operation.INCREMENT, call -> {
       call.refuseSites("an increment");
       return call.send(call.expiring(Op.OP_INCREMENT, key).setDelta(delta)).thenApply(Reply::getNumber);
     });
@@ -196,34 +244,34 @@ public final class Bucket {
    */
   public <K, T> CompletableFuture<Map<K, T>> batch(Collection<K> keys, Function<K, CompletableFuture<T>> call) {
     keys.forEach(key -> Objects.requireNonNull(key, "key"));
-    return new Batch<>(cluster.loop, keys, 0, call).start();
+    return run(Operation.BATCH, whole -> new Batch<>(whole, keys, 0, call).start());
   }
 
   public CompletableFuture<Map<String, Read>> getMany(Collection<String> keys) {
-    return batch(keys, this::get);
+    return many(Operation.GET_MANY, keys, 0, Bucket::get);
   }
 
   public CompletableFuture<Map<String, Receipt>> putMany(Map<String, ByteString> items) {
     Map<String, ByteString> values = Map.copyOf(items);
     int bytesMax = values.values().stream().mapToInt(ByteString::size).max().orElse(0);
-    return new Batch<>(cluster.loop, items.keySet(), bytesMax, key -> put(key, values.get(key))).start();
+    return many(Operation.PUT_MANY, items.keySet(), bytesMax, (part, key) -> part.put(key, values.get(key)));
   }
 
   public CompletableFuture<Map<String, Receipt>> deleteMany(Collection<String> keys) {
-    return batch(keys, this::delete);
+    return many(Operation.DELETE_MANY, keys, 0, Bucket::delete);
   }
 
   public CompletableFuture<Page> page(Scan scan) {
-    return run(call -> new Pages(call, scan).start());
+    return run(Operation.SCAN, call -> new Pages(call, scan).start());
   }
 
   public CompletableFuture<Page> page(Range range) {
-    return run(call -> new Pages(call, range).start());
+    return run(Operation.RANGE, call -> new Pages(call, range).start());
   }
 
   /** Returns the keys of a scan. The stream blocks while it fetches a page, and throws if a page fails. */
   public Stream<Read> scan(Scan scan) {
-    return items(scan.request.getCursor(), cursor -> Call.await(page(scan.after(cursor))));
+    return Pages.stream(scan, rest -> Call.await(page(rest)));
   }
 
   /** Returns the keys of a range. The stream blocks while it fetches a page, and throws if a page fails. */
@@ -238,26 +286,19 @@ public final class Bucket {
    * @param onPartial gets the facts of such a page before its keys come, and also if it has none
    */
   public Stream<Read> range(Range range, Consumer<Facts> onPartial) {
-    var missing = new AtomicInteger(range.request.getLimit());
-    return items(range.request.getCursor(), cursor -> {
-      Page page = Call.await(page((missing.get() > 0 ? range.limit(missing.get()) : range).after(cursor)));
-      if (page.facts().getPartial()) {
-        onPartial.accept(page.facts());
-      }
-      boolean full = missing.get() > 0 && missing.addAndGet(-page.items().size()) <= 0;
-      return new Page(page.items(), page.cursor(), page.done() || full);
-    });
+    return Pages.stream(range, rest -> Call.await(page(rest)), onPartial);
   }
 
   /**
    * Takes a lock in a linearizable bucket. Fails with {@link HengeException.ConditionFailed} if another client still
-   * holds the lock when the wait is over.
+   * holds the lock when the wait is over. The wait also ends, and leaves nothing behind, if you cancel the future or
+   * one that you have derived from it, or if a thread is interrupted in their {@code get()}.
    *
    * @param value what gets and watches of the key show, such as the winner of an election
    * @param ttl how long the lock outlives a holder that has died
    */
   public CompletableFuture<Lock> lock(ByteString key, ByteString value, Duration ttl, Duration wait) {
-    return run(call -> Lock.acquire(call, key, value, Checks.seconds(ttl, "the TTL"),
+    return run(Operation.LOCK, call -> LockWait.acquire(call, key, value, Checks.seconds(ttl, "the TTL"),
         Checks.millis(wait, true, "the wait") / 1e3));
   }
 
@@ -266,11 +307,31 @@ public final class Bucket {
   }
 
   /**
-   * Watches a key. The future completes once the watch has begun. If the key has a value, the listener has received
-   * that value by then.
+   * Waits to become the leader of an election in a linearizable bucket. The leadership is a lock: close it to resign.
+   * A watch of the election's key shows each new leader.
+   *
+   * @param value what others learn about the leader, such as its address
+   */
+  public CompletableFuture<Lock> campaign(String election, String value, Duration ttl, Duration wait) {
+    return lock(utf8(election), utf8(value), ttl, wait);
+  }
+
+  /** Returns the present leader of an election, or the holder of a lock. */
+  public CompletableFuture<Optional<Leader>> leader(String election) {
+    return read(utf8(election), read -> {
+      if (!read.facts().getLinearizable()) {
+        throw Checks.invalid("an election needs a linearizable bucket, and '" + of.bucket() + "' is none");
+      }
+      return read.value().map(value -> new Leader(value, read.version()));
+    });
+  }
+
+  /**
+   * Watches a key. The future completes once the listener has had the present state, which is nothing for an absent
+   * key. A slow listener misses states in between, but never the last one.
    */
   public CompletableFuture<Watch> watch(ByteString key, Consumer<Watch.Change> listener) {
-    return run(call -> new Watch(call, key, false, listener).open());
+    return run(Operation.WATCH, call -> new Watch(call, key, false, listener).open());
   }
 
   public CompletableFuture<Watch> watch(String key, Consumer<Watch.Change> listener) {
@@ -279,7 +340,7 @@ public final class Bucket {
 
   /** Watches all keys that begin with the prefix. See {@link #watch}. */
   public CompletableFuture<Watch> watchPrefix(ByteString prefix, Consumer<Watch.Change> listener) {
-    return run(call -> new Watch(call, prefix, true, listener).open());
+    return run(Operation.WATCH, call -> new Watch(call, prefix, true, listener).open());
   }
 
   public CompletableFuture<Watch> watchPrefix(String prefix, Consumer<Watch.Change> listener) {
@@ -288,15 +349,47 @@ public final class Bucket {
 
   /** Runs one Redis command that doesn't block. Use a Redis client for blocking commands or transactions. */
   public CompletableFuture<CommandValue> execute(String... words) {
-    return run(call -> new Command(call, Arrays.stream(words).map(Checks::utf8).toList()).start());
+    return run(Operation.EXECUTE, call -> Command.of(call, Arrays.stream(words).map(Checks::utf8).toList()).start());
   }
 
-  private <T> CompletableFuture<T> run(Function<Call, CompletableFuture<T>> body) {
-    return Call.run(cluster, of, body);
+  public CompletableFuture<CommandValue> execute(List<byte[]> words) {
+    return run(Operation.EXECUTE, call -> Command.of(call, words.stream().map(ByteString::copyFrom).toList()).start());
   }
 
-  private CompletableFuture<Receipt> write(Function<Call, CompletableFuture<Reply>> body) {
-    return run(call -> body.apply(call).thenApply(Receipt::of));
+  /** Returns a view whose calls run the application's code on this executor. */
+  Bucket withSteps(Executor steps) {
+    return new Bucket(calls, of.runBy(steps, false));
+  }
+
+  Executor callbacks() {
+    return calls.cluster.loop.callbacks();
+  }
+
+  <T> CompletableFuture<T> run(Operation operation, Function<Call, CompletableFuture<T>> body) {
+    return calls.run(of, operation, body);
+  }
+
+  /** Makes a get that includes the resolver and the conversion, so that the hook sees their errors. */
+  <T> CompletableFuture<T> read(ByteString key, Function<Read, T> convert) {
+    return run(Operation.GET, call -> fetch(call, key).thenApplyAsync(found -> convert.apply(found.resolvedBy(of.resolver())),
+        call.steps()));
+  }
+
+  private static CompletableFuture<Read> fetch(Call call, ByteString key) {
+    return call.send(call.request(Op.OP_GET, key)).thenApply(reply -> Read.of(key, reply));
+  }
+
+  private CompletableFuture<Receipt> write(Operation operation, Function<Call, CompletableFuture<Reply>> body) {
+    return run(operation, call -> body.apply(call).thenApply(Receipt::of));
+  }
+
+  private <T> CompletableFuture<Map<String, T>> many(Operation operation, Collection<String> keys, int valueBytesMax,
+      BiFunction<Bucket, String, CompletableFuture<T>> call) {
+    keys.forEach(key -> Objects.requireNonNull(key, "key"));
+    return run(operation, whole -> {
+      var part = new Bucket(calls, of.runBy(whole.steps(), true));
+      return new Batch<>(whole, keys, valueBytesMax, key -> call.apply(part, key)).start();
+    });
   }
 
   private static Request.Builder conditional(Request.Builder write, Condition condition) {
@@ -310,10 +403,5 @@ public final class Bucket {
       throw Checks.invalid("this context covers no value: read the key, and pass that context");
     }
     return context;
-  }
-
-  private static Stream<Read> items(ByteString cursor, Function<ByteString, Page> fetch) {
-    return Stream.iterate(new Page(List.of(), cursor, false), Objects::nonNull,
-        page -> page.done() ? null : fetch.apply(page.cursor())).flatMap(page -> page.items().stream());
   }
 }

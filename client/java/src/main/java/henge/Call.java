@@ -1,6 +1,10 @@
 package henge;
 
 import com.google.protobuf.ByteString;
+import henge.internal.Cluster;
+import henge.internal.Health.Pace;
+import henge.internal.Link;
+import henge.internal.Loop;
 import henge.v1.AdminOuterClass.RingBucket;
 import henge.v1.Client.Op;
 import henge.v1.Client.Reply;
@@ -8,30 +12,29 @@ import henge.v1.Client.Request;
 import io.grpc.Status.Code;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Function;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * One call of the application, which may take several requests.
  *
  * @param future the future that the application holds; once it is done or cancelled, nothing more is sent
+ * @param steps runs the steps of the call that have code of the application
  */
-record Call(Cluster cluster, Options options, double deadline, CompletableFuture<?> future) {
+record Call(Calls calls, Options options, double begun, double deadline, Promise<?> future, Executor steps) {
   private static final int NEW_BUCKET_ATTEMPTS = 6;
+  private static final double LAST_SHARE = 0.2;
 
-  /** Runs the body as a new call. The returned future never completes on the I/O thread. */
-  static <T> CompletableFuture<T> run(Cluster cluster, Options options, Function<Call, CompletableFuture<T>> body) {
-    var future = new CompletableFuture<T>();
-    try {
-      body.apply(new Call(cluster, options, Loop.now() + options.timeout(), future))
-          .whenComplete((result, error) -> cluster.loop.callBack(() -> settle(future, result, error)));
-    } catch (HengeException error) {
-      future.completeExceptionally(error);
+  /** Waits for the first connection. */
+  private static final class Start extends Attempts<Void> {
+    Start(Call call) {
+      super(call, null, Pace.FIXED, call.cluster().keyTurns, 0);
     }
-    return future;
-  }
 
-  static <T> boolean settle(CompletableFuture<T> future, T result, Throwable error) {
-    return error == null ? future.complete(result) : future.completeExceptionally(cause(error));
+    @Override
+    void ask(Link link) {
+      succeed(null);
+    }
   }
 
   static Throwable cause(Throwable error) {
@@ -52,12 +55,27 @@ record Call(Cluster cluster, Options options, double deadline, CompletableFuture
     }
   }
 
+  Cluster cluster() {
+    return calls.cluster;
+  }
+
   Call within(double seconds) {
-    return new Call(cluster, options, Loop.now() + seconds, future);
+    double now = Loop.now();
+    return new Call(calls, options, now, now + seconds, future, steps);
   }
 
   double left() {
     return deadline - Loop.now();
+  }
+
+  /** Returns when a wait for a turn ends. A request that began later would too often have an unknown outcome. */
+  double turnBy() {
+    return deadline - LAST_SHARE * (deadline - begun);
+  }
+
+  /** Runs a step that depends on the kind of the bucket, which a client knows only after its first connection. */
+  <T> CompletableFuture<T> whenStarted(Supplier<CompletableFuture<T>> step) {
+    return cluster().hasStarted() ? step.get() : new Start(this).start().thenCompose(none -> step.get());
   }
 
   Request.Builder request(Op op, ByteString key) {
@@ -75,7 +93,7 @@ record Call(Cluster cluster, Options options, double deadline, CompletableFuture
 
   /** Returns the call's bucket, or null if the client's ring doesn't have it. */
   RingBucket bucket() {
-    return cluster.ring.buckets.get(options.bucket());
+    return cluster().ring().buckets.get(options.bucket());
   }
 
   boolean isStrict() {

@@ -1,13 +1,15 @@
 package henge;
 
 import com.google.protobuf.ByteString;
-import henge.Failure.Cause;
-import henge.Health.Pace;
+import henge.bundled.Rpc;
+import henge.internal.Failure;
+import henge.internal.Failure.Cause;
+import henge.internal.Health.Pace;
+import henge.internal.Link;
 import henge.v1.Client.CommandValue;
 import henge.v1.Client.ExecuteReply;
 import henge.v1.Client.ExecuteRequest;
 import henge.v1.Client.Outcome;
-import henge.v1.KvGrpc;
 import io.grpc.Status.Code;
 import java.util.List;
 
@@ -18,28 +20,34 @@ import java.util.List;
 final class Command extends Attempts<CommandValue> {
   private final ExecuteRequest.Builder request;
 
+  private Command(Call call, ByteString key, ExecuteRequest request) {
+    super(call, key, Pace.FIXED, call.cluster().singleTurns, Checks.size(request));
+    this.request = request.toBuilder();
+  }
+
   /**
    * Routes the command by its first argument. Most commands name their key there, and a wrong guess only makes the node
    * forward the command.
    */
-  Command(Call call, List<ByteString> words) {
-    super(call, words.size() > 1 ? words.get(1) : null, Pace.FIXED);
+  static Command of(Call call, List<ByteString> words) {
     call.refuseSites("a Redis command");
-    request = ExecuteRequest.newBuilder().setBucket(call.options().bucket())
-        .addCommands(ExecuteRequest.Command.newBuilder().addAllWords(words));
+    String bucket = call.options().bucket();
+    return new Command(call, words.size() > 1 ? words.get(1) : null, ExecuteRequest.newBuilder().setBucket(bucket)
+        .addCommands(ExecuteRequest.Command.newBuilder().addAllWords(words)).build());
   }
 
+  /** A command stays at a silent node, because only that node can tell the result of a write. */
   @Override
   void ask(Link link) {
     double time = call.left();
     request.setRetry(doubt != null).setBudgetUs(budgetUs(time));
-    link.ask(KvGrpc.getExecuteMethod(), request.build(), time, reply -> onReply(link, reply), failure -> {
+    link.singles.ask(Rpc.EXECUTE, request.build(), time, reply -> onReply(link, reply), failure -> {
       if (failure.cause() == Cause.SILENT) {
         link.health.noteSilence(Math.min(time, cluster.settings.failoverTimeout()));
       }
-      doubt = failure;
+      doubt = failure.mayHaveRun() ? failure : doubt;
       retry(failure);
-    });
+    }, stranded -> {});
   }
 
   private void onReply(Link link, ExecuteReply reply) {

@@ -33,4 +33,8 @@ public final class Condition {
   public static Condition value(ByteString value) {
     return new Condition(Request.newBuilder().setCondition(CONDITION_VALUE).setExpected(value));
   }
+
+  public static Condition value(byte[] value) {
+    return value(ByteString.copyFrom(value));
+  }
 }

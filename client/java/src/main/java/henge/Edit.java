@@ -21,4 +21,12 @@ public final class Edit {
   public static Edit put(String value) {
     return put(Checks.utf8(value));
   }
+
+  public static Edit put(byte[] value) {
+    return put(ByteString.copyFrom(value));
+  }
+
+  public static <T> Edit put(T value, Codec<T> codec) {
+    return put(Checks.encode(codec, value));
+  }
 }

@@ -1,10 +1,15 @@
 package henge;
 
-import henge.Failure.Cause;
-import henge.Health.Pace;
 import henge.HengeException.ConditionFailed;
 import henge.HengeException.NotApplied;
 import henge.HengeException.OutcomeUnknown;
+import henge.internal.Failure;
+import henge.internal.Failure.Cause;
+import henge.internal.Health.Pace;
+import henge.internal.Link;
+import henge.internal.Loop;
+import henge.internal.Session;
+import henge.internal.Turns;
 import henge.v1.AdminOuterClass.RingBucket;
 import henge.v1.Client.Facts;
 import henge.v1.Client.Op;
@@ -17,13 +22,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** A request for one key on the Session stream. */
-final class KeyRequest extends Attempts<Reply> {
+final class KeyRequest extends Attempts<Reply> implements Session.Waiter {
   /**
    * A random number that is mixed into each op id. ThreadLocalRandom is seeded by the clock, so by itself it might
    * repeat the op ids of another process.
    */
   private static final long PROCESS_ID = new SecureRandom().nextLong();
-  private static final int IN_FLIGHT_MAX = 65_536;
   private static final int SMOOTHING = 8;
   private static final int VALID_USUAL_ANSWERS = 4;
   private static final double VALID_MIN_S = 0.02;
@@ -50,8 +54,7 @@ final class KeyRequest extends Attempts<Reply> {
 
   /** Prepares a request. A read with {@code givesWay} fails at once if no owner is reachable. */
   KeyRequest(Call call, Request.Builder request, boolean givesWay) {
-    super(call, request.getKey(), request.getOp() == Op.OP_GET ? Pace.READ
-        : request.getIfUnchanged() || call.options().sites() > 0 || request.getHolder() != 0 ? Pace.FIXED : Pace.WRITE);
+    super(call, request.getKey(), paceOf(call, request), turnsOf(call, request), request.getValue().size());
     Checks.sizes(request.getKey(), request.getValue(), request.getContext(), request.getExpected());
     this.request = request;
     this.givesWay = givesWay;
@@ -67,14 +70,25 @@ final class KeyRequest extends Attempts<Reply> {
     spread = request.getIfUnchanged() ? request.getKey().hashCode() : spread;
   }
 
+  private static Pace paceOf(Call call, Request.Builder request) {
+    if (request.getOp() == Op.OP_GET) {
+      return Pace.READ;
+    }
+    return request.getIfUnchanged() || call.options().sites() > 0 || request.getHolder() != 0 ? Pace.FIXED : Pace.WRITE;
+  }
+
+  /** Renewals and releases wait for no turn, so that a burst costs no lock. */
+  private static Turns turnsOf(Call call, Request.Builder request) {
+    if (request.getHolder() != 0) {
+      return null;
+    }
+    return request.getOp() != Op.OP_GET && call.options().sites() > 0 ? call.cluster().siteTurns
+        : call.cluster().keyTurns;
+  }
+
   @Override
   void ask(Link chosen) {
     link = chosen;
-    if (link.waiting.size() >= IN_FLIGHT_MAX && !ofLock) {
-      giveUp(new Failure(Cause.UNSENT, Code.RESOURCE_EXHAUSTED, IN_FLIGHT_MAX + " calls are in flight at "
-          + link.address + ": start fewer at once, or use a batch"));
-      return;
-    }
     sent = Loop.now();
     patience = stretched(link.health.patience(cluster.settings.failoverTimeout()));
     // A write that waits for other sites does not fail over, because another node would have to wait just as long.
@@ -85,13 +99,13 @@ final class KeyRequest extends Attempts<Reply> {
     request.setBudgetUs(budgetUs(call.deadline() - sent)).setAsksOthers(cluster.hasOther(link))
         .setWantsMajority(passedOn < passedOnMax && cluster.hasUntriedOwner(owners, tried));
     if (writes) {
-      request.setAttempt(count).setValidUntilUs(Math.max((long) (link.nodeTime(due) * 1e6), 1));
+      request.setAttempt(count).setValidUntilUs(link.session.nodeTimeUs(due));
     }
     if (doubt != null) {
       request.setRetry(true).setRetryAgeUs((long) ((due - begun) * 1e6) + 1);
     }
     timer = cluster.loop.schedule(until - sent, this::onTimer);
-    link.send(request, this);
+    link.session.send(request, this);
   }
 
   /**
@@ -99,10 +113,11 @@ final class KeyRequest extends Attempts<Reply> {
    * key). After a lost connection, the retry waits that long, so that the lost attempt can no longer begin.
    */
   private double validity() {
-    if (count > 1 || link.usualReplace == 0) {
+    if (count > 1 || link.session.usualReplace == 0) {
       return stretched(VALID_MAX_S);
     }
-    double waiting = Math.max(VALID_USUAL_ANSWERS * link.usualReplace, VALID_PER_CALL_AHEAD_S * link.waiting.size());
+    double waiting = Math.max(VALID_USUAL_ANSWERS * link.session.usualReplace,
+        VALID_PER_CALL_AHEAD_S * link.session.urgent());
     return Math.min(Math.max(waiting, VALID_MIN_S) + VALID_PER_BYTE_S * request.getValue().size(), VALID_MAX_S);
   }
 
@@ -115,16 +130,31 @@ final class KeyRequest extends Attempts<Reply> {
       return;
     }
     // Only the success of the last attempt says that the earlier ones are overruled, so a late reply is dropped.
-    link.forget(request.getId());
+    boolean unsent = link.session.forget(request.getId());
     boolean hadTime = call.deadline() - sent >= 2 * roundTrip;
     if (hadTime) {
       link.health.noteSilence(patience);
     }
-    fail(new Failure(Cause.SILENT, Code.DEADLINE_EXCEEDED, "no answer from " + link.address + " in time"
-        + (hadTime ? "" : ", since its answers take longer: give the call a longer timeout")));
+    String advice = hadTime ? "" : ", since its answers take longer: give the call a longer timeout";
+    fail(new Failure(unsent ? Cause.UNSENT : Cause.SILENT, Code.DEADLINE_EXCEEDED,
+        Failure.silence(link.address).message() + advice));
   }
 
-  void onLost(Failure failure) {
+  @Override
+  public boolean isPatient() {
+    return request.getSites() > 0;
+  }
+
+  @Override
+  public void onStranded() {
+    if (!isPatient() && Loop.now() >= sent + patience) {
+      timer.cancel(false);
+      onTimer();
+    }
+  }
+
+  @Override
+  public void onLost(Failure failure) {
     timer.cancel(false);
     RingBucket bucket = call.bucket();
     boolean mayUndoLaterWrites = writes && !ofLock && failure.mayHaveRun() && (request.getReplace()
@@ -134,11 +164,13 @@ final class KeyRequest extends Attempts<Reply> {
         mayUndoLaterWrites ? Math.max(due - Loop.now(), 0) : 0));
   }
 
-  void onReply(Reply reply) {
+  @Override
+  public void onReply(Reply reply) {
     timer.cancel(false);
     double now = Loop.now();
     if (request.getReplace() && request.getSites() == 0) {
-      link.usualReplace += (now - sent - link.usualReplace) / (link.usualReplace == 0 ? 1 : SMOOTHING);
+      Session session = link.session;
+      session.usualReplace += (now - sent - session.usualReplace) / (session.usualReplace == 0 ? 1 : SMOOTHING);
     }
     Code code = Failure.code(reply.getCode());
     Facts facts = reply.getFacts();

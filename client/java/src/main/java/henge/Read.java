@@ -48,7 +48,17 @@ public record Read(ByteString key, List<ByteString> values, ByteString context, 
     return values.isEmpty() ? Optional.empty() : Optional.of(values.get(0));
   }
 
-  /** Returns {@link #value}, decoded as UTF-8. */
+  /** Returns {@link #value()}, decoded by the codec. Throws {@link HengeException.NotApplied} if that fails. */
+  public <T> Optional<T> value(Codec<T> codec) {
+    return value().map(bytes -> Checks.decode(codec, bytes));
+  }
+
+  /** Returns a copy of {@link #value()}. */
+  public Optional<byte[]> bytes() {
+    return value().map(ByteString::toByteArray);
+  }
+
+  /** Returns {@link #value()}, decoded as UTF-8. */
   public Optional<String> text() {
     return value().map(ByteString::toStringUtf8);
   }

@@ -3,6 +3,7 @@ package henge;
 import com.google.protobuf.ByteString;
 import henge.HengeException.NotApplied;
 import henge.HengeException.OutcomeUnknown;
+import henge.internal.Loop;
 import henge.v1.Client.Op;
 import henge.v1.Client.Reply;
 import henge.v1.Client.Request;
@@ -55,7 +56,7 @@ final class Update {
     this.function = function;
     resolver = call.options().resolver();
     strict = call.isStrict();
-    leased = strict ? call.cluster().ring.reply.getLeases() : call.cluster().ring.reply.getReplacingWrites();
+    leased = strict ? call.cluster().ring().reply.getLeases() : call.cluster().ring().reply.getReplacingWrites();
   }
 
   CompletableFuture<Receipt> read() {
@@ -79,7 +80,7 @@ final class Update {
     first.handleAsync((value, error) -> {
       step.accept(value, Call.cause(error));
       return false;
-    }, call.cluster().loop::callBack).exceptionally(thrown -> result.completeExceptionally(outcomeOf(thrown)));
+    }, call.steps()).exceptionally(thrown -> result.completeExceptionally(outcomeOf(thrown)));
   }
 
   /**

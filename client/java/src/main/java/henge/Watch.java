@@ -1,15 +1,15 @@
 package henge;
 
 import com.google.protobuf.ByteString;
-import henge.Health.Pace;
 import henge.HengeException.NotApplied;
+import henge.internal.Cluster;
+import henge.internal.Failure;
+import henge.internal.Health.Pace;
+import henge.internal.Link;
+import henge.internal.Loop;
+import henge.internal.WatchStream;
 import henge.v1.Client.WatchReply;
 import henge.v1.Client.WatchRequest;
-import henge.v1.KvGrpc;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
-import io.grpc.Status;
 import io.grpc.Status.Code;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -27,11 +28,6 @@ public final class Watch implements AutoCloseable {
   /** The present state of a key, which has no values once it is deleted. States in between may be left out. */
   public record Change(ByteString key, List<ByteString> values, long version) {}
 
-  /**
-   * A node takes 1,024 calls on one connection. Each watch uses one call, and some must be left for scans and locks.
-   */
-  private static final int WATCHES_MAX = 900;
-  private static final double SILENCE_MAX_S = 6;
   private static final double PAUSE_S = 0.05;
   private static final double PAUSE_MAX_S = 1;
 
@@ -39,40 +35,31 @@ public final class Watch implements AutoCloseable {
   private final Cluster cluster;
   private final WatchRequest request;
   private final Consumer<Change> listener;
+  private final Executor callbacks;
   private final CompletableFuture<Watch> opened = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final List<String> tried = new ArrayList<>();
   private final Map<ByteString, Change> present = new HashMap<>();
   private Set<ByteString> unnamed = new HashSet<>();
   private CompletableFuture<Void> delivered = CompletableFuture.completedFuture(null);
-  private Stream stream;
+  private Leg leg;
+  /** Since when the watch has been without a node. */
+  private double lostAt = Loop.now();
+  private boolean hadSnapshot;
   private int failures;
 
   Watch(Call call, ByteString key, boolean prefix, Consumer<Change> listener) {
     this.call = call;
     this.cluster = call.cluster();
     this.listener = listener;
+    callbacks = cluster.loop.callbacks();
+    Checks.watched(key);
     request = WatchRequest.newBuilder().setBucket(call.options().bucket()).setKey(key).setPrefix(prefix).build();
   }
 
   CompletableFuture<Watch> open() {
-    call.future().whenComplete((watch, error) -> {
-      if (watch != this) {
-        close();
-      }
-    });
-    cluster.loop.run(() -> {
-      if (++cluster.watches > WATCHES_MAX) {
-        end(new NotApplied(Code.RESOURCE_EXHAUSTED, "the client has " + WATCHES_MAX + " watches: watch a prefix"));
-      }
-      connect();
-    });
-    ended.whenComplete((none, error) -> cluster.loop.run(() -> {
-      cluster.watches--;
-      if (stream != null) {
-        stream.rpc.cancel("the watch is closed", null);
-      }
-    }));
+    call.future().whenAbandoned(this::close);
+    cluster.loop.run(this::begin);
     return opened;
   }
 
@@ -81,40 +68,68 @@ public final class Watch implements AutoCloseable {
    * ended the watch.
    */
   public CompletableFuture<Void> whenEnded() {
-    return Call.run(cluster, call.options(), unused -> ended);
+    var future = new Promise<Void>(false);
+    Executor executor = cluster.loop.callbacks();
+    ended.whenComplete((none, error) -> future.offer(() -> future.settle(null, error), executor));
+    return future;
   }
 
   /** Ends the watch. The listener may still be busy with one change when this method returns. */
   @Override
   public void close() {
     ended.complete(null);
+    opened.completeExceptionally(new NotApplied(Code.CANCELLED, Failure.CANCELLED.message()));
+  }
+
+  private void begin() {
+    if (call.calls().isClosing()) {
+      end(Calls.closed());
+      return;
+    }
+    Calls.Wait wait = () -> {
+      end(Calls.closed());
+      return ended;
+    };
+    call.calls().waits.add(wait);
+    ended.whenCompleteAsync((none, error) -> {
+      if (!cluster.loop.isClosed()) {
+        call.calls().waits.remove(wait);
+        if (leg != null) {
+          leg.close();
+        }
+      }
+    }, cluster.loop::run);
+    connect();
   }
 
   private void end(Throwable error) {
-    ended.completeExceptionally(error);
+    if (ended.completeExceptionally(error) && !call.calls().isClosing()) {
+      // The error's message may name a key, so only the application gets it.
+      Throwable cause = Call.cause(error);
+      cluster.log.warn("a watch in the bucket " + request.getBucket() + " has ended with "
+          + (cause instanceof HengeException known ? known.code() : cause.getClass().getName()));
+    }
     opened.completeExceptionally(error);
   }
 
   private void connect() {
-    if (cluster.loop.closed) {
-      end(new NotApplied(Code.CANCELLED, Failure.CLOSED.message()));
-    }
     if (!ended.isDone()) {
       Link link = cluster.choose(List.of(), tried, Pace.FIXED, ThreadLocalRandom.current().nextInt());
       if (link == null) {
-        fail(cluster.whyNone());
+        fail(cluster.whyNone(lostAt));
       } else {
-        stream = new Stream(link);
+        leg = new Leg(link);
       }
     }
   }
 
   private void fail(Failure failure) {
     Code code = call.codeWithoutVersion(failure.code(), ++failures);
-    if (!Failure.isTransient(code) || (!opened.isDone() && call.left() <= 0)) {
+    double timeLeft = hadSnapshot ? Double.POSITIVE_INFINITY : call.left();
+    if (!Failure.isTransient(code) || timeLeft <= 0) {
       end(new NotApplied(code, failure.message()));
     } else {
-      cluster.loop.sleep(Math.min((failures - 1) * PAUSE_S, PAUSE_MAX_S)).thenRun(this::connect);
+      cluster.loop.sleep(Math.min(Math.min((failures - 1) * PAUSE_S, PAUSE_MAX_S), timeLeft)).thenRun(this::connect);
     }
   }
 
@@ -140,52 +155,69 @@ public final class Watch implements AutoCloseable {
     }
   }
 
-  /** The watch at one node. It requests the next reply only once the listener has finished, so no replies pile up. */
-  private final class Stream extends ClientCall.Listener<WatchReply> {
+  /**
+   * The watch at one node. It asks for the next reply only once the listener has finished, so that the node skips what
+   * a slow listener has missed.
+   */
+  private final class Leg implements WatchStream.Reader {
     private final Link link;
-    private final ClientCall<WatchRequest, WatchReply> rpc;
-    private Future<?> timer;
+    private final WatchStream stream;
+    private final long id;
+    /** Bounds the wait for the first reply of a new watch, or is null. */
+    private final Future<?> timer;
 
-    Stream(Link link) {
+    Leg(Link link) {
       this.link = link;
-      rpc = link.start(KvGrpc.getWatchMethod(), CallOptions.DEFAULT, this);
-      rpc.sendMessage(request);
-      rpc.halfClose();
-      await(Math.min(2 * cluster.settings.failoverTimeout() * (1 + failures), SILENCE_MAX_S));
+      stream = link.watches();
+      id = stream.open(request, this);
+      double patience = Math.max(call.left(), 2 * cluster.settings.failoverTimeout());
+      timer = hadSnapshot ? null : cluster.loop.schedule(patience, () -> onFailure(Failure.silence(link.address)));
     }
 
-    private void await(double patience) {
-      rpc.request(1);
-      timer = cluster.loop.schedule(patience, () -> {
-        onClose(Status.DEADLINE_EXCEEDED, null);
-        rpc.cancel("the node is silent", null);
-      });
+    void close() {
+      stopTimer();
+      stream.close(id);
+      leg = null;
+    }
+
+    private void stopTimer() {
+      if (timer != null) {
+        timer.cancel(false);
+      }
     }
 
     @Override
-    public void onMessage(WatchReply reply) {
-      if (stream != this) {
-        return;
+    public void onReply(WatchReply reply) {
+      stopTimer();
+      if (reply.getEndsSnapshot()) {
+        hadSnapshot = true;
+        failures = 0;
       }
-      timer.cancel(false);
-      failures = reply.getEndsSnapshot() ? 0 : failures;
-      delivered = delivered.thenRunAsync(() -> deliver(reply), cluster.loop::callBack);
+      delivered = delivered.thenRunAsync(() -> deliver(reply), callbacks);
       delivered.whenCompleteAsync((none, error) -> {
         if (error != null) {
           end(error);
-        } else if (stream == this && !cluster.loop.closed) {
-          await(SILENCE_MAX_S);
+        } else if (!ended.isDone()) {
+          stream.next(id);
         }
       }, cluster.loop::run);
     }
 
     @Override
-    public void onClose(Status status, Metadata trailers) {
-      if (stream == this) {
-        stream = null;
-        timer.cancel(false);
-        fail(Failure.of(link.address, status));
+    public void onFailure(Failure failure) {
+      close();
+      lostAt = Loop.now();
+      if (!Failure.isAboutCredentials(failure.code())) {
+        fail(failure);
+        return;
       }
+      cluster.renewCredentials(link, failure, cluster.settings.connectTimeout()).thenAccept(lasting -> {
+        if (lasting == null) {
+          connect();
+        } else {
+          fail(lasting);
+        }
+      });
     }
   }
 }

@@ -25,11 +25,16 @@ final class Writes {
   }
 
   static CompletableFuture<Reply> replace(Call call, Request.Builder write) {
+    return call.whenStarted(() -> replaceByKind(call, write));
+  }
+
+  private static CompletableFuture<Reply> replaceByKind(Call call, Request.Builder write) {
     RingBucket bucket = call.bucket();
     if (bucket != null && !bucket.getKind().equals("versioned")) {
       return set(call, write);
     }
-    return call.cluster().ring.reply.getReplacingWrites() ? call.send(write.setReplace(true)) : readFirst(call, write);
+    boolean nodesReplace = call.cluster().ring().reply.getReplacingWrites();
+    return nodesReplace ? call.send(write.setReplace(true)) : readFirst(call, write);
   }
 
   /**
@@ -39,11 +44,13 @@ final class Writes {
   static CompletableFuture<Reply> over(Call call, Request.Builder write, ByteString context) {
     // Nodes before release 0.7 don't know the context that covers nothing. They also ignore keeps_unseen, and compare
     // the context in a typed bucket only with if_unchanged.
-    if (!coversNothing(context)) {
-      RingBucket bucket = call.bucket();
-      write.setContext(context).setIfUnchanged(bucket != null && bucket.getKind().equals("typed"));
-    }
-    return call.send(write.setKeepsUnseen(true));
+    return call.whenStarted(() -> {
+      if (!coversNothing(context)) {
+        RingBucket bucket = call.bucket();
+        write.setContext(context).setIfUnchanged(bucket != null && bucket.getKind().equals("typed"));
+      }
+      return call.send(write.setKeepsUnseen(true));
+    });
   }
 
   /** Writes to a linearizable or typed bucket. Sends no context, which would turn the write into a compare-and-set. */

@@ -70,22 +70,16 @@ class CoordinationTest extends Nodes {
 
   @Test
   void aCancelledCallSendsNothingMore() {
-    var cluster = new Cluster(new Settings(List.of(FIRST), true, "", 30, 30, null, null, null, null, null));
-    try {
-      cluster.connect().join();
-      var step = new CompletableFuture<Call>();
-      var write = step.thenCompose(call -> call.send(call.request(Op.OP_SET, bytes(key)).setValue(bytes("1"))));
-      var calls = new ArrayList<Call>();
-      Call.run(cluster, new Options("linearizable", 30, 0, false, null, 0, null), call -> {
-        calls.add(call);
-        return write;
-      }).cancel(true);
-      step.complete(calls.get(0));
-      assertEquals(Code.CANCELLED, failure(NotApplied.class, write).code());
-      assertEquals(List.of(), control.get(key).join().values());
-    } finally {
-      cluster.close();
-    }
+    var step = new CompletableFuture<Call>();
+    var write = step.thenCompose(call -> call.send(call.request(Op.OP_SET, bytes(key)).setValue(bytes("1"))));
+    var calls = new ArrayList<Call>();
+    control.run(Operation.PUT, call -> {
+      calls.add(call);
+      return write;
+    }).cancel(true);
+    step.complete(calls.get(0));
+    assertEquals(Code.CANCELLED, failure(NotApplied.class, write).code());
+    assertEquals(List.of(), control.get(key).join().values());
   }
 
   @Test

@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import henge.HengeException.BatchFailed;
 import henge.HengeException.ConditionFailed;
 import henge.HengeException.NotApplied;
+import henge.internal.Ring;
 import io.grpc.Status.Code;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package henge;
+package henge.internal;
 
 import com.google.protobuf.ByteString;
 import henge.v1.AdminOuterClass.RingBucket;
@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.function.IntUnaryOperator;
 
 /** One version of the ring, indexed for looking up the owners of a key. It is immutable, so threads share it. */
-final class Ring {
+public final class Ring {
   private static final int SLOTS = 16_384;
   private static final int CRC_POLYNOMIAL = 0x1021;
 
-  final RingReply reply;
-  final Map<String, RingBucket> buckets = new HashMap<>();
+  public final RingReply reply;
+  public final Map<String, RingBucket> buckets = new HashMap<>();
   private final List<List<String>> owners;
 
   Ring(RingReply reply) {
@@ -27,7 +27,7 @@ final class Ring {
   }
 
   /** Returns the addresses of the key's owners, in the order in which to ask them. */
-  List<String> owners(String name, ByteString key) {
+  public List<String> owners(String name, ByteString key) {
     RingBucket bucket = buckets.getOrDefault(name, RingBucket.getDefaultInstance());
     int partition = bucket.hasHome() ? bucket.getHome() : slot(key);
     if (!bucket.hasHome() && bucket.getTabletsCount() > 0) {
@@ -52,7 +52,7 @@ final class Ring {
   }
 
   /** Returns the key's hash slot, from the CRC16-XMODEM of its hash tag, or of the whole key if it has no tag. */
-  static int slot(ByteString key) {
+  public static int slot(ByteString key) {
     int open = find(key, '{', 0);
     int close = find(key, '}', open);
     ByteString tag = close < key.size() && close > open + 1 ? key.substring(open + 1, close) : key;

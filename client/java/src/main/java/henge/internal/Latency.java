@@ -1,11 +1,11 @@
-package henge;
+package henge.internal;
 
 /**
  * The recent latency of one kind of call at one node, by the rules that all SDKs share. The latency is the shortest
  * answer time in the last one or two time windows. With the minimum, one slow key doesn't make a node look slow, and
  * one quick answer makes the node count as quick again.
  */
-final class Latency {
+public final class Latency {
   private static final double WINDOW_S = 0.4;
   private static final int WINDOW_ANSWERS_MIN = 2;
   private static final double MARGIN_S = 0.005;
@@ -26,7 +26,7 @@ final class Latency {
   private double triedAt = Double.NEGATIVE_INFINITY;
   private int avoided;
 
-  void noteAnswer(double took, double now) {
+  public void noteAnswer(double took, double now) {
     usual = usual == 0 ? took : usual + (Math.min(took, OUTLIER_FACTOR * usual + MARGIN_S) - usual) / USUAL_PARTS;
     if (windowAnswers++ == 0) {
       windowBegan = now - took;
