@@ -36,7 +36,7 @@ test("a process ends after close, although its node is frozen and calls are unde
     const calls = [client.get("k"), client.put("k", "v"), client.scan().next(), client.execute(["GET", "k"])];
     const ends = Promise.allSettled(calls);
     await new Promise(setImmediate);
-    await client.close();
+    await client.close({ timeoutMs: 10 });
     console.log((await ends).map(({ reason }) => reason.name + " " + reason.code).join());`;
   const running = promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program,
     `${answering.address},${mute.address}`, fresh()], { cwd: new URL(".", import.meta.url), timeout: LONG_MS });

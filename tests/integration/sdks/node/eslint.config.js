@@ -6,6 +6,7 @@ export default defineConfig(
   { ignores: ["sdk/src/messages.ts"] },
   js.configs.recommended,
   { rules: { "max-lines": ["error", 500], "max-lines-per-function": ["error", 70], eqeqeq: "error" } },
+  { files: ["**/*.cjs"], languageOptions: { sourceType: "commonjs" } },
   {
     files: ["**/*.ts"],
     extends: [ts.configs.strictTypeChecked],

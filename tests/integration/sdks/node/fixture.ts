@@ -76,6 +76,13 @@ export class Proxy {
     });
   }
 
+  /** Holds back all bytes of the present connections, and lets new ones pass. Returns a function that ends this. */
+  freezePresent(): () => void {
+    const frozen = [...this.sockets];
+    for (const socket of frozen) socket.pause();
+    return () => { for (const socket of frozen) socket.resume(); };
+  }
+
   setBroken(isBroken: boolean): void {
     this.#isBroken = isBroken;
     if (isBroken) for (const socket of this.sockets) socket.destroy();

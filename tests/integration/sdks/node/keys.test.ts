@@ -84,6 +84,15 @@ test("batches keep their order, and scans and ranges go through several pages", 
   assert.deepEqual(keysOf(await all(client.range(prefix))), [keys[0]]);
 });
 
+test("a command may have nearly 10 MiB, with the lengths of its words", async (t) => {
+  const client = await open(t, { bucket: "typed" }), key = `{${fresh()}}`, half = Buffer.alloc((5 << 20) - 200);
+  assert.equal(await client.execute(["MSET", `${key}a`, half, `${key}b`, half]), "OK");
+  // Each of these words takes three bytes more than its own.
+  const words = new Array<Buffer>((10 << 20) / 128 - 10).fill(Buffer.alloc(128));
+  await assert.rejects(client.execute(["SADD", key, ...words]), { code: "INVALID_ARGUMENT", message: /10 MiB/ });
+  await client.execute(["DEL", `${key}a`, `${key}b`]);
+});
+
 test("a scan tells of a string that is too long", async (t) => {
   const client = await open(t, { bucket: "typed" }), key = fresh();
   await client.execute(["SETRANGE", key, 4 << 20, "x"]);
@@ -127,6 +136,13 @@ test("wrong arguments reject with a message that names them", async (t) => {
     [connect(ENDPOINTS, { inFlightMax: 0 }), /inFlightMax/],
     [connect(ENDPOINTS, { token: "two words" }), /token/],
     [connect(ENDPOINTS, { tls: { caFile: fresh() } }), /can't read a certificate/],
+    [connect(ENDPOINTS, { tlsPem: { ca: "ca.crt" } }), /tlsPem.ca doesn't hold a certificate/],
+    [connect(ENDPOINTS, { token: "one", tokenProvider: () => "two" }), /only one of/],
+    [connect(ENDPOINTS, { logger: wrong({ info: String }) }), /logger.warn/],
+    [connect(ENDPOINTS, { hook: wrong("hook") }), /hook/],
+    [client.createBucket("b", wrong({ type: "typed" })), /no option "type"/],
+    [client.createBucket("b", { kind: wrong("other") }), /other/],
+    [client.close({ timeoutMs: -1 }), /timeoutMs/],
   ];
   await Promise.all(calls.map(([call, message]) => assert.rejects(call, { code: "INVALID_ARGUMENT", message })));
 });
