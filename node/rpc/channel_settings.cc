@@ -4,6 +4,8 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/resource_quota.h>
 
+#include <limits>
+
 #include "core/base/limits.h"
 #include "node/server/listeners/connection_limits.h"
 
@@ -62,6 +64,13 @@ void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int s
   builder->SetSyncServerOption(grpc::ServerBuilder::MIN_POLLERS, 1);
   builder->SetSyncServerOption(grpc::ServerBuilder::MAX_POLLERS, 1);
   builder->SetSyncServerOption(grpc::ServerBuilder::CQ_TIMEOUT_MSEC, 60'000);
+}
+
+void ConfigureClientServer(grpc::ServerBuilder* builder) {
+  ConfigureServer(builder, kClientFrameBytesMax, kClientStreamsMax);
+  // A Redis command whose reply is too large is undone. A further limit here would drop the reply of one that has run.
+  builder->SetMaxSendMessageSize(std::numeric_limits<int>::max());
+  builder->AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, kClientIdleMaxMs);
 }
 
 void LimitMemory(grpc::ServerBuilder* builder, size_t bytes_max) {

@@ -25,6 +25,8 @@ enum class ReceiveWindow : uint8_t { kFixed, kFollowsLink };
 // Applies the settings that the listeners of all ports share. `frame_bytes_max` limits what comes in.
 void ConfigureServer(grpc::ServerBuilder* builder, size_t frame_bytes_max, int streams_max,
                      ReceiveWindow window = ReceiveWindow::kFixed);
+// The same, with the settings of the client port.
+void ConfigureClientServer(grpc::ServerBuilder* builder);
 
 // Bounds the buffers of all connections of one port. Beyond it, gRPC ends calls on any of them. So each port has a
 // bound of its own: clients can't break the connections between members.

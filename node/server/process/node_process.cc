@@ -370,8 +370,7 @@ absl::Status NodeProcess::Impl::Listen() {
   HENGE_ASSIGN_OR_RETURN(peer_listener_, StartServer(&peers, *ports_.peer, kPeerFrameBytesMax, security_.peer_tls()));
 
   grpc::ServerBuilder clients;
-  ConfigureServer(&clients, kClientFrameBytesMax, kClientStreamsMax);
-  clients.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, kClientIdleMaxMs);
+  ConfigureClientServer(&clients);
   LimitMemory(&clients, config_.network_memory_bytes_max);
   clients_->Register(&clients);
   admin_->Register(&clients);
