@@ -102,6 +102,7 @@ class Client::Impl::BatchRun {
 
 void Client::BatchGetAsync(std::vector<std::string> keys, CallOptions options,
                            std::function<void(std::vector<absl::StatusOr<ReadResult>>)> done) {
+  if (!impl_->Begin("get_many", options.bucket, &done, keys.size())) return;
   using Run = Impl::BatchRun<absl::StatusOr<ReadResult>>;
   std::vector<absl::StatusOr<ReadResult>> results(keys.size(), Cancelled());
   const sdk::SteadyTime deadline = impl_->DeadlineOf(options.timeout);
@@ -116,10 +117,22 @@ void Client::BatchGetAsync(std::vector<std::string> keys, CallOptions options,
 
 void Client::BatchPutAsync(std::vector<PutItem> items, CallOptions options,
                            std::function<void(std::vector<WriteResult>)> done) {
-  using Run = Impl::BatchRun<WriteResult>;
+  if (!impl_->Begin("put_many", options.bucket, &done, items.size())) return;
+  if (impl_->KnowsRing() || items.empty())
+    return impl_->StartPuts(std::move(items), std::move(options), std::move(done));
+  auto fail = [done, count = items.size()](const absl::Status& why) { done(std::vector(count, NotApplied(why))); };
+  auto start = [items = std::move(items), done = std::move(done)](Impl& impl, CallOptions left) mutable {
+    impl.StartPuts(std::move(items), std::move(left), std::move(done));
+  };
+  impl_->AwaitRing(std::move(options), std::move(start), std::move(fail));
+}
+
+void Client::Impl::StartPuts(std::vector<PutItem> items, CallOptions options,
+                             std::function<void(std::vector<WriteResult>)> done) {
+  using Run = BatchRun<WriteResult>;
   PutPlan plan = PlanOf(items, options.blind);
   std::vector<WriteResult> results(plan.sent.size(), NotApplied(Cancelled()));
-  const sdk::SteadyTime deadline = impl_->DeadlineOf(options.timeout);
+  const sdk::SteadyTime deadline = DeadlineOf(options.timeout);
   auto make = [items = std::move(items), sent = std::move(plan.sent), options = std::move(options), deadline](
                   Impl& impl, size_t place, Run* run) mutable {
     options.timeout = std::chrono::duration_cast<Millis>(deadline - sdk::SteadyClock::now());
@@ -134,7 +147,7 @@ void Client::BatchPutAsync(std::vector<PutItem> items, CallOptions options,
     for (size_t place : places) all.push_back(writes[place]);
     done(std::move(all));
   };
-  Run::Start(impl_, std::move(results), std::move(make), std::move(give_each));
+  Run::Start(shared_from_this(), std::move(results), std::move(make), std::move(give_each));
 }
 
 std::future<std::vector<absl::StatusOr<ReadResult>>> Client::BatchGetFuture(std::vector<std::string> keys,

@@ -74,7 +74,8 @@ absl::Status Client::Impl::CheckMayBlock() const {
 
 absl::StatusOr<Client> Client::Connect(std::string_view endpoints, ClientOptions options) {
   HENGE_ASSIGN_OR_RETURN(auto addresses, sdk::ParseEndpoints(endpoints));
-  HENGE_ASSIGN_OR_RETURN(sdk::Credentials credentials, sdk::CredentialsOf(options.tls, options.token_file));
+  HENGE_ASSIGN_OR_RETURN(sdk::Credentials credentials,
+                         sdk::CredentialsOf(options.tls, options.token_file, options.token));
   auto engine = std::make_shared<sdk::Engine>(std::move(options), std::move(credentials), addresses);
   absl::Status started = engine->Start();
   // From here on the end of `impl` stops the engine.
@@ -90,7 +91,14 @@ Client::Client(Client&&) noexcept = default;
 Client& Client::operator=(Client&&) noexcept = default;
 Client::~Client() = default;
 
+absl::Status Client::Close(Millis grace) {
+  HENGE_RETURN_IF_ERROR(impl_->CheckMayBlock());
+  impl_->engine().Close(impl_->DeadlineOf(grace));
+  return absl::OkStatus();
+}
+
 void Client::GetAsync(std::string_view key, CallOptions options, std::function<void(absl::StatusOr<ReadResult>)> done) {
+  if (!impl_->Begin("get", options.bucket, &done)) return;
   CallPtr call = impl_->NewCall(ClientOp::kGet, key, options);
   call->read_done = std::move(done);
   impl_->dispatcher().Start(std::move(call));
@@ -98,23 +106,25 @@ void Client::GetAsync(std::string_view key, CallOptions options, std::function<v
 
 void Client::PutAsync(std::string_view key, std::string_view value, std::string_view context, CallOptions options,
                       std::function<void(WriteResult)> done) {
-  impl_->dispatcher().Start(
-      impl_->MutationCall(ClientOp::kPut, key, std::string(value), context, std::move(options), std::move(done)));
+  if (!impl_->Begin("put", options.bucket, &done)) return;
+  impl_->StartMutation(ClientOp::kPut, key, std::string(value), context, std::move(options), std::move(done));
 }
 
 void Client::DeleteAsync(std::string_view key, std::string_view context, CallOptions options,
                          std::function<void(WriteResult)> done) {
-  impl_->dispatcher().Start(
-      impl_->MutationCall(ClientOp::kDelete, key, {}, context, std::move(options), std::move(done)));
+  if (!impl_->Begin("delete", options.bucket, &done)) return;
+  impl_->StartMutation(ClientOp::kDelete, key, {}, context, std::move(options), std::move(done));
 }
 
 void Client::TouchAsync(std::string_view key, CallOptions options, std::function<void(WriteResult)> done) {
+  if (!impl_->Begin("touch", options.bucket, &done)) return;
   CallPtr call = impl_->NewCall(ClientOp::kTouch, key, options);
   call->write_done = std::move(done);
   impl_->dispatcher().Start(std::move(call));
 }
 
 void Client::PersistAsync(std::string_view key, CallOptions options, std::function<void(WriteResult)> done) {
+  if (!impl_->Begin("persist", options.bucket, &done)) return;
   CallPtr call = impl_->NewCall(ClientOp::kPersist, key, options);
   call->write_done = std::move(done);
   impl_->dispatcher().Start(std::move(call));
@@ -186,6 +196,7 @@ std::future<WriteResult> Client::PersistFuture(std::string_view key, CallOptions
 
 std::vector<NodeAddress> Client::Nodes() const {
   RingPtr ring = impl_->engine().topology().view()->ring();
+  if (ring == nullptr) return {};
   std::vector<MemberId> ids;
   for (const Member& member : ring->state().members) ids.push_back(member.id);
   return AddressesOf(ring->state(), ids);
@@ -193,10 +204,14 @@ std::vector<NodeAddress> Client::Nodes() const {
 
 uint64_t Client::state_version() const { return impl_->engine().topology().view()->version(); }
 
-uint64_t Client::cluster_id() const { return impl_->engine().topology().view()->ring()->cluster().value(); }
+uint64_t Client::cluster_id() const {
+  RingPtr ring = impl_->engine().topology().view()->ring();
+  return ring == nullptr ? 0 : ring->cluster().value();
+}
 
 std::vector<NodeAddress> Client::Owners(std::string_view key) const {
   RingPtr ring = impl_->engine().topology().view()->ring();
+  if (ring == nullptr) return {};
   return AddressesOf(ring->state(), ring->Owners(PartitionOf(key)));
 }
 

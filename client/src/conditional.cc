@@ -28,6 +28,7 @@ sdk::CallPtr WithCondition(sdk::CallPtr call, WriteCondition condition, sdk::Wri
 
 void Client::PutIfAsync(std::string_view key, std::string_view value, WriteCondition condition, CallOptions options,
                         std::function<void(WriteResult)> done) {
+  if (!impl_->Begin("put_if", options.bucket, &done)) return;
   sdk::CallPtr call = impl_->NewCall(ClientOp::kSet, key, options);
   call->value = value;
   impl_->dispatcher().Start(WithCondition(std::move(call), std::move(condition), std::move(done)));
@@ -35,12 +36,14 @@ void Client::PutIfAsync(std::string_view key, std::string_view value, WriteCondi
 
 void Client::DeleteIfAsync(std::string_view key, WriteCondition condition, CallOptions options,
                            std::function<void(WriteResult)> done) {
+  if (!impl_->Begin("delete_if", options.bucket, &done)) return;
   impl_->dispatcher().Start(
       WithCondition(impl_->NewCall(ClientOp::kDeleteIf, key, options), std::move(condition), std::move(done)));
 }
 
 void Client::IncrementAsync(std::string_view key, int64_t delta, CallOptions options,
                             std::function<void(WriteResult)> done) {
+  if (!impl_->Begin("increment", options.bucket, &done)) return;
   sdk::CallPtr call = impl_->NewCall(ClientOp::kIncrement, key, options);
   call->delta = delta;
   call->write_done = std::move(done);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "client/src/calls/call.h"
+#include "client/src/results.h"
 #include "client/src/transport/engine.h"
 #include "henge/client.h"
 
@@ -27,6 +28,34 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
 
   sdk::Engine& engine() { return *engine_; }
   sdk::Dispatcher& dispatcher() { return engine_->dispatcher(); }
+
+  // Begins an operation of the user: counts it for Close(), and runs the hook. The result ends both.
+  sdk::Operation Begin(std::string_view operation, std::string_view bucket) {
+    return sdk::Operation(engine_->operations(), engine_->options().hook, {operation, bucket});
+  }
+  // The same, and `done` ends the operation from now on. Returns false if the client is closed. `done` then gets a
+  // refusal, for each of `items` if it is that of a batch.
+  template <class Result>
+  bool Begin(std::string_view operation, std::string_view bucket, std::function<void(Result)>* done, size_t items = 1) {
+    sdk::Operation begun = Begin(operation, bucket);
+    const bool is_admitted = begun.is_admitted();
+    *done = sdk::EndingWith(std::move(begun), std::move(*done));
+    if (!is_admitted) {
+      engine_->loop().Post([end = std::move(*done), items] { end(sdk::Refusal<Result>(sdk::ClientClosed(), items)); });
+    }
+    return is_admitted;
+  }
+
+  // The form of a write depends on its bucket, so a lazy client must first know the ring.
+  bool KnowsRing() const { return engine_->topology().has_ring(); }
+  // Waits for that as a call in flight. Then `start` runs on an IO thread, with the time that is left, or else `fail`.
+  void AwaitRing(CallOptions options, std::function<void(Impl&, CallOptions)> start,
+                 std::function<void(absl::Status)> fail);
+  // Starts a put or a delete.
+  void StartMutation(ClientOp op, std::string_view key, std::string value, std::string_view context,
+                     CallOptions options, sdk::WriteDone done);
+  // Starts a batch of puts. The ring must be known.
+  void StartPuts(std::vector<PutItem> items, CallOptions options, std::function<void(std::vector<WriteResult>)> done);
 
   // A call that still lacks its value, its context and its completion function.
   sdk::CallPtr NewCall(ClientOp op, std::string_view key, const CallOptions& options);

@@ -41,6 +41,33 @@ bool Client::Impl::TakesLeases(const CallOptions& options) const {
   return HasLevel(IsStrict(options) ? kLevelOfLeases : kLevelOfReplacingWrites);
 }
 
+void Client::Impl::AwaitRing(CallOptions options, std::function<void(Impl&, CallOptions)> start,
+                             std::function<void(absl::Status)> fail) {
+  CallPtr call = NewCall(ClientOp::kGet, "any", options);
+  call->needs_only_ring = true;
+  call->read_done = [weak = weak_from_this(), options = std::move(options), deadline = call->deadline,
+                     start = std::move(start), fail = std::move(fail)](const absl::StatusOr<ReadResult>& read) mutable {
+    if (!read.ok()) return fail(read.status());
+    const std::shared_ptr<Impl> impl = weak.lock();
+    if (impl == nullptr) return fail(absl::CancelledError("the client has ended"));
+    options.timeout = std::chrono::ceil<Millis>(deadline - SteadyClock::now());
+    start(*impl, std::move(options));
+  };
+  dispatcher().Start(std::move(call));
+}
+
+void Client::Impl::StartMutation(ClientOp op, std::string_view key, std::string value, std::string_view context,
+                                 CallOptions options, sdk::WriteDone done) {
+  if (KnowsRing()) {
+    return dispatcher().Start(MutationCall(op, key, std::move(value), context, std::move(options), std::move(done)));
+  }
+  auto start = [op, key = std::string(key), value = std::move(value), context = std::string(context), done](
+                   Impl& impl, CallOptions left) {
+    impl.StartMutation(op, key, value, context, std::move(left), done);
+  };
+  AwaitRing(std::move(options), std::move(start), [done](absl::Status why) { done(NotApplied(std::move(why))); });
+}
+
 struct Client::Impl::Mutation {
   ClientOp op;
   CallOptions options;

@@ -17,7 +17,7 @@
 #include "client/src/calls/retry_policy.h"
 #include "client/src/calls/wire.h"
 #include "client/src/transport/engine.h"
-#include "client/src/transport/unary.h"
+#include "client/src/transport/single_call.h"
 #include "core/base/backoff.h"
 
 namespace henge::sdk {
@@ -49,7 +49,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
 
   void Ask() {
     const std::shared_ptr<Engine> engine = engine_.lock();
-    if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
+    if (engine == nullptr || engine->dispatcher().closed()) return Fail(absl::CancelledError("the client has ended"));
     asked_at_ = SteadyClock::now();
     const SteadyDuration left = deadline_ - asked_at_;
     if (left <= SteadyDuration::zero()) {
@@ -58,6 +58,10 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     }
     ++attempts_;
     node_ = Choose(engine->topology());
+    if (node_ == nullptr) {
+      const absl::Status why = engine->topology().NoneConnected();
+      return RetryOrFail(*engine, {.code = why.code(), .cause = AttemptFailure::Cause::kNotSent}, why, left);
+    }
     const bool has_other = engine->topology().view()->HasOther(*node_);
     const SteadyDuration time = has_other ? std::min(left, AttemptTimeout(engine->options().retry)) : left;
     is_shortened_ = time < left;
@@ -66,19 +70,18 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
         std::chrono::duration_cast<std::chrono::microseconds>(ServerBudget(node_->TimeAtNode(time))).count();
     request_.set_budget_us(static_cast<uint64_t>(std::max<int64_t>(budget, 1)));
     // The call runs on the connection's loop, because the reply updates the connection's state.
-    UnaryCall<Reply>::Run(
-        node_->loop(), time,
-        [this](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
-          node_->Introduce(context);
-          if constexpr (kIsRange) {
-            return node_->stubs()->kv->AsyncRange(context, request_, cq);
-          } else {
-            return node_->stubs()->kv->AsyncScan(context, request_, cq);
-          }
-        },
-        [self = this->shared_from_this()](absl::Status transport, Reply& reply) {
-          self->OnReply(std::move(transport), reply);
-        });
+    SingleCall<Request, Reply>::Run(
+        node_->loop(), node_, {SingleKind::kRead, asked_at_ + time}, &Send, request_,
+        [self = this->shared_from_this()](const SingleEnd& end, Reply& reply) { self->OnReply(end, reply); });
+  }
+
+  static auto Send(const NodeStubs& node, grpc::ClientContext* context, const Request& request,
+                   grpc::CompletionQueue* queue) -> typename SingleCall<Request, Reply>::Rpc {
+    if constexpr (kIsRange) {
+      return node.kv->AsyncRange(context, request, queue);
+    } else {
+      return node.kv->AsyncScan(context, request, queue);
+    }
   }
 
   // Chooses the node to ask. A range query goes to the node that would serve a get of its prefix, and a scan goes to
@@ -105,7 +108,8 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     return BackoffAfter(moves_, first, kPatienceDoublingsMax);
   }
 
-  void OnReply(absl::Status status, Reply& reply) {
+  void OnReply(const SingleEnd& end, Reply& reply) {
+    absl::Status status = end.status;
     const SteadyTime now = SteadyClock::now();
     const std::shared_ptr<Engine> engine = engine_.lock();
     if (absl::IsDeadlineExceeded(status)) {
@@ -121,17 +125,21 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     }
     if (status.ok() || engine == nullptr) return done_(std::move(status), reply, attempts_);
     // gRPC reports a call that a dying node broke off with any of several codes.
-    if (absl::IsCancelled(status) || absl::IsUnknown(status)) status = absl::UnavailableError(status.message());
+    const bool is_broken = absl::IsCancelled(status) || absl::IsUnknown(status);
+    if (is_broken || node_->HasBetterToken(status, end.token)) status = absl::UnavailableError(status.message());
     AttemptFailure failure = {.code = status.code(), .did_nothing = true};
     if (absl::IsResourceExhausted(status)) failure.retry_after = kBusyPause;
     if (is_shortened_ && absl::IsDeadlineExceeded(status)) {
       failure.cause = AttemptFailure::Cause::kLate;
       ++moves_;
     }
-    const RetryVerdict verdict = DecideRetry(engine->options().retry, failure, attempts_,
-                                             deadline_ - now - node_->TimeForAnswer(), engine->random().Next());
-    if (!verdict.retry) return Fail(node_->Explain(std::move(status)));
-    engine->loop().RunAt(now + verdict.delay, [self = this->shared_from_this()] { self->Ask(); });
+    RetryOrFail(*engine, failure, node_->Explain(std::move(status)), deadline_ - now - node_->TimeForAnswer());
+  }
+
+  void RetryOrFail(Engine& engine, const AttemptFailure& failure, absl::Status why, SteadyDuration left) {
+    const RetryVerdict verdict = DecideRetry(engine.options().retry, failure, attempts_, left, engine.random().Next());
+    if (!verdict.retry) return Fail(std::move(why));
+    engine.loop().RunAt(SteadyClock::now() + verdict.delay, [self = this->shared_from_this()] { self->Ask(); });
   }
 
   void Fail(absl::Status why) {

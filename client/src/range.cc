@@ -38,6 +38,7 @@ v1::RangeRequest RangeRequestOf(std::string_view prefix, const RangeOptions& opt
 void ReadRangeAsync(const Client& client, std::string_view prefix, const RangeOptions& options,
                     std::function<void(absl::StatusOr<RangePage>)> done) {
   auto& parts = sdk::ClientParts::Of(client);
+  if (!parts.Begin("range", options.bucket, &done)) return;
   auto take = [done = std::move(done)](const absl::Status& status, v1::RangeReply& reply, int attempts) {
     if (absl::IsUnimplemented(status)) {
       return done(absl::UnimplementedError("this node is of a release without ranges: upgrade the cluster to 0.6"));

@@ -17,7 +17,7 @@
 #include "client/src/calls/retry_policy.h"
 #include "client/src/calls/wire.h"
 #include "client/src/impl.h"
-#include "client/src/transport/unary.h"
+#include "client/src/transport/single_call.h"
 #include "core/base/backoff.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/ring/databases.h"
@@ -32,7 +32,7 @@ using sdk::SteadyClock;
 using sdk::SteadyDuration;
 using sdk::SteadyTime;
 using NodePtr = std::shared_ptr<sdk::Connection>;
-using ExecuteCall = sdk::UnaryCall<v1::ExecuteReply>;
+using ExecuteCall = sdk::SingleCall<v1::ExecuteRequest, v1::ExecuteReply>;
 
 constexpr SteadyDuration kExecuteBusyPause = std::chrono::milliseconds(20);
 constexpr SteadyDuration kExecuteProbeTime = std::chrono::seconds(1);
@@ -58,21 +58,31 @@ PartitionId LikelyPartition(const ClusterState& state, const v1::ExecuteRequest&
   return bucket == nullptr ? PartitionOf(key) : bucket->tablets.PartitionOfKey(key);
 }
 
-void StartExecute(sdk::IoLoop& loop, sdk::Connection& node, const v1::ExecuteRequest& request, SteadyDuration time,
+void StartExecute(sdk::IoLoop& loop, NodePtr node, sdk::SingleTerms terms, v1::ExecuteRequest request,
                   ExecuteCall::Done done) {
-  const auto start = [&](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
-    node.Introduce(context);
-    return node.stubs()->kv->AsyncExecute(context, request, cq);
+  const auto method = [](const sdk::NodeStubs& stubs, auto* context, const v1::ExecuteRequest& sent, auto* queue) {
+    return stubs.kv->AsyncExecute(context, sent, queue);
   };
-  ExecuteCall::Run(loop, time, start, std::move(done));
+  ExecuteCall::Run(loop, std::move(node), std::move(terms), method, std::move(request), std::move(done));
 }
 
 // Sends an empty request to find out whether an unresponsive node is back. A real write is unfit for this test: if the
 // node is still down, the write's outcome would be unknown.
 void ProbeNode(const NodePtr& node) {
-  StartExecute(node->loop(), *node, {}, kExecuteProbeTime, [node](const absl::Status& status, v1::ExecuteReply&) {
-    if (status.ok()) node->NoteAnswer(SteadyClock::now());
-  });
+  StartExecute(node->loop(), node, {sdk::SingleKind::kRead, SteadyClock::now() + kExecuteProbeTime}, {},
+               [node](const sdk::SingleEnd& end, v1::ExecuteReply&) {
+                 if (end.status.ok()) node->NoteAnswer(SteadyClock::now());
+               });
+}
+
+// Ends the wait of a blocking command in a way that loses no item: the command's own call then gets its reply. The
+// request takes the command's channel, since another one may lead to another node.
+void EndWait(sdk::IoLoop& loop, const NodePtr& node, const sdk::NodeStubsPtr& stubs, uint64_t wait_id) {
+  v1::ExecuteRequest request;
+  request.set_wait_id(wait_id);
+  request.set_ends_wait(true);
+  StartExecute(loop, node, {sdk::SingleKind::kCommand, SteadyClock::now() + kExecuteProbeTime, stubs},
+               std::move(request), [](const sdk::SingleEnd&, v1::ExecuteReply&) {});
 }
 
 // One batch in flight, on the engine's first loop. Its calls keep it alive.
@@ -91,28 +101,33 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
 
   void Ask() {
     const std::shared_ptr<sdk::Engine> engine = engine_.lock();
-    if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
+    if (engine == nullptr || engine->dispatcher().closed()) return Fail(absl::CancelledError("the client has ended"));
     const SteadyTime now = SteadyClock::now();
     if (now >= deadline_) return Fail(absl::DeadlineExceededError("no answer in time: give the call a longer timeout"));
     if (++round_.attempts == 1) round_.wait = WaitTimeOfRequest(request_);
+    const bool blocks = round_.wait > SteadyDuration{};
+    if (blocks && engine->operations().is_closing()) return Fail(sdk::ClientClosed());
     const NodePtr node = Choose(*engine->topology().view(), now);
-    if (node == nullptr) {
-      return RetryOrFail(*engine, AttemptFailure::Cause::kNotSent,
-                         absl::UnavailableError(absl::StrCat("no node is connected: ", engine->topology().WhyNone())));
+    const sdk::NodeStubsPtr stubs =
+        blocks && node != nullptr ? node->channel().GetForWait().value_or(nullptr) : nullptr;
+    if (node == nullptr || (blocks && stubs == nullptr)) {
+      return RetryOrFail(*engine, AttemptFailure::Cause::kNotSent, engine->topology().NoneConnected());
     }
+    if (blocks) EndWaitAtClose(*engine, node, stubs);
     request_.set_retry(round_.may_have_run());
     const SteadyDuration time = deadline_ - now + (adds_waits_ ? round_.wait : SteadyDuration{});
     const auto budget = std::chrono::ceil<std::chrono::microseconds>(sdk::ServerBudget(node->TimeAtNode(time)));
     request_.set_budget_us(static_cast<uint64_t>(budget.count()));
     ++round_.open;
-    StartExecute(
-        engine->loop(), *node, request_, time,
-        [self = shared_from_this(), node, round = round_.number](absl::Status status, v1::ExecuteReply& reply) {
-          if (round == self->round_.number) self->OnEnded(node, std::move(status), reply);
-        });
+    StartExecute(engine->loop(), node,
+                 {blocks ? sdk::SingleKind::kBlocks : sdk::SingleKind::kCommand, now + time, stubs}, request_,
+                 [self = shared_from_this(), node, round = round_.number](const sdk::SingleEnd& end, auto& reply) {
+                   if (round == self->round_.number) self->OnEnded(node, end, reply);
+                 });
+    round_.replacements = node->replacements();
     round_.asked_at = now;
     round_.time_for_answer = node->TimeForAnswer();
-    if (round_.wait == SteadyDuration{}) AskAnotherIfSilent(*engine, node, now);
+    if (!blocks) AskAnotherIfSilent(*engine, node, now);
   }
 
  private:
@@ -129,12 +144,22 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     SteadyDuration wait = {};    // How long the first command may block.
     SteadyDuration waited = {};  // How far blocking has extended the deadline.
     SteadyTime asked_at = {};
+    int replacements = 0;                 // Those of the connection that was asked last, at that time.
     SteadyDuration time_for_answer = {};  // The time to allow for an answer from the node asked last.
 
     bool may_have_run() const { return open > 0 || !lost.ok(); }
   };
 
+  void EndWaitAtClose(sdk::Engine& engine, const NodePtr& node, const sdk::NodeStubsPtr& stubs) {
+    request_.set_wait_id(engine.random().Next() | 1);
+    const auto end_wait = [&loop = engine.loop(), node, stubs, id = request_.wait_id()] {
+      EndWait(loop, node, stubs, id);
+    };
+    at_close_ = engine.operations().At(sdk::CloseStep::kEndWaits, [end_wait](const auto&) { end_wait(); });
+  }
+
   NodePtr Choose(const sdk::RingView& view, SteadyTime now) {
+    if (view.ring() == nullptr) return nullptr;
     const PartitionId partition = LikelyPartition(view.ring()->state(), request_);
     const auto fresh = [&](sdk::Connection* node) {
       if (node->ready() && !node->Serves(now) && node->Admits(now)) ProbeNode(node->shared_from_this());
@@ -169,26 +194,34 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     ++round_.silences;
     node->loop().Post([node] { node->NoteSilence(SteadyClock::now()); });
     const bool may_go_on = round_.attempts != engine->options().retry.attempts_max;
-    if (may_go_on && engine->topology().view()->HasOther(*node)) Ask();
+    if (!may_go_on) return;
+    if (engine->topology().view()->HasOther(*node) || node->replacements() != round_.replacements) return Ask();
+    // A new connection may yet replace the silent one.
+    AskAnotherIfSilent(*engine, node, SteadyClock::now());
   }
 
-  void OnEnded(const NodePtr& node, absl::Status transport, v1::ExecuteReply& reply) {
+  void OnEnded(const NodePtr& node, const sdk::SingleEnd& end, v1::ExecuteReply& reply) {
     const std::shared_ptr<sdk::Engine> engine = engine_.lock();
     if (engine == nullptr) return Fail(absl::CancelledError("the client has ended"));
+    const absl::Status& transport = end.status;
     --round_.open;
+    at_close_.reset();
     if (adds_waits_) {
       const SteadyDuration waited = std::min(SteadyClock::now() - round_.asked_at, round_.wait - round_.waited);
       round_.waited += waited;
       deadline_ += waited;
     }
-    if (transport.ok()) return OnReply(*engine, node, reply);
+    if (transport.ok()) return OnReply(*engine, node, end.token, reply);
     const std::string why = absl::StrCat(node->address(), ": ", transport.message());
     if (absl::IsUnimplemented(transport)) return Fail(absl::UnimplementedError(why));
-    round_.lost = absl::IsDeadlineExceeded(transport) ? absl::DeadlineExceededError(why) : absl::UnavailableError(why);
+    const absl::Status error =
+        absl::IsDeadlineExceeded(transport) ? absl::DeadlineExceededError(why) : absl::UnavailableError(why);
+    if (!end.was_sent) return RetryOrFail(*engine, AttemptFailure::Cause::kNotSent, error);
+    round_.lost = error;
     RetryOrFail(*engine, AttemptFailure::Cause::kLost, round_.lost);
   }
 
-  void OnReply(sdk::Engine& engine, const NodePtr& node, v1::ExecuteReply& reply) {
+  void OnReply(sdk::Engine& engine, const NodePtr& node, const std::string& token, v1::ExecuteReply& reply) {
     node->loop().Post([node] { node->NoteAnswer(SteadyClock::now()); });
     engine.topology().OnStateVersion(reply.state_version());
     absl::Status status = node->Explain(sdk::StatusOf(reply.code(), reply.message()));
@@ -196,7 +229,9 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
       round_.writes |= absl::IsAborted(status);
       // A node with an older cluster state may not know the bucket yet.
       const bool behind = absl::IsNotFound(status) && reply.state_version() < engine.topology().known_version();
-      if (behind || absl::IsAborted(status)) status = absl::UnavailableError(status.message());
+      if (behind || absl::IsAborted(status) || node->HasBetterToken(status, token)) {
+        status = absl::UnavailableError(status.message());
+      }
       return RetryOrFail(engine, AttemptFailure::Cause::kAnswered, std::move(status));
     }
     const int wanted = request_.transaction() ? 1 : request_.commands_size();
@@ -247,6 +282,7 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
   const bool adds_waits_;
   std::function<void(RedisResult)> done_;
   Round round_;
+  sdk::Operations::ListenerPtr at_close_;  // while a command blocks
   RedisResult result_;
 };
 
@@ -256,6 +292,7 @@ void Redis::ExecuteBatchAsync(RedisBatch batch, std::function<void(RedisResult)>
   auto& impl = sdk::ClientParts::Of(client_);
   const std::shared_ptr<sdk::Engine> engine(impl.shared_from_this(), &impl.engine());
   const size_t commands = batch.commands.size();
+  if (!impl.Begin("execute", options_.bucket, &done, std::max<size_t>(commands, 1))) return;
   absl::StatusOr<v1::ExecuteRequest> request = sdk::ExecuteRequestOf(std::move(batch), options_);
   if (!request.ok()) {
     engine->loop().Post(

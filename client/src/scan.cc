@@ -70,6 +70,7 @@ absl::StatusOr<ScanPage> TakePage(v1::ScanPageReply& reply, uint32_t part, uint3
 
 void Client::ScanAsync(std::string_view cursor, ScanOptions options,
                        std::function<void(absl::StatusOr<ScanPage>)> done) {
+  if (!impl_->Begin("scan", options.bucket, &done)) return;
   auto take = [done = std::move(done), part = options.part, parts = options.parts](
                   const absl::Status& status, v1::ScanPageReply& reply, int /*attempts*/) {
     done(status.ok() ? TakePage(reply, part, parts) : status);

@@ -61,7 +61,19 @@ class Client::Impl::UpdateRun : public std::enable_shared_from_this<UpdateRun> {
         run_(std::move(run)),
         done_(std::move(done)) {}
 
-  void Begin(Impl& impl) { Read(impl); }
+  static void Start(Impl& impl, std::string_view key, UpdateFunction fn, Resolver resolver, CallOptions options,
+                    std::function<void(Step)> run, sdk::WriteDone done) {
+    if (!impl.KnowsRing()) {
+      auto fail = [run, done](absl::Status why) { run([done, why = std::move(why)] { done(NotApplied(why)); }); };
+      auto start = [key = std::string(key), fn = std::move(fn), resolver = std::move(resolver), run, done](
+                       Impl& still, CallOptions left) { Start(still, key, fn, resolver, std::move(left), run, done); };
+      return impl.AwaitRing(std::move(options), std::move(start), std::move(fail));
+    }
+    UpdatePlan plan(std::move(fn), std::move(resolver), impl.IsStrict(options), options, impl.TakesLeases(options));
+    std::make_shared<UpdateRun>(impl.shared_from_this(), key, std::move(options), std::move(plan), std::move(run),
+                                std::move(done))
+        ->Read(impl);
+  }
 
  private:
   void Go(UpdatePlan::Next next) {
@@ -129,10 +141,9 @@ class Client::Impl::UpdateRun : public std::enable_shared_from_this<UpdateRun> {
 
 void Client::UpdateAsync(std::string_view key, UpdateFunction fn, Resolver resolver, CallOptions options,
                          std::function<void(WriteResult)> done) {
-  UpdatePlan plan(std::move(fn), std::move(resolver), impl_->IsStrict(options), options, impl_->TakesLeases(options));
+  if (!impl_->Begin("update", options.bucket, &done)) return;
   const auto here = [](const Step& step) { step(); };
-  std::make_shared<Impl::UpdateRun>(impl_, key, std::move(options), std::move(plan), here, std::move(done))
-      ->Begin(*impl_);
+  Impl::UpdateRun::Start(*impl_, key, std::move(fn), std::move(resolver), std::move(options), here, std::move(done));
 }
 
 std::future<WriteResult> Client::UpdateFuture(std::string_view key, UpdateFunction fn, Resolver resolver,
@@ -145,14 +156,15 @@ std::future<WriteResult> Client::UpdateFuture(std::string_view key, UpdateFuncti
 
 WriteResult Client::Update(std::string_view key, UpdateFunction fn, Resolver resolver, CallOptions options) {
   if (absl::Status status = impl_->CheckMayBlock(); !status.ok()) return NotApplied(std::move(status));
-  UpdatePlan plan(std::move(fn), std::move(resolver), impl_->IsStrict(options), options, impl_->TakesLeases(options));
+  const sdk::Operation operation = impl_->Begin("update", options.bucket);
+  if (!operation.is_admitted()) return operation.EndWith(NotApplied(sdk::ClientClosed()));
   StepQueue steps;
   std::optional<WriteResult> result;
   const auto post = [&steps](Step step) { steps.Post(std::move(step)); };
   const auto keep = [&result](WriteResult end) { result = std::move(end); };
-  std::make_shared<Impl::UpdateRun>(impl_, key, std::move(options), std::move(plan), post, keep)->Begin(*impl_);
+  Impl::UpdateRun::Start(*impl_, key, std::move(fn), std::move(resolver), std::move(options), post, keep);
   while (!result.has_value()) steps.RunOne();
-  return *std::move(result);
+  return operation.EndWith(*std::move(result));
 }
 
 }  // namespace v0

@@ -6,6 +6,8 @@
 #include <grpcpp/security/tls_certificate_verifier.h>
 #include <grpcpp/security/tls_credentials_options.h>
 
+#include <vector>
+
 #include "core/base/status_macros.h"
 
 namespace henge {
@@ -54,6 +56,18 @@ absl::StatusOr<std::shared_ptr<grpc::ChannelCredentials>> MakeChannelCredentials
     options.set_check_call_host(false);
     options.set_certificate_verifier(std::make_shared<grpc::experimental::NoOpCertificateVerifier>());
   }
+  return grpc::experimental::TlsCredentials(options);
+}
+
+std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(const TlsTexts& texts) {
+  if (texts.authorities.empty()) return grpc::InsecureChannelCredentials();
+  std::vector<grpc::experimental::IdentityKeyCertPair> own;
+  if (!texts.certificate.empty()) own.push_back({texts.key, texts.certificate});
+  grpc::experimental::TlsChannelCredentialsOptions options;
+  options.set_certificate_provider(
+      std::make_shared<grpc::experimental::StaticDataCertificateProvider>(texts.authorities, own));
+  options.watch_root_certs();
+  if (!own.empty()) options.watch_identity_key_cert_pairs();
   return grpc::experimental::TlsCredentials(options);
 }
 

@@ -30,5 +30,7 @@ enum class ServerName : uint8_t {
 // Without files: no encryption. The server's certificate must be signed by one of the authorities.
 absl::StatusOr<std::shared_ptr<grpc::ChannelCredentials>> MakeChannelCredentials(
     const TlsFiles& files, ServerName name = ServerName::kOfChannel);
+// The same with texts that have been checked, and never change.
+std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(const TlsTexts& texts);
 
 }  // namespace henge

@@ -53,9 +53,8 @@ absl::Status CheckKey(X509* certificate, const TlsTexts& texts, const TlsFiles& 
       absl::StrCat("the key ", files.key, " does not belong to the certificate ", files.certificate));
 }
 
-absl::Status ReadOwn(const TlsFiles& files, TlsTexts* texts) {
-  HENGE_ASSIGN_OR_RETURN(texts->certificate, ReadFile(files.certificate, kFileBytesMax));
-  const X509Ptr certificate = NextCertificate(BioOver(texts->certificate));
+absl::Status CheckOwn(const TlsTexts& texts, const TlsFiles& files) {
+  const X509Ptr certificate = NextCertificate(BioOver(texts.certificate));
   if (certificate == nullptr) return NoCertificate(files.certificate);
   if (X509_cmp_current_time(X509_get0_notAfter(certificate.get())) < 0) {
     return absl::FailedPreconditionError(
@@ -65,8 +64,7 @@ absl::Status ReadOwn(const TlsFiles& files, TlsTexts* texts) {
     return absl::FailedPreconditionError(
         absl::StrCat("the certificate ", files.certificate, " is not valid yet: check this machine's clock, or wait"));
   }
-  HENGE_ASSIGN_OR_RETURN(texts->key, ReadPrivateFile(files.key, kFileBytesMax));
-  return CheckKey(certificate.get(), *texts, files);
+  return CheckKey(certificate.get(), texts, files);
 }
 
 // When the last of the certificates in `bundle` expires.
@@ -116,8 +114,17 @@ absl::StatusOr<TlsTexts> ReadTlsFiles(const TlsFiles& files) {
     HENGE_ASSIGN_OR_RETURN(texts.authorities, ReadFile(files.authorities, kFileBytesMax));
     HENGE_RETURN_IF_ERROR(CheckBundle(texts.authorities, files.authorities));
   }
-  if (!files.certificate.empty()) HENGE_RETURN_IF_ERROR(ReadOwn(files, &texts));
+  if (!files.certificate.empty()) {
+    HENGE_ASSIGN_OR_RETURN(texts.certificate, ReadFile(files.certificate, kFileBytesMax));
+    HENGE_ASSIGN_OR_RETURN(texts.key, ReadPrivateFile(files.key, kFileBytesMax));
+    HENGE_RETURN_IF_ERROR(CheckOwn(texts, files));
+  }
   return texts;
+}
+
+absl::Status CheckTlsTexts(const TlsTexts& texts, const TlsFiles& names) {
+  HENGE_RETURN_IF_ERROR(CheckBundle(texts.authorities, names.authorities));
+  return texts.certificate.empty() && texts.key.empty() ? absl::OkStatus() : CheckOwn(texts, names);
 }
 
 absl::Status CheckTlsFiles(const TlsFiles& files) { return ReadTlsFiles(files).status(); }

@@ -32,6 +32,8 @@ struct TlsTexts {
 // key's owner and group may read the key. An error names the file and what to do.
 absl::StatusOr<TlsTexts> ReadTlsFiles(const TlsFiles& files);
 absl::Status CheckTlsFiles(const TlsFiles& files);
+// The same for a client's texts that come from no files. `names` stand for them in errors.
+absl::Status CheckTlsTexts(const TlsTexts& texts, const TlsFiles& names);
 // Whether a node can serve a port with `texts`, which ReadTlsFiles() has read from `files`. The certificate must be one
 // for servers. Neither its intermediate nor all of the authorities may have expired.
 absl::Status CheckServerTexts(const TlsTexts& texts, const TlsFiles& files);

@@ -21,6 +21,8 @@
 namespace henge {
 inline namespace v0 {
 
+class Client;
+
 // How to make a call. A time alone will do for nodes without encryption.
 struct AdminOptions {
   template <class Rep, class Period>
@@ -33,6 +35,7 @@ struct AdminOptions {
   std::chrono::milliseconds timeout;
   TlsOptions tls;
   std::string token_file;  // as ClientOptions::token_file
+  TokenFunction token;     // as ClientOptions::token
   // Only nodes of the cluster with this id are asked, so that a program doesn't follow an address into another cluster.
   // It is the cluster's first id, which a recovery keeps. FAILED_PRECONDITION if only others answer. 0 = any cluster.
   uint64_t cluster = 0;
@@ -332,6 +335,8 @@ struct BucketOptions {
 // DEADLINE_EXCEEDED the change may still happen: ask ListBuckets.
 absl::StatusOr<uint64_t> CreateBucket(std::string_view endpoints, const BucketOptions& bucket,
                                       const AdminOptions& options);
+// The same with the endpoints, the credentials and the timeout of `client`, which can then use the bucket at once.
+absl::StatusOr<uint64_t> CreateBucket(const Client& client, const BucketOptions& bucket);
 absl::StatusOr<uint64_t> SetBucket(std::string_view endpoints, const BucketOptions& bucket,
                                    const AdminOptions& options);
 // The bucket's keys are gone forever. A later bucket of the same name starts empty.

@@ -12,7 +12,7 @@
 // any node and follows its changes. Each request goes straight to an owner of its key, over one pipelined stream per
 // node. The client retries what is safe to retry, within the call's deadline. It throws no exceptions.
 //
-// henge/range.h reads the keys under a hash tag in order.
+// henge/range.h reads the keys under a hash tag in order, and henge/typed.h turns values into a program's types.
 // henge/lock.h has locks and elections, henge/watch.h has watches, and henge/redis.h has the commands of Redis.
 #pragma once
 
@@ -190,6 +190,21 @@ struct RetryPolicy {
   int attempts_max = 0;
 };
 
+enum class LogLevel : uint8_t { kInfo, kWarning };
+// Gets lines about lost nodes, ended watches and lost locks. They name no key and no value. It runs on the client's IO
+// threads, and must not block.
+using LogFunction = std::function<void(LogLevel level, std::string_view line)>;
+
+// The views are valid only while the hook runs.
+struct CallInfo {
+  std::string_view operation;  // such as "get" or "update"; docs/reference/sdks/README.md lists all
+  std::string_view bucket;
+};
+// A hook runs on the caller's thread as a call begins. The function that it returns may be null. Otherwise it runs
+// after the call's last retry and before the caller has the result, mostly on an IO thread. It must not block.
+using CallEnd = std::function<void(const absl::Status& status)>;
+using CallHook = std::function<CallEnd(const CallInfo& call)>;
+
 struct ClientOptions {
   TlsOptions tls;
   // A file with the token by which the nodes know this client, if it has no certificate. It is read again for each new
@@ -207,6 +222,11 @@ struct ClientOptions {
   bool endpoints_only = false;
   // As AdminOptions::cluster. 0 = the cluster that answers first; the client then stays with that one.
   uint64_t cluster = 0;
+  TokenFunction token = {};  // in place of `token_file`
+  // Connect() returns at once, even while the cluster is down. Each call waits for a connection within its timeout.
+  bool lazy = false;
+  LogFunction log = {};
+  CallHook hook = {};
 };
 
 struct PutItem {
@@ -272,7 +292,13 @@ class Client {
   Client& operator=(const Client&);
   Client(Client&&) noexcept;
   Client& operator=(Client&&) noexcept;
+  // The end of the last copy cancels the calls in flight, and ends the client's threads.
   ~Client();
+
+  // Closes all copies of the client. New calls, watches, waits for locks and blocked commands end with CANCELLED. Other
+  // calls get up to `grace` to end. Then the locks are released, after their `on_lost`, and the connections closed.
+  // FAILED_PRECONDITION on an IO thread.
+  absl::Status Close(Millis grace = std::chrono::seconds(5));
 
   // A read of an absent key is OK with no values.
   absl::StatusOr<ReadResult> Get(std::string_view key, CallOptions options = {});
@@ -367,7 +393,7 @@ class Client {
   std::future<absl::StatusOr<ScanPage>> ScanFuture(std::string_view cursor, ScanOptions options = {});
   void ScanAsync(std::string_view cursor, ScanOptions options, std::function<void(absl::StatusOr<ScanPage>)> done);
 
-  // The members in the newest cluster state that this client knows.
+  // The members in the newest cluster state that this client knows. A lazy client knows none at first.
   std::vector<NodeAddress> Nodes() const;
   uint64_t state_version() const;
   uint64_t cluster_id() const;

@@ -33,8 +33,8 @@ struct LockOptions {
   // The value that reads and watches of the lock's key return, such as the holder's name. At most 4 KiB.
   std::string value;
   // Runs once, on an IO thread of the client, if the lock is lost before its release. It runs a tenth of the TTL before
-  // another client can get the lock. If someone deletes the lock's key, there is no such warning time. It must not
-  // block.
+  // another client can get the lock. If someone deletes the lock's key, there is no such warning time. It also runs
+  // before Client::Close() releases the lock. It must not block.
   std::function<void(const absl::Status& why)> on_lost;
   // Polled about ten times a second while the client waits. Returning true ends the wait with CANCELLED.
   std::function<bool()> cancelled;

@@ -79,7 +79,7 @@ Attempt AskNode(const Dials::Dial& node, const AdminCall& call, uint64_t cluster
 
 absl::Status AskInTurn(std::string_view endpoints, const AdminCall& call, const AdminOptions& options) {
   HENGE_ASSIGN_OR_RETURN(auto list, ParseEndpoints(endpoints));
-  HENGE_ASSIGN_OR_RETURN(const Credentials credentials, CredentialsOf(options.tls, options.token_file));
+  HENGE_ASSIGN_OR_RETURN(const Credentials credentials, CredentialsOf(options.tls, options.token_file, options.token));
   const SteadyTime deadline = SteadyClock::now() + options.timeout;
   const bool is_change = call.repeat == Repeat::kChange;
   if (is_change && options.cluster == 0) HENGE_RETURN_IF_ERROR(CheckOneCluster(list, deadline, credentials));

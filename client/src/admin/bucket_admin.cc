@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/src/admin/admin_call.h"
 #include "client/src/calls/wire.h"
+#include "client/src/impl.h"
 #include "core/base/status_macros.h"
 #include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/cluster_state.h"
@@ -106,6 +107,29 @@ absl::StatusOr<std::vector<BucketView>> ListBuckets(std::string_view endpoints, 
 absl::StatusOr<uint64_t> CreateBucket(std::string_view endpoints, const BucketOptions& bucket,
                                       const AdminOptions& options) {
   return Propose(endpoints, v1::BUCKET_ACTION_CREATE, bucket, options);
+}
+
+absl::StatusOr<uint64_t> CreateBucket(const Client& client, const BucketOptions& bucket) {
+  using Version = absl::StatusOr<uint64_t>;
+  auto& parts = sdk::ClientParts::Of(client);
+  HENGE_RETURN_IF_ERROR(parts.CheckMayBlock());
+  const sdk::Operation operation = parts.Begin("create_bucket", bucket.name);
+  if (!operation.is_admitted()) return operation.EndWith<Version>(sdk::ClientClosed());
+  sdk::Topology& topology = parts.engine().topology();
+  const ClientOptions& own = parts.engine().options();
+  AdminOptions options(own.timeout, own.tls, own.token_file);
+  options.token = own.token;
+  options.cluster = topology.has_ring() ? topology.view()->ring()->state().origin().value() : own.cluster;
+  // The endpoints may have left the cluster since the client began.
+  std::vector<std::string> addresses;
+  for (const auto& node : topology.view()->all()) {
+    if (node->Answers()) addresses.push_back(node->address());
+  }
+  Version version =
+      CreateBucket(absl::StrJoin(addresses.empty() ? topology.endpoints() : addresses, ","), bucket, options);
+  // From now on the client repeats a call at a node that doesn't know the bucket yet.
+  if (version.ok()) topology.OnStateVersion(*version);
+  return operation.EndWith(std::move(version));
 }
 
 absl::StatusOr<uint64_t> SetBucket(std::string_view endpoints, const BucketOptions& bucket,

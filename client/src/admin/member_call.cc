@@ -186,7 +186,7 @@ absl::StatusOr<std::string> AskMember(std::string_view address, const AdminCall&
     HENGE_ASSIGN_OR_RETURN(relays, ParseEndpoints(options.relays));
   }
   std::erase(relays, address);
-  HENGE_ASSIGN_OR_RETURN(const Credentials credentials, CredentialsOf(options.tls, options.token_file));
+  HENGE_ASSIGN_OR_RETURN(const Credentials credentials, CredentialsOf(options.tls, options.token_file, options.token));
   return MemberCall(call, options, std::move(relays), credentials).Run(std::string(address));
 }
 

@@ -3,7 +3,9 @@
 // It has exactly one owner at a time: its connection, a timer that waits to retry it, or the code that moves it.
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -40,14 +42,15 @@ struct Call {
   // Of the read before a put: end it if no owner is in reach and the stand-ins hold nothing. The put goes on blind
   // (P14).
   bool may_give_way = false;
-  bool if_unchanged = false;    // of a mutation: only if the context covers all versions
-  bool needs_context = false;   // the user's condition names one
-  bool replace = false;         // of a put or a delete: the node replaces all that the key holds (P50)
-  uint32_t sites = 0;           // of a mutation: other sites that the reply waits for
-  bool asks_others = false;     // another node is connected, and gets the next attempt
-  bool wants_majority = false;  // another owner is left to ask, if this node is cut off (P66)
-  OpId supersedes;              // of an update's write: its earlier write whose outcome is unknown
-  bool* may_redo = nullptr;     // of an update's write: where to put v1::Reply::may_redo
+  bool needs_only_ring = false;  // of a read: it is never sent, and succeeds once the client knows the ring
+  bool if_unchanged = false;     // of a mutation: only if the context covers all versions
+  bool needs_context = false;    // the user's condition names one
+  bool replace = false;          // of a put or a delete: the node replaces all that the key holds (P50)
+  uint32_t sites = 0;            // of a mutation: other sites that the reply waits for
+  bool asks_others = false;      // another node is connected, and gets the next attempt
+  bool wants_majority = false;   // another owner is left to ask, if this node is cut off (P66)
+  OpId supersedes;               // of an update's write: its earlier write whose outcome is unknown
+  bool* may_redo = nullptr;      // of an update's write: where to put v1::Reply::may_redo
 
   // For linearizable buckets, as in v1::Request.
   KeyCondition condition = KeyCondition::kNone;
@@ -86,6 +89,14 @@ struct Call {
 };
 
 using CallPtr = std::unique_ptr<Call>;
+
+// Whether a call that still waits for its turn should end. A write that began just before its deadline would end with
+// an unknown outcome, so it doesn't begin in the last fifth of its time, or in the last second of a longer one.
+inline bool IsTooLateToBegin(const Call& call, SteadyTime now) {
+  constexpr SteadyDuration kMarginMax = std::chrono::seconds(1);
+  if (!call.is_mutation() || call.maybe_applied) return now >= call.deadline;
+  return now >= call.deadline - std::min((call.deadline - call.started) / 5, kMarginMax);
+}
 
 // The result of a write that no node has seen.
 inline WriteResult NotApplied(absl::Status status) {

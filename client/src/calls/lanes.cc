@@ -40,7 +40,8 @@ bool Lanes::Enter(CallPtr& call, SteadyTime now) {
   Lane* const busy = FindBusy(*call);
   Lane& lane = busy != nullptr ? *busy : lanes_[call->is_mutation() ? 1 : 0];
   call->lane = &lane;
-  if (lane.waiting.empty() && lane.window.Admits(call->weight(), now)) {
+  // A lock would be lost while its renewal waited behind a burst.
+  if (call->op == ClientOp::kRenew || (lane.waiting.empty() && lane.window.Admits(call->weight(), now))) {
     lane.window.OnSent(call->weight());
     return true;
   }

@@ -20,6 +20,8 @@ namespace {
 constexpr sdk::SteadyDuration kLockTickMax = std::chrono::seconds(2);
 // Timeout of the call that leaves a lock's queue of waiters. It can be short, because a waiter's place expires anyway.
 constexpr Millis kLeaveQueueTimeout{1000};
+// Timeout of a release by Client::Close(). After it the lock ends with its TTL.
+constexpr Millis kReleaseAtCloseTimeout{2000};
 
 struct LockName {
   CallOptions options;  // includes the TTL
@@ -84,6 +86,17 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
     return before;
   }
 
+  // Begins to renew the lock, until its end or that of the client.
+  void Begin(sdk::Engine& engine) {
+    at_close_ = engine.operations().At(sdk::CloseStep::kReleaseLocks, [&engine, weak = weak_from_this()](auto pending) {
+      engine.loop().Post([weak, pending = std::move(pending)] {
+        if (const std::shared_ptr<Tenure> self = weak.lock()) self->ReleaseAtClose(pending);
+      });
+    });
+    Tick();
+  }
+
+ private:
   // Renews the lock if that is due, and schedules the next tick.
   void Tick() {
     std::unique_lock lock(mutex_);
@@ -110,7 +123,19 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
     });
   }
 
- private:
+  // The holder hears of it first, so that it can stop before another client has the lock.
+  void ReleaseAtClose(const std::shared_ptr<void>& pending) {
+    std::unique_lock lock(mutex_);
+    if (!ended_.ok()) return;
+    const Client client = *client_;
+    lock.unlock();
+    TellEnd(absl::FailedPreconditionError("the lock was released, because its client was closed"));
+    LockName release = name_;
+    release.options.timeout = kReleaseAtCloseTimeout;
+    sdk::ClientParts::Of(client).dispatcher().Continue(
+        LockCall(client, ClientOp::kUnlock, release, [pending](const WriteResult&) {}));
+  }
+
   // Returns until when the client considers the lock held: 9/10 of the TTL after its last confirmation. The last tenth
   // allows for clock drift, and for the holder to stop its work.
   sdk::SteadyTime TrustedUntil() const { return confirmed_ + ttl_ * 9 / 10; }
@@ -134,6 +159,17 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
   }
 
   void Lose(const absl::Status& why) {
+    std::unique_lock lock(mutex_);
+    if (!ended_.ok()) return;
+    const Client client = *client_;
+    const std::string cause = absl::StatusCodeToString(last_error_.ok() ? why.code() : last_error_.code());
+    lock.unlock();
+    sdk::ClientParts::Of(client).engine().Warn(
+        absl::StrCat("lost a lock in the bucket ", name_.options.bucket, ": ", cause));
+    TellEnd(why);
+  }
+
+  void TellEnd(const absl::Status& why) {
     const std::lock_guard telling(telling_);
     {
       const std::lock_guard lock(mutex_);
@@ -149,6 +185,7 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
   const std::function<void(const absl::Status&)> on_lost_;
   // Held while on_lost_ runs. It is recursive because on_lost_ may call Release(). Taken before mutex_.
   std::recursive_mutex telling_;
+  sdk::Operations::ListenerPtr at_close_;
 
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
@@ -163,6 +200,8 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
 absl::StatusOr<Lock> Lock::Acquire(Client client, std::string_view name, LockOptions options) {
   auto& parts = sdk::ClientParts::Of(client);
   HENGE_RETURN_IF_ERROR(parts.CheckMayBlock());
+  const sdk::Operation operation = parts.Begin("lock", options.bucket);
+  if (!operation.is_admitted()) return operation.EndWith(sdk::ClientClosed());
   LockName lock{.options = {.bucket = options.bucket, .ttl = options.ttl},
                 .key = std::string(name),
                 .holder = parts.engine().random().Next() | 1};
@@ -171,12 +210,12 @@ absl::StatusOr<Lock> Lock::Acquire(Client client, std::string_view name, LockOpt
   if (!grant.ok()) {
     lock.options.timeout = kLeaveQueueTimeout;
     if (wait.may_be_listed()) Unlock(client, lock).IgnoreError();  // discarded: the place ends with its TTL
-    return grant.status();
+    return operation.EndWith(grant.status());
   }
   lock.token = grant->token;
   auto tenure = std::make_shared<Tenure>(client, std::move(lock), options, grant->asked);
-  tenure->Tick();
-  return Lock(std::move(client), std::move(tenure));
+  tenure->Begin(parts.engine());
+  return operation.EndWith<absl::StatusOr<Lock>>(Lock(std::move(client), std::move(tenure)));
 }
 
 Lock::Lock(Client client, std::shared_ptr<Tenure> tenure) : client_(std::move(client)), tenure_(std::move(tenure)) {}
@@ -203,7 +242,9 @@ absl::Status Lock::AwaitEnd(Millis timeout) const {
 
 absl::Status Lock::Release() {
   HENGE_RETURN_IF_ERROR(tenure_->End());
-  return Unlock(*client_, tenure_->name());
+  // A client that is closing still lets its locks go.
+  const sdk::Operation operation = sdk::ClientParts::Of(*client_).Begin("unlock", tenure_->name().options.bucket);
+  return operation.EndWith(Unlock(*client_, tenure_->name()));
 }
 
 Election::Election(Client client, std::string name, LockOptions options)

@@ -62,8 +62,7 @@ absl::StatusOr<LockGrant> LockWait::Ask(SteadyTime wait_until) {
   const SteadyTime now = SteadyClock::now();
   const RingViewPtr view = engine_.topology().view();
   Connection* const node = view->Choose(call_, now);
-  if (node == nullptr)
-    return absl::UnavailableError(absl::StrCat("no node is connected: ", engine_.topology().WhyNone()));
+  if (node == nullptr) return engine_.topology().NoneConnected();
   const SteadyDuration wait = std::clamp<SteadyDuration>(wait_until - now, SteadyDuration::zero(),
                                                          LockWaitMax(static_cast<uint64_t>(options_.ttl.count())));
   call_.asks_others = view->HasOther(*node);
@@ -98,13 +97,16 @@ absl::StatusOr<LockGrant> LockWait::Ask(SteadyTime wait_until) {
 }
 
 absl::StatusOr<v1::Reply> LockWait::Send(Connection& node, const v1::Request& request, SteadyDuration timeout) const {
+  const absl::StatusOr<NodeStubsPtr> stubs = node.channel().GetForWait();
+  if (!stubs.ok()) return absl::UnavailableError(absl::StrCat(node.address(), ": ", stubs.status().message()));
+  const SteadyTime asked = SteadyClock::now();
   grpc::CompletionQueue queue;
   grpc::ClientContext context;
-  context.set_deadline(ToGprTime(SteadyClock::now() + timeout));
+  context.set_deadline(ToGprTime(asked + timeout));
   node.Introduce(&context);
   v1::Reply reply;
   grpc::Status end;
-  const auto call = node.stubs()->kv->AsyncLock(&context, request, &queue);
+  const auto call = (*stubs)->kv->AsyncLock(&context, request, &queue);
   call->Finish(&reply, &end, &reply);
   void* tag = nullptr;
   bool ok = false;
@@ -114,6 +116,8 @@ absl::StatusOr<v1::Reply> LockWait::Send(Connection& node, const v1::Request& re
   }
   const absl::Status status = FromGrpc(end);
   if (status.ok()) return reply;
+  node.channel().Distrust(**stubs);
+  if (absl::IsDeadlineExceeded(status)) node.NoteUnanswered(asked);
   if (absl::IsUnimplemented(status)) {
     return absl::FailedPreconditionError(
         absl::StrCat("the node at ", node.address(), " has no locks: install the same henged on all nodes"));

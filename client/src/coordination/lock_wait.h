@@ -31,7 +31,9 @@ class LockWait {
  private:
   absl::StatusOr<LockGrant> Ask(SteadyTime wait_until);
   absl::StatusOr<v1::Reply> Send(Connection& node, const v1::Request& request, SteadyDuration timeout) const;
-  bool Cancelled() const { return options_.cancelled != nullptr && options_.cancelled(); }
+  bool Cancelled() const {
+    return engine_.operations().is_closing() || (options_.cancelled != nullptr && options_.cancelled());
+  }
 
   Engine& engine_;
   const LockOptions& options_;

@@ -1,4 +1,5 @@
-// Implements Watch as a series of streams. When one breaks, the next goes to any node that is serving.
+// Implements Watch as a series of streams. When one breaks, the next goes to any node that is serving. The watch asks
+// for each reply once its user has taken the last one, so that the node skips the states that a slow user has missed.
 #include "henge/watch.h"
 
 #include <grpcpp/client_context.h>
@@ -10,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "client/src/calls/wire.h"
 #include "client/src/impl.h"
 #include "client/src/transport/grpc_status.h"
 #include "core/base/backoff.h"
@@ -22,6 +24,7 @@ namespace {
 constexpr sdk::SteadyDuration kWatchSilenceMax = std::chrono::seconds(6);
 constexpr sdk::SteadyDuration kWatchPauseFirst = std::chrono::milliseconds(20);
 constexpr int kWatchPauseDoublingsMax = 6;
+constexpr uint64_t kOnlyWatch = 1;  // The id of the watch on its stream.
 
 // Returns true if the watch should reconnect. gRPC reports a stream that a dying node broke off with any of several
 // codes.
@@ -38,7 +41,6 @@ WatchUpdate TakeUpdate(v1::WatchReply& reply) {
     for (std::string& value : *in.mutable_values()) change.values.push_back(std::move(value));
     change.version = in.version();
   }
-  reply = v1::WatchReply();
   return update;
 }
 
@@ -55,10 +57,11 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     request_.set_prefix(options.prefix);
   }
 
-  void ConnectAfter(sdk::SteadyDuration pause) {
-    engine_.loop().RunAt(sdk::SteadyClock::now() + pause, [weak = weak_from_this()] {
-      if (const std::shared_ptr<Run> self = weak.lock()) self->Connect();
+  void Start() {
+    at_close_ = engine_.operations().At(sdk::CloseStep::kEndWaits, [weak = weak_from_this()](const auto&) {
+      if (const std::shared_ptr<Run> self = weak.lock()) self->EndAtClose();
     });
+    ConnectAfter(sdk::SteadyDuration::zero());
   }
 
   // Stops the watch, from any thread. If a user's callback is running on another thread, waits for it to return.
@@ -69,19 +72,41 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
   }
 
  private:
-  enum class Step : uint8_t { kStart, kRead, kFinish };
+  enum class Step : uint8_t { kStart, kWrite, kRead, kFinish };
+
+  void ConnectAfter(sdk::SteadyDuration pause) {
+    engine_.loop().RunAt(sdk::SteadyClock::now() + pause, [weak = weak_from_this()] {
+      if (const std::shared_ptr<Run> self = weak.lock()) self->Connect();
+    });
+  }
+
+  void EndAtClose() {
+    engine_.loop().Post([self = shared_from_this()] {
+      const std::lock_guard lock(self->mutex_);
+      if (self->stopped_) return;
+      self->Stop();
+      if (self->on_break_ != nullptr) self->on_break_(sdk::ClientClosed(), /*is_final=*/true);
+    });
+  }
 
   void Connect() {
     const std::lock_guard lock(mutex_);
     if (stopped_) return;
+    if (engine_.operations().is_closing()) return EndAtClose();
     node_ = engine_.topology().AnyNode();
+    stubs_ = node_ == nullptr ? nullptr : node_->channel().GetForWait().value_or(nullptr);
+    if (stubs_ == nullptr) {
+      const absl::Status why = engine_.topology().NoneConnected();
+      return OnBreak(why, MayWatchAgain(why));
+    }
     context_ = std::make_unique<grpc::ClientContext>();
-    node_->Introduce(context_.get());
+    token_ = node_->Introduce(context_.get());
+    refusal_ = absl::OkStatus();
     open_ = shared_from_this();
     heard_ = sdk::SteadyClock::now();
     silent_ = false;
     engine_.loop().Register(this);
-    stream_ = node_->stubs()->kv->AsyncWatch(context_.get(), request_, &engine_.loop().cq(), Next(Step::kStart));
+    stream_ = stubs_->kv->AsyncWatchMany(context_.get(), &engine_.loop().cq(), Next(Step::kStart));
     if (!std::exchange(listens_, true)) Listen();
   }
 
@@ -116,15 +141,41 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     const std::shared_ptr<Run> self = open_;
     const std::lock_guard lock(mutex_);
     if (step_ == Step::kFinish) return OnEnd();
-    if (!ok) return stream_->Finish(&end_, Next(Step::kFinish));
-    if (step_ == Step::kRead) {
-      WatchUpdate update = TakeUpdate(reply_);
-      if (update.ends_snapshot) failures_ = 0;
-      const bool is_news = update.begins_snapshot || update.ends_snapshot || !update.changes.empty();
-      if (is_news && !stopped_) on_update_(std::move(update));
-      heard_ = sdk::SteadyClock::now();
+    // After a failed write, the frames that came before the end can still be read.
+    if (!ok && step_ != Step::kWrite) return stream_->Finish(&end_, Next(Step::kFinish));
+    if (step_ == Step::kStart) return AskForNews(/*opens=*/true);
+    if (step_ == Step::kRead && TakeFrame()) return AskForNews(/*opens=*/false);
+    stream_->Read(&frame_, Next(Step::kRead));
+  }
+
+  void AskForNews(bool opens) {
+    v1::WatchOrders orders;
+    if (opens) {
+      v1::WatchOrders::Open* const open = orders.add_open();
+      open->set_id(kOnlyWatch);
+      *open->mutable_request() = request_;
     }
-    stream_->Read(&reply_, Next(Step::kRead));
+    orders.add_next(kOnlyWatch);
+    stream_->Write(orders, Next(Step::kWrite));
+  }
+
+  // Returns true if the frame had a reply, and was not just a heartbeat or the end of the watch.
+  bool TakeFrame() {
+    v1::WatchFrame frame = std::exchange(frame_, {});
+    bool has_reply = false;
+    for (v1::WatchFrame::Item& item : *frame.mutable_items()) {
+      if (item.code() != 0) {
+        refusal_ = sdk::StatusOf(item.code(), item.message());
+        context_->TryCancel();
+        break;
+      }
+      has_reply = true;
+      WatchUpdate update = TakeUpdate(*item.mutable_reply());
+      if (update.ends_snapshot) failures_ = 0;
+      if (!stopped_) on_update_(std::move(update));
+    }
+    heard_ = sdk::SteadyClock::now();
+    return has_reply;
   }
 
   void OnEnd() {
@@ -132,21 +183,36 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     stream_.reset();
     context_.reset();
     open_.reset();
+    const sdk::NodeStubsPtr stubs = std::exchange(stubs_, nullptr);
     if (stopped_) return;
-    absl::Status why = node_->Explain(sdk::FromGrpc(end_));
+    if (refusal_.ok()) node_->channel().Distrust(*stubs);
+    absl::Status why = node_->Explain(refusal_.ok() ? sdk::FromGrpc(end_) : refusal_);
     if (silent_ || why.ok()) why = absl::UnavailableError(absl::StrCat("no answer from ", node_->address()));
     if (absl::IsUnimplemented(why)) {
-      why = absl::FailedPreconditionError(
-          absl::StrCat("the node at ", node_->address(), " has no watches: install the same henged on all nodes"));
+      why = absl::FailedPreconditionError(absl::StrCat(
+          "the node at ", node_->address(), " is too old for watches: install the same henged on all nodes"));
     }
     if (silent_) node_->loop().Post([node = node_] { node->NoteSilence(sdk::SteadyClock::now()); });
     // NOT_FOUND is retried a few times if this client knows the bucket, because the node may not know it yet.
-    const RingPtr ring = engine_.topology().view()->ring();
-    const bool is_behind = absl::IsNotFound(why) && failures_ < kWatchPauseDoublingsMax / 2 &&
-                           ring->state().FindBucket(request_.bucket()) != nullptr;
-    const bool goes_on = MayWatchAgain(why) || is_behind;
-    if (on_break_ != nullptr && !is_behind) on_break_(why, /*is_final=*/!goes_on);
-    if (!goes_on || stopped_) return;
+    const sdk::RingViewPtr view = engine_.topology().view();
+    const bool may_know_bucket = view->version() < engine_.topology().known_version() ||
+                                 view->ring()->state().FindBucket(request_.bucket()) != nullptr;
+    const bool is_behind = absl::IsNotFound(why) && failures_ < kWatchPauseDoublingsMax / 2 && may_know_bucket;
+    if (is_behind || node_->HasBetterToken(why, token_)) return ConnectAgain();
+    OnBreak(why, MayWatchAgain(why));
+  }
+
+  void OnBreak(const absl::Status& why, bool goes_on) {
+    if (!goes_on) {
+      stopped_ = true;
+      engine_.Warn(absl::StrCat("a watch in the bucket ", request_.bucket(),
+                                " has ended: ", absl::StatusCodeToString(why.code())));
+    }
+    if (on_break_ != nullptr) on_break_(why, /*is_final=*/!goes_on);
+    if (!stopped_) ConnectAgain();
+  }
+
+  void ConnectAgain() {
     const sdk::SteadyDuration pause = BackoffAfter(failures_++, kWatchPauseFirst, kWatchPauseDoublingsMax);
     ConnectAfter(pause / 2 + sdk::SteadyDuration(engine_.random().Next() % static_cast<uint64_t>(pause.count() / 2)));
   }
@@ -155,6 +221,7 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
   const UpdateFunction on_update_;
   const BreakFunction on_break_;
   v1::WatchRequest request_;
+  sdk::Operations::ListenerPtr at_close_;
 
   // Protects all members below. It is recursive because a user's callback may destroy its own watch.
   std::recursive_mutex mutex_;
@@ -162,9 +229,12 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
   std::shared_ptr<Run> open_;
   std::shared_ptr<sdk::Connection> node_;
   std::unique_ptr<grpc::ClientContext> context_;
-  std::unique_ptr<grpc::ClientAsyncReader<v1::WatchReply>> stream_;
+  sdk::NodeStubsPtr stubs_;
+  std::string token_;  // The token that the stream has shown.
+  std::unique_ptr<grpc::ClientAsyncReaderWriter<v1::WatchOrders, v1::WatchFrame>> stream_;
   Step step_ = Step::kStart;
-  v1::WatchReply reply_;
+  v1::WatchFrame frame_;
+  absl::Status refusal_;  // Why the node has ended the watch, if it has.
   grpc::Status end_;
   sdk::SteadyTime heard_;
   bool listens_ = false;
@@ -176,7 +246,7 @@ Watch::Watch(Client client, WatchOptions options, UpdateFunction on_update, Brea
     : client_(std::move(client)),
       run_(std::make_shared<Run>(sdk::ClientParts::Of(*client_).engine(), options, std::move(on_update),
                                  std::move(on_break))) {
-  run_->ConnectAfter(sdk::SteadyDuration::zero());
+  run_->Start();
 }
 
 Watch::Watch(Watch&&) noexcept = default;

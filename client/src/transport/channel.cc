@@ -10,7 +10,6 @@
 #include "client/src/calls/reconnect_pause.h"
 #include "core/base/limits.h"
 #include "core/base/status_macros.h"
-#include "platform/tls/credentials.h"
 
 namespace henge::sdk {
 namespace {
@@ -19,6 +18,8 @@ constexpr SteadyDuration kFirstPause = std::chrono::milliseconds(100);
 constexpr SteadyDuration kLaterPause = std::chrono::milliseconds(200);
 // A blocking command may have no deadline. Only a ping then finds that its node has vanished.
 constexpr int kNodePingMs = 20'000;
+// More than the largest reply to a Redis command that a node lets through.
+constexpr int kReplyMessageBytesMax = 512 << 20;
 
 int ToMs(SteadyDuration time) {
   return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
@@ -26,27 +27,32 @@ int ToMs(SteadyDuration time) {
 
 }  // namespace
 
-void Credentials::Show(grpc::ClientContext* context) const {
-  if (token != nullptr) context->AddMetadata("authorization", absl::StrCat("Bearer ", token->Get()));
+std::string Credentials::Show(grpc::ClientContext* context) const {
+  if (token == nullptr) return "";
+  std::string shown = token->Get();
+  context->AddMetadata("authorization", absl::StrCat("Bearer ", shown));
+  return shown;
+}
+
+bool Credentials::HasBetterToken(const absl::Status& error, const std::string& shown) const {
+  const bool is_refused = absl::IsUnauthenticated(error) || absl::IsPermissionDenied(error);
+  return is_refused && token != nullptr && token->Get() != shown;
 }
 
 absl::Status Credentials::Explain(absl::Status error) const {
   return token == nullptr ? error : token->Explain(std::move(error));
 }
 
-absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file) {
-  Credentials credentials{.channel = nullptr, .token = nullptr, .tls = tls};
-  HENGE_ASSIGN_OR_RETURN(
-      credentials.channel,
-      MakeChannelCredentials({.certificate = tls.certificate, .key = tls.key, .authorities = tls.ca}));
-  if (!token_file.empty()) {
-    HENGE_ASSIGN_OR_RETURN(credentials.token, TokenSource::Open(token_file));
-  }
+absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file,
+                                          const TokenFunction& token) {
+  Credentials credentials{.tls_source = nullptr, .token = nullptr, .tls = tls};
+  HENGE_ASSIGN_OR_RETURN(credentials.tls_source, TlsSource::Open(tls));
+  HENGE_ASSIGN_OR_RETURN(credentials.token, TokenSource::Open(token_file, token));
   return credentials;
 }
 
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const std::string& target,
-                                           SteadyDuration connect_timeout, const Credentials& credentials,
+                                           SteadyDuration connect_timeout, const ChannelCredentialsPtr& tls,
                                            AfterFailure then) {
   const bool dials = then == AfterFailure::kDials;
   grpc::ChannelArguments arguments;
@@ -64,9 +70,9 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const std
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // The SDK's retries choose another node; gRPC's own can't.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
-  arguments.SetMaxReceiveMessageSize(static_cast<int>(kPeerFrameBytesMax));
+  arguments.SetMaxReceiveMessageSize(kReplyMessageBytesMax);
   arguments.SetMaxSendMessageSize(static_cast<int>(kPeerFrameBytesMax));
-  return grpc::CreateCustomChannel(target, credentials.channel, arguments);
+  return grpc::CreateCustomChannel(target, tls, arguments);
 }
 
 }  // namespace henge::sdk

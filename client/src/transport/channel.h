@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "client/src/calls/steady_time.h"
+#include "client/src/transport/tls_source.h"
 #include "client/src/transport/token_source.h"
 #include "henge/tls.h"
 
@@ -18,18 +19,21 @@ namespace henge::sdk {
 
 // By what a client knows the nodes, and they know the client. All channels of a client share it. Thread-safe.
 struct Credentials {
-  std::shared_ptr<grpc::ChannelCredentials> channel;
+  std::shared_ptr<TlsSource> tls_source;
   std::shared_ptr<TokenSource> token;  // null: none
-  TlsOptions tls;                      // the files of `channel`
+  TlsOptions tls;                      // of `tls_source`
 
-  // Shows the client's token in a call or a stream.
-  void Show(grpc::ClientContext* context) const;
+  // Shows the client's token in a call or a stream, and returns it.
+  std::string Show(grpc::ClientContext* context) const;
+  // Whether `error` is a refusal of the token `shown`, and the client has another token by now.
+  bool HasBetterToken(const absl::Status& error, const std::string& shown) const;
   // As TokenSource::Explain.
   absl::Status Explain(absl::Status error) const;
 };
 
 // An error names the file that can't be used.
-absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file);
+absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file,
+                                          const TokenFunction& token = nullptr);
 
 // The behaviour of a channel after it could not connect.
 enum class AfterFailure : uint8_t {
@@ -40,7 +44,7 @@ enum class AfterFailure : uint8_t {
 // `target` is the result of a NameLookup of `address`.
 // Doesn't connect yet. Two channels never share a connection, so that two clients of one process fail independently.
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const std::string& target,
-                                           SteadyDuration connect_timeout, const Credentials& credentials,
+                                           SteadyDuration connect_timeout, const ChannelCredentialsPtr& tls,
                                            AfterFailure then);
 
 }  // namespace henge::sdk

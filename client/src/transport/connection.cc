@@ -30,18 +30,12 @@ constexpr SteadyDuration kReconnectLookMax = std::chrono::milliseconds(200);
 // The pauses while the node's name is being looked up for the first time.
 constexpr SteadyDuration kLookupPauseFirst = std::chrono::milliseconds(1);
 constexpr int kLookupPauseDoublingsMax = 7;
-constexpr SteadyDuration kAvoidance = std::chrono::milliseconds(100);
-// A struck node gets one trial call per interval, which waits this long for an answer, besides the round trip.
-constexpr SteadyDuration kTrialInterval = std::chrono::milliseconds(1000);
-constexpr SteadyDuration kTrialPatience = std::chrono::milliseconds(100);
-// This many failures in a row, without a success, strike a node. A single call may fail because of its own key.
-constexpr int kFailuresToStrike = 3;
+// So many sessions in a row may be restarted without a pause.
+constexpr int kQuickRestartsMax = 3;
 // Calls that wait for room are looked at this often.
 constexpr SteadyDuration kWaitingLook = std::chrono::milliseconds(20);
 // How late the answer to a call that has expired may come before the node counts as gone.
 constexpr SteadyDuration kLateAnswerTime = std::chrono::milliseconds(200);
-// Answers that take longer are late because of the node's work, not its distance.
-constexpr SteadyDuration kRoundTripMax = std::chrono::milliseconds(500);
 
 // A refusal may come at once from a slow node, and a failure late from a quick one.
 bool WasServed(const v1::Reply& reply) {
@@ -60,8 +54,11 @@ Connection::Connection(IoLoop& loop, CallSink& sink, RandomIds& random, std::str
       connect_timeout_(options.connect_timeout),
       patience_(options.retry.patience > Millis(0) ? SteadyDuration(options.retry.patience) : SteadyDuration::max()),
       retries_freely_(options.retry.attempts_max == 0),
+      endpoints_only_(options.endpoints_only),
+      log_(options.log),
       credentials_(credentials),
-      channel_(address_, options.connect_timeout, credentials_) {}
+      channel_(address_, options.connect_timeout, credentials_),
+      redial_(loop, channel_, credentials_, patience_, connect_timeout_) {}
 
 void Connection::Start(ClusterId origin) {
   if (std::exchange(started_, true)) return;
@@ -79,12 +76,6 @@ absl::StatusOr<NodeStubsPtr> Connection::Dial() {
   return stubs;
 }
 
-NodeStubsPtr Connection::stubs() {
-  absl::StatusOr<NodeStubsPtr> stubs = channel_.Get();
-  HENGE_CHECK(stubs.ok());
-  return *std::move(stubs);
-}
-
 bool Connection::IsDialled() {
   const absl::StatusOr<NodeStubsPtr> stubs = channel_.Get();
   return stubs.ok() && (*stubs)->IsConnected();
@@ -95,9 +86,14 @@ void Connection::Connect() {
   dials_ = !IsDialled();
   const absl::StatusOr<NodeStubsPtr> stubs = Dial();
   if (!stubs.ok()) return AwaitAddress(stubs.status());
-  std::lock_guard lock(mutex_);
-  if (closed_ || session_ != nullptr) return;
-  session_ = Session::Start(loop_, *(*stubs)->kv, shared_from_this(), cluster_, credentials_, connect_timeout_);
+  {
+    std::lock_guard lock(mutex_);
+    if (closed_ || session_ != nullptr) return;
+    session_ = Session::Start(loop_, *(*stubs)->kv, shared_from_this(), cluster_, credentials_, connect_timeout_);
+    session_token_ = session_->token();
+    restart_ = Restart::kNone;
+  }
+  NoteUnanswered(SteadyClock::now());
 }
 
 void Connection::AwaitAddress(const absl::Status& why) {
@@ -117,8 +113,16 @@ void Connection::AwaitAddress(const absl::Status& why) {
 }
 
 void Connection::Close() {
+  {
+    std::lock_guard lock(mutex_);
+    closed_ = true;
+  }
+  EndSession();
+  channel_.Close();
+}
+
+void Connection::EndSession() {
   std::lock_guard lock(mutex_);
-  closed_ = true;
   open_ = false;
   ready_.store(false, std::memory_order_release);
   if (session_ != nullptr) session_->Cancel();
@@ -134,77 +138,9 @@ std::string Connection::foreign_cluster() const {
   return foreign_cluster_;
 }
 
-void Connection::Introduce(grpc::ClientContext* context) const {
+std::string Connection::Introduce(grpc::ClientContext* context) const {
   context->AddMetadata(kClusterHeader, cluster_);
-  ShowToken(context);
-}
-
-void Connection::Avoid(SteadyTime now) {
-  avoid_until_.store((now + kAvoidance).time_since_epoch().count(), std::memory_order_relaxed);
-}
-
-bool Connection::Admits(SteadyTime now) {
-  SteadyTime::rep until = avoid_until_.load(std::memory_order_relaxed);
-  if (now.time_since_epoch().count() < until) return false;
-  if (!struck_.load(std::memory_order_relaxed)) return true;
-  // One caller wins the trial call; the others choose another node.
-  return avoid_until_.compare_exchange_strong(until, (now + kTrialInterval).time_since_epoch().count());
-}
-
-bool Connection::Serves(SteadyTime now) const {
-  return ready() && !struck_.load(std::memory_order_relaxed) &&
-         now.time_since_epoch().count() >= avoid_until_.load(std::memory_order_relaxed);
-}
-
-SteadyDuration Connection::Patience(const Call& call) const {
-  // A node that waits for other sites is not slow, and another one would have to wait for them, too.
-  if (patience_ == SteadyDuration::max() || call.sites > 0) return SteadyDuration::max();
-  const SteadyDuration first =
-      struck_.load(std::memory_order_relaxed) ? std::min(patience_, kTrialPatience + round_trip()) : patience_;
-  return BackoffAfter(call.moves, first, kPatienceDoublingsMax);
-}
-
-bool Connection::Useless(SteadyTime now, SteadyDuration patience) const {
-  return patience != SteadyDuration::max() && succeeded_at_ <= now - patience;
-}
-
-void Connection::Strike(SteadyTime now) {
-  struck_.store(true, std::memory_order_relaxed);
-  avoid_until_.store((now + kTrialInterval).time_since_epoch().count(), std::memory_order_relaxed);
-}
-
-void Connection::NoteSuccess() {
-  succeeded_at_ = heard_at_;
-  failed_calls_ = 0;
-  if (!struck_.load(std::memory_order_relaxed)) return;
-  struck_.store(false, std::memory_order_relaxed);
-  avoid_until_.store(SteadyTime::min().time_since_epoch().count(), std::memory_order_relaxed);
-}
-
-void Connection::NoteFailure(SteadyTime now) {
-  if (++failed_calls_ >= kFailuresToStrike && Useless(now, patience_)) Strike(now);
-}
-
-void Connection::NoteAnswer(SteadyTime now) {
-  heard_at_ = now;
-  NoteSuccess();
-}
-
-void Connection::NoteSilence(SteadyTime now) {
-  if (Useless(now, patience_)) Strike(now);
-}
-
-RecentLatency* Connection::LatencyOf(const Call& call) {
-  // Conditional writes at two owners would compete for the key's lease. Locks and other sites make a quick node wait.
-  if (call.if_unchanged || call.sites > 0 || IsLockOp(call.op)) return nullptr;
-  return call.is_mutation() ? &write_latency_ : &read_latency_;
-}
-
-SteadyDuration Connection::round_trip() const {
-  const auto [less, more] = std::minmax({read_latency_.latency(), write_latency_.latency()});
-  const SteadyDuration known = less > SteadyDuration::zero() ? less : more;
-  return std::min(known > SteadyDuration::zero() ? known : greeting_took_.load(std::memory_order_relaxed),
-                  kRoundTripMax);
+  return ShowToken(context);
 }
 
 bool Connection::Send(CallPtr& call, SteadyTime now, When when) {
@@ -273,7 +209,7 @@ void Connection::TransmitWaiting(SteadyTime now) {
 void Connection::TakeStuck(SteadyTime now, std::vector<CallPtr>* stuck) {
   const bool useless = Useless(now, patience_);
   const auto is_stuck = [&](const Call& call) {
-    return call.deadline <= now || (useless && now - call.since > patience_);
+    return IsTooLateToBegin(call, now) || (useless && now - call.since > patience_);
   };
   lanes_.TakeWaiting(is_stuck, stuck);
 }
@@ -287,6 +223,7 @@ v1::Request* Connection::AddRequest(size_t bytes) {
     spare_.pop_back();
   }
   gathering_.back()->bytes += bytes;
+  unanswered_bytes_ += bytes;
   return gathering_.back()->message.add_requests();
 }
 
@@ -328,7 +265,7 @@ void Connection::OnReady(Session& session) {
   write_latency_.Forget();
   {
     std::lock_guard lock(mutex_);
-    if (closed_) return;
+    if (closed_ || restart_ != Restart::kNone) return;
     open_ = true;
     node_clock_ = {};  // it may be another process
     if (session.node_time_us() != 0) node_clock_.Hear(TimeFromWire(session.node_time_us()), now);
@@ -337,6 +274,8 @@ void Connection::OnReady(Session& session) {
     ready_.store(true, std::memory_order_release);
   }
   tried_.store(true, std::memory_order_release);
+  redial_.NoteLife();
+  NoteBack();
   sink_.OnReadiness();
 }
 
@@ -354,8 +293,10 @@ void Connection::OnFrame(Session&, v1::ServerFrame& frame) {
   heard_at_ = SteadyClock::now();
   give_up_at_ = SteadyTime::max();
   failures_ = 0;
+  redial_.NoteLife();
   {
     std::lock_guard lock(mutex_);
+    unanswered_bytes_ = 0;
     if (frame.time_us() != 0) {
       node_clock_.Hear(TimeFromWire(frame.time_us()), MonotonicTime(heard_at_.time_since_epoch()));
     }
@@ -383,8 +324,13 @@ void Connection::OnEnded(Session& session, absl::Status why) {
   std::vector<CallPtr> lost;
   std::vector<CallPtr> unsent;
   absl::Status error = absl::UnavailableError(absl::StrCat(address_, ": ", why.message()));
+  // The node ends a stream whose token it no longer knows.
+  if (credentials_.HasBetterToken(why, session_token_)) restart_ = Restart::kForToken;
+  bool is_wanted = restart_ == Restart::kForToken;
   {
     std::lock_guard lock(mutex_);
+    is_wanted = is_wanted || closed_;
+    unanswered_bytes_ = 0;
     session_ = nullptr;
     open_ = false;
     ready_.store(false, std::memory_order_release);
@@ -401,7 +347,13 @@ void Connection::OnEnded(Session& session, absl::Status why) {
   give_up_at_ = SteadyTime::max();
   ++failures_;
   channel_.LookAgain();
-  Reconnect(SteadyClock::now() + ReconnectPause(failures_, random_.Next()));
+  if (!is_wanted) NoteLost(error);
+  // The link may only be slow. So each of these calls waits longer at its next attempt, as after a failover.
+  if (restart_ == Restart::kForSilence) {
+    for (const CallPtr& call : lost) ++call->moves;
+  }
+  const bool pauses = restart_ == Restart::kNone || failures_ > kQuickRestartsMax;
+  Reconnect(SteadyClock::now() + (pauses ? ReconnectPause(failures_, random_.Next()) : SteadyDuration::zero()));
   sink_.OnReadiness();
   for (CallPtr& call : lost) sink_.OnLost(std::move(call), *this, error);
   for (CallPtr& call : unsent) sink_.OnUnsent(std::move(call), *this);
@@ -426,12 +378,14 @@ SteadyTime Connection::Sweep(SteadyTime now) {
   std::vector<CallPtr> stuck;
   SteadyTime next;
   bool late = false;
+  bool is_silent = false;
   const bool has_other = sink_.HasOther(*this);
   const auto keep = [&](const Call& call) {
     const SteadyDuration patience = Patience(call);
     if (call.deadline <= now || patience == SteadyDuration::max()) return call.deadline;
     // While other calls succeed here, the call is slow, not the node.
     if (!Useless(now, patience)) return std::min(call.deadline, succeeded_at_ + patience);
+    is_silent = is_silent || heard_at_ <= now - patience;
     if (!has_other) return std::min(call.deadline, now + patience);
     late = true;
     return now;
@@ -456,6 +410,7 @@ SteadyTime Connection::Sweep(SteadyTime now) {
     next = sweep_at_;
   }
   if (late) Strike(now);
+  if (is_silent) SeekBetterChannel(now);
   for (CallPtr& call : due) {
     if (call->deadline <= now) {
       sink_.OnExpired(std::move(call), *this);

@@ -17,11 +17,12 @@
 #include "client/src/calls/in_flight_table.h"
 #include "client/src/calls/lanes.h"
 #include "client/src/calls/random_ids.h"
+#include "client/src/calls/recent_latency.h"
 #include "client/src/calls/replace_validity.h"
 #include "client/src/transport/channel.h"
 #include "client/src/transport/io_loop.h"
 #include "client/src/transport/node_channel.h"
-#include "client/src/transport/recent_latency.h"
+#include "client/src/transport/redial.h"
 #include "client/src/transport/session.h"
 #include "client/src/transport/tls_advice.h"
 #include "core/base/remote_clock.h"
@@ -56,6 +57,7 @@ class CallSink {
 class Connection final : public SessionOwner,
                          public Flushable,
                          public Sweepable,
+                         public RedialOwner,
                          public std::enable_shared_from_this<Connection> {
  public:
   Connection(IoLoop& loop, CallSink& sink, RandomIds& random, std::string address, const ClientOptions& options,
@@ -76,10 +78,17 @@ class Connection final : public SessionOwner,
   absl::Status last_error() const;
   // The cluster to which the node belongs, if it was another one than the client's at the last attempt; else empty.
   std::string foreign_cluster() const;
-  // Makes a single call name the client's cluster, so that no other node serves it, and show its token.
-  void Introduce(grpc::ClientContext* context) const;
+  // Makes a single call name the client's cluster, so that no other node serves it, and show its token. Returns that.
+  std::string Introduce(grpc::ClientContext* context) const;
   // Shows the token only: the cluster may not be known yet.
-  void ShowToken(grpc::ClientContext* context) const { credentials_.Show(context); }
+  std::string ShowToken(grpc::ClientContext* context) const { return credentials_.Show(context); }
+  // As Credentials::HasBetterToken.
+  bool HasBetterToken(const absl::Status& error, const std::string& shown) const {
+    return credentials_.HasBetterToken(error, shown);
+  }
+  // On the loop's thread: begins a new session if `error` is a refusal of this one's token, and there is a newer token.
+  // Returns whether it does.
+  bool RenewToken(const absl::Status& error);
   // The error of a call, with what this client knows of the reason.
   absl::Status Explain(absl::Status error) const { return credentials_.Explain(std::move(error)); }
   // As sdk::AdviceOn().
@@ -101,6 +110,13 @@ class Connection final : public SessionOwner,
   // On the loop's thread, of a call outside the stream: the node has answered, or kept silent for too long.
   void NoteAnswer(SteadyTime now);
   void NoteSilence(SteadyTime now);
+  // Any thread: a call has waited for its answer since then. If the node has said nothing else either, the connection
+  // is replaced after patience(), provided that a new one does better.
+  void NoteUnanswered(SteadyTime since);
+  // Any thread: a reply has come on this channel.
+  void NoteLifeOn(const NodeStubs& stubs);
+  // RetryPolicy::patience; max() = for ever.
+  SteadyDuration patience() const { return patience_; }
 
   // That of calls like `call` at this node. Null if the call keeps to its first owner, however slow that is (P61).
   RecentLatency* LatencyOf(const Call& call);
@@ -122,8 +138,9 @@ class Connection final : public SessionOwner,
   absl::StatusOr<NodeStubsPtr> Dial();
   // Whether the node's name has ever led to an address. That of a connection that has been ready has.
   bool IsFound() { return channel_.Get().ok(); }
-  // For a single call. The node must be found.
-  NodeStubsPtr stubs();
+  NodeChannel& channel() { return channel_; }
+  // How often a new channel has replaced a silent one.
+  int replacements() const { return replacements_.load(std::memory_order_relaxed); }
 
   SteadyTime Sweep(SteadyTime now) override;
 
@@ -140,6 +157,15 @@ class Connection final : public SessionOwner,
   bool Useless(SteadyTime now, SteadyDuration patience) const;
   // Makes calls prefer other nodes until one succeeds here.
   void Strike(SteadyTime now);
+  // Each recent replacement of the channel doubles it.
+  SteadyDuration SilenceAllowed() const;
+  void SeekBetterChannel(SteadyTime at);
+  void OnBetterChannel(NodeStubsPtr spare) override;
+  // Ends the session. The next one begins without a pause.
+  void EndSession();
+  // These log a change, but only once.
+  void NoteLost(const absl::Status& why);
+  void NoteBack();
   bool IsDialled();  // whether gRPC has a connection to the node
   void Connect();
   // Goes on connecting while the node's name has led to no address, for the reason `why`.
@@ -169,8 +195,11 @@ class Connection final : public SessionOwner,
   const SteadyDuration connect_timeout_;
   const SteadyDuration patience_;
   const bool retries_freely_;  // only the deadline ends the attempts of a call
+  const bool endpoints_only_;
+  const LogFunction log_;
   const Credentials credentials_;
   NodeChannel channel_;
+  std::atomic<int> replacements_{0};
   bool started_ = false;  // the pool's lock guards it
   std::string cluster_;   // set once, before the first session
   std::atomic<bool> ready_{false};
@@ -182,6 +211,12 @@ class Connection final : public SessionOwner,
   RecentLatency write_latency_;
 
   // On the loop's thread only.
+  Redial redial_;
+  int recent_replacements_ = 0;
+  SteadyTime replaced_at_ = SteadyTime::min();
+  std::string session_token_;
+  enum class Standing : uint8_t { kNew, kServes, kLost } standing_ = Standing::kNew;
+  enum class Restart : uint8_t { kNone, kForToken, kForSilence } restart_ = Restart::kNone;
   int failures_ = 0;      // connections that have ended since the node's last answer
   bool dials_ = false;    // gRPC had to dial for the last session, and may be at it still
   int lookup_waits_ = 0;  // pauses for the first look-up of the name
@@ -201,6 +236,7 @@ class Connection final : public SessionOwner,
   bool flush_again_ = false;                      // what gathers may leave as soon as the present frame is written
   std::deque<std::unique_ptr<Frame>> gathering_;  // to be written; the last one takes new requests
   std::vector<std::unique_ptr<Frame>> spare_;
+  size_t unanswered_bytes_ = 0;  // of the requests since the node's last frame
   InFlightTable in_flight_;
   Lanes lanes_;
   RemoteClock node_clock_;

@@ -49,7 +49,7 @@ Dials::Progress Dials::Advance(Dial* dial) {
     return Progress::kRefused;
   }
   const SteadyDuration left = std::max<SteadyDuration>(deadline_ - now, kLookInterval);
-  dial->channel = MakeChannel(dial->endpoint, *target, left, credentials_, AfterFailure::kDials);
+  dial->channel = MakeChannel(dial->endpoint, *target, left, credentials_.tls_source->Get(), AfterFailure::kDials);
   dial->channel->GetState(/*try_to_connect=*/true);
   ++dial->made;
   return Progress::kConnecting;

@@ -198,11 +198,18 @@ void Dispatcher::StartAll(std::vector<CallPtr> calls) {
 }
 
 Connection* Dispatcher::Attempt(IoLoop& loop, CallPtr call, const RingView& view, Connection::When when) {
+  if (call->needs_only_ring && topology_->has_ring()) {
+    loop.Post([this, call = std::move(call)] {
+      Release(*call);
+      call->read_done(ReadResult());
+    });
+    return nullptr;
+  }
   ++call->attempts;
   // Reading the clock is a good part of a call's cost.
   SteadyTime now = call->attempts == 1 ? call->started : SteadyClock::now();
   // A connection may break between the choice and the sending. It is then no longer ready, and the next choice differs.
-  for (size_t i = 0; i <= view.all().size(); ++i) {
+  for (size_t i = 0; i <= view.all().size() && !call->needs_only_ring; ++i) {
     Connection* connection = view.Choose(*call, now);
     if (connection == nullptr || closed_.load(std::memory_order_relaxed)) break;
     NoteTried(*call, connection);
@@ -214,7 +221,7 @@ Connection* Dispatcher::Attempt(IoLoop& loop, CallPtr call, const RingView& view
     EndSoon(loop, std::move(call), Cancelled());
     return nullptr;
   }
-  absl::Status status = absl::UnavailableError(absl::StrCat("no node is connected: ", topology_->WhyNone()));
+  absl::Status status = topology_->NoneConnected();
   AttemptFailure failure = {.code = status.code(), .cause = AttemptFailure::Cause::kNotSent, .did_nothing = true};
   RetryOrEnd(loop, std::move(call), failure, std::move(status));
   return nullptr;
@@ -278,6 +285,7 @@ void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
   if (!failure.did_nothing && IsTransient(failure.code)) from.NoteFailure(SteadyClock::now());
   // Only this node's copy of the record is damaged, until it is mended. Another owner can serve the call.
   if (failure.did_nothing && failure.code == absl::StatusCode::kDataLoss) failure.code = absl::StatusCode::kUnavailable;
+  if (failure.did_nothing && from.RenewToken(StatusOf(reply))) failure.code = absl::StatusCode::kUnavailable;
   RetryOrEnd(from.loop(), std::move(call), failure, from.Explain(StatusOf(reply)));
 }
 
@@ -316,7 +324,7 @@ void Dispatcher::OnExpired(CallPtr call, Connection& from) {
 }
 
 void Dispatcher::OnUnsent(CallPtr call, Connection& from) {
-  if (call->deadline <= SteadyClock::now()) {
+  if (IsTooLateToBegin(*call, SteadyClock::now())) {
     absl::Status status =
         Expired(*call, absl::StrCat(AbslText(from.address()), " had no room for the call before its deadline"));
     return End(std::move(call), std::move(status));

@@ -44,6 +44,7 @@ class Dispatcher final : public CallSink {
 
   // From now on calls end with CANCELLED.
   void Close();
+  bool closed() const { return closed_.load(); }
 
   void OnReply(CallPtr call, Connection& from, v1::Reply& reply) override;
   void OnLost(CallPtr call, Connection& from, const absl::Status& why) override;

@@ -28,7 +28,16 @@ std::shared_ptr<Connection> Engine::MakeConnection(const std::string& address) {
 
 absl::Status Engine::Start() {
   for (const auto& loop : loops_) loop->Start(shared_from_this());
-  return topology_.Bootstrap(options_.connect_timeout, ClusterId(options_.cluster));
+  if (!options_.lazy) return topology_.Bootstrap(options_.connect_timeout, ClusterId(options_.cluster));
+  topology_.BootstrapLater(options_.connect_timeout, ClusterId(options_.cluster));
+  return absl::OkStatus();
+}
+
+void Engine::Close(SteadyTime deadline) {
+  operations_.Close(deadline);
+  dispatcher_.Close();
+  topology_.Close();
+  for (const auto& loop : loops_) loop->CancelAll();
 }
 
 void Engine::Stop() {

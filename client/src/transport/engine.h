@@ -3,9 +3,11 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "client/src/calls/operations.h"
 #include "client/src/calls/random_ids.h"
 #include "client/src/transport/channel.h"
 #include "client/src/transport/dispatcher.h"
@@ -24,12 +26,18 @@ class Engine : public std::enable_shared_from_this<Engine> {
   // Ends the calls in flight with CANCELLED. On a user's thread it waits for the IO threads, so that no function of the
   // user runs afterwards. On an IO thread it doesn't wait; the threads end later by themselves.
   void Stop();
+  // As Client::Close(). The IO threads go on until Stop(), and end later calls.
+  void Close(SteadyTime deadline);
 
   const ClientOptions& options() const { return options_; }
   IoLoop& loop() { return *loops_.front(); }
   RandomIds& random() { return random_; }
   Topology& topology() { return topology_; }
   Dispatcher& dispatcher() { return dispatcher_; }
+  Operations& operations() { return operations_; }
+  void Warn(std::string_view line) const {
+    if (options_.log != nullptr) options_.log(LogLevel::kWarning, line);
+  }
   // Whether the caller is one of the IO threads, which must not wait for themselves.
   bool InIoThread() const;
 
@@ -40,6 +48,7 @@ class Engine : public std::enable_shared_from_this<Engine> {
   const ClientOptions options_;
   const Credentials credentials_;
   RandomIds random_;
+  Operations operations_;
   const std::vector<std::unique_ptr<IoLoop>> loops_;
   std::atomic<size_t> next_loop_{0};
   Dispatcher dispatcher_;

@@ -37,12 +37,14 @@ void IoLoop::Start(std::shared_ptr<const void> owner) {
 
 void IoLoop::Stop() {
   stopping_.store(true);
-  {
-    std::lock_guard lock(mutex_);
-    cancel_at_once_ = true;
-    for (Cancellable* operation : cancellables_) operation->Cancel();
-  }
+  CancelAll();
   Lower(SteadyTime::min());
+}
+
+void IoLoop::CancelAll() {
+  std::lock_guard lock(mutex_);
+  cancel_at_once_ = true;
+  for (Cancellable* operation : cancellables_) operation->Cancel();
 }
 
 void IoLoop::RunAt(SteadyTime at, Closure closure) {

@@ -76,6 +76,8 @@ class IoLoop final : private IoTag {
   void Start(std::shared_ptr<const void> owner);
   // Cancels long operations and runs all timers at once. The thread ends when all operations have completed.
   void Stop();
+  // Cancels long operations, also those that begin later. The thread goes on.
+  void CancelAll();
   // Call one of these after Stop: Join waits for the thread to end, Detach lets it end alone.
   void Join() { thread_.join(); }
   void Detach() { thread_.detach(); }

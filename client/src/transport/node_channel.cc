@@ -1,14 +1,29 @@
 #include "client/src/transport/node_channel.h"
 
+#include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <utility>
+
+#include "core/base/status_macros.h"
 
 namespace henge::sdk {
 namespace {
 
 constexpr SteadyDuration kLookupIntervalMin = std::chrono::seconds(1);
+// A node takes 1,024 calls at once on a connection.
+constexpr int kWaitsBesideCallsMax = 100;
+constexpr int kWaitsAloneMax = 1000;
 
 }  // namespace
+
+// The long calls on one channel, which share this object.
+struct NodeChannel::Waits {
+  Waits(NodeStubsPtr channel, int calls_max) : stubs(std::move(channel)), room(calls_max) {}
+
+  const NodeStubsPtr stubs;
+  std::atomic<int> room;
+};
 
 NodeChannel::NodeChannel(std::string address, SteadyDuration connect_timeout, const Credentials& credentials)
     : address_(std::move(address)),
@@ -19,14 +34,75 @@ NodeChannel::NodeChannel(std::string address, SteadyDuration connect_timeout, co
 
 absl::StatusOr<NodeStubsPtr> NodeChannel::Get() {
   const std::lock_guard lock(mutex_);
+  return Present();
+}
+
+absl::StatusOr<NodeStubsPtr> NodeChannel::Present() {
+  if (closed_) return absl::CancelledError("the connection was closed");
   TakeResult();
   if (stubs_ != nullptr) return stubs_;
   if (!failure_.ok()) return failure_;
   return absl::DeadlineExceededError(kLookupUnfinished);
 }
 
+absl::StatusOr<NodeStubsPtr> NodeChannel::GetForWait() {
+  const std::lock_guard lock(mutex_);
+  HENGE_ASSIGN_OR_RETURN(const NodeStubsPtr present, Present());
+  std::erase_if(waits_, [](const std::weak_ptr<Waits>& one) { return one.expired(); });
+  std::shared_ptr<Waits> chosen;
+  bool uses_present = false;
+  for (const std::weak_ptr<Waits>& weak : waits_) {
+    const std::shared_ptr<Waits> one = weak.lock();
+    if (one == nullptr) continue;
+    uses_present = uses_present || one->stubs == present;
+    if (chosen == nullptr && one->room > 0) chosen = one;
+  }
+  if (chosen == nullptr) {
+    chosen = uses_present ? std::make_shared<Waits>(MakeStubs(present->target, present->tls), kWaitsAloneMax)
+                          : std::make_shared<Waits>(present, kWaitsBesideCallsMax);
+    waits_.push_back(chosen);
+  }
+  --chosen->room;
+  return NodeStubsPtr(chosen->stubs.get(), [chosen](const NodeStubs*) { ++chosen->room; });
+}
+
+void NodeChannel::Distrust(const NodeStubs& stubs) {
+  const std::lock_guard lock(mutex_);
+  if (&stubs == stubs_.get()) return;
+  std::erase_if(waits_, [&stubs](const std::weak_ptr<Waits>& weak) {
+    const std::shared_ptr<Waits> one = weak.lock();
+    return one != nullptr && one->stubs.get() == &stubs;
+  });
+}
+
+NodeStubsPtr NodeChannel::MakeSpare() {
+  const std::lock_guard lock(mutex_);
+  return stubs_ == nullptr ? nullptr : MakeStubs(stubs_->target, credentials_.tls_source->Get());
+}
+
+void NodeChannel::Replace(NodeStubsPtr spare) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (closed_) return;
+    stubs_.swap(spare);
+    waits_.clear();
+  }
+  if (spare != nullptr) spare->slots->Retire();
+}
+
+void NodeChannel::Close() {
+  NodeStubsPtr last;
+  {
+    const std::lock_guard lock(mutex_);
+    closed_ = true;
+    last.swap(stubs_);
+  }
+  if (last != nullptr) last->slots->Retire();
+}
+
 void NodeChannel::LookAgain() {
   const std::lock_guard lock(mutex_);
+  if (closed_) return;
   TakeResult();
   const SteadyTime now = SteadyClock::now();
   if (lookup_.has_value() || now < looked_at_ + kLookupIntervalMin) return;
@@ -44,11 +120,18 @@ void NodeChannel::TakeResult() {
     return;
   }
   const bool replaces = stubs_ != nullptr;
-  if (replaces && (stubs_->target == *target || stubs_->IsConnected())) return;
-  const auto channel = MakeChannel(address_, *target, connect_timeout_, credentials_, AfterFailure::kWaits);
-  if (replaces) channel->GetState(/*try_to_connect=*/true);
-  stubs_ = std::make_shared<const NodeStubs>(
-      NodeStubs{*target, channel, v1::Kv::NewStub(channel), v1::Admin::NewStub(channel)});
+  if (replaces && stubs_->IsConnected()) return;
+  ChannelCredentialsPtr tls = credentials_.tls_source->Get();
+  if (replaces && stubs_->target == *target && stubs_->tls == tls) return;
+  stubs_ = MakeStubs(*target, std::move(tls));
+  waits_.clear();
+  if (replaces) stubs_->channel->GetState(/*try_to_connect=*/true);
+}
+
+NodeStubsPtr NodeChannel::MakeStubs(const std::string& target, ChannelCredentialsPtr tls) const {
+  const auto channel = MakeChannel(address_, target, connect_timeout_, tls, AfterFailure::kWaits);
+  return std::make_shared<const NodeStubs>(
+      NodeStubs{target, std::move(tls), channel, v1::Kv::NewStub(channel), v1::Admin::NewStub(channel)});
 }
 
 }  // namespace henge::sdk

@@ -14,7 +14,7 @@ Session* Session::Start(IoLoop& loop, v1::Kv::Stub& stub, std::shared_ptr<Sessio
                         const Credentials& credentials, SteadyDuration connect_timeout) {
   auto* session = new Session(loop, std::move(owner), std::move(cluster));
   session->context_.AddMetadata(kClusterHeader, session->cluster_);
-  credentials.Show(&session->context_);
+  session->token_ = credentials.Show(&session->context_);
   session->Hold();
   session->Hold();
   session->connect_alarm_.Set(&loop.cq(), ToGprTime(SteadyClock::now() + connect_timeout),

@@ -40,6 +40,8 @@ class Session {
   static Session* Start(IoLoop& loop, v1::Kv::Stub& stub, std::shared_ptr<SessionOwner> owner, std::string cluster,
                         const Credentials& credentials, SteadyDuration connect_timeout);
 
+  const std::string& token() const { return token_; }
+
   // In OnEnded: the cluster to which the node belongs, if it is not the client's; else empty.
   const std::string& foreign_cluster() const { return foreign_cluster_; }
 
@@ -101,6 +103,7 @@ class Session {
   IoLoop& loop_;
   std::shared_ptr<SessionOwner> owner_;
   const std::string cluster_;
+  std::string token_;  // that the stream has shown
   std::string foreign_cluster_;
   uint64_t node_time_us_ = 0;
   SteadyTime started_at_;  // when the stream was open, after any dialling

@@ -20,11 +20,11 @@ std::string AdviceOn(const std::string& errors, const TlsOptions& tls) {
            "has ConnectionsRefused";
   }
   if (!absl::StrContains(errors, kClosedAtOnce)) return "";
-  if (tls.ca.empty()) {
+  if (tls.ca.empty() && tls.ca_pem.empty()) {
     return ". Perhaps it expects encryption (TLS): name the authorities that sign the nodes' certificates (--tls-ca, "
            "TlsOptions::ca)";
   }
-  if (tls.certificate.empty()) {
+  if (tls.certificate.empty() && tls.certificate_pem.empty()) {
     return ". Perhaps it asks clients for a certificate: give yours (--tls-cert and --tls-key, "
            "TlsOptions::certificate). Or it has too many connections: its log then has ConnectionsRefused";
   }

@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "client/src/calls/state_request.h"
 #include "client/src/transport/other_cluster.h"
-#include "client/src/transport/unary.h"
+#include "client/src/transport/single_call.h"
 #include "core/base/hash.h"
 
 namespace henge::sdk {
@@ -21,6 +21,11 @@ constexpr SteadyDuration kAskAgain = std::chrono::milliseconds(200);
 constexpr SteadyDuration kAwaitLookup = std::chrono::milliseconds(2);
 // How long Bootstrap waits for members beyond the first.
 constexpr SteadyDuration kSettleTime = std::chrono::milliseconds(250);
+constexpr SteadyDuration kAskAfterRefusal = std::chrono::seconds(1);
+
+bool RefusesClient(const absl::Status& status) {
+  return absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status) || absl::IsFailedPrecondition(status);
+}
 
 // The results of Bootstrap's fetches. They outlive Bootstrap if one comes late.
 struct Fetches {
@@ -38,15 +43,38 @@ Topology::Topology(IoLoop& loop, const std::vector<std::string>& endpoints, bool
                    NodePool::Factory factory)
     : loop_(loop), endpoints_(endpoints), endpoints_only_(endpoints_only), pool_(endpoints_, std::move(factory)) {}
 
-absl::Status Topology::Bootstrap(SteadyDuration timeout, ClusterId origin) {
+std::vector<std::shared_ptr<Connection>> Topology::Begin(ClusterId origin) {
   origin_ = origin;  // no other thread has a state to install yet
-  SteadyTime deadline = SteadyClock::now() + timeout;
   pool_.Begin();
   auto endpoints = pool_.All();
-  {
-    std::lock_guard lock(mutex_);
-    view_ = std::make_shared<RingView>(nullptr, endpoints);
-  }
+  std::lock_guard lock(mutex_);
+  view_ = std::make_shared<RingView>(nullptr, endpoints);
+  return endpoints;
+}
+
+void Topology::BootstrapLater(SteadyDuration timeout, ClusterId origin) {
+  for (const auto& endpoint : Begin(origin)) FetchUntilKnown(endpoint, timeout);
+}
+
+void Topology::FetchUntilKnown(const std::shared_ptr<Connection>& from, SteadyDuration timeout) {
+  if (Closed() || has_ring()) return;
+  Fetch(from, timeout, [this, from, timeout](const absl::Status& status) {
+    if (status.ok()) return;
+    {
+      const absl::Status why = from->Explain(status);
+      std::lock_guard lock(mutex_);
+      first_errors_[from->address()] = absl::Status(why.code(), absl::StrCat(from->address(), ": ", why.message()));
+    }
+    SteadyDuration pause = RefusesClient(status) ? kAskAfterRefusal : kAskAgain;
+    if (absl::IsDeadlineExceeded(status)) pause = kAwaitLookup;
+    from->Dial().IgnoreError();  // discarded: the next fetch gets the same error
+    loop_.RunAt(SteadyClock::now() + pause, [this, from, timeout] { FetchUntilKnown(from, timeout); });
+  });
+}
+
+absl::Status Topology::Bootstrap(SteadyDuration timeout, ClusterId origin) {
+  SteadyTime deadline = SteadyClock::now() + timeout;
+  auto endpoints = Begin(origin);
   auto fetches = std::make_shared<Fetches>();
   fetches->left = endpoints.size();
   for (const auto& endpoint : endpoints) {
@@ -57,9 +85,7 @@ absl::Status Topology::Bootstrap(SteadyDuration timeout, ClusterId origin) {
         fetches->success = true;
       else
         fetches->errors.push_back(absl::StrCat(address, ": ", status.message()));
-      if (absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status) || absl::IsFailedPrecondition(status)) {
-        fetches->refusal = status.code();
-      }
+      if (RefusesClient(status)) fetches->refusal = status.code();
       fetches->changed.notify_all();
     };
     FetchFirst(endpoint, deadline, ended);
@@ -106,6 +132,8 @@ absl::Status Topology::CheckEndpoints() const {
 }
 
 void Topology::Close() {
+  // A state that was installed after the pool's end would have a view without connections.
+  std::lock_guard install_lock(install_mutex_);
   pool_.Close();
   std::lock_guard lock(mutex_);
   closed_ = true;
@@ -150,7 +178,9 @@ void Topology::FetchFirst(std::shared_ptr<Connection> from, SteadyTime deadline,
 }
 
 void Topology::FetchNewer() {
-  Fetch(AnyNode(), kFetchTimeout, [this](absl::Status status) {
+  const std::shared_ptr<Connection> node = AnyNode();
+  if (node == nullptr) return fetching_.store(false);
+  Fetch(node, kFetchTimeout, [this](absl::Status status) {
     fetching_.store(false);
     if (version_.load() >= version_wanted_.load() || Closed()) return;
     // That node doesn't have the version yet, or failed: ask another one.
@@ -166,15 +196,13 @@ void Topology::Fetch(const std::shared_ptr<Connection>& from, SteadyDuration tim
     loop_.Post([done = std::move(done), why = stubs.status()]() mutable { done(why); });
     return;
   }
-  UnaryCall<v1::ClusterStateReply>::Run(
-      loop_, timeout,
-      [&](grpc::ClientContext* context, grpc::CompletionQueue* cq) {
-        from->ShowToken(context);
-        return (*stubs)->admin->AsyncGetClusterState(context, StateRequest(), cq);
-      },
-      [this, done = std::move(done)](absl::Status status, v1::ClusterStateReply& reply) mutable {
-        if (status.ok()) status = Install(reply.state(), ReleaseLevel(reply.level()));
-        done(std::move(status));
+  const auto method = [](const NodeStubs& node, auto* context, const v1::ClusterStateRequest& request, auto* queue) {
+    return node.admin->AsyncGetClusterState(context, request, queue);
+  };
+  SingleCall<v1::ClusterStateRequest, v1::ClusterStateReply>::Run(
+      loop_, from, {SingleKind::kState, SteadyClock::now() + timeout}, method, StateRequest(),
+      [this, done = std::move(done)](const SingleEnd& end, v1::ClusterStateReply& reply) mutable {
+        done(end.status.ok() ? Install(reply.state(), ReleaseLevel(reply.level())) : end.status);
       });
 }
 
@@ -185,6 +213,7 @@ absl::Status Topology::Install(const std::string& encoded, ReleaseLevel level) {
                                             state.status().message(), "): use a client of its version"));
   }
   std::lock_guard install_lock(install_mutex_);
+  if (Closed()) return absl::CancelledError("the client was closed");
   RingViewPtr current = view();
   if (origin_ != ClusterId() && origin_ != state->origin()) return OtherCluster(state->origin(), origin_);
   if (state->version.value() <= current->version()) return absl::OkStatus();
@@ -201,12 +230,14 @@ absl::Status Topology::Install(const std::string& encoded, ReleaseLevel level) {
   version_.store(next->version());
   std::lock_guard lock(mutex_);
   view_ = std::move(next);
+  has_ring_.store(true);
   changed_.notify_all();
   return absl::OkStatus();
 }
 
 std::shared_ptr<Connection> Topology::AnyNode() {
   RingViewPtr current = view();
+  if (current->ring() == nullptr) return nullptr;
   const auto& all = current->all();
   const size_t start = next_node_.fetch_add(1, std::memory_order_relaxed);
   const auto find = [&](auto fits) -> std::shared_ptr<Connection> {
@@ -224,14 +255,25 @@ std::shared_ptr<Connection> Topology::AnyNode() {
   return find([](Connection& c) { return c.IsFound(); });
 }
 
-std::string Topology::WhyNone() const {
+absl::Status Topology::NoneConnected() const {
+  std::unique_lock lock(mutex_);
+  const RingViewPtr current = view_;
+  std::map<std::string, absl::Status> first_errors;
+  if (current->ring() == nullptr) first_errors = first_errors_;
+  lock.unlock();
   std::vector<std::string> reasons;
-  for (const auto& connection : view()->all()) {
-    absl::Status why = connection->last_error();
+  absl::StatusCode code = absl::StatusCode::kUnavailable;
+  bool all_refuse = true;
+  for (const auto& connection : current->all()) {
+    const absl::Status why =
+        current->ring() == nullptr ? first_errors[connection->address()] : connection->last_error();
     reasons.push_back(why.ok() ? absl::StrCat(connection->address(), ": connecting") : std::string(why.message()));
+    all_refuse = all_refuse && RefusesClient(why);
+    code = why.code();
   }
   const std::string joined = absl::StrJoin(reasons, "; ");
-  return absl::StrCat(joined, view()->all().front()->AdviceOn(joined));
+  return {all_refuse ? code : absl::StatusCode::kUnavailable,
+          absl::StrCat("no node is connected: ", joined, current->all().front()->AdviceOn(joined))};
 }
 
 }  // namespace henge::sdk

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -27,9 +28,12 @@ class Topology {
   // all members. FAILED_PRECONDITION if an endpoint belongs to another cluster. Blocks; must not run on the loop.
   // With an `origin`, it ignores the endpoints of other clusters, and fails only if no other one answers.
   absl::Status Bootstrap(SteadyDuration timeout, ClusterId origin);
+  // In place of Bootstrap: returns at once, and asks the endpoints until one of them has told the ring.
+  void BootstrapLater(SteadyDuration timeout, ClusterId origin);
   void Close();
 
   RingViewPtr view() const;
+  bool has_ring() const { return has_ring_.load(); }
   // A node has named this version of the cluster state.
   void OnStateVersion(uint64_t version);
   // The newest version that any node has named.
@@ -38,12 +42,17 @@ class Topology {
   }
   void OnReadiness();
 
-  // A connected node that takes calls, a different one at each call. If there is none, one that may soon.
+  // A connected node that takes calls, a different one at each call. If there is none, one that may soon. Null before
+  // the first ring, and after Close.
   std::shared_ptr<Connection> AnyNode();
-  // Why no node is connected, for people.
-  std::string WhyNone() const;
+  // The error of a call that finds no node: UNAVAILABLE, unless all endpoints refuse to tell the first ring.
+  absl::Status NoneConnected() const;
+  const std::vector<std::string>& endpoints() const { return endpoints_; }
 
  private:
+  // Returns the connections to the endpoints.
+  std::vector<std::shared_ptr<Connection>> Begin(ClusterId origin);
+  void FetchUntilKnown(const std::shared_ptr<Connection>& from, SteadyDuration timeout);
   void Fetch(const std::shared_ptr<Connection>& from, SteadyDuration timeout,
              absl::AnyInvocable<void(absl::Status)> done);
   // As Fetch, but asks again while there is no connection and no other endpoint has answered.
@@ -62,12 +71,14 @@ class Topology {
   std::atomic<uint64_t> version_{0};         // of view_
   std::atomic<uint64_t> version_wanted_{0};  // the newest that a node named
   std::atomic<bool> fetching_{false};
+  std::atomic<bool> has_ring_{false};
 
   std::mutex install_mutex_;  // one thread at a time installs a state
   ClusterId origin_;          // of the client's cluster, which never changes; none until the first state. Guarded by it
   mutable std::mutex mutex_;
   std::condition_variable changed_;  // signals a change of view_ or of a connection's readiness
   RingViewPtr view_;
+  std::map<std::string, absl::Status> first_errors_;  // of BootstrapLater, by endpoint
   bool closed_ = false;
 };
 

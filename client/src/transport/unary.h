@@ -1,4 +1,4 @@
-// One request and one answer over gRPC, completed on a loop. For the cluster state, scans and Redis commands.
+// One request and one answer over gRPC, completed on a loop. It takes no slot, unlike a SingleCall.
 #pragma once
 
 #include <grpcpp/client_context.h>

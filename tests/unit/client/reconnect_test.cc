@@ -118,10 +118,10 @@ void Poll(grpc::Channel& channel) {
 TEST(ReconnectTest, AChannelThatFailedWaitsUntilItIsTold) {
   ClosingPort eager_port, patient_port;
   const Credentials credentials = *CredentialsOf({}, "");
-  const auto eager =
-      MakeChannel(eager_port.address(), "ipv4:" + eager_port.address(), seconds(3), credentials, AfterFailure::kDials);
-  const auto patient = MakeChannel(patient_port.address(), "ipv4:" + patient_port.address(), seconds(3), credentials,
-                                   AfterFailure::kWaits);
+  const auto eager = MakeChannel(eager_port.address(), "ipv4:" + eager_port.address(), seconds(3),
+                                 credentials.tls_source->Get(), AfterFailure::kDials);
+  const auto patient = MakeChannel(patient_port.address(), "ipv4:" + patient_port.address(), seconds(3),
+                                   credentials.tls_source->Get(), AfterFailure::kWaits);
   while (eager_port.dials() < 3 || patient_port.dials() < 1) {
     Poll(*eager);
     Poll(*patient);

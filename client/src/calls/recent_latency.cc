@@ -1,4 +1,4 @@
-#include "client/src/transport/recent_latency.h"
+#include "client/src/calls/recent_latency.h"
 
 #include <algorithm>
 #include <atomic>

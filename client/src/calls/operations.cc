@@ -1,0 +1,56 @@
+#include "client/src/calls/operations.h"
+
+#include <utility>
+
+#include "client/src/calls/latch.h"
+
+namespace henge::sdk {
+
+void Operations::End() {
+  if (open_.fetch_sub(1) != 1 || !is_closing()) return;
+  const std::lock_guard lock(mutex_);
+  idle_.notify_all();
+}
+
+Operations::ListenerPtr Operations::At(CloseStep step, Listener listener) {
+  auto kept = std::make_shared<const Listener>(std::move(listener));
+  const std::lock_guard lock(mutex_);
+  auto& listeners = listeners_.at(static_cast<size_t>(step));
+  // The list is swept only when it would have to grow, and then gets room for as many again.
+  if (listeners.size() == listeners.capacity()) {
+    std::erase_if(listeners, [](const auto& one) { return one.expired(); });
+    listeners.reserve(2 * listeners.size());
+  }
+  listeners.push_back(kept);
+  return kept;
+}
+
+void Operations::Close(SteadyTime deadline) {
+  std::call_once(closed_, [&] {
+    is_closing_.store(true);
+    Take(CloseStep::kEndWaits);
+    {
+      std::unique_lock lock(mutex_);
+      idle_.wait_until(lock, deadline, [this] { return open_.load() == 0; });
+    }
+    Take(CloseStep::kReleaseLocks);
+  });
+}
+
+void Operations::Take(CloseStep step) {
+  std::vector<std::weak_ptr<const Listener>> listeners;
+  {
+    const std::lock_guard lock(mutex_);
+    listeners.swap(listeners_.at(static_cast<size_t>(step)));
+  }
+  Latch latch;
+  {
+    const std::shared_ptr<Latch> pending(&latch, [](Latch* last) { last->Arrive(); });
+    for (const auto& weak : listeners) {
+      if (const ListenerPtr listener = weak.lock()) (*listener)(pending);
+    }
+  }
+  latch.Wait();
+}
+
+}  // namespace henge::sdk

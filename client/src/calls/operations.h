@@ -1,0 +1,60 @@
+// What the users of one client have under way, so that Client::Close() can end it in order.
+//
+// Thread-safe. Owned by the Engine. No listener runs under the lock.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "client/src/calls/steady_time.h"
+
+namespace henge::sdk {
+
+inline absl::Status ClientClosed() { return absl::CancelledError("the client is closed: make a new one"); }
+
+enum class CloseStep : uint8_t {
+  kEndWaits,      // at once
+  kReleaseLocks,  // after the calls have ended
+};
+
+class Operations {
+ public:
+  // The step lasts until the last copy of `pending` is gone, which must be soon.
+  using Listener = std::function<void(std::shared_ptr<void> pending)>;
+  using ListenerPtr = std::shared_ptr<const Listener>;
+
+  // Counts an operation, and returns false if it must be refused. End() follows in both cases.
+  bool Begin() {
+    open_.fetch_add(1);
+    return !is_closing();
+  }
+  void End();
+
+  bool is_closing() const { return is_closing_.load(); }
+
+  // `listener` runs at that step, if the result still lives then. A caller that comes late sees is_closing().
+  [[nodiscard]] ListenerPtr At(CloseStep step, Listener listener);
+
+  // Takes both steps, and between them waits for the operations until `deadline`.
+  void Close(SteadyTime deadline);
+
+ private:
+  void Take(CloseStep step);
+
+  std::atomic<int64_t> open_{0};
+  std::atomic<bool> is_closing_{false};
+  std::once_flag closed_;
+  std::mutex mutex_;
+  std::condition_variable idle_;
+  std::array<std::vector<std::weak_ptr<const Listener>>, 2> listeners_;  // by step; guarded by mutex_
+};
+
+}  // namespace henge::sdk
