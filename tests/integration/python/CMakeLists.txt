@@ -1,7 +1,6 @@
 # The Python SDK on real nodes. Each NAME_test.py is the test python.NAME.
-henge_program(cpp_caller COLD SOURCES cpp_caller_main.cc DEPS henge_client)
-foreach(name bad_input behaviours calls contexts coordination cuts distance faults late_calls latency left_client owners
-        packages ranges secrets servers shop update_plan)
+foreach(name bad_input calls coordination distance faults late_calls latency left_client owners
+        packages ranges relayed secrets servers shop update_plan)
   # The packages of Debian are only there for its own interpreter.
   add_test(NAME python.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(python.${name} PROPERTIES LABELS cluster TIMEOUT 240 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

@@ -1,48 +1,20 @@
-"""One client that reaches all nodes, while they are cut off from each other.
-
-../sdks/sdk_test.py runs the cases with the other languages.
-"""
+"""One client that reaches all nodes, while they are cut off from each other."""
 
 import contextlib
 import itertools
 import signal
-import socket
-import sys
 import threading
 import time
-import unittest
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
-from fixture import TIMEOUT_S, TOP, RedisNodes, SdkTest, henge
-from python_caller import python_caller
+from callers import CALL_MS, connected
+from fixture import TIMEOUT_S, RedisNodes, SdkTest
+from proxies import TappedLink
 
-sys.path.insert(1, str(TOP / "tests/integration/resp"))
-from links import Link  # isort: skip
-
-CALL_MS = 20_000
 FAILOVER_MS = 500
 PARTITION_S = 4  # Long enough for a client to try the nodes again that it has left.
-
-
-class TappedLink(Link):
-    """A link that shows its bytes to `tap` before it passes them on."""
-
-    def __init__(self, target: int, tap: Callable[[bytes], None]) -> None:
-        self._tap = tap
-        super().__init__(target)
-
-    def _pass_on(self, source: socket.socket, sink: socket.socket, _: bool) -> None:
-        with contextlib.suppress(OSError):
-            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            while data := source.recv(1 << 16):
-                self._tap(data)
-                if self.is_broken:
-                    break
-                sink.sendall(data)
-        with contextlib.suppress(OSError):
-            sink.shutdown(socket.SHUT_RDWR)
 
 
 class CutNodes(RedisNodes):
@@ -97,7 +69,7 @@ class CutNodes(RedisNodes):
         self.run(["wait-converged", "--timeout=60s"], 2 * TIMEOUT_S)
 
 
-class CutCases(SdkTest):
+class CutTest(SdkTest):
     """The key's first owner makes a version and reaches nobody, so the SDK sends the write to the next owner."""
 
     Nodes = CutNodes
@@ -116,8 +88,8 @@ class CutCases(SdkTest):
         """
         first, second, _ = self.client.owners(key)
         self.client.put(key, b"first", bucket=bucket, quorum=3, strict=True)
-        with (self.caller(self.nodes.endpoints, CALL_MS) as writer,
-              self.caller(second.address, CALL_MS, "endpoints_only=1") as other):
+        with (connected(self.nodes.endpoints, CALL_MS) as writer,
+              connected(second.address, CALL_MS, "endpoints_only=1") as other):
             try:
                 yield (lambda name, *words: writer(name, bucket, "=".join([key, *words]), CALL_MS),
                        lambda name, *words: other(name, bucket, "=".join([key, *words]), CALL_MS), first.id - 1)
@@ -151,7 +123,7 @@ class CutCases(SdkTest):
             self.assertEqual(writer("write-if", "first+", self.client.get(key).context.hex()), "unknown ABORTED")
 
 
-class PartitionCases(SdkTest):
+class PartitionTest(SdkTest):
     Nodes = CutNodes
     SIZE = 5
 
@@ -167,7 +139,7 @@ class PartitionCases(SdkTest):
 
     def test_updates_stay_with_the_majority_of_their_owners(self) -> None:
         keys, unleased, rounds = self.keys_of_all_owners(), self.unleased_writes(), 0
-        with self.caller(self.nodes.endpoints, CALL_MS) as call:
+        with connected(self.nodes.endpoints, CALL_MS) as call:
             self.nodes.cut(0, 1)
             try:
                 end = time.monotonic() + PARTITION_S
@@ -182,7 +154,7 @@ class PartitionCases(SdkTest):
 
     def test_a_lone_owner_serves_if_the_others_hang(self) -> None:
         keys = self.keys_of_all_owners()
-        with self.caller(self.nodes.endpoints, FAILOVER_MS) as call:
+        with connected(self.nodes.endpoints, FAILOVER_MS) as call:
             self.assertEqual({call("get", "default", key, CALL_MS) for key in keys}, {"ok"})
             self.addCleanup(self.nodes.heal)
             for node in 0, 1:
@@ -190,15 +162,3 @@ class PartitionCases(SdkTest):
                 self.addCleanup(self.nodes.nodes[node].send_signal, signal.SIGCONT)
             for name in "get", "append", "put", "delete":
                 self.assertEqual({call(name, "default", key, CALL_MS) for key in keys}, {"ok"}, name)
-
-
-class PythonCutTest(CutCases):
-    caller = staticmethod(partial(python_caller, henge.Client))
-
-
-class PythonPartitionTest(PartitionCases):
-    caller = staticmethod(partial(python_caller, henge.Client))
-
-
-if __name__ == "__main__":
-    unittest.main(defaultTest=["PythonCutTest", "PythonPartitionTest"])

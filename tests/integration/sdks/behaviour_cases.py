@@ -1,32 +1,17 @@
-"""Checks the C++ client and both Python clients against behaviours.toml."""
+"""Checks an SDK's retries, outcomes, routing and contexts against behaviours.toml."""
 
-import contextlib
 import fnmatch
 import functools
-import subprocess
 import time
 import tomllib
-import unittest
 from pathlib import Path
 
-from fixture import BUILD, Awaited, SdkTest, henge
-from python_caller import python_caller
+from callers import connected
+from fixture import SdkTest
 from relay import RelayedNodes, Script, pb
 
 TABLE = tomllib.loads(Path(__file__).with_name("behaviours.toml").read_text())
 LONG_MS = 30_000
-
-
-@contextlib.contextmanager
-def cpp_caller(endpoints, failover_ms):
-    with subprocess.Popen([Path(BUILD, "bin/cpp_caller"), endpoints], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          text=True) as process:
-        def call(*words):
-            print(*words, file=process.stdin, flush=True)
-            return process.stdout.readline().strip()
-
-        assert call(failover_ms) == "OK"
-        yield call
 
 
 def described(requests, owners):
@@ -45,7 +30,7 @@ def described(requests, owners):
         yield " ".join(words + [flag for flag in flags if getattr(request, flag, False)])
 
 
-class TableTest(SdkTest):
+class BehaviourTest(SdkTest):
     Nodes = RelayedNodes
 
     def await_connections(self, call):
@@ -71,35 +56,10 @@ class TableTest(SdkTest):
             self.assertEqual([request.wants_majority for _, request in script.requests], row["majority"])
         self.assertEqual(sorted(value.decode() for value in direct.get(key).values), row.get("values", ["1"]))
 
-    def check_table(self, caller):
+    def test_the_table(self):
         direct = self.new_client(endpoints=self.nodes.direct, endpoints_only=True)
         for number, (name, row) in enumerate(TABLE.items()):
             self.nodes.former = row.get("former", False)
-            with self.subTest(name), caller(self.nodes.endpoints, row.get("failover_ms", LONG_MS)) as call:
+            with self.subTest(name), connected(self.nodes.endpoints, row.get("failover_ms", LONG_MS)) as call:
                 self.check_row(call, direct, f"{row.get('key', '')}{self.id()}:{number}", row)
         self.nodes.former = False
-
-
-class BehaviourTest(TableTest):
-    def test_a_write_that_waits_for_sites_stays_at_its_node(self):
-        client = self.new_client(failover_timeout=0.05, sites=1)
-        self.assertEqual(client.put("sites", b"1", timeout=2).sites, 0, "the bucket is local")
-        self.nodes.script = script = Script(b"sites", ["silent"])
-        self.assertRaises(henge.OutcomeUnknown, client.put, "sites", b"2", blind=True, timeout=0.5)
-        self.assertEqual([request.sites for _, request in script.requests], [1])
-        self.assertRaisesRegex(henge.InvalidArgument, "WAITSITES", client.increment, "sites", bucket="typed")
-        self.assertRaisesRegex(henge.InvalidArgument, "WAITSITES", client.execute, "SET", "sites", 1)
-        self.assertRaises(henge.InvalidArgument, client.put, "sites", b"3", sites=5)
-
-    def test_cpp(self):
-        self.check_table(cpp_caller)
-
-    def test_python(self):
-        self.check_table(functools.partial(python_caller, henge.Client))
-
-    def test_asyncio(self):
-        self.check_table(functools.partial(python_caller, lambda *a, **k: Awaited(henge.AsyncClient(*a, **k))))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,20 +1,16 @@
-"""Contexts that pass from one SDK to another. ../sdks/sdk_test.py runs the cases with the other languages."""
+"""Contexts that pass from one SDK to another."""
 
-import functools
-import unittest
-
+from callers import CALL_MS, connected
 from fixture import SdkTest, henge
-from python_caller import python_caller
 
-CALL_MS = 20_000
 KINDS = "default", "linearizable", "typed"
 
 
-class ContextCases(SdkTest):
-    """`call` uses the SDK under test, and `client` is the other side. A subclass gives the `caller`."""
+class ContextTest(SdkTest):
+    """`call` uses the SDK under test, and `client` is the other side."""
 
     def setUp(self) -> None:
-        self.call = self.enterContext(self.caller(self.nodes.endpoints, CALL_MS))
+        self.call = self.enterContext(connected(self.nodes.endpoints, CALL_MS))
 
     def context_of(self, name: str, bucket: str, word: str) -> str:
         self.assertEqual(self.call(name, bucket, word, CALL_MS), "ok")
@@ -53,22 +49,35 @@ class ContextCases(SdkTest):
         self.assertEqual(sorted(self.client.get("touched", quorum=3).values), [b"1", b"2", b"3"])
 
 
-class PythonTest(ContextCases):
-    caller = staticmethod(functools.partial(python_caller, henge.Client))
+class UnseenTest(SdkTest):
+    """In Go, Java and Node a context makes a write conditional in each bucket without siblings.
 
-    def test_a_condition_holds_after_the_reaping_of_a_key_that_was_read_as_deleted(self) -> None:
-        def reaped() -> list[float]:
-            return [self.nodes.figure(node, "henge_reaped_records_total") for node in range(self.SIZE)]
+    C++ and Python ignore it in a typed bucket, as their earlier releases do.
+    """
 
-        client = self.client.with_options(quorum=3)
-        client.put("reaped", b"1")
-        client.delete("reaped")
-        seen = client.get("reaped")
-        self.until("the reaping", lambda: all(reaped()))
-        client.put_if("reaped", b"2", context=seen.context)
-        self.assertRaises(henge.ConditionFailed, client.put_if, "reaped", b"3", context=seen.context)
-        self.assertEqual(client.get("reaped").values, [b"2"])
+    setUp, context_of = ContextTest.setUp, ContextTest.context_of
 
+    def check_keeps_unseen(self, call, bucket, key, context):
+        for name in "write-over", "delete-over":
+            self.assertEqual(call(name, bucket, f"{key}=mine={context}", CALL_MS), "not-applied ABORTED")
+        self.assertEqual(self.client.get(key, bucket=bucket).value, b"unseen")
 
-if __name__ == "__main__":
-    unittest.main(defaultTest="PythonTest")
+    def test_a_write_with_a_receipt_is_conditional_in_a_bucket_without_siblings(self):
+        for bucket in "typed", "linearizable":
+            with self.subTest(bucket):
+                receipt = self.context_of("write", bucket, "over=1")
+                receipt = self.context_of("write-over", bucket, f"over=2={receipt}")
+                self.client.put("over", b"unseen", bucket=bucket)
+                self.check_keeps_unseen(self.call, bucket, "over", receipt)
+                for nothing in "", "00":
+                    self.assertEqual(self.call("write-over", bucket, f"over=3={nothing}", CALL_MS),
+                                     "not-applied ABORTED")
+                    self.context_of("write-over", bucket, f"absent{nothing}=1={nothing}")
+
+    def test_so_is_the_first_write_in_a_bucket_that_the_client_doesnt_know(self):
+        self.client.create_bucket("new", kind="typed")
+        self.nodes.await_state()
+        self.client.put("k", b"seen", bucket="new")
+        seen = self.client.get("k", bucket="new")
+        self.client.put("k", b"unseen", bucket="new")
+        self.check_keeps_unseen(self.call, "new", "k", seen.context.hex())
