@@ -109,6 +109,15 @@ class BadInputTest(SdkTest):
     def test_a_fork_after_it_says_why_not(self):
         self.assertEqual(self.printed_by_two_forks("client.connect()"), ["forked", "forked"])
 
+    @unittest.skipIf(sys.version_info >= (3, 13) and grpc.__version__ == "1.51.1", "as for the test above")
+    def test_a_child_leaves_the_locks_of_its_parent_alone(self):
+        process = self.program("""
+            with client.lock("parent", ttl=900, bucket="linearizable") as lock:
+                if os.fork() == 0:
+                    raise SystemExit
+                print(os.wait()[1], client.leader("parent", bucket="linearizable").token == lock.token)""")
+        self.assertEqual(process.communicate(timeout=TIMEOUT_S), ("0 True\n", ""))
+
     def test_a_proxy_counts_only_on_request(self):
         with socket.create_server(("127.0.0.1", 0)) as proxy:
             proxy.settimeout(TIMEOUT_S)
@@ -140,9 +149,25 @@ class BadInputTest(SdkTest):
         for words, given in ("need tls=", None), ("not from the authority", foreign):
             with self.new_client(endpoints=nodes.endpoints, tls=given, connect_timeout=1) as client:
                 self.assertRaisesRegex(henge.Unavailable, words, client.connect)
+        self.check_credentials_that_arent_files(nodes, writer)
         self.assertRaisesRegex(henge.InvalidArgument, "holds no certificate", henge.Client, tls=henge.Tls(token))
         self.assertRaisesRegex(henge.InvalidArgument, "holds no token", henge.Client, token_file=tls.ca)
         self.assertRaisesRegex(henge.InvalidArgument, "can't read", henge.Client, token_file=self.folder)
+
+    def check_credentials_that_arent_files(self, nodes, files):
+        key = Path(files.key).read_text()
+        texts = henge.Tls(Path(files.ca).read_bytes(), Path(files.certificate).read_text(), key)
+        self.new_client(endpoints=nodes.endpoints, tls=texts).put("k", b"v")
+        secret = key.splitlines()[1]
+        self.assertNotIn(secret, repr(texts))
+        with self.assertRaisesRegex(henge.InvalidArgument, "^Tls.key holds no private key in PEM format$"):
+            henge.Client(tls=henge.Tls(texts.ca, texts.certificate, key[:-20]))
+
+        vault = {}
+        client = self.new_client(endpoints=nodes.endpoints, tls=henge.Tls(texts.ca), token=lambda: vault["token"])
+        self.assertRaisesRegex(henge.AccessDenied, "function in token= has failed: KeyError", client.get, "k")
+        vault["token"] = "secret"
+        self.assertEqual(client.get("k").value, b"v")
 
 
 if __name__ == "__main__":

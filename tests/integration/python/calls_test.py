@@ -1,5 +1,8 @@
 """Each call of both clients, on healthy nodes."""
 
+import contextlib
+import contextvars
+import json
 import re
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -59,6 +62,66 @@ class CallTest(SdkTest):
         self.assertIsInstance(caught.exception.results["table"], henge.NotApplied)
         self.assertEqual([(item.type, item.fields) for item in typed.scan("table")], [("hash", {b"f": b"v"})])
 
+    def test_a_scan_page_by_page(self):
+        self.client.put_many({f"paged:{i}": bytes(1 << 20) for i in range(9)})
+        pages = [self.client.scan_page("paged:")]
+        while not pages[-1].done:
+            pages.append(self.client.scan_page("paged:", cursor=pages[-1].cursor))
+        self.assertCountEqual([item.key for page in pages for item in page], [b"paged:%d" % i for i in range(9)])
+        self.assertGreater(len(pages), 1)
+
+    def view(self, *arguments):
+        return self.client.with_codec(*arguments)
+
+    def test_values_of_a_codec(self):
+        plain, merged = self.view(json), self.view(json, max)
+        absent = plain.get("coded")
+        self.assertEqual((bool(absent), absent.value), (False, None))
+        plain.put_if("coded", None, context=absent.context, ttl=900)
+        self.assertEqual((plain.get("coded").values, plain.get("coded").ttl > 800), ([None], True))
+        plain.put("coded", 1)
+        plain.put("coded", 10, blind=True)
+        plain.put("coded", 2, blind=True)
+        self.assertRaisesRegex(henge.Conflict, "with_codec", lambda: plain.get("coded").value)
+        self.assertEqual(merged.get("coded").value, 10)
+        merged.update("coded", lambda now: now.value + 1)
+        self.assertFalse(merged.update("coded", lambda _: henge.KEEP).written)
+        self.assertRaises(TypeError, plain.update, "coded", lambda _: {1})
+        self.assertEqual(self.client.get("coded").values, [b"11"])
+        self.client.put("coded", b"{", blind=True)
+        for call in merged.get, lambda key: merged.update(key, lambda _: 0):
+            with self.assertRaises(henge.Undecodable) as caught:
+                call("coded")
+            self.assertIsInstance(caught.exception.__cause__, json.JSONDecodeError)
+        self.assertEqual(len(self.client.get("coded").values), 2)
+        self.assertRaisesRegex(TypeError, "dumps and loads", self.view, json.dumps)
+
+    def hooked_client(self, hook):
+        return self.new_client(hook=hook)
+
+    def test_the_hook_runs_in_the_callers_context_and_suppresses_nothing(self):
+        inside, seen = contextvars.ContextVar("inside"), []
+
+        @contextlib.contextmanager
+        def hook(call):
+            seen.append(call)
+            token = inside.set(call.operation)
+            with contextlib.suppress(henge.Error):
+                yield
+            inside.reset(token)  # This raises in any other context.
+
+        client = self.hooked_client(hook)
+        client.update("hooked", lambda _: inside.get().encode())
+        self.assertEqual(client.get("hooked").value, b"update")
+        self.assertRaises(henge.NotFound, client.get, "hooked", bucket="none")
+        client.pipeline([("GET", "hooked")], redis_db=2)
+        list(client.scan("hooked", bucket="typed"))
+        self.assertRaises(henge.NotFound, client.set_bucket, name="none", ttl=1)
+        client.members()
+        self.assertEqual([f"{call.operation} {call.bucket}" for call in seen],
+                         ["update default", "get default", "get none", "execute redis-2", "scan typed",
+                          "set_bucket none"])
+
     def test_compare_and_set(self):
         client = self.client.bucket("linearizable")
         first = client.put_if("seat", b"", version=0)
@@ -110,6 +173,12 @@ class CallTest(SdkTest):
 class AsyncCallTest(CallTest):
     def setUp(self):
         self.client = Awaited(self.new_client(henge.AsyncClient))
+
+    def view(self, *arguments):
+        return Awaited(self.new_client(henge.AsyncClient).with_codec(*arguments))
+
+    def hooked_client(self, hook):
+        return Awaited(self.new_client(henge.AsyncClient, hook=hook))
 
     def test_it_is_a_twin(self):
         self.assertEqual(*({name for name in dir(one) if name[0] != "_"} for one in (henge.Client, henge.AsyncClient)))

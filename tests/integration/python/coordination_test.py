@@ -1,6 +1,7 @@
 """Locks, elections, watches and cached functions, also when their caller is interrupted."""
 
 import asyncio
+import contextlib
 import json
 import queue
 import signal
@@ -41,11 +42,55 @@ class CoordinationTest(SdkTest):
             self.assertIsInstance(losses.get(timeout=TIMEOUT_S), henge.LockLost)
             self.assertFalse(lock.held)
 
-    def test_a_closed_client_renews_no_lock(self):
-        with self.new_client() as client:
-            lock = client.lock("closed", ttl=2, bucket="linearizable").acquire()
-        with self.locks.lock("closed", wait=TIMEOUT_S):
-            self.assertFalse(lock.held)
+    def test_a_close_tells_the_holder_before_it_releases_the_lock(self):
+        client, told = self.new_client(), []
+
+        def on_lost(_):
+            told.append((lock.held, self.locks.leader("closed").token))
+            client.close()
+
+        with (self.assertRaisesRegex(henge.LockLost, "client was closed"),
+              client.lock("closed", ttl=900, on_lost=on_lost, bucket="linearizable") as lock):
+            client.close()
+        self.assertEqual((told, self.locks.leader("closed")), ([(False, lock.token)], None))
+
+    def test_a_close_lets_a_cached_function_end_with_its_own_calls(self):
+        client, computing = self.new_client(), threading.Event()
+
+        @client.get_or_compute("closing", bucket="cache")
+        def value():
+            computing.set()
+            with self.assertRaises(henge.Closed):
+                next(client.watch("nothing"))  # This ends when the close begins.
+            self.assertIsInstance(pool.submit(client.get, "k").exception(), henge.Closed)
+            return b"%d" % client.increment("closing", bucket="linearizable")
+
+        with ThreadPoolExecutor() as pool:
+            result = pool.submit(value)
+            self.assertTrue(computing.wait(TIMEOUT_S))
+            client.close(TIMEOUT_S)
+        self.assertEqual((result.result(), self.client.execute("GET", "closing", bucket="cache")), (b"1", b"1"))
+
+    def test_many_locks_share_a_thread_and_outlast_a_slow_on_lost(self):
+        threads, entered, go_on = threading.active_count(), threading.Event(), threading.Event()
+        with contextlib.ExitStack() as held:
+            held.callback(go_on.set)
+            locks = [held.enter_context(self.locks.lock(f"many{i}", ttl=4)) for i in range(40)]
+            self.assertLess(threading.active_count(), threads + 10)
+            self.locks.lock("slow", ttl=2, on_lost=lambda _: (entered.set(), go_on.wait())).acquire()
+            self.locks.delete("slow")
+            self.assertTrue(entered.wait(TIMEOUT_S))
+            self.assertRaises(henge.LockHeld, self.locks.lock("many0", wait=4).acquire)
+            self.assertEqual({lock.held for lock in locks}, {True})
+
+    def test_a_hook_that_fails_leaves_no_lock_behind(self):
+        @contextlib.contextmanager
+        def hook(_):
+            yield
+            raise ZeroDivisionError
+
+        self.assertRaises(ZeroDivisionError, self.new_client(hook=hook, bucket="linearizable").lock("hook").acquire)
+        self.assertIsNone(self.locks.leader("hook"))
 
     def test_ctrl_c_ends_a_wait_and_releases_a_lock(self):
         with self.locks.lock("second"):
@@ -109,6 +154,13 @@ class CoordinationTest(SdkTest):
 
         client = self.new_client(henge.AsyncClient, bucket="linearizable")
         asyncio.run(main())
+
+    def test_a_snapshot_has_the_present_keys_and_the_loop_the_rest(self):
+        self.client.put_many({"sign:a": b"1", "sign:b": b"1"})
+        with self.client.watch(prefix="sign:") as watch:
+            self.assertCountEqual([change.key for change in watch.snapshot()], [b"sign:a", b"sign:b"])
+            self.client.delete("sign:a")
+            self.assertEqual(next(watch), henge.Change(b"sign:a", [], 0))
 
     def test_a_live_map_stays_current_and_a_forgotten_watch_ends(self):
         self.client.put("flag:a", b"on")

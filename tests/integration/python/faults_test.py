@@ -31,10 +31,13 @@ class FaultTest(SdkTest):
         self.until("its link", lambda: self.client.get(key).facts.coordinator == first.id)
         self.nodes.freeze(first.id - 1)
         self.addCleanup(process.send_signal, signal.SIGCONT)
+        logs = self.enterContext(self.assertLogs("henge", "INFO"))
         self.assertEqual(typed.execute("GET", "k"), b"v")
         self.assertEqual([typed.execute("INCR", "n") for _ in range(3)], [1, 2, 3])
         self.assertNotEqual(self.client.put(key, b"v").facts.coordinator, first.id)
+        self.until("a line", lambda: f"WARNING:henge:lost the node {first.address}: it doesn't answer" in logs.output)
         process.send_signal(signal.SIGCONT)
+        self.until("the news", lambda: f"INFO:henge:the node {first.address} is back" in logs.output)
         self.until("its return", lambda: self.client.get(key).facts.coordinator == first.id)
 
     def test_a_write_passes_each_suspect_node_that_misses_its_probe(self):

@@ -1,9 +1,11 @@
 """The SDK as servers use it: green threads, forks, thousands of waits, cancellations and slow functions."""
 
 import asyncio
+import itertools
 import threading
 import time
 import unittest
+import unittest.mock
 
 from fixture import TIMEOUT_S, SdkTest, henge
 from henge._bounds import RetryQuota
@@ -33,6 +35,60 @@ class ServersTest(SdkTest):
             print(client.execute("RPUSH", "green", 1), client.execute("LLEN", "green"))"""),
             ["seen", "50", "1", "1"],
         )
+
+    def test_an_exit_lets_a_call_end_and_releases_the_locks(self):
+        for name, head in ("threads", "pass"), ("greenlets", "from gevent import monkey; monkey.patch_all()"):
+            with self.subTest(name):
+                self.printed(f"""
+                {head}
+                import threading, time
+                client.lock("{name}", ttl=900, bucket="linearizable").acquire()
+                begun = threading.Event()
+                def change(_):
+                    begun.set()
+                    time.sleep(0.3)
+                    return b"ended"
+                threading.Thread(target=client.update, args=("{name}", change), daemon=True).start()
+                begun.wait()""")
+                self.assertEqual(self.client.get(name).value, b"ended")
+                self.assertIsNone(self.client.leader(name, bucket="linearizable"))
+
+    def test_a_close_waits_for_no_call_that_cant_go_on(self):
+        """One call is in an event loop that has stopped, and a signal handler has interrupted the other one."""
+        self.assertEqual(
+            self.printed(f"""
+            import asyncio, signal
+            twin, loop = henge.AsyncClient({self.nodes.endpoints!r}, timeout=60), asyncio.new_event_loop()
+            loop.run_until_complete(twin.lock("stopped", ttl=900, bucket="linearizable").acquire())
+            task = loop.create_task(twin.execute("BLPOP", "stopped", 0))
+            loop.run_until_complete(asyncio.sleep(0))
+            asyncio.run(twin.close(900))
+            loop.run_until_complete(asyncio.wait([task]))
+            signal.signal(signal.SIGUSR1, lambda *_: client.close(900))
+            try:
+                client.update("stopped", lambda _: signal.raise_signal(signal.SIGUSR1) or b"late")
+            except henge.Closed:
+                print(task.exception().code.name)"""),
+            ["CANCELLED"],
+        )
+        self.assertIsNone(self.client.leader("stopped", bucket="linearizable"))
+
+    def test_a_client_outlasts_threads_that_fail_to_start(self):
+        start = threading.Thread.start
+        for failing in range(6):
+            numbers = itertools.count()
+
+            def start_or_fail(thread, numbers=numbers, failing=failing):
+                if next(numbers) == failing:
+                    raise RuntimeError("can't start new thread")
+                start(thread)
+
+            with self.subTest(failing), unittest.mock.patch.object(threading.Thread, "start", start_or_fail):
+                client = self.new_client(endpoints=self.nodes.endpoints.split(",")[0], endpoints_only=True)
+                if failing == 0:
+                    self.assertRaisesRegex(henge.Unavailable, "limit on threads", client.connect)
+                client.put("threads", b"")
+                self.assertGreater(next(numbers), failing)
 
     def test_a_fork_after_close_works(self):
         self.assertEqual(

@@ -70,5 +70,4 @@ class Background:
             self._wake(job, slot, True)
 
     def _wake(self, job: Steps[None], slot: Slot[object], _: bool) -> None:
-        slot.wake = None  # Without this the slot would refer to itself, and last until a garbage collection.
         self._due.put((job, slot))

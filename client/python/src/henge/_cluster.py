@@ -59,6 +59,7 @@ class Cluster:
         self.running = Running()
         self.background = Background()
         self._pid = 0  # The id of the process that has connected, or 0 before the first call.
+        self._thread: threading.Thread | None = None
         self._settled = False
         self._lock = threading.Lock()
         self._nodes: dict[str, Node] = {}  # The nodes by address. The dict is replaced as a whole, under the lock.
@@ -120,15 +121,21 @@ class Cluster:
             if self.closed:
                 raise Closed(CLOSED)
             if self._pid == 0:
-                try:
-                    threading.Thread(target=self._run_background, name="henge background", daemon=True).start()
-                except RuntimeError as error:
-                    raise Unavailable(f"{error}: raise the process's limit on threads") from None
+                self._start_background()
                 self.random.seed()  # Without a new seed, all forked workers of a server would draw the same op ids.
                 forks.note_connected(self)
                 self._keep(self.settings.endpoints)
                 self._pid = os.getpid()
                 atexit.register(self.close)
+
+    def _start_background(self) -> None:
+        if self._thread and self._thread.is_alive():  # An interrupt has cut the first call short.
+            return
+        self._thread = threading.Thread(target=self._run_background, name="henge background", daemon=True)
+        try:
+            self._thread.start()
+        except RuntimeError as error:
+            raise Unavailable(f"{error}: raise the process's limit on threads") from None
 
     def _run_background(self) -> None:
         self.background.run()

@@ -76,14 +76,15 @@ class Link:
             self.missed_at = max(since, self.heard_at())
             self._on_silence()
 
-    def probe(self) -> None:
-        """Asks for the ring, unless the last such question is still open. Only the sign of life matters."""
+    def probe(self) -> float:
+        """Asks for the ring as a sign of life, unless that question is still open. Returns when it was asked."""
         if self._probe and self._probe.slot.value is None:
-            return
+            return self._probe.begun
         if self._probe:
             self.calls.forget(self._probe)
         self._probe = SingleCall(Kind.URGENT, "Admin/GetRing", admin_pb2.RingRequest(), admin_pb2.RingReply, 0)
         self.calls.begin(self._probe)
+        return self._probe.begun
 
     @contextlib.contextmanager
     def begin(self, call: SingleCall[M]) -> Iterator[SingleCall[M]]:

@@ -38,6 +38,7 @@ DIAL_TIMEOUTS = 1.5
 # A connection on which only watches, locks and blocked commands wait is probed after this long without life. A watch
 # shows life every 2 s.
 QUIET_S = 2.5
+LOST_S = 1.0  # The log calls a node lost once it has left a probe unanswered for this long.
 LOOK_S = 0.5
 AVOID_S = 0.1
 TRIAL_INTERVAL_S = 1.0
@@ -51,9 +52,7 @@ class Health:
     Threads share it without a lock: a lost update only sends a call to another node.
     """
 
-    def __init__(self, on_change: Callable[[str | None], None], greeting_took: float = 0) -> None:
-        """`on_change` gets the reason when the node becomes a suspect, and None when it serves calls again."""
-        self._on_change = on_change
+    def __init__(self, greeting_took: float = 0) -> None:
         self.served_at = float("-inf")
         self.avoid_until = 0.0
         # True if the node is suspected to be down. It then gets only one trial call every TRIAL_INTERVAL_S.
@@ -86,7 +85,6 @@ class Health:
         self.served_at, self._failures = monotonic(), 0
         if self.suspect:
             self.suspect, self.avoid_until = False, 0
-            self._on_change(None)
 
     def note_refusal(self) -> None:
         self.avoid_until = max(self.avoid_until, monotonic() + AVOID_S)
@@ -103,7 +101,6 @@ class Health:
     def note_silence(self, timeout: float) -> None:
         if self.served_at + timeout <= monotonic():
             self.suspect, self.avoid_until = True, monotonic() + TRIAL_INTERVAL_S
-            self._on_change("it doesn't serve calls in time")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -128,7 +125,7 @@ class Node:
 
     def __init__(self, address: str, settings: DialSettings, owner: Owner) -> None:
         self.address = address
-        self.health = Health(self._log_loss)
+        self.health = Health()
         self.link: Link | None = None  # Set while the node takes requests.
         self.failure: Failure | None = None  # Why the node takes no requests.
         self._failure_dialed_at = 0.0  # When the dial began that has ended with `failure`.
@@ -241,7 +238,10 @@ class Node:
         for link in self._dials:
             if now >= link.dialed_at + 2 * DIAL_TIMEOUTS * self._settings.connect_timeout:
                 link.close()
-        due = self._next_dial(now)
+        is_alone = not self._owner.has_healthy_other(self)
+        if self.link:
+            self._listen(self.link, is_alone, now)
+        due = self._next_dial(is_alone)
         if len(self._dials) >= DIALS_MAX:
             return now + LOOK_S
         if due <= now:
@@ -249,20 +249,24 @@ class Node:
             return now
         return min(due, now + LOOK_S)
 
-    def _next_dial(self, now: float) -> float:
-        """Returns when to dial next. Probes a silent link."""
+    def _listen(self, link: Link, is_alone: bool, now: float) -> None:
+        if is_alone and now >= link.heard_at() + QUIET_S and link.is_awaited():
+            link.note_no_answer(now)
+        if not link.is_silent():
+            self._log_loss(None)
+        elif now >= link.probe() + LOST_S + link.upload_time():
+            self._log_loss("it doesn't answer")
+
+    def _next_dial(self, is_alone: bool) -> float:
+        """Returns when to dial next. A client that has another healthy node doesn't leave a silent connection."""
         link, gap = self.link, max(self._settings.failover_timeout, DIAL_GAP_S)
         gap = max(gap, min(gap * (1 + self._vain_dials - QUICK_DIALS), DIAL_GAP_MAX_S))
-        is_alone = not self._owner.has_healthy_other(self)
         further = max(self._dialed_at + gap, self._rests_until)
         if link is None or self._is_outdated:
             if not self._dials:
                 return self._rests_until
             return further if is_alone else float("inf")
-        if is_alone and now >= link.heard_at() + QUIET_S and link.is_awaited():
-            link.note_no_answer(now)
         if is_alone and link.is_silent():
-            link.probe()
             return max(self._given_up_at(link), further)
         self._pause, self._vain_dials = RECONNECT_FIRST_S, 0
         return float("inf")
@@ -303,7 +307,7 @@ class Node:
         if old and not self._is_outdated and not is_given_up:
             link.close()
             return
-        self.health = Health(self._log_loss, link.greeting_took)
+        self.health = Health(link.greeting_took)
         self.link, self.failure, self._pause, self._vain_dials = link, None, RECONNECT_FIRST_S, 0
         if old:
             self._retired[old] = monotonic()
