@@ -14,7 +14,14 @@ REQUESTS_PER_MINUTE = 100
 
 app = flask.Flask(__name__)
 client = henge.Client(os.environ["HENGE_ENDPOINTS"])
-sessions, carts, limits = client.bucket("sessions"), client.bucket("carts"), client.bucket("limits")
+sessions, limits = client.bucket("sessions"), client.bucket("limits")
+
+
+def union(versions: list[list[str]]) -> list[str]:
+    return sorted({item for cart in versions for item in cart})
+
+
+carts = client.bucket("carts").with_codec(json, resolver=union)
 
 
 @app.cli.command("init")
@@ -47,10 +54,6 @@ def check_rate(user: str) -> None:
         flask.abort(429)
 
 
-def union(versions: list[bytes]) -> bytes:
-    return json.dumps(sorted({item for cart in versions for item in json.loads(cart)})).encode()
-
-
 @app.post("/login/<user>")
 def login(user: str) -> ResponseReturnValue:
     session = secrets.token_urlsafe()
@@ -62,9 +65,9 @@ def login(user: str) -> ResponseReturnValue:
 
 @app.put("/cart/<item>")
 def add(item: str) -> ResponseReturnValue:
-    user, added = signed_in_user(), json.dumps([item]).encode()
+    user, added = signed_in_user(), [item]
     try:
-        carts.update(user, lambda cart: union([*cart.values, added]), resolver=union)
+        carts.update(user, lambda cart: union([*cart.values, added]))
     except (henge.Unavailable, henge.OutcomeUnknown):
         # A blind put needs no read: it adds a concurrent value, which the next update merges into the cart.
         carts.put(user, added, blind=True)
@@ -73,5 +76,5 @@ def add(item: str) -> ResponseReturnValue:
 
 @app.get("/cart")
 def show() -> ResponseReturnValue:
-    items = json.loads(union(carts.get(signed_in_user()).values))
+    items = carts.get(signed_in_user()).value or []
     return {"items": items, "shipping": 0 if flags().get("flag:free-shipping") == b"on" else 5}
