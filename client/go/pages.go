@@ -182,7 +182,8 @@ func (c *Client) page(ctx context.Context, request pageRequest) (Page, error) {
 	page.Items = make([]Item, len(reply.GetEntries()))
 	for i, one := range reply.GetEntries() {
 		state := State{string(one.Key), one.Values, one.Version}
-		page.Items[i] = Item{Read{state, one.Context, page.Facts, one.ExpiresAtMs, reply.GetNowMs()}, one.Type, request.cursor}
+		read := Read{state, one.Context, page.Facts, one.ExpiresAtMs, reply.GetNowMs()}
+		page.Items[i] = Item{read, one.Type, request.cursor}
 	}
 	return page, nil
 }

@@ -78,7 +78,8 @@ class PackagingTest(SdkTest):
             with self.subTest(options):
                 self.shell(f"rm -rf henge; protoc --proto_path={TOP / 'proto'} --go_out=. --go-grpc_out=. "
                            f"--go_opt='{options}' --go-grpc_opt='{options}' {' '.join(files)}")
-                self.assertEqual(self.shell(f"go run . {self.nodes.endpoints}"), "from the SDK, henge.v1.Facts, 1 node\n")
+                output = self.shell(f"go run . {self.nodes.endpoints}")
+                self.assertEqual(output, "from the SDK, henge.v1.Facts, 1 node\n")
 
 
 if __name__ == "__main__":
