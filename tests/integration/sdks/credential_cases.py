@@ -59,7 +59,7 @@ class CredentialCases(unittest.TestCase):
                          {"state": {"watched": "1"}, "changes": 1, "ended": None})
 
 
-class TokenTest(CredentialCases):
+class TokenCases(CredentialCases):
     def setUp(self):
         super().setUp()
         self.access, self.token = self.folder / "access.toml", self.folder / "app.token"
@@ -88,6 +88,8 @@ class TokenTest(CredentialCases):
         replace(self.token, "new\n")
         self.set_rules({"app": (["new"], "admin")}, "old", False)
 
+
+class TokenTest(TokenCases):
     def test_a_token_is_replaced(self):
         self.check_that_clients_outlast(self.replace_token, self.setting)
 

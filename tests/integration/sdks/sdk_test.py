@@ -14,7 +14,8 @@ from callers import Sdk
 # isort: split
 from balancer_cases import BalancerTest
 from behaviour_cases import BehaviourTest
-from call_cases import FENCES, CallsTest, LanguageTest, PageTest
+from blocking_cases import BlockingTest, BlockingTokenTest, CommandTest
+from call_cases import CallsTest, LanguageTest, PageTest
 from context_cases import ContextTest, UnseenTest
 from credential_cases import CertificateTest, TokenTest
 from cut_cases import CutTest, PartitionTest
@@ -24,10 +25,12 @@ from service_cases import ServiceTest
 
 OF_ALL = [CallsTest, ServiceTest, BehaviourTest, ContextTest, TokenTest, CertificateTest, BalancerTest, LoadTest,
           CutTest, PartitionTest, FaultTest]
-OF_TOOLCHAINS = [LanguageTest, PageTest, UnseenTest]
+OF_SOME = {**{name: [LanguageTest, PageTest, UnseenTest] for name in ("go", "java", "node")},
+           **{name: [BlockingTest, BlockingTokenTest] for name in ("python", "asyncio")},
+           "cpp": [BlockingTest, BlockingTokenTest, CommandTest]}
 
 if __name__ == "__main__":
     name = sys.argv.pop(1)
     with tempfile.TemporaryDirectory(prefix="henge-sdk-") as folder:
         Sdk.install(name, Path(os.environ.get("SDK_DIRECTORY") or folder))
-        unittest.main(defaultTest=[case.__name__ for case in OF_ALL + (OF_TOOLCHAINS if name in FENCES else [])])
+        unittest.main(defaultTest=[case.__name__ for case in OF_ALL + OF_SOME[name]])
