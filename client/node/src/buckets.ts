@@ -15,7 +15,8 @@ const NUMBERS_MAX = { readQuorum: INT32_MAX, writeQuorum: INT32_MAX, redisDb: IN
 export const BUCKET_OPTIONS = [...WORDS, ...Object.keys(NUMBERS_MAX), "ttlMs", "existOk", "timeoutMs", "signal"];
 
 function requestOf(name: string, options: BucketOptions): ChangeBucketRequest {
-  const request = { ...ChangeBucketRequest.empty(), action: BucketAction.CREATE, name, ttlMs: checks.ttl(options.ttlMs) };
+  const request = { ...ChangeBucketRequest.empty(), action: BucketAction.CREATE, name };
+  request.ttlMs = checks.ttl(options.ttlMs);
   for (const setting of WORDS) {
     const word: unknown = options[setting] ?? "";
     if (typeof word !== "string") throw invalid(`${setting} is of type ${typeof word}: give a string`);
@@ -33,7 +34,7 @@ function requestOf(name: string, options: BucketOptions): ChangeBucketRequest {
 /** Creates the scope's bucket. An attempt that may have run is repeated only if `existOk` makes that safe. */
 export async function createBucket(scope: Scope, options: BucketOptions): Promise<void> {
   const { cluster, signal, ended } = scope, request = requestOf(scope.bucket, options);
-  const attempts = new Attempts(scope, now() + scope.timeoutMs), { deadline: until, lastTurn } = attempts;
+  const attempts = new Attempts(scope, now() + scope.timeoutMs), until = attempts.deadline;
   // A program that only uses the bucket may lack the right to create it.
   while (!options.existOk || !cluster.ring.bucket(request.name)) {
     attempts.throwIfEnded();
@@ -43,7 +44,7 @@ export async function createBucket(scope: Scope, options: BucketOptions): Promis
       continue;
     }
     const signals = [signal, options.existOk ? link.silenced : undefined];
-    const reply = await link.singles.ask(CHANGE_BUCKET, request, { until, lastTurn, signals });
+    const reply = await link.singles.ask(CHANGE_BUCKET, request, { until, attempts, signals });
     const failure = reply instanceof Failure ? reply : new Failure("failed", codeOf(reply.code), reply.message);
     if (failure.code === "OK" || (failure.code === "ALREADY_EXISTS" && options.existOk)) {
       await within(cluster.fetchRing(link), until - now(), signal, ended);

@@ -23,7 +23,8 @@ export async function runEvenIfClosing<T>(scope: Scope, operation: Operation, wo
   life.beginCall();
   try {
     if (!hook) return await work();
-    return await hooked(hook, { operation, bucket: (operation === "execute" ? commandBucket : bucketName)(scope) }, work);
+    const bucket = operation === "execute" ? commandBucket(scope) : bucketName(scope);
+    return await hooked(hook, { operation, bucket }, work);
   } finally {
     life.endCall();
   }

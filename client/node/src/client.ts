@@ -108,7 +108,8 @@ export class Client implements AsyncDisposable {
 
   /** Replaces the values that `context` covers. Without a context, replaces all current values of the key. */
   put(key: Bytes, value: Bytes, options?: o.PutOptions): Promise<Receipt> {
-    return this.#run("put", options, PUT, (scope) => put(scope, checks.key(key), checks.bytes(value, "value"), options));
+    return this.#run("put", options, PUT, (scope) =>
+      put(scope, checks.key(key), checks.bytes(value, "value"), options));
   }
 
   /** Deletes the values that `context` covers. Without a context, deletes all current values of the key. */
@@ -261,11 +262,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Closes the client and all its views. It refuses new calls, and ends watches and waits for locks at once. Other calls
-   * may go on for `timeoutMs`. It then releases the locks, and closes the connections.
+   * Closes the client and all its views. It refuses new calls, and ends watches and waits for locks at once. Other
+   * calls may go on for `timeoutMs`. It then releases the locks, and closes the connections.
    */
   async close(options?: o.CloseOptions): Promise<void> {
-    // The options are not checked for unknown names, because programs pass this method as the listener of events.
+    // The options are not checked for unknown names, because a bound `close` may get the argument of an event.
     await this.#scope.cluster.life.close(checks.milliseconds(options?.timeoutMs ?? CLOSE_TIMEOUT_MS, "timeoutMs", 0));
   }
 

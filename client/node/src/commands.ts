@@ -52,8 +52,8 @@ function wordsOf(command: readonly Word[]): { words: Buffer[]; bytes: number } {
 /** Makes one attempt. If the client closes meanwhile, it tells the node to end the command's wait, if there is one. */
 async function ask({ cluster, signal }: Scope, attempts: Attempts, link: Link, request: Partial<ExecuteRequest>,
   bytes: number): Promise<ExecuteReply | Failure> {
-  const { deadline: until, lastTurn } = attempts, waitId = randomBits();
-  const asked = link.singles.ask(EXECUTE, { ...request, waitId }, { until, lastTurn, bytes, signals: [signal] });
+  const until = attempts.deadline, waitId = randomBits();
+  const asked = link.singles.ask(EXECUTE, { ...request, waitId }, { until, attempts, bytes, signals: [signal] });
   let answer = await within(asked, Infinity, cluster.life.closing);
   // The order is repeated, because it may overtake the command.
   while (!answer) {

@@ -43,6 +43,9 @@ export function dial(address: string, { token, context }: Secrets, hangUp: Abort
 export const gone = (address: string): Failure =>
   new Failure("unsent", "UNAVAILABLE", `${address}: the connection has ended`);
 
+export const notSentInTime = (address: string): Failure => new Failure("unsent", "DEADLINE_EXCEEDED",
+  `the request could not be sent to ${address} in time: the event loop or the connection is too busy`);
+
 export const unanswered = (address: string): Failure =>
   new Failure("silent", "DEADLINE_EXCEEDED", `${address}: no answer in time`);
 

@@ -1,12 +1,12 @@
 // One connection to a node, with its stream of requests, its single calls and its watches.
 import type { ClientDuplexStream, Metadata, StatusObject } from "@grpc/grpc-js";
 import type { Secrets } from "./credentials.js";
-import { type Channel, dial, failureOf, gone, unanswered } from "./dialer.js";
+import { type Channel, dial, failureOf, gone, notSentInTime, unanswered } from "./dialer.js";
 import { isDenial } from "./errors.js";
 import { Health } from "./health.js";
 import { ClientFrame, type Reply, type Request, RingReply, RingRequest, ServerFrame,
   type WatchRequest } from "./messages.js";
-import { Pulse } from "./pulse.js";
+import { type Debt, Pulse } from "./pulse.js";
 import { Failure } from "./retry.js";
 import { SingleCalls } from "./single-calls.js";
 import { now, within } from "./time.js";
@@ -17,6 +17,8 @@ const FRAME_REQUESTS_MAX = 1024;
 const FRAME_BYTES = 1 << 20; // A frame ends with the request that takes it past this size.
 const CLOCK_DRIFT_MAX = 1 / 2000;
 const GET_RING = { name: "Admin/GetRing", request: RingRequest, reply: RingReply };
+
+interface Waiting extends Debt { readonly onAnswer: (answer: Reply | Failure) => void }
 
 /** What a link tells the member that has dialed it. */
 export interface LinkEvents {
@@ -43,7 +45,7 @@ export class Link {
   readonly silenced: AbortSignal = this.#silenced.signal;
   readonly #channel: Channel;
   readonly #unsent = new Map<number, Request>();
-  readonly #waiting = new Map<number, (answer: Reply | Failure) => void>();
+  readonly #waiting = new Map<number, Waiting>();
   /** The ids among `#waiting` whose answer may take long at a healthy node. */
   readonly #patient = new Set<number>();
   #stream: ClientDuplexStream<ClientFrame, ServerFrame> | undefined;
@@ -58,9 +60,13 @@ export class Link {
   constructor(readonly address: string, secrets: Secrets, failoverMs: number, private readonly events: LinkEvents) {
     this.generation = secrets.generation;
     this.#channel = dial(address, secrets, this.closed);
-    this.pulse = new Pulse(failoverMs, () => this.#owesAnswer, () => {
-      if (this.pulse.isSilent) this.#probe();
-      events.onPulse(this);
+    this.pulse = new Pulse(failoverMs, {
+      owesAnswer: () => this.callsInFlight > 0 || this.singles.open.size > 0,
+      debts: () => [...this.#waiting.values(), ...this.singles.open],
+      onChange: () => {
+        if (this.pulse.isSilent) this.#probe();
+        events.onPulse(this);
+      },
     });
     this.singles = new SingleCalls(this, this.#channel, () => { this.#closeIfDone(); });
   }
@@ -71,10 +77,6 @@ export class Link {
 
   get isUsable(): boolean {
     return !this.#isRetired && !this.closed.aborted;
-  }
-
-  get #owesAnswer(): boolean {
-    return this.callsInFlight > 0 || this.singles.hasOpen;
   }
 
   /** Returns a lower bound for the node's clock at the moment when our clock shows `ours`. */
@@ -151,10 +153,10 @@ export class Link {
   }
 
   /** Gives the request an id, and queues it. A caller that stops waiting for the answer must call `forget`. */
-  send(request: Request, onAnswer: (answer: Reply | Failure) => void): void {
+  send(request: Request, onAnswer: (answer: Reply | Failure) => void, moves = 0): void {
     request.id = ++this.#lastId;
     this.#unsent.set(request.id, request);
-    this.#waiting.set(request.id, onAnswer);
+    this.#waiting.set(request.id, { onAnswer, moves, bytes: sizeOf(request) });
     if (request.wait || request.sites) this.#patient.add(request.id);
     if (this.#isWriting) return;
     this.#isWriting = true;
@@ -162,9 +164,9 @@ export class Link {
   }
 
   #answer(id: number, answer: Reply | Failure): void {
-    const onAnswer = this.#waiting.get(id);
+    const waiting = this.#waiting.get(id);
     this.forget(id);
-    onAnswer?.(answer);
+    waiting?.onAnswer(answer);
   }
 
   isUnsent(id: number): boolean {
@@ -183,9 +185,15 @@ export class Link {
    * from which they can be withdrawn.
    */
   readonly #flush = (): void => {
-    const requests = [];
+    const requests = [], nodeTimeUs = 1000 * this.nodeTime(now());
     let bytes = 0;
     for (const request of this.#unsent.values()) {
+      // The program may have kept the event loop busy for long. The node would refuse this write, maybe too late for
+      // the caller to hear that it is not applied.
+      if (request.validUntilUs && request.validUntilUs <= nodeTimeUs) {
+        this.#answer(request.id, notSentInTime(this.address));
+        continue;
+      }
       this.#unsent.delete(request.id);
       bytes += sizeOf(request);
       // Copy the request, because gRPC may encode the frame after a retry has changed the original.

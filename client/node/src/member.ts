@@ -8,7 +8,8 @@ import { Failure } from "./retry.js";
 import { onAbort, timerMs } from "./time.js";
 
 const RECONNECT_FIRST_MS = 50, RECONNECT_MAX_MS = 1000, FETCH_MS = 2000;
-const DIALS_MAX = 4;
+// So many dials may be under way. After as many without an answer, the intervals between them grow.
+const DIALS_MAX = 4, DIAL_INTERVAL_MAX_MS = 2000;
 // The head start of the probe on a silent connection. It spares the dial if only one call is slow.
 const PROBE_LEAD_MS = 25;
 
@@ -21,6 +22,7 @@ export class Member implements LinkEvents {
   readonly #links = new Set<Link>();
   /** The dials under way, the oldest first. */
   readonly #dials = new Set<AbortController>();
+  #unansweredDials = 0;
   #timer: NodeJS.Timeout | undefined;
   #pauseMs = RECONNECT_FIRST_MS;
   /** The generation of credentials that the connection should have, and the last one that the node has denied. */
@@ -59,7 +61,8 @@ export class Member implements LinkEvents {
       this.#stopDialing();
       return;
     }
-    this.#reviewIn(Math.max(this.cluster.failoverMs, RECONNECT_FIRST_MS));
+    const first = Math.max(this.cluster.failoverMs, RECONNECT_FIRST_MS);
+    this.#reviewIn(Math.max(first, Math.min(first * 2 ** (this.#unansweredDials - DIALS_MAX), DIAL_INTERVAL_MAX_MS)));
     if (this.cluster.hasHealthyOther(this) && (!this.#lacksLink || this.#dials.size > 0)) return;
     // Behind a load balancer, each earlier dial may have reached a frozen node. They may also just be slow, so the
     // oldest ones go on.
@@ -75,12 +78,14 @@ export class Member implements LinkEvents {
     clearTimeout(this.#timer);
     for (const dial of this.#dials) dial.abort();
     this.#dials.clear();
+    this.#unansweredDials = 0;
   }
 
   /** Each dial gets a new channel, which resolves the host name again, and starts without gRPC's backoff. */
   async #dial(): Promise<void> {
     const dial = new AbortController();
     this.#dials.add(dial);
+    this.#unansweredDials++;
     const result = await this.#connect(dial.signal).catch((error: unknown) =>
       new Failure("unsent", "UNAVAILABLE", `${this.address} can't be dialed: ${messageOf(error)}`));
     const isWanted = this.#dials.delete(dial);
@@ -88,6 +93,7 @@ export class Member implements LinkEvents {
       if (isWanted) this.#adopt(result);
       else result.close();
     } else if (isWanted) {
+      if (result.cause !== "silent") this.#unansweredDials = 0;
       if (!this.link) this.#noteLoss(result);
       this.#reviewAfterPause();
     }

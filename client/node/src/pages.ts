@@ -92,7 +92,7 @@ async function fetchPage<Q, R extends PageReply>(scope: Scope, method: Method<Q,
     const patience = Math.min(2 * cluster.failoverMs, health.isSuspect ? SUSPECT_PATIENCE_MS + roundTrip : Infinity);
     const time = Math.min(attempts.deadline - sent, asksOthers ? attempts.stretched(patience) : Infinity);
     const page = await link.singles.ask(method, { ...request, bucket, quorum, asksOthers },
-      { until: sent + time, lastTurn: attempts.lastTurn, signals: [scope.signal, link.silenced] });
+      { until: sent + time, attempts, signals: [scope.signal, link.silenced] });
     if (page instanceof Failure) {
       if (page.cause === "silent") health.noteSilence(time);
       return page;

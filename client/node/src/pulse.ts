@@ -4,6 +4,22 @@ import { afterInput, now } from "./time.js";
 // After the first period of silence the link sends a probe. After the second, that has gone unanswered too.
 const PERIODS_UNTIL_LOST = 2;
 
+// On a slow network, requests need time for their way: a second for so many bytes, up to a bound.
+const SLOW_BYTES_PER_MS = (256 << 10) / 1000, WAY_MAX_MS = 4000;
+
+/** A request whose answer is missing. */
+export interface Debt {
+  readonly bytes: number;
+  /** How often its call has left a silent connection. Each time doubles the period, so a large reply arrives. */
+  readonly moves: number;
+}
+
+export interface Debtor {
+  owesAnswer(): boolean;
+  debts(): Debt[];
+  onChange(): void;
+}
+
 export class Pulse {
   /** When the node has last sent anything. */
   heardAt = now();
@@ -13,8 +29,7 @@ export class Pulse {
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
-  constructor(private readonly periodMs: number, private readonly owesAnswer: () => boolean,
-    private readonly onChange: () => void) {}
+  constructor(private readonly failoverMs: number, private readonly link: Debtor) {}
 
   get isSilent(): boolean {
     return this.#silentPeriods > 0;
@@ -28,7 +43,7 @@ export class Pulse {
   expect(): void {
     if (this.#isStopped || this.isLost) return;
     this.#owedSince ??= now();
-    this.#timer ??= afterInput(this.#look, this.#owedSince + this.periodMs - now());
+    this.#timer ??= afterInput(this.#look, this.#owedSince + this.failoverMs - now());
   }
 
   hear(): void {
@@ -36,8 +51,8 @@ export class Pulse {
     this.heardAt = now();
     this.#silentPeriods = 0;
     this.#owedSince = undefined;
-    if (this.owesAnswer()) this.expect();
-    if (wasSilent) this.onChange();
+    if (this.link.owesAnswer()) this.expect();
+    if (wasSilent) this.link.onChange();
   }
 
   stop(): void {
@@ -45,14 +60,26 @@ export class Pulse {
     clearTimeout(this.#timer);
   }
 
+  #periodMs(): number {
+    let bytes = 0, moves = 0;
+    for (const debt of this.link.debts()) {
+      bytes += debt.bytes;
+      moves = Math.max(moves, debt.moves);
+    }
+    return this.failoverMs * 2 ** moves + Math.min(bytes / SLOW_BYTES_PER_MS, WAY_MAX_MS);
+  }
+
   readonly #look = (): void => {
     this.#timer = undefined;
     if (this.#isStopped || this.#owedSince === undefined) return;
-    if (now() >= this.#owedSince + this.periodMs) {
-      this.#owedSince = now();
-      this.#silentPeriods++;
-      this.onChange();
+    const left = this.#owedSince + this.#periodMs() - now();
+    if (left > 0) {
+      this.#timer = afterInput(this.#look, Math.min(left, this.failoverMs));
+      return;
     }
+    this.#owedSince = now();
+    this.#silentPeriods++;
+    this.link.onChange();
     this.expect();
   };
 }

@@ -18,6 +18,9 @@ export const COVERS_NOTHING = Buffer.from([0]);
 // So many nodes may leave a call to the other owners. The next one serves it with the owners that it reaches.
 const PASSED_ON_MAX = 3;
 
+type Silence = "silent" | "unsent";
+type Answer = Reply | Failure | Silence;
+
 export const factsOf = (reply: { facts: Facts | undefined }): Facts => reply.facts ?? Facts.empty();
 
 function verdict(reply: Reply): HengeError {
@@ -119,7 +122,7 @@ export class Call {
       message.retryAgeUs = Math.ceil((due - this.#begun) * 1000);
     }
     const answer = await this.#await(link, sent, until, patience), at = now();
-    if (answer === undefined) return this.#judgeSilence(link, patience, deadline - sent);
+    if (typeof answer === "string") return this.#judgeSilence(link, answer, patience, deadline - sent);
     if (answer instanceof Failure) {
       const waits = answer.mayHaveRun && this.#mayUndoLaterWrites();
       return waits ? new Failure(answer.cause, answer.code, answer.message, 0, due - at) : answer;
@@ -132,12 +135,12 @@ export class Call {
     return answer;
   }
 
-  /** Sends the request, and waits for its answer. Resolves to undefined if the node stays silent. */
-  #await(link: Link, sent: number, until: number, patience: number): Promise<Reply | Failure | undefined> {
+  /** Sends the request, and waits for its answer. If none comes, says whether the request has left the client. */
+  #await(link: Link, sent: number, until: number, patience: number): Promise<Answer> {
     const { cluster, signal } = this.scope;
     return new Promise((resolve) => {
       let timer: NodeJS.Timeout | undefined;
-      const finish = (answer?: Reply | Failure): void => {
+      const finish = (answer: Answer): void => {
         clearTimeout(timer);
         timer = undefined;
         unlisten?.();
@@ -151,24 +154,24 @@ export class Call {
         const next = Math.max(until, cluster.hasOther(link) ? link.health.servedAt + patience : now() + patience);
         const left = Math.min(next, this.attempts.deadline) - now();
         if (left > 0) timer = afterInput(look, left);
-        else finish();
+        else finish(link.isUnsent(id) ? "unsent" : "silent");
       };
       timer = afterInput(look, Math.round(until - sent));
-      link.send(this.message, finish);
+      link.send(this.message, finish, this.attempts.moves);
       const { id } = this.message, unlisten = signal && onAbort(signal, () => {
         finish(new Failure(link.isUnsent(id) ? "unsent" : "lost", "CANCELLED", `${link.address} had not answered yet`));
       });
     });
   }
 
-  #judgeSilence({ address, health }: Link, patience: number, timeGiven: number): Failure {
+  #judgeSilence({ address, health }: Link, cause: Silence, patience: number, timeGiven: number): Failure {
     const { roundTrip } = this.attempts;
     if (timeGiven < 2 * roundTrip) {
-      return new Failure("silent", "DEADLINE_EXCEEDED", `too little time was left for ${address}, whose answers take ` +
+      return new Failure(cause, "DEADLINE_EXCEEDED", `too little time was left for ${address}, whose answers take ` +
         `${Math.ceil(roundTrip)} ms: give the call a longer timeoutMs`);
     }
     health.noteSilence(patience);
-    return new Failure("silent", "DEADLINE_EXCEEDED", `no answer from ${address} in time`);
+    return new Failure(cause, "DEADLINE_EXCEEDED", `no answer from ${address} in time`);
   }
 
   #mayUndoLaterWrites(): boolean {

@@ -76,6 +76,8 @@ export class Attempts {
   doubt: string | undefined;
   /** The round trip to the node of the last attempt, in milliseconds. */
   roundTrip = 0;
+  /** How often the call has left a connection that was replaced for its silence. */
+  moves = 0;
   /** When the call stops waiting for its turn. */
   readonly lastTurn: number;
   /** The generation of the credentials that the call has read after a denial. */
@@ -132,6 +134,7 @@ export class Attempts {
   async retry(ending: Failure, link?: Link): Promise<void> {
     const failure = await this.reconsider(ending, link);
     this.throwIfEnded();
+    if (link?.silenced.aborted) this.moves++;
     let deadline = this.deadline;
     if (failure.cause === "refused" || failure.cause === "failed") {
       // Retry only if there is time for the next attempt's answer. Otherwise the caller would get a timeout in place of

@@ -5,7 +5,8 @@ import { type Channel, failureOf, gone, unanswered } from "./dialer.js";
 import { isDenial } from "./errors.js";
 import { InFlight } from "./in-flight.js";
 import type { Link } from "./link.js";
-import { budgetUs, Failure, NO_TURN } from "./retry.js";
+import type { Debt } from "./pulse.js";
+import { type Attempts, budgetUs, Failure, NO_TURN } from "./retry.js";
 import { isAnyAborted, now, type Signals, within } from "./time.js";
 import { type Codec, decoder, encoder } from "./wire.js";
 
@@ -17,8 +18,8 @@ export interface Method<Q, R> { name: string; request: Codec<Q>; reply: Codec<R>
 export interface Limits {
   /** When the wait for the answer ends. */
   until: number;
-  /** When the wait for a turn ends. */
-  lastTurn: number;
+  /** They say when the wait for a turn ends, and how often the call has left a silent connection. */
+  attempts: Pick<Attempts, "lastTurn" | "moves">;
   /** These end both waits. */
   signals: Signals;
   /** The size of the request, if it may be large. */
@@ -26,22 +27,18 @@ export interface Limits {
 }
 
 export class SingleCalls {
+  /** The calls whose answer the node owes, if only to a caller that has given up. */
+  readonly open = new Set<Debt>();
   readonly #turns = new InFlight(OPEN_MAX);
   readonly #refusing = new AbortController();
   /** Each of these ends the wait of one call for its answer. */
   readonly #waits = new Set<(failure: Failure) => void>();
-  #open = 0;
   #awaited = 0;
   #cancels = 0;
   #cancelsSince = now();
 
   /** `onEnd` is called after each call of `ask`. */
   constructor(private readonly link: Link, private readonly channel: Channel, private readonly onEnd: () => void) {}
-
-  /** Whether the node owes an answer, if only to a caller that has given up. */
-  get hasOpen(): boolean {
-    return this.#open > 0;
-  }
 
   /** Whether a caller of `ask` still waits. */
   get isAwaited(): boolean {
@@ -50,7 +47,7 @@ export class SingleCalls {
 
   /** Makes a call in its turn. If the request has the field `budgetUs`, that gets the time which is left then. */
   async ask<Q, R>(method: Method<Q, R>, request: Partial<Q>, limits: Limits): Promise<R | Failure> {
-    const { until, lastTurn, signals, bytes = 0 } = limits, { address, health } = this.link;
+    const { until, attempts: { lastTurn, moves }, signals, bytes = 0 } = limits, { address, health } = this.link;
     const ends = [...signals, this.#refusing.signal];
     const hasTurn = this.#turns.enter(bytes) || await this.#turns.awaitTurn(bytes, Math.min(lastTurn, until), ...ends);
     if (isAnyAborted(ends)) {
@@ -62,7 +59,7 @@ export class SingleCalls {
     try {
       const left = until - now();
       return await this.#call(method, { ...request, budgetUs: budgetUs(left, health.roundTrip) }, left, signals,
-        () => { this.#turns.leave(bytes); });
+        { bytes, moves }, () => { this.#turns.leave(bytes); });
     } finally {
       this.#awaited--;
       this.onEnd();
@@ -71,12 +68,12 @@ export class SingleCalls {
 
   /** Makes a call of the client itself, which must not wait behind those of the program. */
   askAtOnce<Q, R>(method: Method<Q, R>, request: Partial<Q>, timeoutMs: number): Promise<R | Failure> {
-    return this.#call(method, request, timeoutMs, []);
+    return this.#call(method, request, timeoutMs, [], { bytes: 0, moves: 0 });
   }
 
   /** The call has no deadline, at which gRPC would cancel it. `onClosed` is called once it is over for gRPC, too. */
   async #call<Q, R>(method: Method<Q, R>, request: Partial<Q>, timeoutMs: number, signals: Signals,
-    onClosed?: () => void): Promise<R | Failure> {
+    debt: Debt, onClosed?: () => void): Promise<R | Failure> {
     const { address, closed, pulse } = this.link;
     if (closed.aborted) return gone(address);
     let settle!: (answer: R | Failure) => void;
@@ -84,12 +81,12 @@ export class SingleCalls {
     const call = this.channel.client.makeUnaryRequest(`/henge.v1.${method.name}`, encoder(method.request),
       decoder(method.reply), request, this.channel.metadata, (error, reply) => {
         const answer = error ? failureOf(address, error) : reply as R;
-        this.#open--;
+        this.open.delete(debt);
         onClosed?.();
         if (!(answer instanceof Failure) || isDenial(answer.code)) this.#noteAnswer();
         settle(answer);
       });
-    this.#open++;
+    this.open.add(debt);
     this.#waits.add(settle);
     pulse.expect();
     const answer = await within(answered, timeoutMs, ...signals);

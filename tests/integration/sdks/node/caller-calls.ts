@@ -84,7 +84,8 @@ const CALLS: Partial<Record<string, (order: Order) => unknown>> = {
   "add": ({ client, parts: [cart, item] }) =>
     written(client.update(cart, ({ values }) => union([...values, item]), { resolver: union })),
   "write": ({ client, parts: [key, value = ""] }) => written(client.put(key, value)),
-  "write-over": ({ client, parts: [key, value, context] }) => written(client.put(key, value, { context: hex(context) })),
+  "write-over": ({ client, parts: [key, value, context] }) =>
+    written(client.put(key, value, { context: hex(context) })),
   "write-if": ({ client, parts: [key, value, context] }) =>
     written(client.putIf(key, value, { context: hex(context) })),
   "delete-over": ({ client, parts: [key, , context] }) => written(client.delete(key, { context: hex(context) })),

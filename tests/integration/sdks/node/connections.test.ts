@@ -79,6 +79,13 @@ test("a call beyond the bound waits for its turn, and is not applied if that nev
   assert.equal((await client.get(key)).value, undefined);
 });
 
+test("a write that a busy event loop holds back beyond its timeout is not applied", async (t) => {
+  const client = await open(t), key = fresh(), timeoutMs = 100, written = client.put(key, "v", { timeoutMs });
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5 * timeoutMs);
+  await assert.rejects(written, { name: "NotAppliedError", code: "DEADLINE_EXCEEDED", message: /event loop/ });
+  assert.equal((await client.get(key)).value, undefined);
+});
+
 test("a client refuses the nodes of another cluster", async () => {
   await assert.rejects(connect(ENDPOINTS, { cluster: "another" }),
     { code: "FAILED_PRECONDITION", message: /belongs to cluster/ });

@@ -75,7 +75,8 @@ class Ways(SdkTest):
         for name in cls.shell(TOP, listing).splitlines():
             (clone / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(TOP / name, clone / name)
-        cls.shell(clone, "git init -q && git add . && git -c user.name=test -c user.email=test@localhost commit -qm test")
+        cls.shell(clone, "git init -q && git add .")
+        cls.shell(clone, "git -c user.name=test -c user.email=test@localhost commit -qm test")
         return clone
 
     @classmethod
@@ -95,7 +96,8 @@ class Ways(SdkTest):
         self.shell(self.project, "npx --no-install jest --testRegex 'jest.test.cjs$' --detectOpenHandles")
 
     def test_typescript_with_commonjs(self) -> None:
-        self.shell(self.project, "npx --no-install tsc --strict --module commonjs --target es2020 --types node commonjs.ts")
+        settings = "--strict --module commonjs --target es2020 --types node"
+        self.shell(self.project, f"npx --no-install tsc {settings} commonjs.ts")
         self.assert_that_it_works(self.project, "commonjs.js")
 
     def test_esbuild(self) -> None:
