@@ -11,7 +11,7 @@ from time import monotonic
 from typing import Any, TypeVar, Unpack
 
 from . import _checks
-from ._errors import Code, CommandError, ConditionFailed, Error, InvalidArgument, NotApplied, OutcomeUnknown
+from ._errors import DENIALS, Code, CommandError, ConditionFailed, Error, InvalidArgument, NotApplied, OutcomeUnknown
 from ._link import Link
 from ._node import Node
 from ._results import Replies
@@ -28,7 +28,9 @@ K = TypeVar("K", bound=_checks.Key)
 REQUEST_BYTES_MAX = (10 << 20) - 1024  # The rest of what a node takes is left for the fields of each attempt.
 ENDLESS_S = 365 * 86_400.0
 PROBE_S = 0.1
-LEAVE_S = 1.0  # How long an interrupted call waits for its blocking command to end.
+# A call waits for the end of its blocking command until the node has been silent for LEAVE_S. Thousands that end at
+# once take longer than that.
+LEAVE_S, LEAVE_MAX_S = 1.0, 10.0
 LEAVE_PAUSE_S = 0.005
 _TIMEOUT_PLACES = {b"blpop": -1, b"brpop": -1, b"blmove": -1, b"brpoplpush": -1, b"bzpopmin": -1, b"bzpopmax": -1,
                    b"blmpop": 1, b"bzmpop": 1}
@@ -95,6 +97,22 @@ def _undoing(words: Sequence[bytes], result: Any) -> list[Word]:
     return [b"LPUSH" if name == b"blpop" else b"RPUSH", key, *popped]
 
 
+def _await_answer(call: SingleCall[pb.ExecuteReply], link: Link, begun: float) -> Steps[None]:
+    while call.slot.value is None:
+        until = min(max(begun, link.calls.answered_at) + LEAVE_S, begun + LEAVE_MAX_S)
+        if monotonic() >= until:
+            return
+        yield any_of([call.slot]), until
+
+
+def _ask_to_end(link: Link, request: pb.ExecuteRequest, begun: float,
+                beside: SingleCall[pb.ExecuteReply] | None) -> Steps[int]:
+    """Sends a request with `ends_wait`, and returns the code of its answer."""
+    with link.begin(SingleCall(Kind.URGENT, "Kv/Execute", request, pb.ExecuteReply, LEAVE_MAX_S, beside)) as call:
+        yield from _await_answer(call, link, begun)
+        return link.calls.give_up(call).code
+
+
 class _Round:
     """The attempts to run the commands that have no result yet. Only the first of these commands can block."""
 
@@ -135,16 +153,20 @@ class _Round:
 
         Cancelling the gRPC call would not tell whether the command has already popped an item.
         """
-        until, end = monotonic() + LEAVE_S, pb.ExecuteRequest(wait_id=self._request.wait_id, ends_wait=True)
-        for call, (_, link) in self._open.items():
+        begun, request = monotonic(), pb.ExecuteRequest(wait_id=self._request.wait_id, ends_wait=True)
+        for call, (node, link) in self._open.items():
             link.calls.withdraw(call)
-            while call.slot.value is None and (left := until - monotonic()) > 0:
-                answer = yield from link.ask(Kind.URGENT, "Kv/Execute", end, pb.ExecuteReply, left, beside=call)
-                # NOT_FOUND means that this call has reached the node before the blocking command did, so the loop asks
-                # again.
-                if isinstance(answer, Failure) or answer.code not in (Code.OK, Code.NOT_FOUND):
-                    break
-                yield any_of([call.slot]), monotonic() + LEAVE_PAUSE_S if answer.code else until
+            code: int = Code.NOT_FOUND
+            # NOT_FOUND means that the request has reached the node before the blocking command did, or after its end.
+            while code == Code.NOT_FOUND and call.slot.value is None and monotonic() < begun + LEAVE_MAX_S:
+                if (code := (yield from _ask_to_end(link, request, begun, call))) == Code.NOT_FOUND:
+                    yield any_of([call.slot]), monotonic() + LEAVE_PAUSE_S
+            if code in DENIALS:  # The command may have outlasted the token of its connection.
+                yield from node.weigh_denial(link, refused(code, ""), begun + LEAVE_MAX_S)
+                if (newer := node.link) and newer is not link:
+                    code = yield from _ask_to_end(newer, request, monotonic(), None)
+            if code == Code.OK:
+                yield from _await_answer(call, link, monotonic())
 
     def _give_back(self, result: Any) -> Steps[None]:
         if words := _undoing(self._request.commands[0].words, result):

@@ -97,9 +97,8 @@ class Link:
                 self.note_no_answer(call.begun)
             self.calls.forget(call)
 
-    def ask(self, kind: Kind, method: str, request: Message, reply: type[M], timeout: float,
-            beside: SingleCall[Any] | None = None) -> Steps[M | Failure]:
-        with self.begin(SingleCall(kind, method, request, reply, timeout, beside)) as call:
+    def ask(self, kind: Kind, method: str, request: Message, reply: type[M], timeout: float) -> Steps[M | Failure]:
+        with self.begin(SingleCall(kind, method, request, reply, timeout)) as call:
             while call.slot.value is None and (now := monotonic()) < call.deadline:
                 yield call.slot, min(now + self._patience, call.deadline)
                 if call.slot.value is None:

@@ -69,6 +69,7 @@ class SingleCalls:
         self.metadata = metadata
         self.heard_at = float("-inf")  # When the first channel has last shown life.
         self.unheard_bytes = 0  # What has been sent since then.
+        self.answered_at = float("-inf")  # When a single call has last got its answer, on any channel.
         self.gone = Failure(Cause.UNSENT, Code.UNAVAILABLE, f"{address}: the connection has ended")
         self.awaited: set[SingleCall[Any]] = set()
         self.is_closed = False
@@ -187,8 +188,10 @@ class SingleCalls:
     def _deliver(self, call: SingleCall[Any], end: Any) -> None:
         """Runs in a thread of gRPC."""
         answer = end.result() if end.code() == grpc.StatusCode.OK else failure_of(self._address, end)
-        if call.channel == 0 and (not isinstance(answer, Failure) or answer.code in DENIALS):
-            self.note_life()
+        if not isinstance(answer, Failure) or answer.code in DENIALS:
+            self.answered_at = monotonic()
+            if call.channel == 0:
+                self.note_life()
         call.slot.fill(answer)
         self._tasks.put(functools.partial(self._note_end, call))
 
