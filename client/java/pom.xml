@@ -238,8 +238,7 @@
         <artifactId>maven-javadoc-plugin</artifactId>
         <version>3.11.2</version>
         <configuration>
-          <sourcepath>${project.basedir}/src/main/java</sourcepath>
-          <excludePackageNames>henge.bundled:henge.internal</excludePackageNames>
+          <excludePackageNames>henge.bundled:henge.internal:henge.v1</excludePackageNames>
           <doclint>all,-missing</doclint>
           <quiet>true</quiet>
         </configuration>

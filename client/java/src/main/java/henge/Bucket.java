@@ -371,8 +371,8 @@ public final class Bucket {
 
   /** Makes a get that includes the resolver and the conversion, so that the hook sees their errors. */
   <T> CompletableFuture<T> read(ByteString key, Function<Read, T> convert) {
-    return run(Operation.GET, call -> fetch(call, key).thenApplyAsync(found -> convert.apply(found.resolvedBy(of.resolver())),
-        call.steps()));
+    return run(Operation.GET, call -> fetch(call, key)
+        .thenApplyAsync(found -> convert.apply(found.resolvedBy(of.resolver())), call.steps()));
   }
 
   private static CompletableFuture<Read> fetch(Call call, ByteString key) {

@@ -22,6 +22,9 @@ public final class Link {
   /** After so long without a word, a connection with only waits and watches is tested. Watches hear one every 2 s. */
   private static final double QUIET_MAX_S = 2.25;
   private static final double WATCH_SILENCE_MAX_S = 6;
+  /** On a slow link, large requests hold up the answers. They add this time to the failover timeout. */
+  private static final double UPLOAD_PER_BYTE_S = 1.0 / (256 << 10);
+  private static final double UPLOAD_MAX_S = 1.5;
   private static final double NEVER = Double.POSITIVE_INFINITY;
 
   /** A RETIRED link gets no new calls, and ends with its last one. */
@@ -49,6 +52,7 @@ public final class Link {
   private double heardAt;
   /** When the first request left since the node was last heard. */
   private double askedAt = NEVER;
+  private long askedBytes;
   private double silentSince = NEVER;
 
   Link(Peer peer, Cluster cluster) {
@@ -140,7 +144,7 @@ public final class Link {
       return;
     }
     askingForRing = true;
-    expectAnswer();
+    expectAnswer(0);
     getRing(ring -> {
       askingForRing = false;
       noteLife();
@@ -159,8 +163,9 @@ public final class Link {
         ending -> onFailure.accept(Failure.of(address, ending)));
   }
 
-  /** Notes a request that a healthy node answers soon. */
-  void expectAnswer() {
+  /** Notes a request of so many bytes that a healthy node answers soon. */
+  void expectAnswer(int bytes) {
+    askedBytes += bytes;
     if (askedAt == NEVER) {
       askedAt = Loop.now();
     }
@@ -181,6 +186,7 @@ public final class Link {
   void noteLife() {
     heardAt = Loop.now();
     askedAt = NEVER;
+    askedBytes = 0;
     if (isSilent()) {
       silentSince = NEVER;
       peer.onLife(this);
@@ -203,12 +209,13 @@ public final class Link {
       watches.fail(Failure.silence(address));
     }
     double owedSince = askedAt == NEVER && (session.urgent() > 0 || !singles.isIdle()) ? heardAt : askedAt;
-    double patienceLeft = owedSince + cluster.settings.failoverTimeout() - now;
+    double upload = Math.min(askedBytes * UPLOAD_PER_BYTE_S, UPLOAD_MAX_S);
+    double patienceLeft = owedSince + cluster.settings.failoverTimeout() + upload - now;
     if (patienceLeft <= 0) {
       onSilence(now);
       observe();
     } else if (owedSince != NEVER) {
-      lookIn(patienceLeft);
+      lookIn(Math.min(patienceLeft, cluster.settings.failoverTimeout()));
     } else if (!isIdle && now - heardAt >= QUIET_MAX_S) {
       refreshRing();
       observe();

@@ -14,6 +14,7 @@ final class Peer {
   private static final double RECONNECT_MAX_S = 1;
   /** The first dial of a process also loads the classes, which is no reason for a second one. */
   private static final double FIRST_DIAL_S = 1;
+  private static final double FURTHER_DIAL_MAX_S = 2;
   private static final double SILENCE_TO_WARN_S = 1;
   private static final int DIALS_MAX = 4;
 
@@ -28,6 +29,7 @@ final class Peer {
   private final List<Link> dials = new ArrayList<>();
   private Future<?> timer;
   private double pause = RECONNECT_FIRST_S;
+  /** Counts the further dials since the last answer. */
   private int turn;
   private boolean wasReady;
   private boolean warned;
@@ -69,7 +71,9 @@ final class Peer {
 
   private void onTimer() {
     double failover = cluster.settings.failoverTimeout();
-    dialIn(wasReady ? failover : Math.max(failover, FIRST_DIAL_S));
+    double wait = wasReady ? failover : Math.max(failover, FIRST_DIAL_S);
+    // Many dials without an answer say that no node is there, and more of them would only burden the one that returns.
+    dialIn(Math.max(wait, Math.min(wait * (turn - DIALS_MAX), FURTHER_DIAL_MAX_S)));
     boolean isOnlyHope = current == null && dials.isEmpty();
     if (!isOnlyHope && cluster.hasLiveLink()) {
       return;
@@ -85,6 +89,7 @@ final class Peer {
   }
 
   private void stopDials() {
+    turn = 0;
     if (timer != null) {
       timer.cancel(false);
       timer = null;

@@ -67,7 +67,7 @@ public final class Session implements Connection.Listener<ServerFrame> {
       patient++;
       link.observe();
     } else {
-      link.expectAnswer();
+      link.expectAnswer(request.getValue().size());
     }
     if (!flushing) {
       flushing = true;

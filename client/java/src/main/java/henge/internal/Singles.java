@@ -92,7 +92,7 @@ public final class Singles {
     single.timer = link.loop.schedule(timeout, single::giveUp);
     open++;
     awaited.add(single);
-    link.expectAnswer();
+    link.expectAnswer(request.getSerializedSize());
   }
 
   /** An answer shows that the node reads again. Before that, it would find all cancellations at once. */

@@ -48,7 +48,7 @@ public final class WatchStream implements Connection.Listener<WatchFrame> {
     long id = ++lastId;
     readers.put(id, reader);
     orders().addOpen(WatchOrders.Open.newBuilder().setId(id).setRequest(request)).addNext(id);
-    link.expectAnswer();
+    link.expectAnswer(0);
     if (orders.getOpenCount() == OPENS_MAX) {
       flush();
     }

@@ -1,0 +1,79 @@
+package henge.internal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(value = 40, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class WorkersTest {
+  private static final int THREADS_MAX = 4;
+
+  private final List<Thread> started = new CopyOnWriteArrayList<>();
+  private final BlockingQueue<Runnable> retries = new LinkedBlockingQueue<>();
+  private final Workers workers = new Workers(THREADS_MAX, this::newThread, retries::add);
+  private volatile boolean refusing;
+
+  private Thread newThread(Runnable work) {
+    return new Thread(work) {
+      @Override
+      public void start() {
+        if (refusing) {
+          throw new OutOfMemoryError("unable to create native thread");
+        }
+        started.add(this);
+        super.start();
+      }
+    };
+  }
+
+  @AfterEach
+  void allThreadsEnd() throws InterruptedException {
+    workers.end();
+    for (Thread thread : started) {
+      thread.join();
+    }
+  }
+
+  private CompletableFuture<Integer> nested(int depth) {
+    return CompletableFuture.supplyAsync(() -> depth == 1 ? 1 : nested(depth - 1).join() + 1, workers.forCaller());
+  }
+
+  @Test
+  void tasksThatWaitForTasksEndWithinTheBound() {
+    IntStream.range(0, 2000).mapToObj(at -> nested(Workers.DEPTHS)).toList()
+        .forEach(task -> assertEquals(Workers.DEPTHS, task.join()));
+    assertTrue(started.size() <= THREADS_MAX + (Workers.DEPTHS - 1) * Workers.THREADS_PER_DEPTH);
+  }
+
+  @Test
+  void aRefusedThreadCostsNoTaskAndIsAskedForAgain() throws InterruptedException {
+    workers.start();
+    refusing = true;
+    IntStream.range(0, 100).mapToObj(at -> nested(1)).toList().forEach(CompletableFuture::join);
+    // The only thread waits for a task that needs a second one.
+    CompletableFuture<Integer> stuck = nested(2);
+    Runnable retry = retries.take();
+    assertFalse(stuck.isDone());
+    refusing = false;
+    retry.run();
+    assertEquals(2, stuck.join());
+  }
+
+  @Test
+  void afterTheEndATaskRunsEvenWithoutAThread() {
+    workers.end();
+    refusing = true;
+    assertSame(Thread.currentThread(), CompletableFuture.supplyAsync(Thread::currentThread, workers).join());
+  }
+}
