@@ -6,9 +6,11 @@ import { ATTEMPT_MIN_MS, Attempts } from "./retry.js";
 import { bucketName, commandBucket, type Scope } from "./scope.js";
 import { now, sleep } from "./time.js";
 
-async function hooked<T>(hook: Hook, call: CallInfo, work: () => Promise<T>): Promise<T> {
+type Work<T> = (scope: Scope) => Promise<T>;
+
+async function hooked<T>(hook: Hook, call: CallInfo, scope: Scope, work: Work<T>): Promise<T> {
   let outcome: Promise<T> | undefined;
-  const begin = async (): Promise<T> => await work();
+  const begin = async (): Promise<T> => await work(scope);
   await hook(call, () => outcome ??= begin());
   if (!outcome) throw invalid("the hook has not called next(), so the call was not made: return next() from the hook");
   return outcome;
@@ -18,20 +20,20 @@ function refuse(): Promise<never> {
   return Promise.reject(new NotAppliedError("CANCELLED", CLOSED));
 }
 
-export async function runEvenIfClosing<T>(scope: Scope, operation: Operation, work: () => Promise<T>): Promise<T> {
+export async function runEvenIfClosing<T>(scope: Scope, operation: Operation, work: Work<T>): Promise<T> {
   const { life, hook } = scope.cluster;
   life.beginCall();
   try {
-    if (!hook) return await work();
+    if (!hook) return await work(scope);
     const bucket = operation === "execute" ? commandBucket(scope) : bucketName(scope);
-    return await hooked(hook, { operation, bucket }, work);
+    return await hooked(hook, { operation, bucket }, scope, work);
   } finally {
     life.endCall();
   }
 }
 
 /** Runs `work` as one call. Its steps go on while the client closes. */
-export const run = <T>(scope: Scope, operation: Operation, work: () => Promise<T>): Promise<T> =>
+export const run = <T>(scope: Scope, operation: Operation, work: Work<T>): Promise<T> =>
   runEvenIfClosing(scope, operation, scope.cluster.life.closing.aborted ? refuse : work);
 
 /**

@@ -91,10 +91,15 @@ export class Client implements AsyncDisposable {
   }
 
   /** Runs `work` as one call. `more` names the options that it takes besides those of all calls. */
-  async #run<T>(operation: o.Operation, options: o.CallOptions | undefined, more: readonly string[],
+  #run<T>(operation: o.Operation, options: o.CallOptions | undefined, more: readonly string[],
     work: (scope: Scope) => Promise<T>): Promise<T> {
-    const scope = narrowed(this.#scope, options, more);
-    return await run(scope, operation, () => work(scope));
+    // An async method would cost each get and put a further promise.
+    try {
+      return run(narrowed(this.#scope, options, more), operation, work);
+    } catch (error) {
+      const refusal = error as Error;
+      return Promise.reject(refusal);
+    }
   }
 
   /**

@@ -4,6 +4,9 @@ import { isAnyAborted, now, onAnyAbort, type Signals, timerMs } from "./time.js"
 
 export const IN_FLIGHT_MAX = 1024;
 const BYTES_MAX = 32 << 20;
+// The waiters that fail in one turn of the event loop. If all late calls of a burst failed at once, their errors would
+// keep the loop from sending the requests of those that still have time.
+const FAILURES_PER_TURN = 256;
 
 interface Waiter {
   readonly bytes: number;
@@ -18,6 +21,8 @@ export class InFlight {
   #bytes = 0;
   #first: Waiter | undefined;
   #last: Waiter | undefined;
+  /** Each of these fails a waiter whose wait is over. */
+  readonly #failures: (() => void)[] = [];
 
   constructor(readonly callsMax: number) {}
 
@@ -43,7 +48,8 @@ export class InFlight {
         clearTimeout(timer);
         unlisten();
         waiter.wake = undefined;
-        resolve(hasTurn);
+        if (hasTurn) resolve(true);
+        else if (this.#failures.push(() => { resolve(false); }) === 1) setImmediate(this.#failSome);
       } };
       const giveUp = (): void => {
         waiter.wake?.(false);
@@ -60,6 +66,11 @@ export class InFlight {
     this.#bytes -= bytes;
     this.#admitWaiters();
   }
+
+  readonly #failSome = (): void => {
+    for (const fail of this.#failures.splice(0, FAILURES_PER_TURN)) fail();
+    if (this.#failures.length > 0) setImmediate(this.#failSome);
+  };
 
   #admitWaiters(): void {
     for (; this.#first; this.#first = this.#first.next) {

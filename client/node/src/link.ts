@@ -174,8 +174,8 @@ export class Link {
   }
 
   forget(id: number): void {
+    if (!this.#waiting.delete(id)) return;
     this.#unsent.delete(id);
-    this.#waiting.delete(id);
     this.#patient.delete(id);
     this.#closeIfDone();
   }
