@@ -64,6 +64,15 @@ class BalancerTest(SdkTest):
         call.result("increment", "linearizable", "counted", SOON_MS)
         self.assertEqual(call.result("get", "linearizable", "counted"), ["1"])
 
+    def test_calls_that_end_before_the_failover_timeout_also_get_a_new_connection(self):
+        calls = ("get", "default", "k"), ("range", "default", "{k}"), ("command", "typed", "GET=k")
+        callers = [self.caller() for _ in calls]
+        self.balancer.forget()
+        for call, words in zip(callers, calls):
+            end = time.monotonic() + SOON_MS / 1000
+            while (ending := call(*words, FAILOVER_MS // 2)) != "ok":
+                self.assertLess(time.monotonic(), end, (words, ending))
+
     def test_a_wait_for_a_lock_is_no_silence(self):
         self.enterContext(self.client.lock("awaited", ttl=600, bucket="linearizable"))
         call = self.enterContext(connected(self.balancer.address, 1000, "endpoints_only=1"))

@@ -32,11 +32,13 @@ class BlockingTest(SdkTest):
 class BlockingTokenTest(TokenCases):
     def test_a_blocked_command_outlasts_its_token(self):
         call = self.enterContext(connected(self.nodes.endpoints, FAILOVER_MS, self.setting))
-        call("many", "typed", "command/1/0/BLPOP=queue=0", 10 * CALL_MS)
-        self.until("the wait", lambda: blocked(self.nodes) == 1)
+        call("many", "typed", "command/2/0/BLPOP=queue#=0", 10 * CALL_MS)
+        self.until("the waits", lambda: blocked(self.nodes) == 2)
         self.replace_token()
-        call.result("command", "typed", "RPUSH=queue=a")
-        self.assertEqual(call.tally(), {"ok": 1})
+        call.result("command", "typed", "RPUSH=queue0=a")
+        self.until("the pop", lambda: call.tally(0).get("ok") == 1)
+        self.assertEqual(call("close", "-", "-", CALL_MS), "ok")
+        self.assertEqual(call.tally(), {"not-applied CANCELLED": 1})
 
 
 class CommandTest(TokenCases):
