@@ -46,10 +46,6 @@ class Relay(grpc.GenericRpcHandler):
         if details.method.endswith("/Session"):
             return grpc.stream_stream_rpc_method_handler(self._session, pb.ClientFrame.FromString,
                                                          pb.ServerFrame.SerializeToString)
-        if details.method.endswith("/WatchMany"):
-            return None  # Like a node of release 0.3, the relay lacks this call.
-        if details.method.endswith("/Watch"):
-            return grpc.unary_stream_rpc_method_handler(self._watch)
         return grpc.unary_unary_rpc_method_handler(lambda data, context: self._single(details.method, data, context))
 
     def _single(self, method, data, context):
@@ -71,12 +67,6 @@ class Relay(grpc.GenericRpcHandler):
         if self._nodes.former and method.endswith("/GetClusterState"):
             reply += b"\x20\x00"  # Sets the cluster version (the field `level`) to 0.
         return context.abort(grpc.StatusCode.UNAVAILABLE, "by the relay") if fault == "lose" else reply
-
-    def _watch(self, data, context):
-        upstream = self._channel.unary_stream("/henge.v1.Kv/Watch")(data)
-        context.add_callback(upstream.cancel)
-        with contextlib.suppress(grpc.RpcError):
-            yield from upstream
 
     def _session(self, frames, context):
         replies, to_lose, to_empty, to_hold = queue.SimpleQueue(), set(), set(), set()
