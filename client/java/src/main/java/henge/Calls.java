@@ -34,8 +34,16 @@ final class Calls {
     CompletableFuture<?> stop();
   }
 
-  /** A call whose future is not done. {@code ended} completes once the call needs the cluster no more. */
-  private record Open(Promise<?> future, CompletableFuture<Void> ended) {}
+  /** A call whose future is not done. */
+  private static final class Open {
+    final Promise<?> future;
+    /** Completes once the call needs the cluster no more. */
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    Open(Promise<?> future) {
+      this.future = future;
+    }
+  }
 
   final Cluster cluster;
   // The I/O thread owns these two.
@@ -63,7 +71,7 @@ final class Calls {
     Consumer<Throwable> onEnd = options.inBatch() ? UNHOOKED : beginHook(operation, options.bucket());
     var future = new Promise<T>(operation.claims());
     Executor steps = options.steps() == null ? cluster.loop.callbacks() : options.steps();
-    var entry = new Open(future, new CompletableFuture<>());
+    var entry = new Open(future);
     // The entry comes first, so that close() either finds the call or has it refused.
     open.add(entry);
     try {
@@ -129,7 +137,7 @@ final class Calls {
     }
     closing = true;
     var stopped = onIoThread(() -> List.copyOf(waits).stream().map(Wait::stop).toList());
-    awaitAll(open.stream().map(Open::ended).toList(), grace);
+    awaitAll(open.stream().map(entry -> entry.ended).toList(), grace);
     final boolean interrupted = Thread.interrupted();
     // The waiters leave first, or one of them would get a lock that this client releases.
     awaitAll(stopped, RELEASE_S);
@@ -137,7 +145,7 @@ final class Calls {
     awaitAll(onIoThread(() -> held.stream().map(Lock::revoke).toList()), TELL_S);
     awaitAll(held.stream().map(lock -> lock.unlock(RELEASE_S)).toList(), RELEASE_S);
     cluster.close();
-    awaitAll(open.stream().map(Open::future).toList(), COMPLETE_S);
+    awaitAll(open.stream().map(entry -> entry.future).toList(), COMPLETE_S);
     cluster.loop.end();
     if (interrupted) {
       Thread.currentThread().interrupt();
