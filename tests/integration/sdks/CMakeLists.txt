@@ -14,7 +14,7 @@ function(henge_sdk_cases language label)
 endfunction()
 
 henge_sdk_cases(cpp cluster Calls Service Behaviour Context Token Certificate Balancer Load)
-henge_sdk_cases(cpp long Cut Partition Fault)
+henge_sdk_cases(cpp long LaggingNode Cut Partition Fault)
 henge_sdk_cases(python cluster Calls Service Behaviour Context Token Certificate Balancer Cut Partition)
 henge_sdk_cases(python long Load Fault)
 henge_sdk_cases(asyncio cluster Calls Service Behaviour)

@@ -5,12 +5,13 @@ import signal
 import time
 
 from callers import FAILOVER_MS, connected
-from fixture import SdkTest
+from fixture import SdkTest, processes
 from links import Link
 from proxies import Balancer
 
 SOON_MS = 8000  # Far less than it takes pings to find a silent connection.
 LOCK_MS = 6000
+FOLLOW_MS = 3500
 SLOW_BYTES_PER_SECOND = 400_000
 
 
@@ -51,10 +52,36 @@ class BalancerTest(SdkTest):
             self.assertEqual(writer.result("get", "linearizable", "kept"), ["a"])
         self.until("the end of the old connections", lambda: max(writer.sockets(), holder.sockets()) == 1)
 
+    def test_a_command_gets_its_reply_from_a_node_that_has_only_stalled(self):
+        call = self.caller()
+        self.balancer.route(self.ports[1:])
+        with self.first_node_frozen():
+            call.send("command", "typed", "INCR=stalled", 2 * SOON_MS)
+            self.until("a new connection", lambda: self.balancer.connections > 1)
+            time.sleep(1)  # The stall outlasts the change of connections.
+        self.assertEqual(call.answer(), "ok")
+        self.assertEqual(call.result("get", "typed", "stalled"), ["1"])
+
+    def test_a_wait_for_a_lock_and_a_watch_follow_the_other_calls_to_a_new_connection(self):
+        call = self.caller()
+        call.result("watch", "default", "followed=0")
+        with self.client.lock("followed", ttl=600, bucket="linearizable"):
+            call("many", "linearizable", "lock/1/0/followed=60000=a", 10 * SOON_MS)
+            self.until("the wait", lambda: any(self.nodes.figure(i, "henge_lock_waiters") for i in range(self.SIZE)))
+            self.balancer.forget()
+            call.result("write", "default", "followed=1", SOON_MS)
+        # By themselves, both would notice the silence only after 6 s.
+        self.assertEqual(call.tally(FOLLOW_MS), {"ok": 1})
+        processes.wait_until(lambda: call.result("watched", "-", "followed")["state"] == {"followed": "1"}, None,
+                             "the change", 1)
+
     def test_the_first_connection_may_reach_a_frozen_node(self):
         self.balancer.route(self.ports)
         with self.first_node_frozen():
-            self.caller().result("put", "default", "first", SOON_MS)
+            call = self.caller()
+            call.result("put", "default", "first", SOON_MS)
+            self.balancer.route(self.ports[:1])
+            call.result("create-bucket", "beside-a-frozen-node", "versioned")
 
     def test_a_client_that_was_frozen_leaves_the_connection_that_the_balancer_has_forgotten(self):
         call = self.caller()

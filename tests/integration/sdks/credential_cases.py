@@ -6,6 +6,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from fixture import TIMEOUT_S, run
 from wire import HENGE, Nodes
 
 FOREVER_MS = 1_000_000  # A call that waited for this timeout would outlast the test.
+CLIENT = '[{}]\nbuckets = {{ "*" = "admin" }}\n'
 
 
 def replace(file, text):
@@ -31,8 +33,8 @@ class CredentialCases(unittest.TestCase):
     def until(self, what, ready):
         self.nodes.await_that(what, ready, TIMEOUT_S, 0.02)
 
-    def is_admitted(self, *flags):
-        command = [HENGE, "--endpoint", self.nodes.endpoints, "--timeout=2s", *flags, "get", "present"]
+    def is_admitted(self, *flags, at=None):
+        command = [HENGE, "--endpoint", at or self.nodes.endpoints, "--timeout=2s", *flags, "get", "present"]
         return subprocess.run(command, check=False, capture_output=True, timeout=TIMEOUT_S).returncode == 0
 
     def prepare(self, *flags):
@@ -53,6 +55,9 @@ class CredentialCases(unittest.TestCase):
         holder.result("unlock", "locks", "held")
         self.assertEqual(holder.result("get", "typed", "count"), ["2"])
         holder.result("write", "default", "watched=1")
+        self.check_watched(watcher)
+
+    def check_watched(self, watcher):
         self.until("the change", lambda: watcher.result("watched", "-", "watched")["state"]
                    or watcher.result("watched", "-", "watched")["ended"])
         self.assertEqual(watcher.result("watched", "-", "watched"),
@@ -60,12 +65,16 @@ class CredentialCases(unittest.TestCase):
 
 
 class TokenCases(CredentialCases):
+    Nodes = Nodes
+    SIZE = 1
+
     def setUp(self):
         super().setUp()
         self.access, self.token = self.folder / "access.toml", self.folder / "app.token"
         self.write_rules({"app": (["old"], "admin")})
         replace(self.token, "old\n")
-        self.nodes = self.enterContext(Nodes(self.folder / "nodes", ("--access-file", str(self.access)), size=1))
+        self.nodes = self.enterContext(
+            self.Nodes(self.folder / "nodes", ("--access-file", str(self.access)), size=self.SIZE))
         self.prepare("--token-file", self.token)
         self.setting = f"token_file={self.token}"
 
@@ -117,6 +126,25 @@ class TokenTest(TokenCases):
         self.until("the new token", lambda: call("put", "default", "k", CALL_MS) == "ok")
         call.result("range", "default", "{k}")
 
+    def test_a_lazy_client_is_made_while_its_token_function_fails(self):
+        self.token.unlink()
+        call = self.enterContext(connected(self.nodes.endpoints, FAILOVER_MS, self.setting, "in_memory=1", "lazy=1"))
+        self.assertRegex(call("put", "default", "k", 500), "^not-applied ")
+        self.assertIn(self.token.name, call.message())
+        replace(self.token, "old")
+        self.until("the token", lambda: call("put", "default", "k", CALL_MS) == "ok")
+
+    def test_a_watch_outlasts_a_failure_of_the_token_function_at_a_replacement(self):
+        call = self.enterContext(connected(self.nodes.endpoints, FAILOVER_MS, self.setting, "in_memory=1"))
+        call.result("watch", "default", "watched=0")
+        self.token.unlink()
+        self.set_rules({"app": (["new"], "admin")}, "old", False)
+        self.until("the denial of the watch", lambda: self.nodes.figure(0, "henge_watchers") == 0)
+        time.sleep(1)  # The function fails for so long.
+        replace(self.token, "new")
+        self.until("the token", lambda: call("write", "default", "watched=1", CALL_MS) == "ok")
+        self.check_watched(call)
+
     def test_a_missing_role_is_final(self):
         call = self.enterContext(connected(self.nodes.endpoints, FAILOVER_MS, self.setting))
         self.set_rules({"app": (["old"], "none")}, "old", False)
@@ -131,6 +159,38 @@ class TokenTest(TokenCases):
             self.assertEqual(call("get", "default", "k", FOREVER_MS), "not-applied UNAUTHENTICATED")
         with connected(self.nodes.endpoints, FAILOVER_MS, "token=old") as call:
             call.result("put", "default", "k")
+
+
+class LaggingNodeTest(TokenCases):
+    """Each node has an access file of its own, and the first one still has only the old token."""
+
+    SIZE = 3
+
+    class Nodes(Nodes):
+        def _command(self, i):
+            command = super()._command(i)
+            if i == 0:
+                place = command.index("--access-file") + 1
+                command[place] = shutil.copy(command[place], f"{command[place]}.first")
+            return command
+
+    def test_the_other_nodes_serve_the_new_token(self):
+        call = self.enterContext(connected(self.nodes.endpoints, FAILOVER_MS, self.setting))
+        prefixes = [f"{{{i}}}" for i in range(12)]
+        for prefix in prefixes:
+            call.result("watch", "default", f"{prefix}=0")
+        replace(self.token, "new")
+        self.write_rules({"app": (["new"], "admin")})
+        for node in 1, 2:
+            self.nodes.nodes[node].send_signal(signal.SIGHUP)
+            endpoint = self.nodes.endpoints.split(",")[node]
+            self.until("the new rules", lambda at=endpoint: self.is_admitted("--token-file", self.token, at=at))
+        for prefix in prefixes:
+            call.result("write", "default", f"{prefix}=1")
+            call.result("range", "default", prefix)
+            call.result("command", "typed", f"INCR={prefix}")
+        for prefix in prefixes:
+            self.until(prefix, lambda key=prefix: call.result("watched", "-", key)["state"] == {key: "1"})
 
 
 class CertificateTest(CredentialCases):
@@ -148,7 +208,10 @@ class CertificateTest(CredentialCases):
         super().setUp()
         self.old = self.issue("old", "app", "--client")
         self.ours, self.theirs = self.copy(self.old, "app"), self.copy(self.issue("old", "n1"), "n1")
-        self.nodes = self.enterContext(Nodes(self.folder / "nodes", self.flags(self.theirs), size=1))
+        self.access = self.folder / "access.toml"
+        replace(self.access, CLIENT.format("app") + CLIENT.format("next"))
+        settings = [*self.flags(self.theirs), f"--access-file={self.access}"]
+        self.nodes = self.enterContext(Nodes(self.folder / "nodes", settings, size=1))
         self.prepare(*self.flags(self.old))
         self.settings = [f"{flag.removeprefix('--tls-')}={path}" for flag, path in self.ours.items()]
 
@@ -174,6 +237,16 @@ class CertificateTest(CredentialCases):
                   for flag in ("--tls-cert", "--tls-key")}, new)
             step(dict.fromkeys(authorities, (new["--tls-ca"],)), new, {**self.old, "--tls-ca": new["--tls-ca"]})
             self.until("the end of the old connections", lambda: "CertificateLapsed" in self.nodes.log(0))
+
+        self.check_that_clients_outlast(change, *self.settings)
+
+    def test_a_certificate_is_replaced_by_one_with_another_name(self):
+        def change():
+            for flag, file in self.issue("old", "next", "--client").items():
+                replace(self.ours[flag], file.read_text())
+            replace(self.access, CLIENT.format("next"))
+            self.nodes.nodes[0].send_signal(signal.SIGHUP)
+            self.until("the new rules", lambda: not self.is_admitted(*self.flags(self.old)))
 
         self.check_that_clients_outlast(change, *self.settings)
 

@@ -17,14 +17,14 @@ from behaviour_cases import BehaviourTest
 from blocking_cases import BlockingTest, BlockingTokenTest, CommandTest
 from call_cases import CallsTest, LanguageTest, PageTest
 from context_cases import ContextTest, UnseenTest
-from credential_cases import CertificateTest, TokenTest
+from credential_cases import CertificateTest, LaggingNodeTest, TokenTest
 from cut_cases import CutTest, PartitionTest
 from fault_cases import FaultTest
 from load_cases import LoadTest
 from service_cases import ServiceTest
 
-OF_ALL = [CallsTest, ServiceTest, BehaviourTest, ContextTest, TokenTest, CertificateTest, BalancerTest, LoadTest,
-          CutTest, PartitionTest, FaultTest]
+OF_ALL = [CallsTest, ServiceTest, BehaviourTest, ContextTest, TokenTest, LaggingNodeTest, CertificateTest,
+          BalancerTest, LoadTest, CutTest, PartitionTest, FaultTest]
 OF_SOME = {**{name: [LanguageTest, PageTest, UnseenTest] for name in ("go", "java", "node")},
            **{name: [BlockingTest, BlockingTokenTest] for name in ("python", "asyncio")},
            "cpp": [BlockingTest, BlockingTokenTest, CommandTest]}

@@ -10,6 +10,7 @@ from callers import CALL_MS, FAILOVER_MS, connected
 from fixture import TIMEOUT_S, SdkTest, henge
 from proxies import TappedLink
 
+DOWN_S = 3.5  # Longer than it may take to connect.
 HELD_BACK_S = 0.5  # A request is held back for so long, so that the close begins while the request is in flight.
 
 
@@ -31,8 +32,11 @@ class ServiceTest(SdkTest):
             self.assertIn(self.nodes.endpoints, call.message())
             for word in "put/1/0/lazy", "range/1/0/{lazy}", "command/1/0/GET=lazy":
                 self.assertEqual(call("many", "typed" if "GET" in word else "default", word, 3 * CALL_MS), "ok")
+            call.send("create-bucket", "lazy", "versioned", 3 * CALL_MS)
+            time.sleep(DOWN_S)
         finally:
             self.nodes.bring_back(0)
+        self.assertEqual(call.answer(), "ok")
         self.assertEqual(call.tally(3 * CALL_MS), {"ok": 3})
 
     def test_close_lets_an_update_end_and_releases_the_locks(self):
@@ -131,6 +135,7 @@ class ServiceTest(SdkTest):
                 self.client.put("broken", value)
                 for name in "get-json", "add-json":
                     self.assertRegex(self.call(name, "default", "broken=1", CALL_MS), "^not-applied ")
+                self.assertEqual([line.split()[-1] == "OK" for line in self.call.hooked()], [False, False])
                 self.assertEqual(self.client.get("broken").values, [value])
 
     def test_a_cursor_goes_on_in_another_process(self):
