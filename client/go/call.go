@@ -29,10 +29,14 @@ func Hook(begin func(context.Context, Call) (end func(error))) Option {
 
 // perform runs the body of a public call between the two halves of the hook, unless the client is closing.
 func perform[T any](ctx context.Context, c *Client, operation string, body func() (T, error)) (result T, err error) {
+	gate := &c.cluster.calls
+	if operation == "lock" {
+		gate = &c.cluster.lockCalls
+	}
 	// The work that a lock protects may end while the client closes, and must then be able to release the lock.
-	isAdmitted := c.cluster.gate.enter(operation == "unlock")
+	isAdmitted := gate.enter(operation == "unlock")
 	if isAdmitted {
-		defer c.cluster.gate.leave()
+		defer gate.leave()
 	}
 	if c.hook != nil {
 		if end := c.hook(ctx, Call{operation, c.bucketName()}); end != nil {

@@ -37,7 +37,7 @@ type Client struct {
 // Connect returns once the nodes have answered. The endpoints are host:port of any nodes, separated by commas.
 // The context bounds only this wait; the client lives until [Client.Close].
 func Connect(ctx context.Context, endpoints string, options ...ConnectOption) (*Client, error) {
-	client, err := newClient(ctx, endpoints, options)
+	client, err := newClient(ctx, endpoints, options, false)
 	if err != nil {
 		return nil, err
 	}
@@ -51,10 +51,10 @@ func Connect(ctx context.Context, endpoints string, options ...ConnectOption) (*
 // New is like [Connect], but waits for no node, so it succeeds while the cluster is down. The client connects in the
 // background, and each call waits for a connection within its own timeout.
 func New(endpoints string, options ...ConnectOption) (*Client, error) {
-	return newClient(context.Background(), endpoints, options)
+	return newClient(context.Background(), endpoints, options, true)
 }
 
-func newClient(ctx context.Context, endpoints string, options []ConnectOption) (*Client, error) {
+func newClient(ctx context.Context, endpoints string, options []ConnectOption, isLazy bool) (*Client, error) {
 	how := dialing{connectTimeout: defaultConnectTimeout, failoverTimeout: defaultFailoverTimeout}
 	for _, option := range options {
 		if option != nil {
@@ -76,7 +76,12 @@ func newClient(ctx context.Context, endpoints string, options []ConnectOption) (
 		return nil, err
 	}
 	cluster := newCluster(how)
-	if err := cluster.readSecrets(ctx).unreadable; err != nil {
+	err := cluster.readCertificates()
+	if err == nil && !(isLazy && how.tokenMayComeLater) {
+		err = cluster.readToken(ctx, max(how.connectTimeout, tokenPatience))
+	}
+	if err != nil {
+		cluster.end()
 		return nil, err
 	}
 	cluster.start()

@@ -2,14 +2,21 @@ package henge
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"google.golang.org/grpc/codes"
 )
 
-const closeTimeout = 5 * time.Second
+const (
+	closeTimeout = 5 * time.Second
+	// The time of a close for releasing its locks and leaving their queues. It covers a failover and an election.
+	releaseTimeout = 2 * time.Second
+)
 
 // Close is [Client.Shutdown] with 5 seconds for the calls that are under way. The error is always nil.
 func (c *Client) Close() error {
@@ -21,7 +28,8 @@ func (c *Client) Close() error {
 
 // Shutdown closes the client and all clients made from it by [Client.With]. It refuses new calls, and ends watches and
 // waits for locks at once. It lets the other calls end until the context does. It then ends the contexts of the locks
-// that are still held, takes up to a second to release these, and waits until the connections are closed.
+// that are still held, with a cause that is [ErrClosed]. However early the context has ended, it takes up to 2 seconds
+// to release these locks and to leave the queues of others. Then it waits until the connections are closed.
 //
 // The error is that of the context if Shutdown had to break off a call, and otherwise nil.
 func (c *Client) Shutdown(ctx context.Context) error {
@@ -29,13 +37,15 @@ func (c *Client) Shutdown(ctx context.Context) error {
 		return nil
 	}
 	cluster := c.cluster
-	cluster.gate.isClosed.Store(true)
+	cluster.calls.isClosed.Store(true)
+	cluster.lockCalls.isClosed.Store(true)
 	cluster.beginClosing()
-	err := cluster.awaitCalls(ctx)
+	err := cluster.await(ctx, &cluster.calls)
 	cluster.closeOnce.Do(func() {
 		cluster.releaseLocks()
 		cluster.close()
 	})
+	cluster.log.Flush()
 	return err
 }
 
@@ -65,10 +75,10 @@ func (g *gate) leave() {
 	}
 }
 
-func (c *cluster) awaitCalls(ctx context.Context) error {
-	for c.gate.calls.Load() > 0 {
+func (c *cluster) await(ctx context.Context, g *gate) error {
+	for g.calls.Load() > 0 {
 		select {
-		case <-c.gate.isEmpty:
+		case <-g.isEmpty:
 		case <-c.life.Done(): // Another goroutine has closed the client.
 			return nil
 		case <-ctx.Done():
@@ -85,8 +95,17 @@ func (c *cluster) releaseLocks() {
 	var releases sync.WaitGroup
 	for _, l := range locks {
 		l.lose(ErrClosed) // The holder must learn of the loss before another client can get the lock.
-		releases.Go(func() { l.release(leaveTimeout) })
+		releases.Go(func() {
+			// A failed precondition says that the lock is gone already.
+			if err := l.release(releaseTimeout); err != nil && refusalOf(err) != codes.FailedPrecondition {
+				c.log.Add(l.life, slog.LevelWarn, "henge: the close could not release a lock, which may last for its TTL",
+					"bucket", l.client.bucketName())
+			}
+		})
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), releaseTimeout)
+	defer cancel()
+	c.await(ctx, &c.lockCalls)
 	releases.Wait()
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"henge/internal/logqueue"
 	"henge/internal/pb"
 )
 
@@ -26,24 +27,28 @@ type cluster struct {
 	newestVersion atomic.Uint64 // The highest cluster state version that any node has reported.
 	changed       chan struct{} // Wakes settle() when a node connects or fails.
 	quota         retryQuota
+	log           logqueue.Queue
 
 	requests, lockWaits, siteWaits turns
 
-	gate         gate
-	closing      context.Context // It ends when the client begins to close, some time before the context `life`.
-	beginClosing context.CancelFunc
-	closeOnce    sync.Once
+	calls, lockCalls gate            // A close gives the calls that ask for a lock a time of their own.
+	closing          context.Context // It ends when the client begins to close, some time before the context `life`.
+	beginClosing     context.CancelFunc
+	closeOnce        sync.Once
 
-	mutex       sync.Mutex
-	nodes       map[string]*node
-	addresses   []string         // The keys of the map `nodes`, sorted.
-	links       map[string]*link // The links that currently take requests, by address.
-	locks       map[*Lock]bool   // The locks that a close has to release.
-	lastSecrets secrets
+	mutex     sync.Mutex
+	nodes     map[string]*node
+	addresses []string         // The keys of the map `nodes`, sorted.
+	links     map[string]*link // The links that currently take requests, by address.
+	locks     map[*Lock]bool   // The locks that a close has to release.
+
+	lastSecrets lastSecrets
 }
 
 func newCluster(how dialing) *cluster {
-	c := &cluster{dialing: how, changed: make(chan struct{}, 1), gate: gate{isEmpty: make(chan struct{}, 1)},
+	c := &cluster{dialing: how, changed: make(chan struct{}, 1),
+		log:   logqueue.Queue{Logger: how.logger},
+		calls: gate{isEmpty: make(chan struct{}, 1)}, lockCalls: gate{isEmpty: make(chan struct{}, 1)},
 		requests: turns{free: requestsMax}, lockWaits: turns{free: lockWaitsMax}, siteWaits: turns{free: siteWaitsMax},
 		nodes: map[string]*node{}, links: map[string]*link{}, locks: map[*Lock]bool{}}
 	c.life, c.end = context.WithCancel(context.Background())
@@ -177,6 +182,7 @@ func (c *cluster) whyNone() *failure {
 	if len(denials) == len(c.addresses) {
 		oldest := slices.MinFunc(denials, func(a, b *failure) int { return a.deniedAt.Compare(b.deniedAt) })
 		none.code, none.deniedAt = oldest.code, oldest.deniedAt
+		none.isOfOldSecrets = slices.ContainsFunc(denials, func(f *failure) bool { return f.isOfOldSecrets })
 	}
 	return none
 }

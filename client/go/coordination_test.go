@@ -125,3 +125,34 @@ func TestAWatchThatCannotBeginSaysWhy(t *testing.T) {
 	fails(t, firstError(client.Watch(t.Context(), key, henge.Timeout(200*time.Millisecond))),
 		relay.address, henge.ErrUnavailable)
 }
+
+func TestAShutdownWithoutGraceLeavesTheQueuesAndReleasesTheLocks(t *testing.T) {
+	direct, name := begin(t, linearizable)
+	client, ctx := connectTo(t, endpoints(t), linearizable), t.Context()
+	theirs, mine := must(direct.Lock(ctx, name, time.Hour)), must(client.Lock(ctx, name+"mine", time.Hour))
+	waited := make(chan error)
+	go func() { waited <- errorOf(client.Lock(ctx, name, time.Hour)) }()
+	// A wait that begins later and lasts until its deadline gives the first one the time to join the queue.
+	brief, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	fails(t, errorOf(client.Lock(brief, name, time.Hour)), "", henge.ErrLockHeld)
+	equal(t, client.Shutdown(ended()), nil)
+	fails(t, <-waited, "closed", henge.ErrClosed)
+	fails(t, context.Cause(mine.Context()), "closed", henge.ErrClosed, henge.ErrLockLost)
+	equal(t, theirs.Unlock(ctx), nil)
+	must(direct.TryLock(ctx, name, time.Hour))
+	must(direct.TryLock(ctx, name+"mine", time.Hour))
+}
+
+func TestAShutdownKeepsTryingToReleaseALockAndLogsItsFailure(t *testing.T) {
+	_, name := begin(t)
+	lines := make(chan string, 2)
+	client, relay := relayed(t, linearizable, logTo(func(line string) { lines <- line }))
+	must(client.Lock(t.Context(), name, time.Minute))
+	relay.cut()
+	equal(t, strings.Contains(receive(t, lines), "out of reach"), true)
+	begun := time.Now()
+	equal(t, client.Shutdown(ended()), nil)
+	equal(t, time.Since(begun) > 1500*time.Millisecond, true)
+	equal(t, strings.Contains(receive(t, lines), "could not release a lock"), true)
+}

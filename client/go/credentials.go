@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -18,24 +19,35 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
+const (
+	tokenPatience = time.Second // After this time the client goes on with its last token.
+	// The token's function isn't called while so many of its calls have not returned. Each of them holds a goroutine.
+	tokenCallsMax = 256
+)
+
 // Token authenticates the client to nodes that have an access file.
 func Token(token string) ConnectOption {
-	return TokenFunc(func(context.Context) (string, error) { return token, nil })
+	return tokenOption(false, func(context.Context) (string, error) { return token, nil })
 }
 
-// TokenFile is like [TokenFunc], with a function that reads the file.
+// TokenFile is like [TokenFunc], with a function that reads the file. [New] too fails if it can't read the file.
 func TokenFile(path string) ConnectOption {
-	return TokenFunc(func(context.Context) (string, error) {
+	return tokenOption(false, func(context.Context) (string, error) {
 		text, err := os.ReadFile(path)
 		return string(text), err
 	})
 }
 
 // TokenFunc is like [Token], for a token that may change. The client calls the function for each connection, and after
-// a node has denied a call. If the function fails then, the client keeps the last token. Several goroutines may call it
-// at once, and it must return when its context ends.
+// a node has denied a call. If the function fails then, or takes over a second, the client goes on with the last token
+// that it has returned. [Connect] fails without a first token, but [New] doesn't wait for one. Several goroutines may
+// call the function at once, and it should return when its context ends, which is after the [ConnectTimeout].
 func TokenFunc(token func(context.Context) (string, error)) ConnectOption {
-	return dialOption(func(d *dialing) { d.token = token })
+	return tokenOption(true, token)
+}
+
+func tokenOption(mayComeLater bool, token func(context.Context) (string, error)) ConnectOption {
+	return dialOption(func(d *dialing) { d.token, d.tokenMayComeLater = token, mayComeLater })
 }
 
 // TLS encrypts the connections.
@@ -111,27 +123,83 @@ type secrets struct {
 
 var tokenForm = regexp.MustCompile(`^[!-~]+$`)
 
+// lastSecrets are the newest credentials that the client has been able to read.
+type lastSecrets struct {
+	mutex      sync.Mutex
+	tls        *certificates
+	token      string
+	tokenAsked time.Time // When the call began that has returned the token.
+	tokenCalls int       // The calls of the token's function that have not returned.
+}
+
 // readSecrets reads the credentials. Those that can't be read keep their last value.
-func (c *cluster) readSecrets(ctx context.Context) secrets {
-	var read secrets
-	if c.tls != nil {
-		read.tls, read.unreadable = c.tls()
+func (c *cluster) readSecrets(ctx context.Context, patience time.Duration) secrets {
+	unreadable := cmp.Or(c.readCertificates(), c.readToken(ctx, patience))
+	last := &c.lastSecrets
+	last.mutex.Lock()
+	defer last.mutex.Unlock()
+	return secrets{last.token, last.tls, unreadable}
+}
+
+func (c *cluster) readCertificates() error {
+	if c.tls == nil {
+		return nil
 	}
-	if c.token != nil {
-		ctx, cancel := context.WithTimeout(ctx, c.connectTimeout)
-		defer cancel()
-		text, err := c.token(ctx)
-		if token := strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")); err == nil && tokenForm.MatchString(token) {
-			read.token = token
-		} else if read.unreadable == nil {
-			read.unreadable = invalid("there is no token: give one word, as `henge access token` writes it").because(err)
-		}
+	last := &c.lastSecrets
+	last.mutex.Lock()
+	defer last.mutex.Unlock()
+	read, err := c.tls()
+	last.tls = cmp.Or(read, last.tls)
+	return err
+}
+
+// readToken waits only so long for the token's function. A token that comes later still serves the next connection.
+func (c *cluster) readToken(ctx context.Context, patience time.Duration) error {
+	if c.token == nil {
+		return nil
 	}
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	read.token, read.tls = cmp.Or(read.token, c.lastSecrets.token), cmp.Or(read.tls, c.lastSecrets.tls)
-	c.lastSecrets = read
-	return read
+	ended := make(chan error, 1)
+	go func() { ended <- c.callTokenFunc() }() // A close doesn't wait for it, since the function may hang.
+	select {
+	case err := <-ended:
+		return err
+	case <-time.After(patience):
+		return notApplied(codes.Unavailable, "the token's function has given no answer within %v: check its source", patience)
+	case <-ctx.Done():
+		return cmp.Or(c.interruption(ctx),
+			notApplied(codes.DeadlineExceeded, "the token's function has given no answer in time: check its source"))
+	}
+}
+
+func (c *cluster) callTokenFunc() error {
+	last, asked := &c.lastSecrets, time.Now()
+	if !last.beginTokenCall() {
+		return notApplied(codes.Unavailable, "the token's function hangs: make it return when its context ends")
+	}
+	ctx, cancel := context.WithTimeout(c.life, c.connectTimeout)
+	defer cancel()
+	text, err := c.token(ctx)
+	last.mutex.Lock()
+	defer last.mutex.Unlock()
+	last.tokenCalls--
+	token := strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
+	if err != nil || !tokenForm.MatchString(token) {
+		return invalid("there is no token: give one word, as `henge access token` writes it").because(err)
+	}
+	if !asked.Before(last.tokenAsked) {
+		last.token, last.tokenAsked = token, asked
+	}
+	return nil
+}
+
+func (s *lastSecrets) beginTokenCall() bool {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.tokenCalls >= tokenCallsMax {
+		return false
+	}
+	s.tokenCalls++
+	return true
 }
 
 func (s secrets) equals(other secrets) bool {
@@ -159,56 +227,4 @@ func (s secrets) metadata() metadata.MD {
 		return metadata.MD{}
 	}
 	return metadata.Pairs("authorization", "Bearer "+s.token)
-}
-
-// A review finds out whether other credentials would help the calls that a node has denied. They all share it.
-type review struct {
-	done    chan struct{}
-	isFinal bool
-	remark  string
-}
-
-// reconsider returns a denial as it stands, or a failure that leads to a retry if the credentials have changed.
-func (l *link) reconsider(ctx context.Context, timeout <-chan time.Time, denial *failure) *failure {
-	l.mutex.Lock()
-	if l.review == nil {
-		l.review = &review{done: make(chan struct{})}
-		signal(l.isDenied)
-	}
-	r := l.review
-	l.mutex.Unlock()
-	select {
-	case <-r.done:
-		if r.isFinal {
-			return &failure{cause: denial.cause, code: denial.code, message: denial.message + r.remark}
-		}
-	case <-l.retired:
-	case <-ctx.Done():
-		return denial
-	case <-timeout:
-		return denial
-	}
-	return &failure{cause: denial.cause, code: codes.Unavailable, message: denial.message}
-}
-
-// replaceIfOutdated carries out the link's review, and returns the link that takes the calls from then on. The old
-// link stays until the node has accepted the new credentials, since it may still serve other buckets.
-func (n *node) replaceIfOutdated(ctx context.Context, old *link) *link {
-	old.mutex.Lock()
-	r := old.review
-	old.review = nil
-	old.mutex.Unlock()
-	defer close(r.done)
-	if present := n.cluster.readSecrets(ctx); present.equals(old.secrets) {
-		r.isFinal, r.remark = true, present.remark()
-		return old
-	}
-	next, why := n.dial(ctx)
-	if next == nil {
-		r.isFinal, r.remark = why.isDenial(), "; the client's new credentials are denied too: "+why.message
-		return old
-	}
-	n.publish(next, nil)
-	old.drain()
-	return next
 }

@@ -25,7 +25,8 @@ func (e CommandError) Error() string { return string(e) }
 // Execute runs one Redis command that doesn't block, in a typed or linearizable bucket. The result is nil, a string, an
 // int64 or a []any. A map becomes a []any in which names and values alternate.
 //
-// If a reply is lost, a read command runs again. Any other command fails with [ErrOutcomeUnknown].
+// If a reply is lost, a read command runs again. Any other command fails with [ErrOutcomeUnknown], and
+// waits for a silent node until its time is over.
 func (c *Client) Execute(ctx context.Context, words []string, options ...Option) (any, error) {
 	c = c.With(options...)
 	return perform(ctx, c, "execute", func() (any, error) { return c.execute(ctx, words) })
@@ -49,7 +50,7 @@ func (c *Client) execute(ctx context.Context, words []string) (any, error) {
 		// Most commands name their key first, and a wrong guess only makes the node forward the command.
 		way.key = words[1]
 	}
-	reply, err := c.sendCommands(ctx, way, commands, size)
+	reply, err := command{c, way, commands, size, c.term(ctx)}.send(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -60,17 +61,31 @@ func (c *Client) execute(ctx context.Context, words []string) (any, error) {
 	return result, nil
 }
 
-func (c *Client) sendCommands(ctx context.Context, way route, commands []*pb.ExecuteRequest_Command,
-	size int) (reply *pb.ExecuteReply, err error) {
-	var unanswered *failure
-	a := attempts{ctx: ctx, cluster: c.cluster, term: c.term(ctx)}
-	err = a.run(way, func(to choice, now time.Time) (*failure, error) {
+// A command is the request of one call of Execute.
+type command struct {
+	client *Client
+	route  route
+	words  []*pb.ExecuteRequest_Command
+	size   int
+	term   term
+}
+
+// send asks one node after another. If an earlier attempt is unanswered, the nodes run only a command that reads.
+func (m command) send(ctx context.Context, unanswered *failure) (reply *pb.ExecuteReply, err error) {
+	c := m.client
+	a := attempts{ctx: ctx, cluster: c.cluster, term: m.term, isCommand: true, slow: oneIf(unanswered != nil)}
+	err = a.run(m.route, func(to choice, now time.Time) (*failure, error) {
 		ask := func(request *pb.ExecuteRequest, size int, limit time.Duration) (why *failure) {
-			reply, why = single[*pb.ExecuteReply]{limit, size,
-				func(ctx context.Context, budgetUs uint64) (*pb.ExecuteReply, error) {
+			call := single[*pb.ExecuteReply]{limit: limit, bytes: size,
+				invoke: func(ctx context.Context, budgetUs uint64) (*pb.ExecuteReply, error) {
 					request.BudgetUs = budgetUs
 					return to.kv.Execute(ctx, request)
-				}}.send(&a, to)
+				}}
+			// Only this node can tell the result of a command that writes, but any can answer one that reads.
+			if len(request.Commands) > 0 && !request.Retry {
+				call.elsewhere = func(ctx context.Context) (*pb.ExecuteReply, error) { return m.send(ctx, to.move()) }
+			}
+			reply, why = call.send(&a, to)
 			return why
 		}
 		// Probe a node that is suspected to be down first, because a write that got no answer would have an unknown
@@ -80,8 +95,8 @@ func (c *Client) sendCommands(ctx context.Context, way route, commands []*pb.Exe
 				return why, nil
 			}
 		}
-		request := &pb.ExecuteRequest{Bucket: c.bucketName(), Commands: commands, Retry: unanswered != nil}
-		if why := ask(request, size, time.Until(a.deadline)); why != nil {
+		request := &pb.ExecuteRequest{Bucket: c.bucketName(), Commands: m.words, Retry: unanswered != nil}
+		if why := ask(request, m.size, time.Until(a.deadline)); why != nil {
 			if why.mayHaveRun() {
 				unanswered, a.doubt = why, why.message
 			}

@@ -1,6 +1,7 @@
 package henge_test
 
 import (
+	"context"
 	"errors"
 	"io"
 	"iter"
@@ -166,4 +167,31 @@ func (r *relay) cut() {
 func relayed(t *testing.T, options ...henge.ConnectOption) (*henge.Client, *relay) {
 	r := newRelay(t, endpoints(t)[0])
 	return connectTo(t, []string{r.address}, append(options, henge.EndpointsOnly())...), r
+}
+
+type lineWriter func(line string)
+
+func (w lineWriter) Write(line []byte) (int, error) {
+	w(string(line))
+	return len(line), nil
+}
+
+func logTo(write lineWriter) henge.ConnectOption {
+	return henge.Logger(slog.New(slog.NewTextHandler(write, nil)))
+}
+
+func receive[T any](t *testing.T, values <-chan T) (value T) {
+	t.Helper()
+	select {
+	case value = <-values:
+	case <-time.After(patience):
+		t.Fatalf("nothing came within %v", patience)
+	}
+	return value
+}
+
+func ended() context.Context {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	return ctx
 }

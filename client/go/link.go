@@ -39,6 +39,7 @@ type link struct {
 	admin      pb.AdminClient
 	life       context.Context // It has the metadata of all calls, and ends them when the link closes.
 	cancel     context.CancelFunc
+	endSession context.CancelFunc
 	received   atomic.Int64 // The bytes that have come on the socket.
 	singles    turns
 
@@ -52,6 +53,7 @@ type link struct {
 	expectsLife chan struct{} // Signals that lifeDue is no longer zero.
 	isDenied    chan struct{} // Signals that the field `review` is set.
 	retired     chan struct{} // Closed once the link takes no new calls.
+	left        chan struct{} // Closed once the client has left the link for its silence.
 	broken      chan struct{} // Closed once the stream of requests has failed.
 	breakage    *failure      // Why it has failed. It is set before the channel is closed.
 
@@ -70,10 +72,14 @@ type link struct {
 // `wanted` ends. Each link has its own gRPC connection, which starts without gRPC's backoff.
 func (c *cluster) connect(ctx, wanted context.Context, address string) (*link, *failure) {
 	begun := time.Now()
-	l := &link{cluster: c, address: address, secrets: c.readSecrets(wanted), singles: turns{free: singlesMax},
+	secrets := c.readSecrets(wanted, tokenPatience)
+	if c.token != nil && secrets.token == "" {
+		return nil, &failure{cause: unsent, code: codes.Unavailable, message: address + ": " + secrets.unreadable.Error()}
+	}
+	l := &link{cluster: c, address: address, secrets: secrets, singles: turns{free: singlesMax},
 		waiting: map[uint64]*pending{}, hasQueued: make(chan struct{}, 1), isBehind: make(chan struct{}, 1),
 		expectsLife: make(chan struct{}, 1), isDenied: make(chan struct{}, 1),
-		retired: make(chan struct{}), broken: make(chan struct{})}
+		retired: make(chan struct{}), left: make(chan struct{}), broken: make(chan struct{})}
 	l.life, l.cancel = context.WithCancel(metadata.NewOutgoingContext(ctx, l.secrets.metadata()))
 	defer context.AfterFunc(wanted, l.cancel)()
 	why := l.open()
@@ -81,7 +87,7 @@ func (c *cluster) connect(ctx, wanted context.Context, address string) (*link, *
 		return l, nil
 	}
 	if why.isDenial() {
-		why.deniedAt = begun
+		why.deniedAt, why.isOfOldSecrets = begun, secrets.unreadable != nil
 	}
 	why.message += l.secrets.remark()
 	l.close(why)
@@ -106,7 +112,9 @@ func (l *link) open() *failure {
 	l.opened = time.Now()
 	patience := time.AfterFunc(l.cluster.connectTimeout, l.cancel)
 	defer patience.Stop()
-	stream, err := l.kv.Session(l.life)
+	var session context.Context
+	session, l.endSession = context.WithCancel(l.life)
+	stream, err := l.kv.Session(session)
 	if err != nil {
 		return l.failureOf(err)
 	}
@@ -190,6 +198,10 @@ func (l *link) retirement() *failure {
 	return &failure{cause: unsent, code: codes.Unavailable, message: l.address + ": the connection has ended"}
 }
 
+func (l *link) move() *failure {
+	return &failure{cause: lost, code: codes.Unavailable, message: l.address + ": no answer in time", isMove: true}
+}
+
 // drain retires the link, and closes it in the background once its calls have ended.
 func (l *link) drain() {
 	l.retire()
@@ -206,6 +218,15 @@ func (l *link) drain() {
 			}
 		}
 	})
+}
+
+// leave makes the calls of a silent link move on. It stays open for the Redis commands that only its node can answer.
+func (l *link) leave(why *failure) {
+	l.retire()
+	l.failRequests(why)
+	l.endSession()
+	close(l.left)
+	l.drain()
 }
 
 func (l *link) isIdle() bool {

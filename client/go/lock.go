@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -20,6 +21,8 @@ const (
 	marginsPerTTL = 10
 	leaveTimeout  = time.Second
 )
+
+var errNotRenewed = errors.New("it was not renewed within its TTL")
 
 // A Lock is held in a linearizable bucket. A goroutine renews it until [Lock.Unlock]. The nil Lock
 // that comes with an error is one that is not held.
@@ -85,7 +88,7 @@ func (l *Lock) Token() uint64 {
 }
 
 // Context returns a context that ends when the lock is released or lost. A loss ends it with the cause [ErrLockLost], a
-// tenth of the TTL before another client can get the lock.
+// tenth of the TTL before another client can get the lock. After a close of the client, the cause is also [ErrClosed].
 func (l *Lock) Context() context.Context {
 	if l.wasNeverHeld() {
 		ended, end := context.WithCancel(context.Background())
@@ -105,7 +108,7 @@ func (l *Lock) Held() bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if !time.Now().Before(l.trustedUntil) {
-		l.lose("it was not renewed within its TTL")
+		l.lose(errNotRenewed)
 	}
 	return l.life.Err() == nil
 }
@@ -116,6 +119,7 @@ func (l *Lock) Unlock(ctx context.Context) error {
 	if l.wasNeverHeld() {
 		return nil
 	}
+	defer l.unlock() // This does nothing unless the hook has panicked before the release.
 	_, err := perform(ctx, l.client, "unlock", func() (none struct{}, err error) { return none, l.unlock() })
 	return err
 }
@@ -135,7 +139,7 @@ func (l *Lock) unlock() error {
 	return nil
 }
 
-func (l *Lock) lose(why any) { l.end(fmt.Errorf("%w: %q: %v", ErrLockLost, l.name, why)) }
+func (l *Lock) lose(why error) { l.end(fmt.Errorf("%w: %q: %w", ErrLockLost, l.name, why)) }
 
 func (l *Lock) release(timeout time.Duration) error {
 	m := &pb.Request{Op: pb.Op_OP_UNLOCK, Holder: l.holder, Version: l.token}
@@ -189,7 +193,7 @@ func (l *Lock) keep(asked time.Time) {
 			due = asked.Add(l.ttl / renewalsPerTTL)
 		case err != nil && (code == codes.FailedPrecondition || code == codes.NotFound ||
 			time.Until(l.trustedUntil) < attemptMin):
-			l.lose(err)
+			l.lose(errors.New(err.Error())) // The kind of a renewal's error says nothing about the holder's calls.
 		default:
 			due = time.Now().Add(l.ttl / marginsPerTTL)
 		}
@@ -197,7 +201,7 @@ func (l *Lock) keep(asked time.Time) {
 	if errors.Is(context.Cause(l.life), ErrLockLost) && l.client.cluster.closing.Err() == nil {
 		l.delist()
 		// The node's message may name the key, so only the holder gets it.
-		l.client.cluster.log().WarnContext(l.life, "henge: a lock is lost",
+		l.client.cluster.log.Add(l.life, slog.LevelWarn, "henge: a lock is lost",
 			"bucket", l.client.bucketName(), "code", lastFailure.String())
 	}
 }

@@ -27,12 +27,19 @@ type lockWait struct {
 	waits       bool // False if only a free lock will do.
 	term             // Its deadline is zero if the wait has none.
 	tried       []string
+	denials     denials
 	asked       time.Time // When the last request was sent.
 	mayBeListed bool      // True if a node may have recorded this client as the lock's holder or as a waiter.
 }
 
 func (c *Client) lock(ctx context.Context, name string, value []byte, ttl time.Duration, waits bool) (*Lock, error) {
-	return perform(ctx, c, "lock", func() (*Lock, error) {
+	var unclaimed *Lock // If the hook panics at the end, the caller never gets the lock, and can't release it.
+	defer func() {
+		if unclaimed != nil {
+			unclaimed.unlock()
+		}
+	}()
+	l, err := perform(ctx, c, "lock", func() (*Lock, error) {
 		if err := cmp.Or(c.check(), checkKey(name, 1), checkValues(value)); err != nil {
 			return nil, err
 		} else if ttl <= 0 {
@@ -53,16 +60,23 @@ func (c *Client) lock(ctx context.Context, name string, value []byte, ttl time.D
 			w.leave()
 			return nil, err
 		}
+		unclaimed = l
 		return l, nil
 	})
+	unclaimed = nil
+	return l, err
 }
 
 // leave gives up the lock, or this client's place in the queue of waiters. If that fails, both expire with the TTL. The
 // release may reach the sequencer before the request for the lock does, so a refused release is repeated once.
 func (w *lockWait) leave() {
-	if w.mayBeListed && refusalOf(w.release(leaveTimeout)) == codes.FailedPrecondition {
+	timeout := leaveTimeout
+	if w.client.cluster.closing.Err() != nil {
+		timeout = releaseTimeout
+	}
+	if w.mayBeListed && refusalOf(w.release(timeout)) == codes.FailedPrecondition {
 		w.client.cluster.sleep(context.Background(), overtakePause)
-		w.release(leaveTimeout)
+		w.release(timeout)
 	}
 }
 
@@ -84,9 +98,9 @@ func (w *lockWait) acquire(ctx context.Context) error {
 		case why.code == codes.Aborted:
 			// Ask the same node again at once, so that this client keeps its place in the queue.
 			held, pause = &Error{Code: why.code, Message: why.message, cause: ErrLockHeld}, 0
-			w.tried = w.tried[:len(w.tried)-1]
+			w.tried, w.denials = w.tried[:len(w.tried)-1], nil
 		case to.link != nil && why.isDenial():
-			why = to.reconsider(ctx, w.timeout(), why)
+			why = w.denials.judge(ctx, w.timeout(), to.link, why)
 		}
 		isOver := !w.deadline.IsZero() && time.Until(w.deadline) < pause+returnMax+to.roundTrip
 		switch {

@@ -2,6 +2,7 @@ package henge
 
 import (
 	"context"
+	"log/slog"
 	"math/rand/v2"
 	"time"
 
@@ -28,7 +29,7 @@ type node struct {
 	cluster *cluster
 	address string
 	stop    context.CancelFunc
-	failure *failure // Why the node is not connected. The cluster's mutex guards it.
+	failure *failure // Why the node is not connected, or nil while a dial is yet to tell. The cluster's mutex guards it.
 	isLost  bool     // True if the last line that was logged about the node is a warning.
 }
 
@@ -64,14 +65,14 @@ func (n *node) publish(l *link, why *failure) {
 func (n *node) noteLost(ctx context.Context, reason string) {
 	if !n.isLost && ctx.Err() == nil {
 		n.isLost = true
-		n.cluster.log().Warn("henge: a node is out of reach", "address", n.address, "reason", reason)
+		n.cluster.log.Add(ctx, slog.LevelWarn, "henge: a node is out of reach", "address", n.address, "reason", reason)
 	}
 }
 
 func (n *node) noteBack() {
 	if n.isLost {
 		n.isLost = false
-		n.cluster.log().Info("henge: a node is back", "address", n.address)
+		n.cluster.log.Add(n.cluster.life, slog.LevelInfo, "henge: a node is back", "address", n.address)
 	}
 }
 
@@ -91,10 +92,11 @@ func (n *node) tend(ctx context.Context, l *link) {
 		case <-l.isDenied:
 			l = n.replaceIfOutdated(ctx, l)
 		case <-l.broken:
-			n.publish(nil, l.breakage.asLoss())
 			if l.breakage.isDenial() { // The node is well, and still answers the single calls that it has begun.
+				n.publish(nil, nil)
 				l.drain()
 			} else {
+				n.publish(nil, l.breakage.asLoss())
 				l.close(l.breakage.asLoss())
 				n.noteLost(ctx, l.breakage.message)
 			}
@@ -124,7 +126,7 @@ func (n *node) replaceIfSilent(ctx context.Context, old *link) *link {
 		nextDial = time.After(timeout / headStartParts)
 	}
 	isSilent := func() bool { return !isClosed(heard) && old.received.Load() < received+busyBytesMin }
-	why := &failure{cause: lost, code: codes.Unavailable, message: n.address + ": no answer in time", isMove: true}
+	why := old.move()
 	for isSilent() {
 		select {
 		case <-heard:
@@ -141,7 +143,7 @@ func (n *node) replaceIfSilent(ctx context.Context, old *link) *link {
 			if end.link != nil && isSilent() {
 				n.noteLost(ctx, why.message)
 				n.publish(end.link, nil)
-				old.close(why)
+				old.leave(why)
 				n.noteBack()
 				return end.link
 			} else if end.link != nil {

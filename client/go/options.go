@@ -92,6 +92,7 @@ type dialing struct {
 	connectTimeout, failoverTimeout time.Duration
 	tls                             func() (*certificates, error)
 	token                           func(context.Context) (string, error)
+	tokenMayComeLater               bool // True if [New] needs no token yet.
 	logger                          *slog.Logger
 }
 
@@ -114,13 +115,8 @@ func FailoverTimeout(timeout time.Duration) ConnectOption {
 
 // Logger gets a warning when a node is out of reach, a watch fails or a lock is lost, and a line when a node is back.
 // The lines name addresses and buckets, but no key, value or token. The default is [slog.Default].
+//
+// The handler gets one line after another in a goroutine of its own, so it may block, and use or close the client.
 func Logger(logger *slog.Logger) ConnectOption {
 	return dialOption(func(d *dialing) { d.logger = logger })
-}
-
-func (d *dialing) log() *slog.Logger {
-	if d.logger == nil {
-		return slog.Default()
-	}
-	return d.logger
 }

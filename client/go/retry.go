@@ -54,6 +54,11 @@ type failure struct {
 	deniedAt time.Time
 	endsCall bool // True if no retry may follow, whatever the code.
 	isMove   bool // True if the client has left the connection for its silence.
+
+	// These three describe a denial.
+	isOfOldSecrets bool // True if the client has not been able to read its present credentials.
+	othersMayAdmit bool
+	isFirstOfLink  bool // True if this link has not denied the call before, so that the next one needs no pause.
 }
 
 func (f *failure) isDenial() bool { return reasons[f.code] == ErrAccessDenied }
@@ -64,7 +69,7 @@ func (f *failure) isFinal(begun time.Time) bool {
 	if !f.deniedAt.IsZero() {
 		return f.deniedAt.After(begun)
 	}
-	return f.endsCall || !isTransient(f.code)
+	return f.endsCall || !(isTransient(f.code) || f.othersMayAdmit)
 }
 
 // asLoss returns the failure of a stream as its requests see it: any of them may have run, and another node may help.
@@ -123,6 +128,8 @@ type attempts struct {
 	turns         *turns // If not nil, each attempt waits for a turn of this weight.
 	weight        int
 	tried         []string
+	denials       denials
+	isCommand     bool // True for a Redis command, of which the client doesn't know whether it writes.
 	retries, slow int
 	cost          time.Duration // How much of the retry quota the last attempt has cost.
 	roundTrip     time.Duration
@@ -144,7 +151,7 @@ func (a *attempts) run(way route, ask func(to choice, now time.Time) (*failure, 
 			return nil
 		}
 		if to != nil && why.isDenial() {
-			why = to.reconsider(a.ctx, time.After(time.Until(a.deadline)), why)
+			why = a.denials.judge(a.ctx, time.After(time.Until(a.deadline)), to, why)
 		}
 		if err := a.pause(why); err != nil {
 			return err
@@ -198,7 +205,7 @@ func (a *attempts) pause(why *failure) error {
 	}
 	left, backoff := time.Until(deadline), min(backoffFirst<<min(a.retries, doublingsMax), backoffMax[why.cause])
 	isFailover := a.retries == 0 && why.cause >= lost
-	if isFailover || (why.cause == refused && a.retries+1 < refusalsBeforePause) {
+	if isFailover || why.isFirstOfLink || (why.cause == refused && a.retries+1 < refusalsBeforePause) {
 		backoff = 0
 	}
 	pause := max(min(max(rand.N(backoff+1), why.retryAfter), left/2), why.validFor)
@@ -240,7 +247,11 @@ func (a *attempts) conclude(err *Error) error {
 		if a.doubt != err.Message {
 			err.Message = a.doubt + "; then: " + err.Message
 		}
-		err.Message, err.Unknown = "the write may have been applied: "+err.Message, true
+		subject := "the write"
+		if a.isCommand {
+			subject = "if the command writes, it"
+		}
+		err.Message, err.Unknown = subject+" may have been applied: "+err.Message, true
 	}
 	if a.retries > 0 {
 		err.Message += fmt.Sprintf(" (tried %d times)", a.retries+1)

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -226,4 +227,107 @@ func TestALargeReplyOnASlowNetworkIsNoSilence(t *testing.T) {
 	relay.delay.Store(int64(25 * time.Millisecond))
 	// This command writes, so it would not be repeated on another connection.
 	equal(t, len(must(client.Execute(t.Context(), []string{"GETDEL", key})).(string)), size)
+}
+
+func TestALogHandlerMayCloseTheClient(t *testing.T) {
+	_, name := begin(t)
+	var client atomic.Pointer[henge.Client]
+	closed := make(chan error, 1)
+	made, relay := relayed(t, linearizable, logTo(func(line string) {
+		if strings.Contains(line, "a lock is lost") {
+			closed <- client.Load().Close()
+		}
+	}))
+	client.Store(made)
+	lock := must(made.Lock(t.Context(), name, 2*time.Second))
+	relay.cut()
+	equal(t, receive(t, closed), nil)
+	equal(t, errors.Is(context.Cause(lock.Context()), henge.ErrClosed), false)
+}
+
+func TestALogHandlerThatBlocksOrPanicsHoldsUpNothing(t *testing.T) {
+	_, key := begin(t)
+	for _, mishap := range []func(){func() { <-t.Context().Done() }, func() { panic("mine") }} {
+		logged := make(chan bool, 100)
+		client, relay := relayed(t, logTo(func(string) {
+			logged <- true
+			mishap()
+		}))
+		relay.mute()
+		must(client.Get(t.Context(), key))
+		receive(t, logged)
+		relay.cut()
+		relay.isBroken.Store(false)
+		must(client.Get(t.Context(), key))
+		client.Close()
+	}
+}
+
+func TestAHookThatPanicsLeavesNoLock(t *testing.T) {
+	client, name := begin(t, linearizable)
+	ctx := t.Context()
+	panics := func(call func()) {
+		defer func() { equal(t, recover(), any("mine")) }()
+		call()
+	}
+	panics(func() {
+		client.Lock(ctx, name, time.Hour, henge.Hook(func(context.Context, henge.Call) func(error) {
+			return func(error) { panic("mine") }
+		}))
+	})
+	lock := must(client.TryLock(ctx, name, time.Hour, henge.Hook(func(_ context.Context, call henge.Call) func(error) {
+		if call.Operation == "unlock" {
+			panic("mine")
+		}
+		return nil
+	})))
+	panics(func() { lock.Unlock(ctx) })
+	must(client.TryLock(ctx, name, time.Hour))
+}
+
+func TestATokenFunctionThatHangsLeavesTheLastTokenInUse(t *testing.T) {
+	_, key := begin(t)
+	var hangs atomic.Bool
+	token := henge.TokenFunc(func(context.Context) (string, error) {
+		if hangs.Load() {
+			<-t.Context().Done()
+		}
+		return "token", nil
+	})
+	client, relay := relayed(t, token)
+	hangs.Store(true)
+	relay.cut()
+	relay.isBroken.Store(false)
+	must(client.Get(t.Context(), key))
+	client.Close()
+
+	fails(t, errorOf(henge.Connect(t.Context(), relay.address, token, henge.ConnectTimeout(time.Second))),
+		"token's function", henge.ErrUnavailable)
+	lazy := must(henge.New(relay.address, token, quiet, henge.Timeout(100*time.Millisecond)))
+	defer lazy.Close()
+	until(t, "an error that names the function", func() bool {
+		return strings.Contains(errorOf(lazy.Get(t.Context(), key)).Error(), "token's function")
+	})
+}
+
+func TestATokenThatAlwaysComesLateIsUsed(t *testing.T) {
+	_, key := begin(t)
+	client := must(henge.New(endpoints(t)[0], quiet, henge.TokenFunc(func(context.Context) (string, error) {
+		time.Sleep(1500 * time.Millisecond)
+		return "token", nil
+	})))
+	defer client.Close()
+	must(client.Get(t.Context(), key, henge.Timeout(patience)))
+}
+
+func TestOnlyACommandThatWritesStaysWithASilentNode(t *testing.T) {
+	_, key := begin(t)
+	client, relay := relayed(t, typed)
+	must(client.Execute(t.Context(), []string{"INCR", key}))
+	relay.mute()
+	equal(t, must(client.Execute(t.Context(), []string{"GET", key})), any("1"))
+	relay.mute()
+	fails(t, errorOf(client.Execute(t.Context(), []string{"INCR", key}, henge.Timeout(3*time.Second))),
+		"if the command writes", henge.ErrOutcomeUnknown, context.DeadlineExceeded)
+	equal(t, held(t, client, key), "2")
 }

@@ -39,6 +39,9 @@ type single[Reply any] struct {
 	limit  time.Duration // The longest wait for the answer.
 	bytes  int           // The size of the request, if it may be large.
 	invoke func(ctx context.Context, budgetUs uint64) (Reply, error)
+	// If this is set, the call goes on waiting on a link that the client has left, and the function runs beside it. The
+	// first reply of the two counts.
+	elsewhere func(context.Context) (Reply, error)
 }
 
 type singleEnd[Reply any] struct {
@@ -67,18 +70,42 @@ func (s single[Reply]) send(a *attempts, to choice) (none Reply, why *failure) {
 		to.singles.give(weight)
 		return none, to.retirement()
 	}
-	select {
-	case end := <-ends:
-		if end.err != nil {
-			return none, to.failureOfSingle(end.err)
+	defer call.abandon()
+	timeout := time.After(limit)
+	var other <-chan Reply
+	for left := to.left; ; {
+		select {
+		case end := <-ends:
+			if end.err != nil {
+				return none, to.failureOfSingle(end.err)
+			}
+			to.cluster.note(to.link, (*health).noteServed)
+			return end.reply, nil
+		case <-left:
+			if s.elsewhere == nil {
+				return none, to.move()
+			}
+			wanted, cancel := context.WithCancel(a.ctx)
+			defer cancel()
+			left, other = nil, s.askElsewhere(wanted)
+		case reply := <-other:
+			return reply, nil
+		case <-timeout:
+			return none, to.silence(a.ctx, limit)
+		case <-a.ctx.Done():
+			return none, to.silence(a.ctx, limit)
 		}
-		to.cluster.note(to.link, (*health).noteServed)
-		return end.reply, nil
-	case <-time.After(limit):
-	case <-a.ctx.Done():
 	}
-	call.abandon()
-	return none, to.silence(a.ctx, limit)
+}
+
+func (s single[Reply]) askElsewhere(ctx context.Context) <-chan Reply {
+	replies := make(chan Reply, 1)
+	go func() {
+		if reply, err := s.elsewhere(ctx); err == nil {
+			replies <- reply
+		}
+	}()
+	return replies
 }
 
 // awaitTurn waits until the link has room for another single call.
@@ -155,7 +182,7 @@ func (c *openCall) end(isAnswered bool) {
 	}
 }
 
-// abandon cancels the call if the quota allows that, and otherwise leaves it open until its answer.
+// abandon cancels a call without an answer if the quota allows that, and otherwise leaves it open until its answer.
 func (c *openCall) abandon() {
 	l := c.link
 	l.mutex.Lock()

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"log/slog"
 	"maps"
 	"slices"
 	"time"
@@ -17,6 +18,8 @@ import (
 const (
 	watchPause    = 50 * time.Millisecond
 	watchPauseMax = time.Second
+	// A watch that has begun outlasts denials for so long if the client can't read its credentials.
+	secretsPatience = 10 * time.Second
 )
 
 // Watch yields the state of a key if the key exists, and then its state after each change. A slow reader misses
@@ -45,8 +48,10 @@ type watcher struct {
 	// The known keys that the incoming snapshot has not listed yet. Those left at its end were deleted.
 	unnamed map[string]State
 	// The deadline for the next part of the first snapshot. Zero once that snapshot is complete.
-	beginBy  time.Time
-	failures int
+	beginBy         time.Time
+	failures        int
+	denials         denials
+	unreadableSince time.Time // When the watch was first denied for credentials that can't be read, or zero.
 }
 
 func (c *Client) watch(ctx context.Context, key string, isPrefix bool) iter.Seq2[State, error] {
@@ -73,7 +78,7 @@ func (w *watcher) run(ctx context.Context) error {
 			if why = w.follow(ctx, to); why == nil {
 				return nil
 			} else if why.isDenial() {
-				why = to.reconsider(ctx, nil, why)
+				why = w.denials.judge(ctx, nil, to.link, why)
 			}
 		}
 		if err := cluster.interruption(ctx); err != nil {
@@ -82,14 +87,28 @@ func (w *watcher) run(ctx context.Context) error {
 			return notApplied(codes.DeadlineExceeded, "the watch has ended with its context").because(context.Cause(ctx))
 		}
 		code := w.client.codeWithoutVersion(why.code, w.failures)
-		if (code == why.code && why.isFinal(begun)) || (!w.beginBy.IsZero() && time.Now().After(w.beginBy)) {
+		isFinal := code == why.code && why.isFinal(begun) && !w.awaitsSecrets(why)
+		if isFinal || (!w.beginBy.IsZero() && time.Now().After(w.beginBy)) {
 			// The node's message may name the key, so only the caller gets it.
-			cluster.log().WarnContext(ctx, "henge: a watch has ended with an error",
+			cluster.log.Add(ctx, slog.LevelWarn, "henge: a watch has ended with an error",
 				"bucket", w.client.bucketName(), "code", code.String())
 			return notApplied(code, "%s", why.message)
 		}
-		cluster.sleep(ctx, min(time.Duration(w.failures)*watchPause, watchPauseMax))
+		if !why.isFirstOfLink {
+			cluster.sleep(ctx, min(time.Duration(w.failures)*watchPause, watchPauseMax))
+		}
 	}
+}
+
+// awaitsSecrets reports whether the watch goes on after a final denial, since new credentials may be readable soon.
+func (w *watcher) awaitsSecrets(why *failure) bool {
+	if !why.isOfOldSecrets || !w.beginBy.IsZero() {
+		return false
+	}
+	if w.unreadableSince.IsZero() {
+		w.unreadableSince = time.Now()
+	}
+	return time.Since(w.unreadableSince) < secretsPatience
 }
 
 // follow reads the watch from one node until it fails there. It returns nil once the caller has left its range loop.
@@ -149,6 +168,7 @@ func (w *watcher) take(ctx context.Context, reply *pb.WatchReply) bool {
 			w.client.onSynced()
 		}
 		w.unnamed, w.beginBy, w.failures = nil, time.Time{}, 0
+		w.denials, w.unreadableSince = nil, time.Time{}
 	} else if !w.beginBy.IsZero() && len(reply.Changes) > 0 {
 		w.beginBy = w.client.term(context.Background()).deadline
 	}
