@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "client/src/impl.h"
 #include "core/base/backoff.h"
 
 namespace henge {
@@ -61,11 +62,9 @@ void RenewClaim(const std::stop_token& stop, const Redis& redis, const std::stri
   }
 }
 
-}  // namespace
-
-absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
-                                                const std::function<absl::StatusOr<std::string>()>& compute,
-                                                const ComputeOptions& options) const {
+absl::StatusOr<std::string> FindOrCompute(const Redis& redis, const std::string& key,
+                                          const std::function<absl::StatusOr<std::string>()>& compute,
+                                          const ComputeOptions& options) {
   if (!IsCacheTime(options.ttl) || !IsCacheTime(options.refresh_before) || !IsCacheTime(options.compute_timeout) ||
       !IsCacheTime(options.wait_timeout) || options.compute_timeout.count() == 0 ||
       (options.ttl.count() != 0 && options.refresh_before >= options.ttl)) {
@@ -75,21 +74,21 @@ absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
   const auto deadline = std::chrono::steady_clock::now() + options.wait_timeout;
   for (Millis pause = kFirstCachePause;; pause = NextBackoff(pause, kCachePauseMax)) {
     RedisResult read =
-        redis_.Execute({"META.GET", key, "v", "c", "e", absl::StrCat("N", options.compute_timeout.count()),
-                        absl::StrCat("R", options.refresh_before.count())});
+        redis.Execute({"META.GET", key, "v", "c", "e", absl::StrCat("N", options.compute_timeout.count()),
+                       absl::StrCat("R", options.refresh_before.count())});
     if (!read.ok()) return IsCacheOutage(read.status) ? compute() : read.status;
     CachedValue found(std::move(read.values.front().elements));
     if (found.flags.contains('W')) {
       const std::string unchanged = "C" + found.flags['c'];
       const std::jthread renewal(
-          [&](const std::stop_token& stop) { RenewClaim(stop, redis_, key, unchanged, options); });
+          [&](const std::stop_token& stop) { RenewClaim(stop, redis, key, unchanged, options); });
       absl::StatusOr<std::string> fresh = compute();
       const bool stored =
           fresh.ok() &&
-          redis_.Execute({"META.SET", key, *fresh, unchanged, absl::StrCat("T", options.ttl.count())}).ok();
+          redis.Execute({"META.SET", key, *fresh, unchanged, absl::StrCat("T", options.ttl.count())}).ok();
       // Deleting the key gives up the right to compute it, so that other callers need not wait. If the delete fails
       // too, that right expires by itself.
-      if (!stored && !found.value.has_value()) redis_.Execute({"META.DELETE", key, unchanged});
+      if (!stored && !found.value.has_value()) redis.Execute({"META.DELETE", key, unchanged});
       if (fresh.ok() || !found.value.has_value()) return fresh;
     }
     if (found.value.has_value()) return *std::move(found.value);
@@ -99,6 +98,17 @@ absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
       return absl::DeadlineExceededError("other callers are still computing the value: give a longer wait_timeout");
     std::this_thread::sleep_until(std::min(now + pause, deadline));
   }
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> Cache::GetOrCompute(const std::string& key,
+                                                const std::function<absl::StatusOr<std::string>()>& compute,
+                                                const ComputeOptions& options) const {
+  sdk::BlockingOperation operation =
+      sdk::ClientParts::Of(redis_.client()).Begin("get_or_compute", redis_.options().bucket);
+  if (!operation.is_admitted()) return operation.EndWith(sdk::ClientClosed());
+  return operation.EndWith(FindOrCompute(redis_, key, compute, options));
 }
 
 absl::Status Cache::Invalidate(const std::string& key, std::chrono::seconds stale_for) const {

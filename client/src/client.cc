@@ -75,7 +75,7 @@ absl::Status Client::Impl::CheckMayBlock() const {
 absl::StatusOr<Client> Client::Connect(std::string_view endpoints, ClientOptions options) {
   HENGE_ASSIGN_OR_RETURN(auto addresses, sdk::ParseEndpoints(endpoints));
   HENGE_ASSIGN_OR_RETURN(sdk::Credentials credentials,
-                         sdk::CredentialsOf(options.tls, options.token_file, options.token));
+                         sdk::CredentialsOf(options.tls, options.token_file, options.token, options.lazy));
   auto engine = std::make_shared<sdk::Engine>(std::move(options), std::move(credentials), addresses);
   absl::Status started = engine->Start();
   // From here on the end of `impl` stops the engine.

@@ -30,14 +30,14 @@ class Client::Impl : public std::enable_shared_from_this<Client::Impl> {
   sdk::Dispatcher& dispatcher() { return engine_->dispatcher(); }
 
   // Begins an operation of the user: counts it for Close(), and runs the hook. The result ends both.
-  sdk::Operation Begin(std::string_view operation, std::string_view bucket) {
-    return sdk::Operation(engine_->operations(), engine_->options().hook, {operation, bucket});
+  sdk::BlockingOperation Begin(std::string_view operation, std::string_view bucket) {
+    return {engine_->operations(), engine_->options().hook, {operation, bucket}};
   }
   // The same, and `done` ends the operation from now on. Returns false if the client is closed. `done` then gets a
   // refusal, for each of `items` if it is that of a batch.
   template <class Result>
   bool Begin(std::string_view operation, std::string_view bucket, std::function<void(Result)>* done, size_t items = 1) {
-    sdk::Operation begun = Begin(operation, bucket);
+    sdk::Operation begun(engine_->operations(), engine_->options().hook, {operation, bucket});
     const bool is_admitted = begun.is_admitted();
     *done = sdk::EndingWith(std::move(begun), std::move(*done));
     if (!is_admitted) {

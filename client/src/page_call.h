@@ -93,7 +93,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
       route_.key = request_.prefix();
       chosen = view->Choose(route_, asked_at_);
     }
-    if (chosen == nullptr) return topology.AnyNode();
+    if (chosen == nullptr) return topology.AnyNode(denied_by_);
     route_.tried.at(static_cast<size_t>(attempts_) % route_.tried.size()) = route_.tried_last = chosen;
     return chosen->shared_from_this();
   }
@@ -125,9 +125,14 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
     }
     if (status.ok() || engine == nullptr) return done_(std::move(status), reply, attempts_);
     // gRPC reports a call that a dying node broke off with any of several codes.
-    const bool is_broken = absl::IsCancelled(status) || absl::IsUnknown(status);
-    if (is_broken || node_->HasBetterToken(status, end.token)) status = absl::UnavailableError(status.message());
+    if (absl::IsCancelled(status) || absl::IsUnknown(status)) status = absl::UnavailableError(status.message());
     AttemptFailure failure = {.code = status.code(), .did_nothing = true};
+    if (node_->Renew(status, end.shown)) {
+      failure.code = absl::StatusCode::kUnavailable;
+    } else if (engine->topology().MayAskAnother(status, denied_by_.size() + 1)) {
+      failure.code = absl::StatusCode::kUnavailable;
+      denied_by_.push_back(node_.get());
+    }
     if (absl::IsResourceExhausted(status)) failure.retry_after = kBusyPause;
     if (is_shortened_ && absl::IsDeadlineExceeded(status)) {
       failure.cause = AttemptFailure::Cause::kLate;
@@ -155,6 +160,7 @@ class PageCall : public std::enable_shared_from_this<PageCall<Request, Reply>> {
   SteadyTime asked_at_;
   Call route_;  // For a range query: a get of the prefix that is never sent, and only serves to choose the node.
   bool is_shortened_ = false;  // True if this attempt times out before the page's deadline.
+  std::vector<const Connection*> denied_by_;
   int attempts_ = 0;
   int moves_ = 0;  // attempts that took too long
 };

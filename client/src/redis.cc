@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/src/calls/latch.h"
 #include "client/src/calls/redis_wire.h"
@@ -137,6 +138,7 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     int attempts = 0;
     int open = 0;            // attempts in flight
     int silences = 0;        // attempts that took too long
+    size_t denials = 0;      // attempts for which a node has denied the right
     absl::Status lost = {};  // why an attempt has ended without an answer
     // True once a node has refused a retry. Nodes refuse only retries that write, so the batch contains a write.
     bool writes = false;
@@ -211,17 +213,21 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
       round_.waited += waited;
       deadline_ += waited;
     }
-    if (transport.ok()) return OnReply(*engine, node, end.token, reply);
+    if (transport.ok()) return OnReply(*engine, node, end.shown, reply);
     const std::string why = absl::StrCat(node->address(), ": ", transport.message());
     if (absl::IsUnimplemented(transport)) return Fail(absl::UnimplementedError(why));
     const absl::Status error =
         absl::IsDeadlineExceeded(transport) ? absl::DeadlineExceededError(why) : absl::UnavailableError(why);
     if (!end.was_sent) return RetryOrFail(*engine, AttemptFailure::Cause::kNotSent, error);
     round_.lost = error;
+    if (absl::IsResourceExhausted(transport) && absl::StrContains(transport.message(), "larger than max")) {
+      return Fail(absl::OutOfRangeError(
+          absl::StrCat(why, ": a node before release 0.7 sends no larger reply, so ask for less at once")));
+    }
     RetryOrFail(*engine, AttemptFailure::Cause::kLost, round_.lost);
   }
 
-  void OnReply(sdk::Engine& engine, const NodePtr& node, const std::string& token, v1::ExecuteReply& reply) {
+  void OnReply(sdk::Engine& engine, const NodePtr& node, const sdk::Proof& shown, v1::ExecuteReply& reply) {
     node->loop().Post([node] { node->NoteAnswer(SteadyClock::now()); });
     engine.topology().OnStateVersion(reply.state_version());
     absl::Status status = node->Explain(sdk::StatusOf(reply.code(), reply.message()));
@@ -229,10 +235,10 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
       round_.writes |= absl::IsAborted(status);
       // A node with an older cluster state may not know the bucket yet.
       const bool behind = absl::IsNotFound(status) && reply.state_version() < engine.topology().known_version();
-      if (behind || absl::IsAborted(status) || node->HasBetterToken(status, token)) {
-        status = absl::UnavailableError(status.message());
-      }
-      return RetryOrFail(engine, AttemptFailure::Cause::kAnswered, std::move(status));
+      if (behind || absl::IsAborted(status)) status = absl::UnavailableError(status.message());
+      const bool may_pass = sdk::IsDenial(status) &&
+                            (node->Renew(status, shown) || engine.topology().MayAskAnother(status, ++round_.denials));
+      return RetryOrFail(engine, AttemptFailure::Cause::kAnswered, std::move(status), may_pass);
     }
     const int wanted = request_.transaction() ? 1 : request_.commands_size();
     if (reply.results().empty() || reply.results_size() > wanted) {
@@ -250,10 +256,12 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
     End();
   }
 
-  void RetryOrFail(sdk::Engine& engine, AttemptFailure::Cause cause, absl::Status status) {
+  // `may_pass`: another attempt may succeed, whatever the code of `status` is.
+  void RetryOrFail(sdk::Engine& engine, AttemptFailure::Cause cause, absl::Status status, bool may_pass = false) {
     if (round_.open > 0) return;
     if (round_.writes && !round_.lost.ok()) return Fail(round_.lost);
     AttemptFailure failure{.code = status.code(), .cause = cause, .did_nothing = true};
+    if (may_pass) failure.code = absl::StatusCode::kUnavailable;
     if (absl::IsResourceExhausted(status)) failure.retry_after = kExecuteBusyPause;
     const SteadyTime now = SteadyClock::now();
     const SteadyDuration left = deadline_ - now - round_.time_for_answer;

@@ -57,7 +57,7 @@ Result Refusal(const absl::Status& why, [[maybe_unused]] size_t items = 1) {
 class Operation {
  public:
   Operation(Operations& all, const CallHook& hook, const CallInfo& call)
-      : all_(&all), is_admitted_(all.Begin()), tell_(hook == nullptr ? nullptr : hook(call)) {}
+      : all_(&all), tell_(hook == nullptr ? nullptr : hook(call)), is_admitted_(all.Begin()) {}
 
   // False if the client is closed.
   bool is_admitted() const { return is_admitted_; }
@@ -73,18 +73,40 @@ class Operation {
   }
   void End() const { all_->End(); }
 
-  // Both, for a blocking call.
+ private:
+  Operations* all_;
+  CallEnd tell_;  // comes first, so that nothing is counted if the hook throws
+  bool is_admitted_;
+};
+
+// An Operation on the stack of a blocking call. It also ends if a function of the user throws.
+class BlockingOperation {
+ public:
+  BlockingOperation(Operations& all, const CallHook& hook, const CallInfo& call)
+      : all_(all), operation_(all, hook, call) {
+    if (is_admitted()) all_.EnterThread();
+  }
+  ~BlockingOperation() {
+    if (!has_result_) operation_.TellHook(absl::AbortedError("a function of the program has thrown an exception"));
+    if (is_admitted()) all_.LeaveThread();
+    operation_.End();
+  }
+  BlockingOperation(const BlockingOperation&) = delete;
+  BlockingOperation& operator=(const BlockingOperation&) = delete;
+
+  bool is_admitted() const { return operation_.is_admitted(); }
+
   template <class Result>
-  Result EndWith(Result result) const {
-    TellHook(result);
-    End();
+  Result EndWith(Result result) {
+    has_result_ = true;
+    operation_.TellHook(result);
     return result;
   }
 
  private:
-  Operations* all_;
-  bool is_admitted_;
-  CallEnd tell_;
+  Operations& all_;
+  const Operation operation_;
+  bool has_result_ = false;
 };
 
 // The result must run on an IO thread, which keeps the Operations alive even if `done` destroys the client.

@@ -156,7 +156,7 @@ std::future<WriteResult> Client::UpdateFuture(std::string_view key, UpdateFuncti
 
 WriteResult Client::Update(std::string_view key, UpdateFunction fn, Resolver resolver, CallOptions options) {
   if (absl::Status status = impl_->CheckMayBlock(); !status.ok()) return NotApplied(std::move(status));
-  const sdk::Operation operation = impl_->Begin("update", options.bucket);
+  sdk::BlockingOperation operation = impl_->Begin("update", options.bucket);
   if (!operation.is_admitted()) return operation.EndWith(NotApplied(sdk::ClientClosed()));
   StepQueue steps;
   std::optional<WriteResult> result;

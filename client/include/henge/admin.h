@@ -335,7 +335,7 @@ struct BucketOptions {
 // DEADLINE_EXCEEDED the change may still happen: ask ListBuckets.
 absl::StatusOr<uint64_t> CreateBucket(std::string_view endpoints, const BucketOptions& bucket,
                                       const AdminOptions& options);
-// The same with the endpoints, the credentials and the timeout of `client`, which can then use the bucket at once.
+// The same on the connections and with the timeout of `client`, which can then use the bucket at once.
 absl::StatusOr<uint64_t> CreateBucket(const Client& client, const BucketOptions& bucket);
 absl::StatusOr<uint64_t> SetBucket(std::string_view endpoints, const BucketOptions& bucket,
                                    const AdminOptions& options);

@@ -160,10 +160,13 @@ struct Change {
   }
   static Change Delete() { return {Kind::kDelete, {}, {}}; }
   static Change Nothing() { return {Kind::kNothing, {}, {}}; }
+  // As Nothing(), and the update fails with `why`.
+  static Change Fail(absl::Status why) { return {Kind::kNothing, {}, {}, std::move(why)}; }
 
   enum class Kind { kWrite, kDelete, kNothing } kind = Kind::kNothing;
   std::string value;
   std::optional<Expiry> expires_at;
+  absl::Status failure = {};
 };
 using UpdateFunction = std::function<Change(const ReadResult&)>;
 

@@ -91,6 +91,9 @@ class Redis {
   // ClientOptions::in_flight_max.
   void ExecuteBatchAsync(RedisBatch batch, std::function<void(RedisResult)> done) const;
 
+  const Client& client() const { return client_; }
+  const RedisOptions& options() const { return options_; }
+
  private:
   Client client_;
   RedisOptions options_;

@@ -17,6 +17,12 @@
 #include "henge/client.h"
 
 namespace henge {
+namespace sdk {
+// As Client::Get. An error of `take`, which runs on this thread, counts as that of the call.
+absl::Status GetInto(const Client& client, std::string_view key, const CallOptions& options,
+                     const std::function<absl::Status(ReadResult)>& take);
+}  // namespace sdk
+
 inline namespace v0 {
 
 template <class T>
@@ -68,12 +74,16 @@ class Typed {
       : client_(std::move(client)), codec_(std::move(codec)), options_(std::move(options)), merge_(std::move(merge)) {}
 
   absl::StatusOr<TypedRead<T>> Get(std::string_view key) {
-    absl::StatusOr<ReadResult> read = client_.Get(key, options_);
-    if (!read.ok()) return read.status();
-    if (!read->found()) return TypedRead<T>{std::nullopt, *std::move(read)};
-    absl::StatusOr<T> value = Decode(read->values);
-    if (!value.ok()) return value.status();
-    return TypedRead<T>{*std::move(value), *std::move(read)};
+    TypedRead<T> result;
+    absl::Status status = sdk::GetInto(client_, key, options_, [&](ReadResult read) {
+      result.raw = std::move(read);
+      if (!result.raw.found()) return absl::OkStatus();
+      absl::StatusOr<T> value = Decode(result.raw.values);
+      if (value.ok()) result.value = *std::move(value);
+      return value.ok() ? absl::OkStatus() : value.status();
+    });
+    if (!status.ok()) return status;
+    return result;
   }
 
   // As Client::Put.
@@ -84,19 +94,12 @@ class Typed {
 
   // As Client::Update.
   WriteResult Update(std::string_view key, const Function& function) {
-    absl::Status failure;
-    const auto change = [&](const ReadResult& now) {
-      absl::StatusOr<Change> next = ChangeOf(now, function);
-      failure = next.status();
-      return std::move(next).value_or(Change::Nothing());
-    };
+    const auto change = [&](const ReadResult& now) { return ChangeOf(now, function); };
     const auto resolve = [this](const std::vector<std::string>& values) -> absl::StatusOr<std::string> {
       const absl::StatusOr<T> merged = Decode(values);
       return merged.ok() ? codec_.encode(*merged) : merged.status();
     };
-    WriteResult result = client_.Update(key, change, resolve, options_);
-    // Any other outcome is that of an earlier round, which has written.
-    return !failure.ok() && result.outcome == Outcome::kNotApplied ? Refused(failure) : result;
+    return client_.Update(key, change, resolve, options_);
   }
 
  private:
@@ -120,17 +123,17 @@ class Typed {
     return merge_(std::move(all));
   }
 
-  absl::StatusOr<Change> ChangeOf(const ReadResult& now, const Function& function) const {
+  Change ChangeOf(const ReadResult& now, const Function& function) const {
     std::optional<T> value;
     if (now.found()) {
       absl::StatusOr<T> present = Decode(now.values);
-      if (!present.ok()) return present.status();
+      if (!present.ok()) return Change::Fail(present.status());
       value = *std::move(present);
     }
     value = function(std::move(value));
     if (!value.has_value()) return now.found() ? Change::Delete() : Change::Nothing();
     absl::StatusOr<std::string> bytes = codec_.encode(*value);
-    if (!bytes.ok()) return bytes.status();
+    if (!bytes.ok()) return Change::Fail(bytes.status());
     return Change::Write(*std::move(bytes));
   }
 

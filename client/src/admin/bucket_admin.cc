@@ -1,7 +1,9 @@
 // The bucket functions of henge/admin.h and henge/backups.h.
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "client/src/admin/admin_call.h"
+#include "client/src/admin/bucket_call.h"
 #include "client/src/calls/wire.h"
 #include "client/src/impl.h"
 #include "core/base/status_macros.h"
@@ -16,6 +18,7 @@ inline namespace v0 {
 namespace {
 
 using std::chrono::milliseconds;
+using BucketReply = absl::StatusOr<v1::ChangeBucketReply>;
 
 v1::ChangeBucketRequest RequestThatDisplaces(const std::vector<uint32_t>& ids) {
   v1::ChangeBucketRequest request;
@@ -24,8 +27,9 @@ v1::ChangeBucketRequest RequestThatDisplaces(const std::vector<uint32_t>& ids) {
 }
 
 // `request` has the fields that are no settings of the bucket.
-absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction action, const BucketOptions& bucket,
-                                 const AdminOptions& options, v1::ChangeBucketRequest request = {}) {
+absl::StatusOr<uint64_t> ProposeBy(absl::FunctionRef<BucketReply(const v1::ChangeBucketRequest&)> send,
+                                   v1::BucketAction action, const BucketOptions& bucket,
+                                   v1::ChangeBucketRequest request) {
   request.set_action(action);
   request.set_name(bucket.name);
   request.set_kind(bucket.kind);
@@ -51,11 +55,7 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
       return absl::InvalidArgumentError("the bucket's TTL is negative: give 0 for none");
     request.set_ttl_ms(static_cast<uint64_t>(bucket.ttl->count()));
   }
-  HENGE_ASSIGN_OR_RETURN(
-      auto reply,
-      sdk::AskFirst(endpoints,
-                    sdk::AdminMethod<v1::ChangeBucketRequest, v1::ChangeBucketReply>(&v1::Admin::Stub::ChangeBucket),
-                    request, options, sdk::Repeat::kChange));
+  HENGE_ASSIGN_OR_RETURN(const v1::ChangeBucketReply reply, send(request));
   if (new_kind && reply.message().starts_with("there is no conflict policy \"none\"")) {
     return absl::FailedPreconditionError(absl::StrCat(
         "a ", bucket.kind, " bucket needs cluster version 0.3, and the node that was asked runs an earlier ",
@@ -73,6 +73,15 @@ absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction ac
         "earlier henged: upgrade all nodes, and then convert the bucket or create it again"));
   }
   return reply.state_version();
+}
+
+absl::StatusOr<uint64_t> Propose(std::string_view endpoints, v1::BucketAction action, const BucketOptions& bucket,
+                                 const AdminOptions& options, v1::ChangeBucketRequest request = {}) {
+  const auto send = [&](const v1::ChangeBucketRequest& whole) {
+    const sdk::AdminMethod<v1::ChangeBucketRequest, v1::ChangeBucketReply> method(&v1::Admin::Stub::ChangeBucket);
+    return sdk::AskFirst(endpoints, method, whole, options, sdk::Repeat::kChange);
+  };
+  return ProposeBy(send, action, bucket, std::move(request));
 }
 
 }  // namespace
@@ -110,25 +119,16 @@ absl::StatusOr<uint64_t> CreateBucket(std::string_view endpoints, const BucketOp
 }
 
 absl::StatusOr<uint64_t> CreateBucket(const Client& client, const BucketOptions& bucket) {
-  using Version = absl::StatusOr<uint64_t>;
   auto& parts = sdk::ClientParts::Of(client);
   HENGE_RETURN_IF_ERROR(parts.CheckMayBlock());
-  const sdk::Operation operation = parts.Begin("create_bucket", bucket.name);
-  if (!operation.is_admitted()) return operation.EndWith<Version>(sdk::ClientClosed());
-  sdk::Topology& topology = parts.engine().topology();
-  const ClientOptions& own = parts.engine().options();
-  AdminOptions options(own.timeout, own.tls, own.token_file);
-  options.token = own.token;
-  options.cluster = topology.has_ring() ? topology.view()->ring()->state().origin().value() : own.cluster;
-  // The endpoints may have left the cluster since the client began.
-  std::vector<std::string> addresses;
-  for (const auto& node : topology.view()->all()) {
-    if (node->Answers()) addresses.push_back(node->address());
-  }
-  Version version =
-      CreateBucket(absl::StrJoin(addresses.empty() ? topology.endpoints() : addresses, ","), bucket, options);
+  sdk::BlockingOperation operation = parts.Begin("create_bucket", bucket.name);
+  if (!operation.is_admitted()) return operation.EndWith(sdk::ClientClosed());
+  const auto send = [&parts](const v1::ChangeBucketRequest& request) {
+    return sdk::ChangeBucketThrough(parts.engine(), request, parts.DeadlineOf(std::nullopt));
+  };
+  absl::StatusOr<uint64_t> version = ProposeBy(send, v1::BUCKET_ACTION_CREATE, bucket, {});
   // From now on the client repeats a call at a node that doesn't know the bucket yet.
-  if (version.ok()) topology.OnStateVersion(*version);
+  if (version.ok()) parts.engine().topology().OnStateVersion(*version);
   return operation.EndWith(std::move(version));
 }
 

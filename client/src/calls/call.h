@@ -66,6 +66,7 @@ struct Call {
   int attempts = 0;            // counts those that found no connection, too
   int moves = 0;               // attempts that ended because their node needed too long
   int passed_on = 0;           // attempts with `wants_majority` that a node has refused
+  size_t denials = 0;          // attempts for which a node has denied the right
   int tokens = 0;              // of the retry quota, that the last attempt took
   bool maybe_applied = false;  // an attempt's outcome is unknown: later ones are flagged as retries (P8)
   absl::Status doubt;          // the error of the last attempt whose outcome is unknown

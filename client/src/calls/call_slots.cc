@@ -19,6 +19,16 @@ bool CallSlots::Enter(const std::shared_ptr<SlotHolder>& holder) {
   return has_slot;
 }
 
+void CallSlots::Follow(const std::shared_ptr<SlotHolder>& holder) {
+  const std::lock_guard lock(mutex_);
+  places_[holder.get()] = {&following_, following_.insert(following_.end(), holder)};
+}
+
+bool CallSlots::IsRetired() {
+  const std::lock_guard lock(mutex_);
+  return retired_;
+}
+
 void CallSlots::Leave(SlotHolder* holder) {
   Holders left;
   std::shared_ptr<SlotHolder> next;
@@ -56,6 +66,7 @@ void CallSlots::Retire() {
     retired_ = true;
     all = open_;
     all.insert(all.end(), waiting_.begin(), waiting_.end());
+    all.insert(all.end(), following_.begin(), following_.end());
   }
   for (const std::shared_ptr<SlotHolder>& holder : all) holder->OnRetired();
 }

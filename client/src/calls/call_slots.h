@@ -35,6 +35,8 @@ class CallSlots {
  public:
   // Returns true if `holder` has a slot now. Otherwise it waits for its turn. Leave() must follow in both cases.
   bool Enter(const std::shared_ptr<SlotHolder>& holder);
+  // For a long call, which takes no slot, but must hear of the retirement. Leave() must follow.
+  void Follow(const std::shared_ptr<SlotHolder>& holder);
   // Gives up the slot, or the place in the queue.
   void Leave(SlotHolder* holder);
 
@@ -44,6 +46,7 @@ class CallSlots {
 
   // Tells all holders that the channel is no longer used.
   void Retire();
+  bool IsRetired();
 
  private:
   using Holders = std::list<std::shared_ptr<SlotHolder>>;
@@ -56,6 +59,7 @@ class CallSlots {
   // Guarded by mutex_.
   Holders open_;
   Holders waiting_;
+  Holders following_;
   std::unordered_map<SlotHolder*, Place> places_;
   int cancellations_ = 0;
   SteadyTime counted_since_ = SteadyTime::min();

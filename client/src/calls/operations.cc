@@ -1,10 +1,31 @@
 #include "client/src/calls/operations.h"
 
+#include <chrono>
+#include <future>
 #include <utility>
 
-#include "client/src/calls/latch.h"
-
 namespace henge::sdk {
+namespace {
+
+// Listeners need less, unless one of them waits for the thread that closes.
+constexpr SteadyDuration kCloseStepMax = std::chrono::seconds(3);
+
+}  // namespace
+
+void Operations::EnterThread() {
+  const std::lock_guard lock(mutex_);
+  threads_.insert(std::this_thread::get_id());
+}
+
+void Operations::LeaveThread() {
+  const std::lock_guard lock(mutex_);
+  threads_.erase(threads_.find(std::this_thread::get_id()));
+}
+
+bool Operations::IsWithinOperation() {
+  const std::lock_guard lock(mutex_);
+  return threads_.contains(std::this_thread::get_id());
+}
 
 void Operations::End() {
   if (open_.fetch_sub(1) != 1 || !is_closing()) return;
@@ -43,14 +64,14 @@ void Operations::Take(CloseStep step) {
     const std::lock_guard lock(mutex_);
     listeners.swap(listeners_.at(static_cast<size_t>(step)));
   }
-  Latch latch;
+  auto over = std::make_shared<std::promise<void>>();
   {
-    const std::shared_ptr<Latch> pending(&latch, [](Latch* last) { last->Arrive(); });
+    const std::shared_ptr<void> pending(over.get(), [over](void*) { over->set_value(); });
     for (const auto& weak : listeners) {
       if (const ListenerPtr listener = weak.lock()) (*listener)(pending);
     }
   }
-  latch.Wait();
+  over->get_future().wait_for(kCloseStepMax);
 }
 
 }  // namespace henge::sdk

@@ -11,6 +11,8 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <set>
+#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -27,16 +29,19 @@ enum class CloseStep : uint8_t {
 
 class Operations {
  public:
-  // The step lasts until the last copy of `pending` is gone, which must be soon.
+  // The step lasts until the last copy of `pending` is gone, but no longer than a few seconds.
   using Listener = std::function<void(std::shared_ptr<void> pending)>;
   using ListenerPtr = std::shared_ptr<const Listener>;
 
   // Counts an operation, and returns false if it must be refused. End() follows in both cases.
   bool Begin() {
     open_.fetch_add(1);
-    return !is_closing();
+    return !is_closing() || IsWithinOperation();
   }
   void End();
+  // Between these, this thread runs a user's function as a step of an operation. That may make calls during a close.
+  void EnterThread();
+  void LeaveThread();
 
   bool is_closing() const { return is_closing_.load(); }
 
@@ -47,6 +52,7 @@ class Operations {
   void Close(SteadyTime deadline);
 
  private:
+  bool IsWithinOperation();
   void Take(CloseStep step);
 
   std::atomic<int64_t> open_{0};
@@ -54,6 +60,7 @@ class Operations {
   std::once_flag closed_;
   std::mutex mutex_;
   std::condition_variable idle_;
+  std::multiset<std::thread::id> threads_;                               // guarded by mutex_
   std::array<std::vector<std::weak_ptr<const Listener>>, 2> listeners_;  // by step; guarded by mutex_
 };
 

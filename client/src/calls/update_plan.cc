@@ -73,6 +73,7 @@ UpdatePlan::Next UpdatePlan::EndWithoutChange(ReadResult read) {
                 Outcome::kUnknown);
   }
   WriteResult result;
+  result.status = change_.failure;
   result.outcome = Outcome::kNotApplied;
   result.siblings = static_cast<uint32_t>(read.values.size());
   result.context = std::move(read.context);

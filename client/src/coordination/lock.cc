@@ -200,13 +200,18 @@ class Lock::Tenure : public std::enable_shared_from_this<Tenure> {
 absl::StatusOr<Lock> Lock::Acquire(Client client, std::string_view name, LockOptions options) {
   auto& parts = sdk::ClientParts::Of(client);
   HENGE_RETURN_IF_ERROR(parts.CheckMayBlock());
-  const sdk::Operation operation = parts.Begin("lock", options.bucket);
+  sdk::BlockingOperation operation = parts.Begin("lock", options.bucket);
   if (!operation.is_admitted()) return operation.EndWith(sdk::ClientClosed());
   LockName lock{.options = {.bucket = options.bucket, .ttl = options.ttl},
                 .key = std::string(name),
                 .holder = parts.engine().random().Next() | 1};
   sdk::LockWait wait(parts.engine(), name, options, lock.holder);
-  const absl::StatusOr<sdk::LockGrant> grant = wait.Run();
+  // Even a close without any grace waits until this call has left the lock's queue.
+  const auto leaving = parts.engine().operations().At(
+      sdk::CloseStep::kReleaseLocks,
+      [kept = std::make_shared<std::shared_ptr<void>>()](auto pending) { *kept = pending; });
+  absl::StatusOr<sdk::LockGrant> grant = wait.Run();
+  if (grant.ok() && parts.engine().operations().is_closing()) grant = sdk::ClientClosed();
   if (!grant.ok()) {
     lock.options.timeout = kLeaveQueueTimeout;
     if (wait.may_be_listed()) Unlock(client, lock).IgnoreError();  // discarded: the place ends with its TTL
@@ -215,7 +220,7 @@ absl::StatusOr<Lock> Lock::Acquire(Client client, std::string_view name, LockOpt
   lock.token = grant->token;
   auto tenure = std::make_shared<Tenure>(client, std::move(lock), options, grant->asked);
   tenure->Begin(parts.engine());
-  return operation.EndWith<absl::StatusOr<Lock>>(Lock(std::move(client), std::move(tenure)));
+  return operation.EndWith<absl::StatusOr<Lock>>(Lock(client, std::move(tenure)));
 }
 
 Lock::Lock(Client client, std::shared_ptr<Tenure> tenure) : client_(std::move(client)), tenure_(std::move(tenure)) {}
@@ -243,7 +248,7 @@ absl::Status Lock::AwaitEnd(Millis timeout) const {
 absl::Status Lock::Release() {
   HENGE_RETURN_IF_ERROR(tenure_->End());
   // A client that is closing still lets its locks go.
-  const sdk::Operation operation = sdk::ClientParts::Of(*client_).Begin("unlock", tenure_->name().options.bucket);
+  sdk::BlockingOperation operation = sdk::ClientParts::Of(*client_).Begin("unlock", tenure_->name().options.bucket);
   return operation.EndWith(Unlock(*client_, tenure_->name()));
 }
 

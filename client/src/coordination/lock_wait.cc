@@ -51,7 +51,10 @@ absl::StatusOr<LockGrant> LockWait::Run() {
     if (grant.ok()) grant = absl::DeadlineExceededError("the lock was granted too late for its TTL: give a longer one");
     if (Cancelled()) return absl::CancelledError("the wait for the lock was cancelled");
     const bool is_held = absl::IsAborted(grant.status());
-    if (is_held ? now >= wait_until : !IsTransient(grant.status().code()) || now >= deadline) return grant;
+    call_.denials = IsDenial(grant.status()) ? call_.denials + 1 : 0;
+    const bool may_pass =
+        IsTransient(grant.status().code()) || engine_.topology().MayAskAnother(grant.status(), call_.denials);
+    if (is_held ? now >= wait_until : !may_pass || now >= deadline) return grant;
     if (options_.on_wait != nullptr) options_.on_wait(grant.status());
     failures = is_held ? 0 : failures + 1;
     if (failures > 1) std::this_thread::sleep_for(BackoffAfter(failures - 2, kLockPauseFirst, kLockPauseDoublingsMax));
@@ -103,7 +106,7 @@ absl::StatusOr<v1::Reply> LockWait::Send(Connection& node, const v1::Request& re
   grpc::CompletionQueue queue;
   grpc::ClientContext context;
   context.set_deadline(ToGprTime(asked + timeout));
-  node.Introduce(&context);
+  const Proof shown = node.Introduce(&context, **stubs);
   v1::Reply reply;
   grpc::Status end;
   const auto call = (*stubs)->kv->AsyncLock(&context, request, &queue);
@@ -112,9 +115,11 @@ absl::StatusOr<v1::Reply> LockWait::Send(Connection& node, const v1::Request& re
   bool ok = false;
   while (queue.AsyncNext(&tag, &ok, ToGprTime(SteadyClock::now() + kCancelPollInterval)) ==
          grpc::CompletionQueue::TIMEOUT) {
-    if (Cancelled()) context.TryCancel();
+    if (Cancelled() || (*stubs)->slots->IsRetired()) context.TryCancel();
+    if (SteadyClock::now() - asked > node.patience()) node.CheckLife();
   }
   const absl::Status status = FromGrpc(end);
+  if (status.ok() && node.Renew(StatusOf(reply), shown)) return absl::UnavailableError(reply.message());
   if (status.ok()) return reply;
   node.channel().Distrust(**stubs);
   if (absl::IsDeadlineExceeded(status)) node.NoteUnanswered(asked);

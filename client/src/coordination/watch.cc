@@ -22,6 +22,10 @@ namespace {
 
 // A stream counts as dead after this much silence. A node sends a heartbeat every two seconds.
 constexpr sdk::SteadyDuration kWatchSilenceMax = std::chrono::seconds(6);
+// After this much, the connection is asked for a sign of life.
+constexpr sdk::SteadyDuration kHeartbeatOverdue = std::chrono::milliseconds(2250);
+// A watch outlasts denials for so long while the client can't get its present token, or can't ask all nodes.
+constexpr sdk::SteadyDuration kDoubtfulDenialTime = std::chrono::seconds(10);
 constexpr sdk::SteadyDuration kWatchPauseFirst = std::chrono::milliseconds(20);
 constexpr int kWatchPauseDoublingsMax = 6;
 constexpr uint64_t kOnlyWatch = 1;  // The id of the watch on its stream.
@@ -48,7 +52,10 @@ WatchUpdate TakeUpdate(v1::WatchReply& reply) {
 
 // The state of one watch, which runs on the engine's first event loop. An open stream keeps this object alive. The
 // reference to the engine stays valid, because the engine outlives its loops.
-class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std::enable_shared_from_this<Run> {
+class Watch::Run final : public sdk::IoTag,
+                         public sdk::Cancellable,
+                         public sdk::SlotHolder,
+                         public std::enable_shared_from_this<Run> {
  public:
   Run(sdk::Engine& engine, const WatchOptions& options, UpdateFunction on_update, BreakFunction on_break)
       : engine_(engine), on_update_(std::move(on_update)), on_break_(std::move(on_break)) {
@@ -93,14 +100,16 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     const std::lock_guard lock(mutex_);
     if (stopped_) return;
     if (engine_.operations().is_closing()) return EndAtClose();
-    node_ = engine_.topology().AnyNode();
+    node_ = engine_.topology().AnyNode(denied_by_);
     stubs_ = node_ == nullptr ? nullptr : node_->channel().GetForWait().value_or(nullptr);
     if (stubs_ == nullptr) {
+      denied_by_.clear();
       const absl::Status why = engine_.topology().NoneConnected();
       return OnBreak(why, MayWatchAgain(why));
     }
     context_ = std::make_unique<grpc::ClientContext>();
-    token_ = node_->Introduce(context_.get());
+    shown_ = node_->Introduce(context_.get(), *stubs_);
+    stubs_->slots->Follow(shared_from_this());
     refusal_ = absl::OkStatus();
     open_ = shared_from_this();
     heard_ = sdk::SteadyClock::now();
@@ -118,7 +127,9 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
 
   // Sets a timer that cancels the stream if its node stays silent for kWatchSilenceMax.
   void Listen() {
-    engine_.loop().RunAt(heard_ + kWatchSilenceMax, [weak = weak_from_this()] {
+    const bool is_overdue = sdk::SteadyClock::now() >= heard_ + kHeartbeatOverdue;
+    if (is_overdue) node_->CheckLife();
+    engine_.loop().RunAt(heard_ + (is_overdue ? kWatchSilenceMax : kHeartbeatOverdue), [weak = weak_from_this()] {
       const std::shared_ptr<Run> self = weak.lock();
       if (self == nullptr) return;
       const std::lock_guard lock(self->mutex_);
@@ -131,6 +142,15 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
         self->context_->TryCancel();
       }
       self->Listen();
+    });
+  }
+
+  void OnSlot() override {}
+
+  void OnRetired() override {
+    engine_.loop().Post([self = shared_from_this()] {
+      const std::lock_guard lock(self->mutex_);
+      if (self->stubs_ != nullptr && self->stubs_->slots->IsRetired()) self->context_->TryCancel();
     });
   }
 
@@ -171,7 +191,11 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
       }
       has_reply = true;
       WatchUpdate update = TakeUpdate(*item.mutable_reply());
-      if (update.ends_snapshot) failures_ = 0;
+      if (update.ends_snapshot) {
+        failures_ = 0;
+        denied_by_.clear();
+        denied_at_ = sdk::SteadyTime::max();
+      }
       if (!stopped_) on_update_(std::move(update));
     }
     heard_ = sdk::SteadyClock::now();
@@ -184,7 +208,9 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     context_.reset();
     open_.reset();
     const sdk::NodeStubsPtr stubs = std::exchange(stubs_, nullptr);
+    stubs->slots->Leave(this);
     if (stopped_) return;
+    if (refusal_.ok() && stubs->slots->IsRetired()) return ConnectAgain();
     if (refusal_.ok()) node_->channel().Distrust(*stubs);
     absl::Status why = node_->Explain(refusal_.ok() ? sdk::FromGrpc(end_) : refusal_);
     if (silent_ || why.ok()) why = absl::UnavailableError(absl::StrCat("no answer from ", node_->address()));
@@ -198,8 +224,23 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
     const bool may_know_bucket = view->version() < engine_.topology().known_version() ||
                                  view->ring()->state().FindBucket(request_.bucket()) != nullptr;
     const bool is_behind = absl::IsNotFound(why) && failures_ < kWatchPauseDoublingsMax / 2 && may_know_bucket;
-    if (is_behind || node_->HasBetterToken(why, token_)) return ConnectAgain();
-    OnBreak(why, MayWatchAgain(why));
+    if (is_behind || node_->Renew(why, shown_)) return ConnectAgain();
+    if (engine_.topology().MayAskAnother(why, denied_by_.size() + 1)) {
+      denied_by_.push_back(node_.get());
+      return ConnectAgain();
+    }
+    denied_by_.clear();
+    OnBreak(why, MayWatchAgain(why) || OutlastsDenial(why));
+  }
+
+  bool OutlastsDenial(const absl::Status& why) {
+    if (!sdk::IsDenial(why) || !denied_at_.has_value()) return false;
+    const sdk::RingViewPtr view = engine_.topology().view();
+    const bool all_have_denied = std::ranges::all_of(view->all(), [](const auto& node) { return node->Answers(); });
+    if (all_have_denied && !node_->HasStaleToken()) return false;
+    const sdk::SteadyTime now = sdk::SteadyClock::now();
+    denied_at_ = std::min(*denied_at_, now);
+    return now - *denied_at_ < kDoubtfulDenialTime;
   }
 
   void OnBreak(const absl::Status& why, bool goes_on) {
@@ -230,13 +271,16 @@ class Watch::Run final : public sdk::IoTag, public sdk::Cancellable, public std:
   std::shared_ptr<sdk::Connection> node_;
   std::unique_ptr<grpc::ClientContext> context_;
   sdk::NodeStubsPtr stubs_;
-  std::string token_;  // The token that the stream has shown.
+  sdk::Proof shown_;
   std::unique_ptr<grpc::ClientAsyncReaderWriter<v1::WatchOrders, v1::WatchFrame>> stream_;
   Step step_ = Step::kStart;
   v1::WatchFrame frame_;
   absl::Status refusal_;  // Why the node has ended the watch, if it has.
   grpc::Status end_;
   sdk::SteadyTime heard_;
+  std::vector<const sdk::Connection*> denied_by_;
+  // The first denial since the last snapshot, or max() if there was none. Absent before the first snapshot.
+  std::optional<sdk::SteadyTime> denied_at_;
   bool listens_ = false;
   bool silent_ = false;
   int failures_ = 0;  // The streams that have failed since the last complete snapshot.

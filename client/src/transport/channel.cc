@@ -30,13 +30,8 @@ int ToMs(SteadyDuration time) {
 std::string Credentials::Show(grpc::ClientContext* context) const {
   if (token == nullptr) return "";
   std::string shown = token->Get();
-  context->AddMetadata("authorization", absl::StrCat("Bearer ", shown));
+  if (!shown.empty()) context->AddMetadata("authorization", absl::StrCat("Bearer ", shown));
   return shown;
-}
-
-bool Credentials::HasBetterToken(const absl::Status& error, const std::string& shown) const {
-  const bool is_refused = absl::IsUnauthenticated(error) || absl::IsPermissionDenied(error);
-  return is_refused && token != nullptr && token->Get() != shown;
 }
 
 absl::Status Credentials::Explain(absl::Status error) const {
@@ -44,10 +39,10 @@ absl::Status Credentials::Explain(absl::Status error) const {
 }
 
 absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file,
-                                          const TokenFunction& token) {
+                                          const TokenFunction& token, bool is_lazy) {
   Credentials credentials{.tls_source = nullptr, .token = nullptr, .tls = tls};
   HENGE_ASSIGN_OR_RETURN(credentials.tls_source, TlsSource::Open(tls));
-  HENGE_ASSIGN_OR_RETURN(credentials.token, TokenSource::Open(token_file, token));
+  HENGE_ASSIGN_OR_RETURN(credentials.token, TokenSource::Open(token_file, token, is_lazy));
   return credentials;
 }
 

@@ -17,6 +17,16 @@
 
 namespace henge::sdk {
 
+// What one call or stream has shown to its node.
+struct Proof {
+  std::string token;
+  ChannelCredentialsPtr tls;
+};
+
+inline bool IsDenial(const absl::Status& status) {
+  return absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status);
+}
+
 // By what a client knows the nodes, and they know the client. All channels of a client share it. Thread-safe.
 struct Credentials {
   std::shared_ptr<TlsSource> tls_source;
@@ -25,15 +35,13 @@ struct Credentials {
 
   // Shows the client's token in a call or a stream, and returns it.
   std::string Show(grpc::ClientContext* context) const;
-  // Whether `error` is a refusal of the token `shown`, and the client has another token by now.
-  bool HasBetterToken(const absl::Status& error, const std::string& shown) const;
   // As TokenSource::Explain.
   absl::Status Explain(absl::Status error) const;
 };
 
-// An error names the file that can't be used.
+// An error names the file that can't be used. If `is_lazy`, the function `token` may fail for now.
 absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file,
-                                          const TokenFunction& token = nullptr);
+                                          const TokenFunction& token = nullptr, bool is_lazy = false);
 
 // The behaviour of a channel after it could not connect.
 enum class AfterFailure : uint8_t {

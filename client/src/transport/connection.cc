@@ -90,7 +90,7 @@ void Connection::Connect() {
     std::lock_guard lock(mutex_);
     if (closed_ || session_ != nullptr) return;
     session_ = Session::Start(loop_, *(*stubs)->kv, shared_from_this(), cluster_, credentials_, connect_timeout_);
-    session_token_ = session_->token();
+    session_proof_ = {session_->token(), (*stubs)->tls};
     restart_ = Restart::kNone;
   }
   NoteUnanswered(SteadyClock::now());
@@ -138,9 +138,9 @@ std::string Connection::foreign_cluster() const {
   return foreign_cluster_;
 }
 
-std::string Connection::Introduce(grpc::ClientContext* context) const {
+Proof Connection::Introduce(grpc::ClientContext* context, const NodeStubs& stubs) const {
   context->AddMetadata(kClusterHeader, cluster_);
-  return ShowToken(context);
+  return ShowToken(context, stubs);
 }
 
 bool Connection::Send(CallPtr& call, SteadyTime now, When when) {
@@ -324,9 +324,9 @@ void Connection::OnEnded(Session& session, absl::Status why) {
   std::vector<CallPtr> lost;
   std::vector<CallPtr> unsent;
   absl::Status error = absl::UnavailableError(absl::StrCat(address_, ": ", why.message()));
-  // The node ends a stream whose token it no longer knows.
-  if (credentials_.HasBetterToken(why, session_token_)) restart_ = Restart::kForToken;
-  bool is_wanted = restart_ == Restart::kForToken;
+  // The node ends a stream whose credentials it no longer knows.
+  if (Renew(why, session_proof_)) restart_ = Restart::kForCredentials;
+  bool is_wanted = restart_ == Restart::kForCredentials;
   {
     std::lock_guard lock(mutex_);
     is_wanted = is_wanted || closed_;

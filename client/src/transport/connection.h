@@ -78,17 +78,18 @@ class Connection final : public SessionOwner,
   absl::Status last_error() const;
   // The cluster to which the node belongs, if it was another one than the client's at the last attempt; else empty.
   std::string foreign_cluster() const;
-  // Makes a single call name the client's cluster, so that no other node serves it, and show its token. Returns that.
-  std::string Introduce(grpc::ClientContext* context) const;
+  // Makes a call on `stubs` name the client's cluster, so that no other node serves it, and show its token.
+  Proof Introduce(grpc::ClientContext* context, const NodeStubs& stubs) const;
   // Shows the token only: the cluster may not be known yet.
-  std::string ShowToken(grpc::ClientContext* context) const { return credentials_.Show(context); }
-  // As Credentials::HasBetterToken.
-  bool HasBetterToken(const absl::Status& error, const std::string& shown) const {
-    return credentials_.HasBetterToken(error, shown);
+  Proof ShowToken(grpc::ClientContext* context, const NodeStubs& stubs) const {
+    return {credentials_.Show(context), stubs.tls};
   }
-  // On the loop's thread: begins a new session if `error` is a refusal of this one's token, and there is a newer token.
-  // Returns whether it does.
-  bool RenewToken(const absl::Status& error);
+  // Any thread: returns true if `error` is a denial of `shown`, and the client has other credentials by now. The next
+  // call then shows those.
+  bool Renew(const absl::Status& error, const Proof& shown);
+  // On the loop's thread: the same for a call of the session, which then begins anew.
+  bool RenewSession(const absl::Status& error);
+  bool HasStaleToken() const { return credentials_.token != nullptr && credentials_.token->IsStale(); }
   // The error of a call, with what this client knows of the reason.
   absl::Status Explain(absl::Status error) const { return credentials_.Explain(std::move(error)); }
   // As sdk::AdviceOn().
@@ -113,6 +114,9 @@ class Connection final : public SessionOwner,
   // Any thread: a call has waited for its answer since then. If the node has said nothing else either, the connection
   // is replaced after patience(), provided that a new one does better.
   void NoteUnanswered(SteadyTime since);
+  // Any thread: asks for a sign of life, unless there has been one lately. For calls whose answers may rightly take
+  // long.
+  void CheckLife();
   // Any thread: a reply has come on this channel.
   void NoteLifeOn(const NodeStubs& stubs);
   // RetryPolicy::patience; max() = for ever.
@@ -159,6 +163,8 @@ class Connection final : public SessionOwner,
   void Strike(SteadyTime now);
   // Each recent replacement of the channel doubles it.
   SteadyDuration SilenceAllowed() const;
+  // False for a client with the ring that has other nodes to turn to.
+  bool MayReplaceChannel();
   void SeekBetterChannel(SteadyTime at);
   void OnBetterChannel(NodeStubsPtr spare) override;
   // Ends the session. The next one begins without a pause.
@@ -214,9 +220,10 @@ class Connection final : public SessionOwner,
   Redial redial_;
   int recent_replacements_ = 0;
   SteadyTime replaced_at_ = SteadyTime::min();
-  std::string session_token_;
+  Proof session_proof_;
+  SteadyTime checked_at_ = SteadyTime::min();
   enum class Standing : uint8_t { kNew, kServes, kLost } standing_ = Standing::kNew;
-  enum class Restart : uint8_t { kNone, kForToken, kForSilence } restart_ = Restart::kNone;
+  enum class Restart : uint8_t { kNone, kForCredentials, kForSilence } restart_ = Restart::kNone;
   int failures_ = 0;      // connections that have ended since the node's last answer
   bool dials_ = false;    // gRPC had to dial for the last session, and may be at it still
   int lookup_waits_ = 0;  // pauses for the first look-up of the name

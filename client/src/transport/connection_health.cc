@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "client/src/calls/retry_policy.h"
 #include "client/src/transport/connection.h"
+#include "client/src/transport/single_call.h"
 #include "core/base/backoff.h"
 
 namespace henge::sdk {
@@ -21,8 +22,9 @@ constexpr SteadyDuration kRoundTripMax = std::chrono::milliseconds(500);
 // A node is also silent while large requests are still on their way to it. They get the time of a link of 2 Mbit/s.
 constexpr size_t kSlowLinkBytesPerMs = 256;
 constexpr SteadyDuration kUploadTimeMax = std::chrono::seconds(4);
-// A replacement counts as recent for so long.
-constexpr SteadyDuration kReplacementMemory = std::chrono::seconds(30);
+constexpr SteadyDuration kLifeCheckInterval = std::chrono::milliseconds(1500);
+// A call that is too large for its link falls silent again right after a replacement. A later silence has a new cause.
+constexpr SteadyDuration kReplacementMemory = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -100,13 +102,25 @@ void Connection::NoteLifeOn(const NodeStubs& stubs) {
   loop_.Post([self = shared_from_this(), note] { note(*self); });
 }
 
+void Connection::CheckLife() {
+  if (!loop_.InLoop()) return loop_.Post([self = shared_from_this()] { self->CheckLife(); });
+  const SteadyTime now = SteadyClock::now();
+  if (std::max(heard_at_, checked_at_) > now - kLifeCheckInterval || !MayReplaceChannel()) return;
+  checked_at_ = now;
+  // The call reports the answer or the silence by itself.
+  AskForState(loop_, shared_from_this(), now + connect_timeout_, [](const SingleEnd&, v1::ClusterStateReply&) {});
+}
+
+bool Connection::MayReplaceChannel() {
+  return patience_ != SteadyDuration::max() && (endpoints_only_ || !sink_.HasOther(*this));
+}
+
 SteadyDuration Connection::SilenceAllowed() const {
   return BackoffAfter(recent_replacements_, patience_, kPatienceDoublingsMax);
 }
 
 void Connection::SeekBetterChannel(SteadyTime at) {
-  // A client with the ring knows the node behind each address, and has the others to turn to.
-  if (patience_ == SteadyDuration::max() || (!endpoints_only_ && sink_.HasOther(*this))) return;
+  if (!MayReplaceChannel()) return;
   size_t bytes = 0;
   {
     const std::lock_guard lock(mutex_);
@@ -114,7 +128,7 @@ void Connection::SeekBetterChannel(SteadyTime at) {
   }
   const SteadyDuration upload = std::chrono::milliseconds(bytes / kSlowLinkBytesPerMs);
   // A large reply on a slow link looks like silence, too. It must not be given up again and again.
-  if (at > replaced_at_ + kReplacementMemory + SilenceAllowed()) recent_replacements_ = 0;
+  if (at > replaced_at_ + kReplacementMemory + 2 * SilenceAllowed()) recent_replacements_ = 0;
   redial_.Begin(shared_from_this(), at + std::min(upload, kUploadTimeMax) + SilenceAllowed() - patience_);
 }
 
@@ -130,9 +144,17 @@ void Connection::OnBetterChannel(NodeStubsPtr spare) {
   NoteSuccess();
 }
 
-bool Connection::RenewToken(const absl::Status& error) {
-  if (!credentials_.HasBetterToken(error, session_token_)) return false;
-  restart_ = Restart::kForToken;
+bool Connection::Renew(const absl::Status& error, const Proof& shown) {
+  if (!IsDenial(error)) return false;
+  const ChannelCredentialsPtr tls = credentials_.tls_source->Get();
+  if (tls == shown.tls) return credentials_.token != nullptr && credentials_.token->Get() != shown.token;
+  channel_.Adopt(tls);
+  return true;
+}
+
+bool Connection::RenewSession(const absl::Status& error) {
+  if (!Renew(error, session_proof_)) return false;
+  restart_ = Restart::kForCredentials;
   EndSession();
   return true;
 }

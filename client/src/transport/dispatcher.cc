@@ -285,7 +285,11 @@ void Dispatcher::OnReply(CallPtr call, Connection& from, v1::Reply& reply) {
   if (!failure.did_nothing && IsTransient(failure.code)) from.NoteFailure(SteadyClock::now());
   // Only this node's copy of the record is damaged, until it is mended. Another owner can serve the call.
   if (failure.did_nothing && failure.code == absl::StatusCode::kDataLoss) failure.code = absl::StatusCode::kUnavailable;
-  if (failure.did_nothing && from.RenewToken(StatusOf(reply))) failure.code = absl::StatusCode::kUnavailable;
+  if (failure.did_nothing && IsDenial(StatusOf(reply))) {
+    const bool goes_on =
+        from.RenewSession(StatusOf(reply)) || topology_->MayAskAnother(StatusOf(reply), ++call->denials);
+    if (goes_on) failure.code = absl::StatusCode::kUnavailable;
+  }
   RetryOrEnd(from.loop(), std::move(call), failure, from.Explain(StatusOf(reply)));
 }
 

@@ -81,13 +81,26 @@ NodeStubsPtr NodeChannel::MakeSpare() {
 }
 
 void NodeChannel::Replace(NodeStubsPtr spare) {
+  std::vector<std::weak_ptr<Waits>> waits;
   {
     const std::lock_guard lock(mutex_);
     if (closed_) return;
     stubs_.swap(spare);
-    waits_.clear();
+    waits.swap(waits_);
   }
   if (spare != nullptr) spare->slots->Retire();
+  for (const std::weak_ptr<Waits>& weak : waits) {
+    const std::shared_ptr<Waits> one = weak.lock();
+    if (one != nullptr && one->stubs != spare) one->stubs->slots->Retire();
+  }
+}
+
+void NodeChannel::Adopt(const ChannelCredentialsPtr& tls) {
+  std::unique_lock lock(mutex_);
+  if (stubs_ == nullptr || stubs_->tls == tls) return;
+  NodeStubsPtr spare = MakeStubs(stubs_->target, tls);
+  lock.unlock();
+  Replace(std::move(spare));
 }
 
 void NodeChannel::Close() {

@@ -50,7 +50,10 @@ class NodeChannel {
 
   // Returns a further channel to the same address, which Replace() may make the present one. Null without an address.
   NodeStubsPtr MakeSpare();
+  // Retires the present channel, and the further ones of GetForWait().
   void Replace(NodeStubsPtr spare);
+  // Replaces the present channel, unless it has the certificates `tls`.
+  void Adopt(const ChannelCredentialsPtr& tls);
 
   // Looks the name up again if there is no connection, so that a node that has moved is found soon.
   void LookAgain();

@@ -1,5 +1,6 @@
 #include "client/src/transport/single_call.h"
 
+#include "client/src/calls/state_request.h"
 #include "client/src/transport/grpc_status.h"
 
 namespace henge::sdk {
@@ -37,7 +38,8 @@ void SingleCallBase::OnSlot() {
 
 void SingleCallBase::Send() {
   phase_ = Phase::kSent;
-  token_ = terms_.kind == SingleKind::kState ? node_->ShowToken(&context_) : node_->Introduce(&context_);
+  shown_ = terms_.kind == SingleKind::kState ? node_->ShowToken(&context_, *terms_.stubs)
+                                             : node_->Introduce(&context_, *terms_.stubs);
   Transmit(*terms_.stubs, SteadyClock::now() - started_, &context_, &loop_.cq(), &status_,
            finish_tag_.Hold(shared_from_this()));
 }
@@ -104,7 +106,7 @@ void SingleCallBase::OnFinished() {
 
 void SingleCallBase::End(absl::Status status) {
   is_awaited_ = false;
-  Deliver({std::move(status), /*was_sent=*/true, std::move(token_)});
+  Deliver({std::move(status), /*was_sent=*/true, std::move(shown_)});
 }
 
 void SingleCallBase::Release() {
@@ -113,6 +115,13 @@ void SingleCallBase::Release() {
   terms_.stubs->slots->Leave(this);
   const std::lock_guard lock(alarm_mutex_);
   if (is_alarm_set_) alarm_.Cancel();
+}
+
+void AskForState(IoLoop& loop, std::shared_ptr<Connection> node, SteadyTime deadline, StateCall::Done done) {
+  const auto method = [](const NodeStubs& stubs, auto* context, const v1::ClusterStateRequest& request, auto* queue) {
+    return stubs.admin->AsyncGetClusterState(context, request, queue);
+  };
+  StateCall::Run(loop, std::move(node), {SingleKind::kState, deadline}, method, StateRequest(), std::move(done));
 }
 
 }  // namespace henge::sdk

@@ -40,7 +40,7 @@ struct SingleTerms {
 struct SingleEnd {
   absl::Status status;  // OK if there is a reply
   bool was_sent = false;
-  std::string token;  // that the call has shown
+  Proof shown;
 };
 
 class SingleCallBase : public SlotHolder, public Cancellable, public std::enable_shared_from_this<SingleCallBase> {
@@ -94,7 +94,7 @@ class SingleCallBase : public SlotHolder, public Cancellable, public std::enable
   SteadyTime looked_at_ = started_;
   Phase phase_ = Phase::kWaiting;
   bool is_awaited_ = true;
-  std::string token_;
+  Proof shown_;
   grpc::ClientContext context_;
   grpc::Status status_;
   Tag alarm_tag_{&SingleCallBase::OnAlarm};
@@ -154,5 +154,8 @@ class SingleCall final : public SingleCallBase {
   Reply reply_;
   Rpc rpc_;
 };
+
+using StateCall = SingleCall<v1::ClusterStateRequest, v1::ClusterStateReply>;
+void AskForState(IoLoop& loop, std::shared_ptr<Connection> node, SteadyTime deadline, StateCall::Done done);
 
 }  // namespace henge::sdk

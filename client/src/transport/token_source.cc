@@ -22,13 +22,15 @@ absl::StatusOr<std::string> CheckedToken(const TokenFunction& function) {
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<TokenSource>> TokenSource::Open(const std::string& path, const TokenFunction& function) {
+absl::StatusOr<std::shared_ptr<TokenSource>> TokenSource::Open(const std::string& path, const TokenFunction& function,
+                                                               bool is_lazy) {
   if (path.empty() && function == nullptr) return nullptr;
   if (!path.empty() && function != nullptr) return absl::InvalidArgumentError("give token or token_file, not both");
   TokenFunction read = [path, function] { return path.empty() ? CheckedToken(function) : ReadTokenFile(path); };
-  HENGE_ASSIGN_OR_RETURN(std::string token, read());
+  absl::StatusOr<std::string> token = read();
+  if (!token.ok() && !(is_lazy && path.empty())) return token.status();
   return std::shared_ptr<TokenSource>(
-      new TokenSource(std::move(read), path.empty() ? "function" : "file", std::move(token)));
+      new TokenSource(std::move(read), path.empty() ? "function" : "file", token.value_or("")));
 }
 
 std::string TokenSource::Get() {
@@ -38,11 +40,19 @@ std::string TokenSource::Get() {
   return token_;
 }
 
+bool TokenSource::IsStale() {
+  std::lock_guard lock(mutex_);
+  return !read_().ok();
+}
+
 absl::Status TokenSource::Explain(absl::Status error) {
   if (!absl::IsUnauthenticated(error)) return error;
   std::lock_guard lock(mutex_);
   const absl::Status source = read_().status();
   if (source.ok()) return error;
+  if (token_.empty()) {
+    return absl::UnauthenticatedError(absl::StrCat("the token function of this client fails: ", source.message()));
+  }
   return absl::UnauthenticatedError(absl::StrCat(error.message(),
                                                  ". This client shows the last token that it has read, since its ",
                                                  kind_, " can't be used: ", source.message()));

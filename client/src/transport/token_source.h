@@ -17,11 +17,15 @@ namespace henge::sdk {
 
 class TokenSource {
  public:
-  // Returns null if there is neither a file nor a function. An error names the file and what to do.
-  static absl::StatusOr<std::shared_ptr<TokenSource>> Open(const std::string& path, const TokenFunction& function);
+  // Returns null if there is neither a file nor a function. An error names the file and what to do. If `is_lazy`, a
+  // function may fail, and the token is empty until it succeeds.
+  static absl::StatusOr<std::shared_ptr<TokenSource>> Open(const std::string& path, const TokenFunction& function,
+                                                           bool is_lazy);
 
   // The newest token. Reads the file: for the start of a stream or a single call.
   std::string Get();
+  // Whether the file or the function fails now.
+  bool IsStale();
   // `error`, and why the token is old if that may be the reason: the node refuses it, and the file can't be read.
   absl::Status Explain(absl::Status error);
 

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "client/src/calls/state_request.h"
 #include "client/src/transport/other_cluster.h"
 #include "client/src/transport/single_call.h"
 #include "core/base/hash.h"
@@ -22,10 +21,10 @@ constexpr SteadyDuration kAwaitLookup = std::chrono::milliseconds(2);
 // How long Bootstrap waits for members beyond the first.
 constexpr SteadyDuration kSettleTime = std::chrono::milliseconds(250);
 constexpr SteadyDuration kAskAfterRefusal = std::chrono::seconds(1);
+// In a large cluster, so many nodes that deny a call speak for all.
+constexpr size_t kDenialsMax = 8;
 
-bool RefusesClient(const absl::Status& status) {
-  return absl::IsUnauthenticated(status) || absl::IsPermissionDenied(status) || absl::IsFailedPrecondition(status);
-}
+bool RefusesClient(const absl::Status& status) { return IsDenial(status) || absl::IsFailedPrecondition(status); }
 
 // The results of Bootstrap's fetches. They outlive Bootstrap if one comes late.
 struct Fetches {
@@ -196,14 +195,11 @@ void Topology::Fetch(const std::shared_ptr<Connection>& from, SteadyDuration tim
     loop_.Post([done = std::move(done), why = stubs.status()]() mutable { done(why); });
     return;
   }
-  const auto method = [](const NodeStubs& node, auto* context, const v1::ClusterStateRequest& request, auto* queue) {
-    return node.admin->AsyncGetClusterState(context, request, queue);
-  };
-  SingleCall<v1::ClusterStateRequest, v1::ClusterStateReply>::Run(
-      loop_, from, {SingleKind::kState, SteadyClock::now() + timeout}, method, StateRequest(),
-      [this, done = std::move(done)](const SingleEnd& end, v1::ClusterStateReply& reply) mutable {
-        done(end.status.ok() ? Install(reply.state(), ReleaseLevel(reply.level())) : end.status);
-      });
+  AskForState(loop_, from, SteadyClock::now() + timeout,
+              [this, from, done = std::move(done)](const SingleEnd& end, v1::ClusterStateReply& reply) mutable {
+                if (from->Renew(end.status, end.shown)) return done(absl::UnavailableError(end.status.message()));
+                done(end.status.ok() ? Install(reply.state(), ReleaseLevel(reply.level())) : end.status);
+              });
 }
 
 absl::Status Topology::Install(const std::string& encoded, ReleaseLevel level) {
@@ -235,7 +231,7 @@ absl::Status Topology::Install(const std::string& encoded, ReleaseLevel level) {
   return absl::OkStatus();
 }
 
-std::shared_ptr<Connection> Topology::AnyNode() {
+std::shared_ptr<Connection> Topology::AnyNode(std::span<const Connection* const> passed_over) {
   RingViewPtr current = view();
   if (current->ring() == nullptr) return nullptr;
   const auto& all = current->all();
@@ -243,7 +239,7 @@ std::shared_ptr<Connection> Topology::AnyNode() {
   const auto find = [&](auto fits) -> std::shared_ptr<Connection> {
     for (size_t i = 0; i < all.size(); ++i) {
       const auto& connection = all[(start + i) % all.size()];
-      if (fits(*connection)) return connection;
+      if (std::ranges::count(passed_over, connection.get()) == 0 && fits(*connection)) return connection;
     }
     return nullptr;
   };
@@ -253,6 +249,13 @@ std::shared_ptr<Connection> Topology::AnyNode() {
   if (auto node = find([](Connection& c) { return c.IsFound() && c.foreign_cluster().empty(); })) return node;
   // The endpoint that has answered Bootstrap stays found.
   return find([](Connection& c) { return c.IsFound(); });
+}
+
+bool Topology::MayAskAnother(const absl::Status& error, size_t denials) const {
+  if (!IsDenial(error) || denials >= kDenialsMax) return false;
+  const RingViewPtr current = view();
+  return std::cmp_less(denials,
+                       std::ranges::count_if(current->all(), [](const auto& node) { return node->Answers(); }));
 }
 
 absl::Status Topology::NoneConnected() const {

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -44,10 +45,12 @@ class Topology {
 
   // A connected node that takes calls, a different one at each call. If there is none, one that may soon. Null before
   // the first ring, and after Close.
-  std::shared_ptr<Connection> AnyNode();
+  std::shared_ptr<Connection> AnyNode(std::span<const Connection* const> passed_over = {});
+  // Whether `error` is a denial, and a node is left after so many that have denied the call. Each node has an access
+  // file of its own, and one may lag behind.
+  bool MayAskAnother(const absl::Status& error, size_t denials) const;
   // The error of a call that finds no node: UNAVAILABLE, unless all endpoints refuse to tell the first ring.
   absl::Status NoneConnected() const;
-  const std::vector<std::string>& endpoints() const { return endpoints_; }
 
  private:
   // Returns the connections to the endpoints.

@@ -1,6 +1,7 @@
 """Tokens and certificates that change under a running client, in the steps of docs/guide/security.md."""
 
 import hashlib
+import itertools
 import json
 import shutil
 import signal
@@ -34,7 +35,7 @@ class CredentialCases(unittest.TestCase):
         self.nodes.await_that(what, ready, TIMEOUT_S, 0.02)
 
     def is_admitted(self, *flags, at=None):
-        command = [HENGE, "--endpoint", at or self.nodes.endpoints, "--timeout=2s", *flags, "get", "present"]
+        command = [HENGE, "--endpoint", at or self.nodes.endpoints, "--direct", "--timeout=2s", *flags, "get", "present"]
         return subprocess.run(command, check=False, capture_output=True, timeout=TIMEOUT_S).returncode == 0
 
     def prepare(self, *flags):
@@ -185,11 +186,14 @@ class LaggingNodeTest(TokenCases):
             self.nodes.nodes[node].send_signal(signal.SIGHUP)
             endpoint = self.nodes.endpoints.split(",")[node]
             self.until("the new rules", lambda at=endpoint: self.is_admitted("--token-file", self.token, at=at))
+        # The first node still serves the old connection of `call`, but denies all calls of a new client.
+        late = self.enterContext(connected(self.nodes.endpoints, FAILOVER_MS, self.setting))
+        for prefix, one in itertools.product(prefixes, (call, late)):
+            one.result("write", "default", f"{prefix}=1")
+            one.result("range", "default", prefix)
+            one.result("command", "typed", f"INCR={prefix}")
         for prefix in prefixes:
-            call.result("write", "default", f"{prefix}=1")
-            call.result("range", "default", prefix)
-            call.result("command", "typed", f"INCR={prefix}")
-        for prefix in prefixes:
+            self.assertEqual(late.result("watch", "default", f"{prefix}=0"), 1)
             self.until(prefix, lambda key=prefix: call.result("watched", "-", key)["state"] == {key: "1"})
 
 
