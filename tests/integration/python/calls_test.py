@@ -70,8 +70,8 @@ class CallTest(SdkTest):
         self.assertCountEqual([item.key for page in pages for item in page], [b"paged:%d" % i for i in range(9)])
         self.assertGreater(len(pages), 1)
 
-    def view(self, *arguments):
-        return self.client.with_codec(*arguments)
+    def view(self, *arguments, **settings):
+        return self.new_client(**settings).with_codec(*arguments)
 
     def test_values_of_a_codec(self):
         plain, merged = self.view(json), self.view(json, max)
@@ -121,6 +121,23 @@ class CallTest(SdkTest):
         self.assertEqual([f"{call.operation} {call.bucket}" for call in seen],
                          ["update default", "get default", "get none", "execute redis-2", "scan typed",
                           "set_bucket none"])
+
+    def test_the_hook_sees_the_errors_of_a_codec(self):
+        seen = []
+
+        @contextlib.contextmanager
+        def hook(call):
+            try:
+                yield
+            except Exception as error:
+                seen.append((call.operation, type(error)))
+
+        view = self.view(json, hook=hook)
+        self.client.put("no json", b"{")
+        self.assertRaises(henge.Undecodable, view.get, "no json")
+        self.assertRaises(TypeError, view.put, "no json", {1})
+        self.assertRaises(TypeError, view.put_if, "no json", {1}, version=0)
+        self.assertEqual(seen, [("get", henge.Undecodable), ("put", TypeError), ("put_if", TypeError)])
 
     def test_compare_and_set(self):
         client = self.client.bucket("linearizable")
@@ -174,8 +191,8 @@ class AsyncCallTest(CallTest):
     def setUp(self):
         self.client = Awaited(self.new_client(henge.AsyncClient))
 
-    def view(self, *arguments):
-        return Awaited(self.new_client(henge.AsyncClient).with_codec(*arguments))
+    def view(self, *arguments, **settings):
+        return Awaited(self.new_client(henge.AsyncClient, **settings).with_codec(*arguments))
 
     def hooked_client(self, hook):
         return Awaited(self.new_client(henge.AsyncClient, hook=hook))

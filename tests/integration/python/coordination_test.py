@@ -92,6 +92,41 @@ class CoordinationTest(SdkTest):
         self.assertRaises(ZeroDivisionError, self.new_client(hook=hook, bucket="linearizable").lock("hook").acquire)
         self.assertIsNone(self.locks.leader("hook"))
 
+    def test_a_hook_that_fails_doesnt_prevent_a_release(self):
+        def hook(call):
+            return 1 / 0 if call.operation == "unlock" else contextlib.nullcontext()
+
+        async def hold():
+            async with self.new_client(henge.AsyncClient, hook=hook).lock("unhook", ttl=900, bucket="linearizable"):
+                pass
+
+        lock = self.new_client(hook=hook).lock("unhook", ttl=900, bucket="linearizable").acquire()
+        for end in lock.release, lambda: asyncio.run(hold()):
+            self.assertRaises(ZeroDivisionError, end)
+            self.assertIsNone(self.locks.leader("unhook"))
+
+    def test_a_close_without_grace_needs_no_thread_of_the_loop_and_leaves_locks_and_queues(self):
+        async def main():
+            loop, go_on = asyncio.get_running_loop(), threading.Event()
+            await client.lock("mine", ttl=900).acquire()
+            waiter = asyncio.create_task(client.lock("theirs", ttl=900).acquire())
+            await asyncio.to_thread(self.until, "the wait", lambda: any(
+                self.nodes.figure(i, "henge_lock_waiters") for i in range(self.SIZE)))
+            loop.set_default_executor(ThreadPoolExecutor(1))
+            loop.run_in_executor(None, go_on.wait)
+            try:
+                await asyncio.wait_for(client.close(0), TIMEOUT_S)
+            finally:
+                go_on.set()
+            with self.assertRaises(henge.Closed):
+                await waiter
+
+        client = self.new_client(henge.AsyncClient, bucket="linearizable")
+        with self.locks.lock("theirs"):
+            asyncio.run(main())
+        for name in "mine", "theirs":
+            self.locks.lock(name, wait=3).acquire().release()
+
     def test_ctrl_c_ends_a_wait_and_releases_a_lock(self):
         with self.locks.lock("second"):
             process = self.program("""

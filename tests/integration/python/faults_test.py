@@ -1,10 +1,23 @@
-"""One client while nodes die, freeze and join, or another cluster takes their address."""
+"""One client while nodes die, freeze, join or deny it, and while the program's log or token function fails."""
 
+import contextlib
+import hashlib
+import logging
+import queue
 import signal
+import sys
+import tempfile
+import threading
+import time
 import unittest
 import unittest.mock
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
-from fixture import TIMEOUT_S, RedisNodes, SdkTest, henge
+from fixture import TIMEOUT_S, TOP, RedisNodes, SdkTest, henge, processes
+
+sys.path += [str(TOP / "tests/integration/resp"), str(TOP / "tests/integration/sdks")]
+from proxies import Balancer
 
 
 class FaultTest(SdkTest):
@@ -82,6 +95,156 @@ class FaultTest(SdkTest):
         self.until("the reason", refuses)
         with self.assertLogs("henge", "WARNING"):
             self.assertEqual(client.get_or_compute("k", timeout=0.1)(lambda: b"computed")(), b"computed")
+
+
+class OneNodeTest(SdkTest):
+    SIZE = 1
+
+    def handle_lines(self, emit):
+        handler = logging.Handler()
+        handler.handle = emit
+        logging.getLogger("henge").addHandler(handler)
+        self.addCleanup(logging.getLogger("henge").removeHandler, handler)
+
+    def check_that_the_client_goes_on(self, client, name):
+        losses = queue.SimpleQueue()
+        client.lock(f"{name} kept", ttl=900, bucket="linearizable").acquire()
+        self.nodes.kill(0)
+        self.nodes.bring_back(0)
+        client.put(name, b"")
+        for _ in range(2):
+            client.lock(name, ttl=3, on_lost=losses.put, bucket="linearizable").acquire()
+            self.client.delete(name, bucket="linearizable")
+            self.assertIsInstance(losses.get(timeout=TIMEOUT_S), henge.LockLost)
+        client.close()
+        self.assertIsNone(self.client.leader(f"{name} kept", bucket="linearizable"))
+
+    def test_a_log_handler_that_raises_stops_nothing(self):
+        lines = []
+        self.handle_lines(lambda record: (lines.append(record.getMessage()), 1 / 0))
+        with unittest.mock.patch.object(logging, "raiseExceptions", False):
+            self.check_that_the_client_goes_on(self.new_client(), "raises")
+        self.assertEqual(sum("no renewal" in line for line in lines), 2)
+
+    def test_a_log_handler_that_blocks_stops_nothing(self):
+        go_on = threading.Event()
+        self.addCleanup(go_on.set)
+        self.handle_lines(lambda _: go_on.wait())
+        with self.new_client() as client:  # Its close writes the remaining lines before the next case begins.
+            self.check_that_the_client_goes_on(client, "blocks")
+            go_on.set()
+
+    def test_a_log_handler_may_close_the_client(self):
+        client, closed = self.new_client(bucket="linearizable"), threading.Event()
+        self.handle_lines(lambda _: (client.close(), closed.set()))
+        client.lock("released", ttl=900).acquire()
+        client.lock("taken", ttl=3).acquire()
+        self.client.delete("taken", bucket="linearizable")
+        self.assertTrue(closed.wait(TIMEOUT_S))
+        self.assertIsNone(self.client.leader("released", bucket="linearizable"))
+
+    def test_one_silence_doesnt_prolong_the_next(self):
+        balancer = self.enterContext(contextlib.closing(Balancer(*self.nodes.client_ports)))
+        client = self.new_client(endpoints=balancer.address, endpoints_only=True, failover_timeout=0.3)
+        client.put("silences", b"v")
+        for _ in range(6):  # Five doublings of the failover timeout would outlast the call.
+            balancer.forget()
+            self.assertEqual(client.get("silences", timeout=8).value, b"v")
+
+
+class CredentialTest(unittest.TestCase):
+    """Each node has an access file of its own."""
+
+    class Nodes(RedisNodes):
+        def _command(self, i):
+            return [*super()._command(i), "--access-file", str(CredentialTest.folder / f"{i}.toml")]
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="henge-python-")))
+        (cls.folder / "ops").touch(0o600)
+        (cls.folder / "ops").write_text("ops")
+        for node in range(3):
+            cls.write_rules(node, "old")
+        cls.nodes = cls.enterClassContext(cls.Nodes(cls.folder / "nodes", token_file=cls.folder / "ops", size=3))
+        cls.ops = cls.enterClassContext(henge.Client(cls.nodes.endpoints, token="ops", timeout=TIMEOUT_S))
+
+    @classmethod
+    def write_rules(cls, node, token):
+        hashes = [f"sha256:{hashlib.sha256(one.encode()).hexdigest()}" for one in ("ops", token)]
+        (cls.folder / f"{node}.toml").write_text(f'[app]\ntokens = {hashes}\nbuckets = {{ "*" = "admin" }}\n')
+
+    def admit_only(self, token, at=range(3)):
+        def is_admitted(endpoint):
+            with (contextlib.suppress(henge.AccessDenied),
+                  henge.Client(endpoint, token=token, endpoints_only=True, timeout=TIMEOUT_S) as client):
+                return client.members()
+            return False
+
+        for node in at:
+            self.write_rules(node, token)
+            self.nodes.nodes[node].send_signal(signal.SIGHUP)
+            self.until("the rules", lambda node=node: is_admitted(self.nodes.endpoints.split(",")[node]))
+
+    def until(self, what, ready):
+        processes.wait_until(ready, None, what, TIMEOUT_S, 0.01)
+
+    def client(self, token):
+        self.admit_only("old")
+        client = self.enterContext(henge.Client(self.nodes.endpoints, token=token, timeout=TIMEOUT_S))
+        client.members()
+        self.until("all links", lambda: all(node.link for node in client._scope.cluster._nodes.values()))
+        return client
+
+    def test_a_token_function_that_hangs_is_passed_over_and_asked_again(self):
+        tokens, go_on = ["old"], threading.Event()
+        self.addCleanup(go_on.set)
+        client = self.client(lambda: tokens[0] if tokens else go_on.wait())
+        tokens.clear()
+        for node in range(3):
+            self.nodes.kill(node)
+        self.nodes.bring_back(0, 1, 2)
+        client.put("hangs", b"")
+        tokens.append("new")
+        self.admit_only("new")
+        client.put("hangs", b"")
+
+    def test_a_slow_token_function_fails_no_call_and_hides_no_denial(self):
+        tokens = ["old"]
+        client = self.client(lambda: time.sleep(1.3) or tokens[-1])
+        tokens.append("new")
+        self.admit_only("new")
+        client.put("slow", b"")
+        self.admit_only("other")
+        self.assertRaises(henge.AccessDenied, client.get, "slow")
+
+    def test_a_denial_is_final_once_all_nodes_have_denied(self):
+        client = self.client("old")
+        self.admit_only("other", at=[0, 1])
+        for i in range(10):
+            client.put(f"{{{i}}}", b"")
+            self.assertEqual(len(list(client.range(f"{{{i}}}"))), 1)
+            self.assertEqual(next(client.watch(f"{{{i}}}")).value, b"")
+            self.assertEqual(client.execute("INCR", i), 1)
+        self.admit_only("other", at=[2])
+        self.assertRaises(henge.AccessDenied, client.get, "k")
+
+    def test_a_denial_isnt_final_while_the_other_nodes_are_away(self):
+        client = self.client("old")
+        flags = self.enterContext(client.live_map("away"))
+        self.admit_only("other", at=[0])
+        self.nodes.kill(1)
+        self.nodes.kill(2)
+        self.until("the denial of the watch", lambda: isinstance(flags.error, henge.AccessDenied))
+        self.nodes.kill(0)
+        self.nodes.start(0)
+        node = client._scope.cluster._nodes[self.nodes.endpoints.split(",")[0]]
+        self.until("the denial of a dial", lambda: node.denial(0))
+        with ThreadPoolExecutor() as pool:
+            put = pool.submit(client.put, "away", b"back")
+            self.nodes.bring_back(1, 2)
+            put.result()
+        self.until("the change", lambda: flags.get("away") == b"back")
 
 
 class GrowthTest(SdkTest):

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Coroutine
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Concatenate, Self, Unpack
 
 from . import _buckets, _cache, _checks, _commands, _keys, _locks, _range, _scan, _update, _watches
@@ -18,9 +19,7 @@ def _awaited(
         call: Callable[Concatenate[Scope, P], Steps[T]], operation: str | None = None
 ) -> Callable[Concatenate["AsyncClient", P], Coroutine[Any, Any, T]]:
     async def method(self: "AsyncClient", /, *arguments: P.args, **keywords: P.kwargs) -> T:
-        waker = self._waker
-        if waker is None or waker.loop is not asyncio.get_running_loop():
-            self._waker = waker = Waker()
+        waker = self._present_waker()
         with self._scope.call(operation, asyncio.current_task(waker.loop), options_of(operation, arguments, keywords)):
             return await waker.run(call(self._scope, *arguments, **keywords))
 
@@ -69,6 +68,12 @@ class AsyncClient(Handle):
     watch = factory(_watches.AsyncWatch)
     get_or_compute = factory(_cache.AsyncCached)
 
+    def _present_waker(self) -> Waker:
+        waker = self._waker
+        if waker is None or waker.loop is not asyncio.get_running_loop():
+            self._waker = waker = Waker()
+        return waker
+
     async def scan(self, prefix: Key = "", *, cursor: Bytes = b"", part: int = 0, parts: int = 1,
                    **options: Unpack[Options]) -> AsyncIterator[Item]:
         """Yields the keys of a bucket to `async for`. See Client.scan()."""
@@ -92,16 +97,18 @@ class AsyncClient(Handle):
 
     def with_codec(self, codec: Codec[T], resolver: Merge[T] | None = None) -> AsyncCodecView[T]:
         """Returns a view whose calls take the values of `codec`. See Client.with_codec()."""
-        return AsyncCodecView(self, codec, resolver)
+        return AsyncCodecView(self._scope, codec, resolver, self._present_waker)
 
     async def close(self, timeout: Seconds = CLOSE_S) -> None:
         """Lets the calls in flight end within `timeout`, releases all locks, and disconnects. See Client.close()."""
         cluster, seconds = self._scope.cluster, _checks.seconds(timeout, "timeout")
         if cluster.is_ours():
             cluster.running.refuse_and_end_waits()
-            # The shield keeps a cancellation from dropping a close that still waits for a thread of the executor.
-            await asyncio.shield(asyncio.get_running_loop().run_in_executor(
-                None, cluster.close, seconds, asyncio.current_task()))
+            executor = ThreadPoolExecutor(1, "henge close")  # All threads of the loop's own executor may be busy.
+            closed = executor.submit(cluster.close, seconds, asyncio.current_task())
+            executor.shutdown(wait=False)
+            # The shield keeps a cancellation from dropping a close that has yet to begin.
+            await asyncio.shield(asyncio.wrap_future(closed))
 
     async def __aenter__(self) -> Self:
         return self

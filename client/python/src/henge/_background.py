@@ -6,6 +6,7 @@ import logging
 import queue
 from time import monotonic
 
+from ._log import Log
 from ._steps import LOOK_S, TICK_S, Slot, Steps
 
 _Due = tuple[Steps[None], Slot[object] | None]
@@ -14,7 +15,8 @@ _Due = tuple[Steps[None], Slot[object] | None]
 class Background:
     """Runs jobs beside each other, so a job must never block. Any thread may call start() and stop()."""
 
-    def __init__(self) -> None:
+    def __init__(self, log: Log) -> None:
+        self._log = log
         # The jobs to resume, each with the slot that was filled. A None in this queue ends run().
         self._due: queue.SimpleQueue[_Due | None] = queue.SimpleQueue()
         self._waits: dict[Steps[None], tuple[Slot[object], float]] = {}
@@ -61,8 +63,8 @@ class Background:
             slot, until = self._waits[job] = next(job)
         except StopIteration:
             return
-        except Exception:
-            logging.getLogger("henge").exception("a background job of the client has failed")
+        except Exception as error:
+            self._log.write(logging.ERROR, "a background job of the client has failed", cause=error)
             return
         self._look_at = min(self._look_at, until)
         slot.wake = functools.partial(self._wake, job, slot)

@@ -39,7 +39,7 @@ def _fresh_ring(scope: Scope) -> Steps[Ring]:
         answer = yield from node.fetch_ring(link, min(attempts.deadline - monotonic(), FETCH_S), Kind.READ)
         if not isinstance(answer, Failure):
             return cluster.ring
-        yield from attempts.retry((yield from node.weigh_denial(link, answer, attempts.deadline)))
+        yield from attempts.retry((yield from node.weigh_denial(link, answer, attempts.deadline, attempts.denied)))
 
 
 def connect(scope: Scope) -> Steps[str]:
@@ -99,7 +99,7 @@ def _change(scope: Scope, request: pb.ChangeBucketRequest, exist_ok: bool = Fals
             attempts.doubt = failure.message
             if not exist_ok:
                 raise attempts.error(failure)
-        yield from attempts.retry((yield from node.weigh_denial(link, failure, attempts.deadline)))
+        yield from attempts.retry((yield from node.weigh_denial(link, failure, attempts.deadline, attempts.denied)))
 
 
 def create_bucket(scope: Scope, name: str, *,

@@ -98,7 +98,7 @@ class Client(Handle):
 
         `resolver` merges concurrent values, for get and for update.
         """
-        return CodecView(self, codec, resolver)
+        return CodecView(self._scope, codec, resolver)
 
     def close(self, timeout: Seconds = CLOSE_S) -> None:
         """Refuses new calls, lets those in flight end within `timeout`, releases all locks, and disconnects.

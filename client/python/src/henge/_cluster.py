@@ -5,7 +5,7 @@ import os
 import random
 import threading
 import zlib
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from dataclasses import dataclass
 from time import monotonic
 
@@ -15,6 +15,7 @@ from ._channel import without_thread
 from ._errors import DENIALS, TRANSIENT, Closed, Code, Forked, Unavailable, WrongCluster, refusal
 from ._latency import RecentLatency
 from ._link import Link
+from ._log import Log
 from ._node import TRIAL_INTERVAL_S, DialSettings, Node
 from ._process import fit_to_green_threads, forks
 from ._results import Member
@@ -29,7 +30,7 @@ SETTLE_S = 0.25  # How long connect() waits for the other nodes once the first i
 CONNECT_POLL_S, CONNECT_POLL_MAX_S = 0.005, 0.1
 FETCH_S = 2.0
 THREAD_PAUSE_S = 0.1
-JOIN_S = 5.0  # A node's thread takes longer to end only while the program's function for the token hangs.
+JOIN_S = 5.0  # A node's thread takes longer to end only while the reading of a file hangs.
 
 
 @dataclass(frozen=True)
@@ -57,7 +58,8 @@ class Cluster:
         self.quota = RetryQuota()
         self.in_flight = InFlight(settings.in_flight_max, settings.in_flight_bytes_max)
         self.running = Running()
-        self.background = Background()
+        self.log = Log()
+        self.background = Background(self.log)
         self._pid = 0  # The id of the process that has connected, or 0 before the first call.
         self._thread: threading.Thread | None = None
         self._settled = False
@@ -116,7 +118,7 @@ class Cluster:
         # gevent may have patched the process since the client was made, as under gunicorn --preload. The lock and the
         # queue must then be replaced by gevent's versions.
         if self._pid == 0 and self.background.predates_patch():
-            self._lock, self.background = threading.Lock(), Background()
+            self._lock, self.background = threading.Lock(), Background(self.log)
         with self._lock:
             if self.closed:
                 raise Closed(CLOSED)
@@ -167,6 +169,7 @@ class Cluster:
                 node.thread.join(max(until - monotonic(), 0))
         atexit.unregister(self.close)
         forks.note_closed(self)
+        self.log.flush()
 
     def abandon(self) -> None:
         """Asks the background thread to close the client. Takes no lock, so the garbage collector may call it."""
@@ -272,8 +275,9 @@ class Cluster:
     def has_other(self, than: Node) -> bool:
         return any(node.link and node is not than for node in self._nodes.values())
 
-    def has_healthy_other(self, than: Node) -> bool:
-        return any(node is not than and (link := node.link) and not (node.health.suspect or link.is_silent())
+    def has_healthy_node(self, besides: Container[str]) -> bool:
+        """Returns whether a node answers whose address isn't in `besides`."""
+        return any(node.address not in besides and (link := node.link) and not (node.health.suspect or link.is_silent())
                    for node in self._nodes.values())
 
     def size(self) -> int:
@@ -301,14 +305,16 @@ class Cluster:
         return [member.name for member in members if (node := nodes.get(member.address)) and not node.link]
 
     def why_none(self, since: float) -> Failure:
-        """Returns why no node is connected. A refusal of credentials that were read after `since` is final."""
+        """Returns why no node is connected: a denial only if all nodes have refused credentials read after `since`."""
         if self.closed:
             return Failure(Cause.UNSENT, Code.CANCELLED, CLOSED)
         nodes = self._nodes.values()
         reasons = (failure.message if (failure := node.failure) else f"{node.address}: no answer yet" for node in nodes)
-        denials = [denial.code for node in nodes if (denial := node.denial(since))]
-        return Failure(Cause.UNSENT, denials[0] if denials else Code.UNAVAILABLE,
-                       f"no node is connected: {'; '.join(reasons)}")
+        message = f"no node is connected: {'; '.join(reasons)}"
+        denials = [denial for node in nodes if (denial := node.denial(since))]
+        if not denials or len(denials) < len(nodes):
+            return Failure(Cause.UNSENT, Code.UNAVAILABLE, message)
+        return Failure(Cause.UNSENT, denials[0].code, message, may_pass=any(denial.may_pass for denial in denials))
 
     def code_of_refusal(self, code: int, version: int) -> int:
         """Turns a refusal by a node with an older cluster state into UNAVAILABLE, so that the call is retried.

@@ -1,19 +1,19 @@
 """Values of the program's own types, which a codec turns into bytes and back."""
 
+import asyncio
+import threading
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Generic, Protocol, TypeVar, Unpack
+from typing import Generic, Protocol, TypeVar, Unpack
 
+from . import _keys, _update
 from ._checks import Bytes, Key, Seconds
 from ._errors import Conflict, Undecodable
 from ._results import Read, Receipt
-from ._scope import Options
+from ._scope import Options, Scope
+from ._steps import Waker, run
 from ._update_plan import Action, Function, Resolver
 from .v1 import client_pb2 as pb
-
-if TYPE_CHECKING:
-    from ._async_client import AsyncClient
-    from ._client import Client
 
 V = TypeVar("V")
 Merge = Callable[[list[V]], V]
@@ -50,10 +50,12 @@ class Decoded(Generic[V]):
 
 
 class _Coded(Generic[V]):
-    def __init__(self, codec: Codec[V], resolver: Merge[V] | None) -> None:
+    """The codec runs inside each call, so that the hook sees its errors."""
+
+    def __init__(self, scope: Scope, codec: Codec[V], resolver: Merge[V] | None) -> None:
         if not all(callable(getattr(codec, name, None)) for name in ("dumps", "loads")):
             raise TypeError("a codec needs the functions dumps and loads, as the module json has them")
-        self._codec, self._resolver = codec, resolver
+        self._scope, self._codec, self._resolver = scope, codec, resolver
 
     def _encode(self, value: V) -> bytes:
         data = self._codec.dumps(value)
@@ -86,48 +88,57 @@ class _Coded(Generic[V]):
 class CodecView(_Coded[V]):
     """The calls of a Client that carry values, with a codec. Client.with_codec() makes it."""
 
-    def __init__(self, client: "Client", codec: Codec[V], resolver: Merge[V] | None) -> None:
-        super().__init__(codec, resolver)
-        self._client = client
-
     def get(self, key: Key, **options: Unpack[Options]) -> Decoded[V]:
         """Reads a key, and merges its siblings if the view has a resolver."""
-        return self._decoded(self._client.get(key, **options))
+        with self._scope.call("get", threading.get_ident(), options):
+            return self._decoded(run(_keys.get(self._scope, key, **options)))
 
     def put(self, key: Key, value: V, *, context: Bytes | None = None, ttl: Seconds | None = None, blind: bool = False,
             **options: Unpack[Options]) -> Receipt:
         """See Client.put()."""
-        return self._client.put(key, self._encode(value), context=context, ttl=ttl, blind=blind, **options)
+        with self._scope.call("put", threading.get_ident(), options):
+            return run(_keys.put(self._scope, key, self._encode(value), context=context, ttl=ttl, blind=blind,
+                                 **options))
 
     def put_if(self, key: Key, value: V, *, version: int | None = None, context: Bytes | None = None,
                ttl: Seconds | None = None, **options: Unpack[Options]) -> Receipt:
         """See Client.put_if()."""
-        return self._client.put_if(key, self._encode(value), version=version, context=context, ttl=ttl, **options)
+        with self._scope.call("put_if", threading.get_ident(), options):
+            return run(_keys.put_if(self._scope, key, self._encode(value), version=version, context=context, ttl=ttl,
+                                    **options))
 
     def update(self, key: Key, function: Callable[[Decoded[V]], V | Action], *, ttl: Seconds | None = None,
                **options: Unpack[Options]) -> Receipt:
         """See Client.update(). The resolver is that of the view."""
-        return self._client.update(key, *self._on_bytes(key, function), ttl=ttl, **options)
+        with self._scope.call("update", threading.get_ident(), options):
+            return run(_update.update(self._scope, key, *self._on_bytes(key, function), ttl=ttl, **options))
 
 
 class AsyncCodecView(_Coded[V]):
     """The calls of an AsyncClient that carry values, with a codec. See CodecView."""
 
-    def __init__(self, client: "AsyncClient", codec: Codec[V], resolver: Merge[V] | None) -> None:
-        super().__init__(codec, resolver)
-        self._client = client
+    def __init__(self, scope: Scope, codec: Codec[V], resolver: Merge[V] | None, waker: Callable[[], Waker]) -> None:
+        super().__init__(scope, codec, resolver)
+        self._waker = waker
 
     async def get(self, key: Key, **options: Unpack[Options]) -> Decoded[V]:
-        return self._decoded(await self._client.get(key, **options))
+        with self._scope.call("get", asyncio.current_task(), options):
+            return self._decoded(await self._waker().run(_keys.get(self._scope, key, **options)))
 
     async def put(self, key: Key, value: V, *, context: Bytes | None = None, ttl: Seconds | None = None,
                   blind: bool = False, **options: Unpack[Options]) -> Receipt:
-        return await self._client.put(key, self._encode(value), context=context, ttl=ttl, blind=blind, **options)
+        with self._scope.call("put", asyncio.current_task(), options):
+            return await self._waker().run(_keys.put(self._scope, key, self._encode(value), context=context, ttl=ttl,
+                                                     blind=blind, **options))
 
     async def put_if(self, key: Key, value: V, *, version: int | None = None, context: Bytes | None = None,
                      ttl: Seconds | None = None, **options: Unpack[Options]) -> Receipt:
-        return await self._client.put_if(key, self._encode(value), version=version, context=context, ttl=ttl, **options)
+        with self._scope.call("put_if", asyncio.current_task(), options):
+            return await self._waker().run(_keys.put_if(self._scope, key, self._encode(value), version=version,
+                                                        context=context, ttl=ttl, **options))
 
     async def update(self, key: Key, function: Callable[[Decoded[V]], V | Action], *, ttl: Seconds | None = None,
                      **options: Unpack[Options]) -> Receipt:
-        return await self._client.update(key, *self._on_bytes(key, function), ttl=ttl, **options)
+        with self._scope.call("update", asyncio.current_task(), options):
+            return await self._waker().run(_update.update(self._scope, key, *self._on_bytes(key, function), ttl=ttl,
+                                                          **options))

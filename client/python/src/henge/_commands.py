@@ -162,7 +162,7 @@ class _Round:
                 if (code := (yield from _ask_to_end(link, request, begun, call))) == Code.NOT_FOUND:
                     yield any_of([call.slot]), monotonic() + LEAVE_PAUSE_S
             if code in DENIALS:  # The command may have outlasted the token of its connection.
-                yield from node.weigh_denial(link, refused(code, ""), begun + LEAVE_MAX_S)
+                yield from node.weigh_denial(link, refused(code, ""), begun + LEAVE_MAX_S, set())
                 if (newer := node.link) and newer is not link:
                     code = yield from _ask_to_end(newer, request, monotonic(), None)
             if code == Code.OK:
@@ -173,8 +173,8 @@ class _Round:
             try:
                 yield from execute(self._scope, *words)
             except Error as error:
-                logging.getLogger("henge").error("an interrupted pop in the bucket %s has taken an item, and can't put "
-                                                 "it back: %s", self._scope.bucket_of_commands(), error.code.name)
+                self._cluster.log.write(logging.ERROR, "an interrupted pop in the bucket %s has taken an item, and "
+                                        "can't put it back: %s", self._scope.bucket_of_commands(), error.code.name)
 
     def _attempt(self) -> Steps[pb.ExecuteReply]:
         while True:
@@ -216,6 +216,8 @@ class _Round:
         kind = Kind.BLOCKING if self._request.wait_id else Kind.WRITE
         call = SingleCall(kind, "Kv/Execute", self._request, pb.ExecuteReply, time)
         self._open[self._calls.enter_context(link.begin(call))] = node, link
+        if self._attempts.slow and kind is not Kind.BLOCKING:
+            self._calls.enter_context(link.patient(self._attempts.stretched(self._cluster.failover_timeout)))
 
     def _collect(self) -> Steps[pb.ExecuteReply | Failure | None]:
         """Waits for a reply, and returns it. Returns the last failure once no attempt is in flight.
@@ -241,7 +243,7 @@ class _Round:
                 if not self._open and is_closing:
                     return Failure(Cause.UNSENT, Code.CANCELLED, CLOSED)
                 if not self._open:
-                    return (yield from node.weigh_denial(link, answer, self._attempts.deadline))
+                    return (yield from node.weigh_denial(link, answer, self._attempts.deadline, self._attempts.denied))
             if not (ended or waited or self._writes) and self._leaves_silent_node(timeout):
                 self._attempts.slow += 1
                 return None

@@ -1,11 +1,14 @@
 """The certificates and the token of a client, from files or from the program."""
 
 import inspect
+import math
 import os
 import re
+import threading
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
+from time import monotonic
 
 from . import _checks
 from ._errors import InvalidArgument
@@ -13,6 +16,10 @@ from ._errors import InvalidArgument
 File = str | os.PathLike[str]
 Token = str | Callable[[], str]
 Pems = tuple[bytes | None, bytes | None, bytes | None]
+
+PATIENCE_S = 1.0  # After so long without an answer from the token's function, the client goes on with the last token.
+SLOW_MAX_S = 10.0  # For so long the function may just be slow, so a denial of the last token isn't final.
+CALL_GAP_MAX_S = 60.0
 
 
 @dataclass(frozen=True)
@@ -33,6 +40,8 @@ class Credentials:
 
     token: str | None = None
     pems: Pems | None = None  # The authority, the key and the certificate, in gRPC's order.
+    problem: str = field(default="", compare=False)  # Why the client has fallen back on earlier credentials.
+    is_provisional: bool = field(default=False, compare=False)  # True if a newer token may be on its way.
 
 
 def _read(path: File) -> bytes:
@@ -64,6 +73,49 @@ def _token(text: str, where: object) -> str:
     return text.strip()
 
 
+class _TokenFunction:
+    """Calls the program's function in threads of their own, since it may hang. Thread-safe without a lock."""
+
+    def __init__(self, function: Callable[[], str]) -> None:
+        self._function = function
+        self._answer = Credentials()
+        self._answer_asked_at = self._asked_at = -math.inf
+        self._silent_since = math.inf  # When the first call since the last answer began.
+        self._holds_until = -math.inf  # An answer that came too late for its reader serves the next ones.
+
+    def read(self, asked_after: float) -> Credentials:
+        """Returns the present token, or else the last one with the problem."""
+        if (now := monotonic()) < self._holds_until and self._answer_asked_at >= asked_after:
+            return self._answer
+        self._silent_since = since = min(self._silent_since, now)
+        problem = "the function in token= has given no answer in time"
+        # Each call that hangs keeps its thread, so the time between such calls doubles.
+        gap = min(max(self._asked_at - since, PATIENCE_S), CALL_GAP_MAX_S)
+        if now < since + PATIENCE_S or now >= self._asked_at + gap:
+            self._asked_at = now
+            thread = threading.Thread(target=self._call, args=(now,), name="henge token", daemon=True)
+            try:
+                thread.start()
+                thread.join(max(since + PATIENCE_S - now, 0))
+            except RuntimeError as error:
+                problem = f"the function in token= can't be called: {error}"
+        if self._answer_asked_at >= now:
+            return self._answer
+        return Credentials(self._answer.token, problem=problem, is_provisional=now < since + SLOW_MAX_S)
+
+    def _call(self, asked_at: float) -> None:
+        try:
+            answer = Credentials(_token(_checks.text(self._function(), "its result"), "its result"))
+        except Exception as error:
+            answer = Credentials(self._answer.token,
+                                 problem=f"the function in token= has failed: {type(error).__name__}: {error}")
+        if asked_at < self._answer_asked_at:  # A later call has overtaken this one.
+            return
+        if (now := monotonic()) >= min(asked_at, self._silent_since) + PATIENCE_S:
+            self._holds_until = now + PATIENCE_S
+        self._answer, self._answer_asked_at, self._silent_since = answer, asked_at, math.inf
+
+
 class CredentialSource:
     """Reads the credentials as they are now. The threads of all nodes share it without a lock."""
 
@@ -76,36 +128,34 @@ class CredentialSource:
             raise InvalidArgument("give token or token_file, not both")
         if inspect.iscoroutinefunction(token):
             raise TypeError("token must not be an async function: the client calls it in its own threads")
-        self._tls, self._token, self._token_file = tls, token, token_file
-        self.problem = ""  # Why the last read() has fallen back on earlier credentials.
+        self._tls, self._token_file = tls, token_file
         # The function may need the network, so it isn't called before the first connection.
-        self._last = Credentials(None if callable(token) else self._read_token(), self._read_pems())
+        self._function = _TokenFunction(token) if callable(token) else None
+        self._token = None if token is None or callable(token) else _token(_checks.text(token, "token"), "token=")
+        self._read_token_file()
+        self._pems = self._read_pems()
 
-    def read(self) -> Credentials:
-        """Returns the present credentials, with the last good ones in the place of those that can't be read."""
-        token, pems, problems = self._last.token, self._last.pems, []
+    def read(self, asked_after: float = -math.inf) -> Credentials:
+        """Returns the present credentials, with the last good ones in the place of those that can't be read.
+
+        A late answer of the token's function counts as present only if its call began after `asked_after`.
+        """
+        problems = []
         try:
-            token = self._read_token()
+            self._read_token_file()
         except InvalidArgument as error:
             problems.append(str(error))
         try:
-            pems = self._read_pems()
+            self._pems = self._read_pems()
         except InvalidArgument as error:
             problems.append(str(error))
-        self._last = credentials = Credentials(token, pems)
-        self.problem = "; ".join(problems)
-        return credentials
+        given = self._function.read(asked_after) if self._function else Credentials(self._token)
+        return Credentials(given.token, self._pems, "; ".join(filter(None, [given.problem, *problems])),
+                           given.is_provisional)
 
-    def _read_token(self) -> str | None:
+    def _read_token_file(self) -> None:
         if self._token_file is not None:
-            return _token(_read(self._token_file).decode("utf-8-sig", "replace"), self._token_file)
-        if not callable(self._token):
-            return None if self._token is None else _token(_checks.text(self._token, "token"), "token=")
-        try:
-            text = _checks.text(self._token(), "its result")
-        except Exception as error:
-            raise InvalidArgument(f"the function in token= has failed: {type(error).__name__}: {error}") from None
-        return _token(text, "the result of the function in token=")
+            self._token = _token(_read(self._token_file).decode("utf-8-sig", "replace"), self._token_file)
 
     def _read_pems(self) -> Pems | None:
         if (tls := self._tls) is None:

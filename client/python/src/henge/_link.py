@@ -42,6 +42,9 @@ class Link:
         metadata = () if credentials.token is None else (("authorization", f"Bearer {credentials.token}"),)
         self.calls = SingleCalls(address, dial, metadata)
         self._patience, self._on_silence = patience, on_silence
+        # A large reply on a slow network looks like silence. So a call that has been moved for silence asks for more
+        # patience while it waits here.
+        self.patience_for: dict[object, float] = {}
         self._watches: WatchStream | None = None
         self._watching = threading.Lock()
         self._ids = itertools.count(1)
@@ -66,6 +69,20 @@ class Link:
     def upload_time(self) -> float:
         """Returns how long a slow network may need for the requests that the node has not reacted to."""
         return min(self.calls.unheard_bytes / SLOW_BYTES_PER_S, UPLOAD_MAX_S)
+
+    def given_up_at(self) -> float:
+        """Returns when another connection may replace this one, if it stays silent."""
+        return self.missed_at + max([self._patience, *self.patience_for.copy().values()]) + self.upload_time()
+
+    @contextlib.contextmanager
+    def patient(self, seconds: float) -> Iterator[None]:
+        """Lets the connection be silent for so long, until the end of the with block."""
+        call = object()
+        try:
+            self.patience_for[call] = seconds
+            yield
+        finally:
+            self.patience_for.pop(call, None)
 
     def is_awaited(self) -> bool:
         """Returns whether any call or watch waits for this connection."""

@@ -58,16 +58,11 @@ class _Lock:
             tenure.forget()
 
     @contextlib.contextmanager
-    def _ending(self, failed: bool, caller: Caller) -> Iterator[Steps[None] | None]:
-        """Yields the steps of the release, if any is due. They raise nothing if the with block has (`failed`)."""
-        if not self._in_use.locked():
-            yield None
-            return
+    def _ending(self) -> Iterator[Tenure]:
         tenure = self._tenure
         try:
             self._in_use.release()
-            with self._call("unlock", caller):
-                yield tenure.leave() if failed else tenure.release()
+            yield tenure
         finally:
             tenure.forget()
 
@@ -97,9 +92,16 @@ class Lock(_Lock):
         self._end(failed=False)
 
     def _end(self, failed: bool) -> None:
-        with self._ending(failed, threading.get_ident()) as steps:
-            if steps:
-                run(steps)
+        """Raises no LockLost if the with block has `failed`. A hook that raises can't prevent the release."""
+        if not self._in_use.locked():
+            return
+        with self._ending() as tenure:
+            try:
+                with self._call("unlock", threading.get_ident()):
+                    run(tenure.leave() if failed else tenure.release())
+            finally:
+                if not tenure.is_over:
+                    run(tenure.leave())
 
     def __enter__(self) -> Self:
         return self.acquire()
@@ -125,9 +127,15 @@ class AsyncLock(_Lock):
         await self._end(failed=False)
 
     async def _end(self, failed: bool) -> None:
-        with self._ending(failed, asyncio.current_task()) as steps:
-            if steps:
-                await Waker().run(steps)
+        if not self._in_use.locked():
+            return
+        with self._ending() as tenure:
+            try:
+                with self._call("unlock", asyncio.current_task()):
+                    await Waker().run(tenure.leave() if failed else tenure.release())
+            finally:
+                if not tenure.is_over:
+                    await Waker().run(tenure.leave())
 
     async def __aenter__(self) -> Self:
         return await self.acquire()

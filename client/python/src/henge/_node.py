@@ -10,15 +10,16 @@ import logging
 import queue
 import random
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from time import monotonic
 from typing import Protocol
 
 from ._channel import dial, without_thread
-from ._credentials import CredentialSource
+from ._credentials import Credentials, CredentialSource
 from ._errors import DENIALS, Code
 from ._latency import RecentLatency
 from ._link import Link
+from ._log import Log
 from ._retry import Cause, Failure
 from ._single_calls import Kind
 from ._steps import Slot, Steps, run
@@ -28,8 +29,6 @@ from .v1 import client_pb2 as pb
 RECONNECT_FIRST_S, RECONNECT_MAX_S = 0.05, 1.0
 DIAL_GAP_S, DIAL_GAP_MAX_S = 0.1, 2.0  # The time between two dials, unless the first one has failed.
 QUICK_DIALS = 4  # After so many dials without an answer, the time between them grows.
-# A large reply on a slow network looks like silence. So each replacement for silence doubles the next link's time.
-MOVES_MAX, MOVES_MEMORY_S = 5, 30.0
 DIALS_MAX = 8
 # A dial gets this many connect timeouts for its ring, and as many again for its greeting. So gRPC gives up first:
 # version 1.51 leaks the socket of a channel that is closed while it connects. For that reason, too, a dial that nobody
@@ -114,10 +113,27 @@ class DialSettings:
 class Owner(Protocol):
     """What a node needs of the Cluster."""
 
+    log: Log
+
     def install(self, reply: admin_pb2.RingReply) -> str: ...
     def note_version(self, node: "Node", version: int) -> None: ...
     def note_new_credentials(self) -> None: ...
-    def has_healthy_other(self, than: "Node") -> bool: ...
+    def has_healthy_node(self, besides: Container[str]) -> bool: ...
+    def size(self) -> int: ...
+
+
+def _judged(failure: Failure, read: Credentials, has_changed: bool = False) -> Failure:
+    """Makes a denial transient if there are other credentials, or soon may be. Says why none could be read."""
+    if failure.code in DENIALS and (has_changed or read.is_provisional):
+        failure = dataclasses.replace(failure, code=Code.UNAVAILABLE)
+    if not read.problem:
+        return failure
+    return dataclasses.replace(failure, message=f"{failure.message}. The client lacks new credentials: {read.problem}",
+                               may_pass=True)
+
+
+# The credentials as they were read after a denial, and whether they are worth another attempt at this node.
+Verdict = Slot[tuple[Credentials, bool]]
 
 
 class Node:
@@ -139,11 +155,11 @@ class Node:
         self._dialed_at = self._rests_until = float("-inf")
         self._pause = RECONNECT_FIRST_S
         self._vain_dials = 0  # The dials since the node last had a working link.
-        self._moves, self._moved_at = 0, float("-inf")  # The recent replacements for silence.
         # Each refused link, with the slot that learns whether there are other credentials.
-        self._refusals: list[tuple[Link, Slot[bool] | None]] = []
+        self._refusals: list[tuple[Link, Verdict | None]] = []
+        self._refused_since = float("inf")  # Since when refusals wait for a slow function for the token.
         self._is_outdated = False  # True if `link` is to be replaced for its credentials.
-        self._await_dial: list[Slot[bool]] = []
+        self._await_dial: list[Verdict] = []
         self.thread = threading.Thread(target=self._stay_connected, name=f"henge {address}", daemon=True)
 
     def close(self) -> None:
@@ -169,15 +185,24 @@ class Node:
         if link := self.link:
             self._events.put(lambda: self._refusals.append((link, None)))
 
-    def weigh_denial(self, link: Link, failure: Failure, deadline: float) -> Steps[Failure]:
-        """Makes a refusal of the link's credentials transient if they have changed, and replaces the link then."""
+    def weigh_denial(self, link: Link, failure: Failure, deadline: float, denied: set[str]) -> Steps[Failure]:
+        """Makes a refusal of the link's credentials transient if they have changed, and replaces the link then.
+
+        Otherwise this node joins `denied`, the addresses that have denied the call. Other nodes may have other rules.
+        """
         if failure.code not in DENIALS:
             return failure
-        may_repeat: Slot[bool] = Slot()
-        self._events.put(lambda: self._refusals.append((link, may_repeat)))
-        while may_repeat.value is None and not self._is_closed and (now := monotonic()) < deadline:
-            yield may_repeat, min(deadline, now + LOOK_S)
-        return dataclasses.replace(failure, code=Code.UNAVAILABLE) if may_repeat.value else self._explained(failure)
+        verdict: Verdict = Slot()
+        self._events.put(lambda: self._refusals.append((link, verdict)))
+        while verdict.value is None and not self._is_closed and (now := monotonic()) < deadline:
+            yield verdict, min(deadline, now + LOOK_S)
+        if verdict.value:
+            failure = _judged(failure, *verdict.value)
+        if failure.code not in DENIALS:
+            return failure
+        denied.add(self.address)
+        return dataclasses.replace(failure, is_local_denial=self._owner.has_healthy_node(besides=denied),
+                                   may_pass=failure.may_pass or len(denied) < self._owner.size())
 
     def fetch_ring(self, link: Link, timeout: float, kind: Kind = Kind.URGENT) -> Steps[str | Failure]:
         """Fetches the ring from this node and passes it to the owner. Returns the cluster's id."""
@@ -194,20 +219,15 @@ class Node:
     def _wake(self) -> None:
         self._events.put(lambda: None)
 
-    def _explained(self, failure: Failure) -> Failure:
-        if not (problem := self._settings.credentials.problem):
-            return failure
-        return dataclasses.replace(failure, message=f"{failure.message}. The client lacks new credentials: {problem}")
-
     def _log_loss(self, why: str | None) -> None:
         """Logs that the node is lost, or with None that it is back, unless the last line has said so."""
         was_lost, self._is_lost = self._is_lost, why is not None
         if self._is_closed or was_lost == (why is not None):
             return
         if why is None:
-            logging.getLogger("henge").info("the node %s is back", self.address)
+            self._owner.log.write(logging.INFO, "the node %s is back", self.address)
         else:
-            logging.getLogger("henge").warning("lost the node %s: %s", self.address, why)
+            self._owner.log.write(logging.WARNING, "lost the node %s: %s", self.address, why)
 
     def _stay_connected(self) -> None:
         while not self._is_closed:
@@ -238,7 +258,7 @@ class Node:
         for link in self._dials:
             if now >= link.dialed_at + 2 * DIAL_TIMEOUTS * self._settings.connect_timeout:
                 link.close()
-        is_alone = not self._owner.has_healthy_other(self)
+        is_alone = not self._owner.has_healthy_node(besides=(self.address,))
         if self.link:
             self._listen(self.link, is_alone, now)
         due = self._next_dial(is_alone)
@@ -267,14 +287,9 @@ class Node:
                 return self._rests_until
             return further if is_alone else float("inf")
         if is_alone and link.is_silent():
-            return max(self._given_up_at(link), further)
+            return max(link.given_up_at(), further)
         self._pause, self._vain_dials = RECONNECT_FIRST_S, 0
         return float("inf")
-
-    def _given_up_at(self, silent: Link) -> float:
-        if silent.missed_at >= self._moved_at + MOVES_MEMORY_S:
-            self._moves = 0
-        return silent.missed_at + self._settings.failover_timeout * (1 << self._moves) + silent.upload_time()
 
     def _dial(self) -> None:
         """Begins a link. Its new channel resolves the host name again, and starts without gRPC's backoff."""
@@ -303,7 +318,7 @@ class Node:
     def _note_ready(self, link: Link) -> None:
         old = self.link
         self._dials.remove(link)
-        is_given_up = old is not None and old.is_silent() and monotonic() >= self._given_up_at(old)
+        is_given_up = old is not None and old.is_silent() and monotonic() >= old.given_up_at()
         if old and not self._is_outdated and not is_given_up:
             link.close()
             return
@@ -312,13 +327,12 @@ class Node:
         if old:
             self._retired[old] = monotonic()
             if is_given_up:
-                self._moves, self._moved_at = min(self._moves + 1, MOVES_MAX), monotonic()
                 self._log_loss("its connection is silent, so a new one takes over")
                 old.supersede()
             old.end_watches()
         self._log_loss(None)
-        self._is_outdated = False
-        self._answer_refusals(True)
+        self._is_outdated, self._refused_since = False, float("inf")
+        self._answer_refusals(link.credentials, True)
 
     def _note_end(self, link: Link, failure: Failure) -> None:
         if link is self.link:
@@ -330,9 +344,9 @@ class Node:
             self._dials.remove(link)
             link.close()
             if self.link is None:
-                self.failure, self._failure_dialed_at = self._explained(failure), link.dialed_at
+                self.failure, self._failure_dialed_at = _judged(failure, link.credentials), link.dialed_at
             self._is_outdated &= failure.code not in DENIALS
-            self._answer_refusals(failure.code not in DENIALS)
+            self._answer_refusals(link.credentials, failure.code not in DENIALS)
             self._rest(link.dialed_at)
         link.end(failure)
 
@@ -343,18 +357,20 @@ class Node:
     def _judge_refusals(self) -> None:
         """Reads the credentials once for all refusals so far."""
         refusals, self._refusals = self._refusals, []
-        present = self._settings.credentials.read()
-        for refused, may_repeat in refusals:
+        since = min(self._refused_since, monotonic())
+        present = self._settings.credentials.read(asked_after=since)
+        self._refused_since = since if present.is_provisional else float("inf")
+        for refused, verdict in refusals:
             has_changed = present != refused.credentials
             needs_dial = has_changed and self.link is not None and present != self.link.credentials
-            if needs_dial and may_repeat and not self._is_outdated:
+            if needs_dial and verdict and not self._is_outdated:
                 self._owner.note_new_credentials()
             self._is_outdated |= needs_dial
-            if may_repeat and needs_dial:
-                self._await_dial.append(may_repeat)
-            elif may_repeat:
-                may_repeat.fill(has_changed)
+            if verdict and needs_dial:
+                self._await_dial.append(verdict)
+            elif verdict:
+                verdict.fill((present, has_changed))
 
-    def _answer_refusals(self, may_repeat: bool) -> None:
+    def _answer_refusals(self, dialed_with: Credentials, may_repeat: bool) -> None:
         while self._await_dial:
-            self._await_dial.pop().fill(may_repeat)
+            self._await_dial.pop().fill((dialed_with, may_repeat))

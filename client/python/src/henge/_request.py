@@ -107,6 +107,8 @@ class Request:
                 message.retry, message.retry_age_us = True, int((due - self.attempts.begun) * 1e6) + 1
         slot, sent = link.send(self._frame), now
         try:
+            if self.attempts.slow:
+                link.patience_for[self] = timeout
             while slot.value is None and now < until:
                 yield slot, until
                 if slot.value is None and (now := monotonic()) >= until:
@@ -118,6 +120,7 @@ class Request:
         finally:
             # Only the success of the last attempt says that the earlier ones are overruled, so a late reply is dropped.
             link.forget(message.id)
+            link.patience_for.pop(self, None)
             if slot.value is None and not message.sites:
                 link.note_no_answer(sent)
         answer = slot.value
@@ -128,7 +131,7 @@ class Request:
         if not isinstance(answer, Failure):
             judged = self._judge(node, answer)
             if isinstance(judged, Failure):
-                return (yield from node.weigh_denial(link, judged, deadline))
+                return (yield from node.weigh_denial(link, judged, deadline, self.attempts.denied))
             if latency := node.health.latency_of(message):
                 latency.note_answer((now := monotonic()) - sent, now)
             return judged

@@ -38,6 +38,8 @@ class Failure:
     retry_after: float = 0
     # For this many seconds the node may still begin the write, which could then overwrite later writes (P8).
     valid_for: float = 0
+    is_local_denial: bool = False  # True for a denial by one node, while other nodes may still admit the client.
+    may_pass: bool = False  # True for a denial while the credentials can't be read, or some node can't be asked.
 
     @property
     def may_have_run(self) -> bool:
@@ -57,6 +59,8 @@ def budget_us(left: float, round_trip: float = 0) -> int:
 
 def pause_after(failure: Failure, attempts: int, left: float, jitter: float) -> float | None:
     """Returns the pause before the next attempt, or None if the call must end. `jitter` is uniform from 0 to 1."""
+    if failure.is_local_denial:
+        return 0 if left >= ATTEMPT_MIN_S else None
     disk_full = failure.code == Code.RESOURCE_EXHAUSTED and not failure.retry_after
     if failure.code not in TRANSIENT or (disk_full and attempts >= FULL_DISKS_MAX):
         return None
@@ -82,6 +86,7 @@ class Attempts:
     def __init__(self, deadline: float, quota: RetryQuota) -> None:
         self.begun, self.deadline, self._quota = monotonic(), deadline, quota
         self.tried: list[str] = []  # The addresses that the call has tried, in order.
+        self.denied: set[str] = set()  # Those that have denied the client.
 
     def stretched(self, timeout: float) -> float:
         return timeout * (1 << min(self.slow, DOUBLINGS_MAX))

@@ -75,11 +75,12 @@ def _ask(scope: Scope, attempts: Attempts, method: str, request: pb.ScanPageRequ
             patience = min(patience, TRIAL_S + attempts.round_trip)
         time = min(time, attempts.stretched(patience))
     request.budget_us = budget_us(time, attempts.round_trip)
-    page = yield from link.ask(Kind.READ, method, request, reply, time)
+    with link.patient(attempts.stretched(cluster.failover_timeout)):
+        page = yield from link.ask(Kind.READ, method, request, reply, time)
     if isinstance(page, Failure):
         if page.cause is Cause.SILENT:
             node.health.note_silence(time)
-        return (yield from node.weigh_denial(link, page, attempts.deadline))
+        return (yield from node.weigh_denial(link, page, attempts.deadline, attempts.denied))
     node.health.note_served()
     if isinstance(page, pb.RangeReply):
         cluster.note_version(node, page.facts.state_version)
@@ -88,4 +89,4 @@ def _ask(scope: Scope, attempts: Attempts, method: str, request: pb.ScanPageRequ
     if not page.code:
         return page
     failure = refused(scope.code_without_version(page.code, attempts.count), page.message)
-    return (yield from node.weigh_denial(link, failure, attempts.deadline))
+    return (yield from node.weigh_denial(link, failure, attempts.deadline, attempts.denied))

@@ -44,10 +44,11 @@ class Tenure:
         self._of = settings
         self._fields = {"holder": secrets.randbits(64) | 1, "ttl_ms": round(settings.ttl * 1000)}
         self._tried: list[str] = []
+        self._denied: set[str] = set()
         self._may_be_listed = False
         self._confirmed = float("-inf")  # When the last successful grant or renewal was sent.
         self._why = "it was not renewed within its TTL"
-        self._is_over = False  # True once the lock is released or lost.
+        self.is_over = False  # True once the lock is released or lost.
         self._stop_renewals: Slot[bool] = Slot()
         self._told = threading.Lock()  # Whoever takes it tells of the loss.
         self.token = 0
@@ -56,7 +57,7 @@ class Tenure:
         return self._confirmed + TRUSTED_SHARE * self._of.ttl - monotonic()
 
     def held(self) -> bool:
-        return not self._is_over and self._time_left() > 0
+        return not self.is_over and self._time_left() > 0
 
     def loss(self) -> LockLost:
         return LockLost(f"the lock {self._of.key!r} is lost: {self._why}")
@@ -75,6 +76,9 @@ class Tenure:
                 if failure.code == Code.ABORTED:
                     if monotonic() >= wait_until:
                         raise LockHeld(failure.message)
+                    pause = 0
+                    self._denied.clear()
+                elif failure.is_local_denial and monotonic() < deadline:
                     pause = 0
                 elif failure.code not in TRANSIENT or monotonic() >= deadline:
                     raise refusal(failure.code, failure.message)
@@ -111,7 +115,7 @@ class Tenure:
             self._may_be_listed = was_listed
         if reply.code:
             failure = refused(cluster.code_of_refusal(reply.code, reply.facts.state_version), reply.message)
-            return (yield from node.weigh_denial(link, failure, monotonic() + of.scope.timeout))
+            return (yield from node.weigh_denial(link, failure, monotonic() + of.scope.timeout, self._denied))
         if monotonic() - asked >= of.ttl * 2 / 3:
             return refused(Code.DEADLINE_EXCEEDED, "the lock was granted too late for its ttl: give a longer one")
         self.token, self._confirmed = reply.version, asked
@@ -139,7 +143,7 @@ class Tenure:
         while True:
             yield self._stop_renewals, min(due, monotonic() + self._time_left())
             asked, left = monotonic(), self._time_left()
-            if self._is_over:
+            if self.is_over:
                 return
             if left <= 0:
                 self._of.scope.cluster.running.locks.discard(self)
@@ -152,7 +156,7 @@ class Tenure:
                 if self._time_left() > 0:  # A lock that has once counted as lost stays lost.
                     self._confirmed, due = asked, asked + self._of.ttl / 3
             except Error as error:
-                if self._is_over:
+                if self.is_over:
                     return
                 self._why, code = f"it could not be renewed: {error}", error.code
                 due = monotonic() + self._of.ttl / 10
@@ -160,12 +164,12 @@ class Tenure:
                     self._confirmed = float("-inf")
 
     def _end(self) -> None:
-        self._is_over = True
+        self.is_over = True
         self._stop_renewals.fill(True)
 
     def lose(self, why: str) -> threading.Thread | None:
         """Takes the lock from its holder. Returns the thread that calls `on_lost`."""
-        was_ours = self.token and not self._is_over
+        was_ours = self.token and not self.is_over
         self._end()
         if not was_ours:
             return None
@@ -175,8 +179,8 @@ class Tenure:
     def _tell(self, why: str, level: int = logging.WARNING) -> threading.Thread | None:
         if not self._told.acquire(blocking=False):
             return None
-        log, bucket = logging.getLogger("henge"), self._of.scope.bucket_name()
-        log.log(level, "lost a lock in the bucket %s: %s", bucket, why)
+        log, bucket = self._of.scope.cluster.log, self._of.scope.bucket_name()
+        log.write(level, "lost a lock in the bucket %s: %s", bucket, why)
         if self._of.on_lost is None:
             return None
         # The function gets a thread of its own, so that it can't hold up the renewals of other locks.
@@ -186,8 +190,8 @@ class Tenure:
         except RuntimeError:  # The process is out of threads, or is exiting.
             try:
                 self._of.on_lost(self.loss())
-            except Exception:
-                log.exception("on_lost has failed for a lock in the bucket %s", bucket)
+            except Exception as error:
+                log.write(logging.ERROR, "on_lost has failed for a lock in the bucket %s", bucket, cause=error)
             return None
         return thread
 
