@@ -1,7 +1,7 @@
 // Checks and conversions of arguments. The checks don't rely on the declared types, which JavaScript callers can
 // ignore. Nor do they use instanceof, which fails for the objects of another realm, as under Jest.
 import { types } from "node:util";
-import { invalid } from "./errors.js";
+import { invalid, mayBeIgnored } from "./errors.js";
 
 /** A key or value. A string is encoded as UTF-8. An array is copied, so the caller may reuse it at once. */
 export type Bytes = string | Uint8Array;
@@ -45,6 +45,9 @@ export function big(given: unknown, name: string, least: bigint, most: bigint): 
 export const milliseconds = (given: unknown, name: string, least = 1, most = TIMER_MAX_MS): number =>
   integer(typeof given === "number" && given > 0 ? Math.ceil(given) : given, name, least, most);
 
+/** Checks the length of a wait, which may be 0 or Infinity. */
+export const wait = (given: unknown, name: string): number => given === Infinity ? given : milliseconds(given, name, 0);
+
 export const ttl = (given: unknown): number | undefined =>
   given === undefined ? undefined : milliseconds(given, "ttlMs", 0, TTL_MAX_MS);
 
@@ -61,6 +64,13 @@ export function callable(given: unknown, name: string): void {
 export function optional<F>(given: F | undefined, name: string): F | undefined {
   if (given !== undefined) callable(given, name);
   return given;
+}
+
+/** Rejects a promise in the place of a value, as an async function or a forgotten `await` gives it. */
+export function noPromise<T>(given: T, name: string): T {
+  if (typeof (given as { then?: unknown } | null | undefined)?.then !== "function") return given;
+  if (types.isPromise(given)) void mayBeIgnored(given);
+  throw invalid(`the ${name} is a promise: give the value itself, from a function that is not async`);
 }
 
 export function methods(given: unknown, name: string, needed: readonly string[]): void {

@@ -1,12 +1,12 @@
 // The client. Its methods check their arguments, and leave the work to the other modules.
 import { BUCKET_OPTIONS, createBucket } from "./buckets.js";
-import { run } from "./calls.js";
+import { bound, type Plan, run } from "./calls.js";
 import * as checks from "./checks.js";
 import type { Bytes } from "./checks.js";
 import { Cluster } from "./cluster.js";
-import { type CommandResult, execute, type Word } from "./commands.js";
+import { type CommandResult, commandWork, type Word } from "./commands.js";
 import { invalid } from "./errors.js";
-import { batch, get, mutate, mutateIf, put } from "./keys.js";
+import { batch, get, mutate, put, putOptions, write, writeIf } from "./keys.js";
 import { Lock } from "./lock.js";
 import { Op } from "./messages.js";
 import type * as o from "./options.js";
@@ -23,6 +23,8 @@ const CLIENT = ["tls", "tlsPem", "token", "tokenFile", "tokenProvider", "cluster
 const GET = ["resolver"], PUT = ["context", "ttlMs", "blind"], TTL = ["ttlMs"], NONE: string[] = [];
 const SCAN = ["prefix", "cursor", "part", "parts"], RANGE = ["start", "end", "reverse", "limit", "cursor", "onPartial"];
 const CLOSE_TIMEOUT_MS = 5000;
+
+const keysOf = (keys: Iterable<Bytes>): Buffer[] => checks.list(keys, "keys").map(checks.key);
 
 /** Checks the options, and begins to dial. Returns the defaults of the client's calls. */
 function start(endpoints: string | readonly string[], options: o.ConnectOptions): Scope {
@@ -90,12 +92,12 @@ export class Client implements AsyncDisposable {
     return [...this.#scope.cluster.ring.owners(this.#scope.bucket, checks.key(key))];
   }
 
-  /** Runs `work` as one call. `more` names the options that it takes besides those of all calls. */
-  #run<T>(operation: o.Operation, options: o.CallOptions | undefined, more: readonly string[],
-    work: (scope: Scope) => Promise<T>): Promise<T> {
+  /** Runs one call. `more` names the options that it takes besides those of all calls. */
+  #run<T>(operation: o.Operation, options: o.CallOptions | undefined, more: readonly string[], plan: Plan<T>):
+    Promise<T> {
     // An async method would cost each get and put a further promise.
     try {
-      return run(narrowed(this.#scope, options, more), operation, work);
+      return run(narrowed(this.#scope, options, more), operation, plan);
     } catch (error) {
       const refusal = error as Error;
       return Promise.reject(refusal);
@@ -107,30 +109,31 @@ export class Client implements AsyncDisposable {
    * merges several values into one for this result, and writes nothing.
    */
   get(key: Bytes, options?: o.GetOptions): Promise<Read> {
-    return this.#run("get", options, GET, (scope) =>
-      get(scope, checks.key(key), checks.optional(options?.resolver, "resolver")));
+    return this.#run("get", options, GET, () =>
+      bound(get, checks.key(key), checks.optional(options?.resolver, "resolver")));
   }
 
   /** Replaces the values that `context` covers. Without a context, replaces all current values of the key. */
   put(key: Bytes, value: Bytes, options?: o.PutOptions): Promise<Receipt> {
-    return this.#run("put", options, PUT, (scope) =>
-      put(scope, checks.key(key), checks.bytes(value, "value"), options));
+    return this.#run("put", options, PUT, () =>
+      bound(put, checks.key(key), checks.bytes(value, "value"), putOptions(options)));
   }
 
   /** Deletes the values that `context` covers. Without a context, deletes all current values of the key. */
   delete(key: Bytes, options?: o.DeleteOptions): Promise<Receipt> {
-    return this.#run("delete", options, ["context"], (scope) => mutate(scope, Op.DELETE, checks.key(key), {}, options));
+    return this.#run("delete", options, ["context"], () =>
+      bound(mutate, Op.DELETE, checks.key(key), {}, putOptions(options)));
   }
 
   /** Writes the value only if the condition holds. Otherwise rejects with ConditionFailedError. */
   putIf(key: Bytes, value: Bytes, condition: o.Condition, options?: o.TtlOptions): Promise<Receipt> {
-    return this.#run("put_if", options, TTL, (scope) => mutateIf(scope, Op.PUT, checks.key(key),
+    return this.#run("put_if", options, TTL, () => writeIf(Op.PUT, checks.key(key),
       { value: checks.bytes(value, "value"), ttlMs: checks.ttl(options?.ttlMs) }, condition));
   }
 
   /** Deletes the key only if the condition holds. Otherwise rejects with ConditionFailedError. */
   deleteIf(key: Bytes, condition: o.Condition, options?: o.CallOptions): Promise<Receipt> {
-    return this.#run("delete_if", options, NONE, (scope) => mutateIf(scope, Op.DELETE, checks.key(key), {}, condition));
+    return this.#run("delete_if", options, NONE, () => writeIf(Op.DELETE, checks.key(key), {}, condition));
   }
 
   /**
@@ -139,10 +142,10 @@ export class Client implements AsyncDisposable {
    * `ttlMs` is given.
    */
   update(key: Bytes, change: Updater, options?: o.GetOptions & o.TtlOptions): Promise<Receipt> {
-    return this.#run("update", options, [...GET, ...TTL], (scope) => {
+    return this.#run("update", options, [...GET, ...TTL], () => {
       checks.callable(change, "the change");
       const resolver = checks.optional(options?.resolver, "resolver");
-      return update(scope, checks.key(key), change, resolver, checks.ttl(options?.ttlMs));
+      return bound(update, checks.key(key), change, resolver, checks.ttl(options?.ttlMs));
     });
   }
 
@@ -151,46 +154,51 @@ export class Client implements AsyncDisposable {
    * if the key has no value.
    */
   touch(key: Bytes, options?: o.TtlOptions): Promise<Receipt> {
-    return this.#run("touch", options, TTL, (scope) =>
-      new Call(scope, Op.TOUCH, checks.key(key), { ttlMs: checks.ttl(options?.ttlMs) }).write());
+    return this.#run("touch", options, TTL, () =>
+      bound(write, Op.TOUCH, checks.key(key), { ttlMs: checks.ttl(options?.ttlMs) }));
   }
 
   /** Removes the expiry of the key's values. Rejects with the code NOT_FOUND if the key has no value. */
   persist(key: Bytes, options?: o.CallOptions): Promise<Receipt> {
-    return this.#run("persist", options, NONE, (scope) => new Call(scope, Op.PERSIST, checks.key(key)).write());
+    return this.#run("persist", options, NONE, () => bound(write, Op.PERSIST, checks.key(key)));
   }
 
   /** Adds to a counter in a linearizable or typed bucket, and returns the sum. Only a new counter gets `ttlMs`. */
   increment(key: Bytes, by: bigint | number = 1n, options?: o.TtlOptions): Promise<bigint> {
-    return this.#run("increment", options, TTL, async (scope) => {
+    return this.#run("increment", options, TTL, () => {
       const delta = checks.big(by, "the increment", -(2n ** 63n), 2n ** 63n - 1n);
-      refuseSites(scope, "increment");
-      const call = new Call(scope, Op.INCREMENT, checks.key(key), { delta, ttlMs: checks.ttl(options?.ttlMs) });
-      return (await call.send()).number;
+      const name = checks.key(key), ttlMs = checks.ttl(options?.ttlMs);
+      return async (scope) => {
+        refuseSites(scope, "increment");
+        return (await new Call(scope, Op.INCREMENT, name, { delta, ttlMs }).send()).number;
+      };
     });
   }
 
   /** Reads many keys at once. The timeout applies to each key. Rejects with BatchError if any key fails. */
   getMany(keys: Iterable<Bytes>, options?: o.GetOptions): Promise<Read[]> {
-    return this.#run("get_many", options, GET, (scope) => {
-      const resolver = checks.optional(options?.resolver, "resolver");
-      return batch(checks.list(keys, "keys").map(checks.key), (key) => get(scope, key, resolver));
+    return this.#run("get_many", options, GET, () => {
+      const resolver = checks.optional(options?.resolver, "resolver"), names = keysOf(keys);
+      return (scope) => batch(names, (key) => get(scope, key, resolver));
     });
   }
 
   /** Writes many keys at once, not atomically. Times out and fails as getMany does. */
   putMany(entries: Iterable<readonly [Bytes, Bytes]>, options?: Omit<o.PutOptions, "context">): Promise<Receipt[]> {
-    return this.#run("put_many", options, [...TTL, "blind"], (scope) => {
+    return this.#run("put_many", options, [...TTL, "blind"], () => {
       const pairs = checks.list(entries, "entries").map((entry) => checks.list(entry, "an entry"))
         .map(([key, value]) => [checks.key(key), checks.bytes(value, "value")] as const);
-      return batch(pairs, ([key, value]) => put(scope, key, value, options));
+      const copied = putOptions(options);
+      return (scope) => batch(pairs, ([key, value]) => put(scope, key, value, copied));
     });
   }
 
   /** Deletes many keys at once, not atomically. Times out and fails as getMany does. */
   deleteMany(keys: Iterable<Bytes>, options?: o.CallOptions): Promise<Receipt[]> {
-    return this.#run("delete_many", options, NONE, (scope) =>
-      batch(checks.list(keys, "keys").map(checks.key), (key) => mutate(scope, Op.DELETE, key, {})));
+    return this.#run("delete_many", options, NONE, () => {
+      const names = keysOf(keys);
+      return (scope) => batch(names, (key) => mutate(scope, Op.DELETE, key, {}));
+    });
   }
 
   /** Yields the keys of the bucket, in the order of the ring. The timeout applies to each page. */
@@ -200,7 +208,7 @@ export class Client implements AsyncDisposable {
 
   /** Returns one page of a scan, with the cursor of the next one. */
   scanPage(options: o.ScanOptions = {}): Promise<Page> {
-    return this.#run("scan", options, SCAN, (scope) => scanPage(scope, options));
+    return this.#run("scan", options, SCAN, () => scanPage(options));
   }
 
   /** Yields the keys with a prefix, sorted by their bytes. The prefix needs a whole hash tag, as in "{ada}:order:". */
@@ -210,7 +218,7 @@ export class Client implements AsyncDisposable {
 
   /** Returns one page of a range, with the cursor of the next one. It has at most `limit` keys, by default 1,000. */
   rangePage(prefix: Bytes, options: o.RangeOptions = {}): Promise<Page> {
-    return this.#run("range", options, RANGE, (scope) => rangePage(scope, prefix, options));
+    return this.#run("range", options, RANGE, () => rangePage(prefix, options));
   }
 
   /**
@@ -227,9 +235,8 @@ export class Client implements AsyncDisposable {
    * Takes a lock in a linearizable bucket. Rejects with ConditionFailedError if another client still holds the lock
    * after `waitMs`.
    */
-  lock(name: Bytes, options: o.LockOptions = {}): Promise<Lock> {
-    return this.#run("lock", options, ["ttlMs", "waitMs", "value"], (scope) =>
-      new Lock(scope, checks.key(name), options.ttlMs).acquire(scope.signal, options));
+  async lock(name: Bytes, options: o.LockOptions = {}): Promise<Lock> {
+    return await this.#lock(name, options, ["ttlMs", "waitMs", "value"], options.value ?? "");
   }
 
   /**
@@ -237,42 +244,61 @@ export class Client implements AsyncDisposable {
    * by releasing the lock.
    */
   campaign(election: Bytes, value: Bytes, options: Omit<o.LockOptions, "value"> = {}): Promise<Lock> {
-    return this.#run("lock", options, ["ttlMs", "waitMs"], (scope) => new Lock(scope, checks.key(election),
-      options.ttlMs).acquire(scope.signal, { ...options, value: checks.bytes(value, "value") }));
+    return this.#lock(election, options, ["ttlMs", "waitMs"], value);
+  }
+
+  async #lock(name: Bytes, options: o.LockOptions, more: readonly string[], value: Bytes): Promise<Lock> {
+    const scope = narrowed(this.#scope, options, more);
+    let lock: Lock | undefined;
+    try {
+      return await run(scope, "lock", () => {
+        lock = new Lock(scope, checks.key(name), options.ttlMs);
+        return lock.plan(checks.bytes(value, "value"), options.waitMs);
+      });
+    } catch (error) {
+      // The error may be the hook's, while the lock is granted or still awaited. The caller can't release it.
+      await lock?.abandon();
+      throw error;
+    }
   }
 
   /** Returns the leader of an election, or undefined if nobody leads. A watch of the key shows each change. */
   leader(election: Bytes, options?: o.CallOptions): Promise<Leader | undefined> {
-    return this.#run("get", options, NONE, async (scope) => {
-      const read = await get(scope, checks.key(election));
-      if (!read.facts.linearizable) throw invalid("an election needs a linearizable bucket: name one with `bucket`");
-      return read.value && { value: read.value, text: read.value.toString(), token: read.version };
+    return this.#run("get", options, NONE, () => {
+      const name = checks.key(election);
+      return async (scope) => {
+        const read = await get(scope, name);
+        if (!read.facts.linearizable) throw invalid("an election needs a linearizable bucket: name one with `bucket`");
+        return read.value && { value: read.value, text: read.value.toString(), token: read.version };
+      };
     });
   }
 
   /** Runs one Redis command that doesn't block, in a typed bucket. The default bucket is that of Redis database 0. */
   execute(command: readonly Word[], options?: o.CallOptions): Promise<CommandResult> {
-    return this.#run("execute", options, NONE, (scope) => {
-      refuseSites(scope, "a Redis command");
-      return execute(scope, command);
-    });
+    return this.#run("execute", options, NONE, () => commandWork(command));
   }
 
   /** Creates a bucket. Rejects with the code ALREADY_EXISTS if there is one of this name, unless `existOk` is set. */
   async createBucket(name: string, options: o.BucketOptions = {}): Promise<void> {
     checks.names(options, BUCKET_OPTIONS);
     const { timeoutMs, signal } = options;
-    await this.#run("create_bucket", { bucket: checks.bucket(name), timeoutMs, signal }, NONE, (scope) =>
-      createBucket(scope, options));
+    await this.#run("create_bucket", { bucket: checks.bucket(name), timeoutMs, signal }, NONE, () =>
+      bound(createBucket, { ...options }));
   }
 
   /**
    * Closes the client and all its views. It refuses new calls, and ends watches and waits for locks at once. Other
    * calls may go on for `timeoutMs`. It then releases the locks, and closes the connections.
    */
-  async close(options?: o.CloseOptions): Promise<void> {
+  // eslint-disable-next-line @typescript-eslint/unified-signatures
+  close(options: o.CloseOptions | undefined): Promise<void>;
+  /** Closes the client with the default timeout. A bound `close` has this signature, and so fits as any callback. */
+  close(): Promise<void>;
+  // The default keeps `close.length` at 0, by which test frameworks tell that a function takes no `done`.
+  async close(options: o.CloseOptions | null = null): Promise<void> {
     // The options are not checked for unknown names, because a bound `close` may get the argument of an event.
-    await this.#scope.cluster.life.close(checks.milliseconds(options?.timeoutMs ?? CLOSE_TIMEOUT_MS, "timeoutMs", 0));
+    await this.#scope.cluster.life.close(checks.wait(options?.timeoutMs ?? CLOSE_TIMEOUT_MS, "timeoutMs"));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

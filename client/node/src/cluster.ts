@@ -18,12 +18,15 @@ const CONNECT_TIMEOUT_MS = 3000, FAILOVER_TIMEOUT_MS = 500, CONNECT_POLL_MS = 4;
 const SETTLE_MS = 250; // How long `connect` waits for the other nodes once the first is connected.
 // Half of the requests that a node takes on one stream, so that waits for locks leave room for all other calls.
 const LOCK_WAITS_MAX = 8192;
+// The requests for locks that don't wait. They have only a second for their answer, so few go at once.
+const LOCK_TRIES_MAX = 128;
 
 export class Cluster implements Connections {
   readonly life: Lifetime = new Lifetime(this);
   readonly quota = new RetryQuota();
   readonly inFlight: InFlight;
   readonly lockWaits = new InFlight(LOCK_WAITS_MAX);
+  readonly lockTries = new InFlight(LOCK_TRIES_MAX);
   readonly failoverMs: number;
   readonly connectMs: number;
   readonly credentials: Credentials;
@@ -126,6 +129,12 @@ export class Cluster implements Connections {
     return denied.length === 0 || denied.map((member) => member.renew(generation)).includes(true);
   }
 
+  /** Whether a node besides the `deniers` may yet serve the credentials of `generation`. */
+  mayAdmit(deniers: readonly string[], generation: number): boolean {
+    return [...this.#members.values()].some((member) =>
+      !deniers.includes(member.address) && member.mayAdmit(generation));
+  }
+
   hasHealthyOther(than: Member): boolean {
     return [...this.#members.values()].some((member) => member !== than && member.isHealthy);
   }
@@ -201,10 +210,11 @@ export class Cluster implements Connections {
   }
 
   whyNone(): Failure {
-    const members = [...this.#members.values()], codes = members.map((member) => member.failure?.code);
+    const members = [...this.#members.values()];
     const reasons = members.map((member) => member.failure?.message ?? `${member.address}: no answer yet`);
-    // A denial counts only once each node has had its chance to accept the client.
-    const denial = codes.includes(undefined) ? undefined : codes.find((code) => code && isDenial(code));
+    // A denial counts only once all nodes have refused the client. One that is away may accept it.
+    const codes = members.map((member) => member.failure?.code ?? "UNAVAILABLE");
+    const denial = codes.some(isTransient) ? undefined : codes.find(isDenial);
     return new Failure("unsent", denial ?? "UNAVAILABLE", `no node is connected: ${reasons.join("; ")}`);
   }
 

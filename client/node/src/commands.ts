@@ -1,12 +1,13 @@
 // One Redis command, through Kv.Execute. The client doesn't know which commands write. So after an unanswered attempt
 // it marks the next attempt as a retry. A node runs a retry only if the command is a read.
+import { bound, type Work } from "./calls.js";
 import * as checks from "./checks.js";
 import { codeOf, CommandError, invalid, OutcomeUnknownError } from "./errors.js";
 import type { Link } from "./link.js";
 import { type CommandValue, ExecuteReply, ExecuteRequest, Kind, Outcome } from "./messages.js";
 import { Attempts, Failure, refused } from "./retry.js";
-import { commandBucket, type Scope } from "./scope.js";
-import { now, within } from "./time.js";
+import { commandBucket, refuseSites, type Scope } from "./scope.js";
+import { now, sleep, within } from "./time.js";
 import { EMPTY, randomBits } from "./wire.js";
 
 // A node takes messages of 10 MiB. gRPC's error for a larger one would look like a lost reply.
@@ -38,7 +39,8 @@ function resultOf({ kind, text, integer, elements }: CommandValue): CommandResul
 /** Returns the bytes that a word takes in a request: a tag, its length with 7 bits to a byte, and the word itself. */
 const encodedSize = ({ length }: Buffer): number => 1 + Math.ceil((32 - Math.clz32(length | 1)) / 7) + length;
 
-function wordsOf(command: readonly Word[]): { words: Buffer[]; bytes: number } {
+/** Checks and copies a command, and returns its work. */
+export function commandWork(command: readonly Word[]): Work<CommandResult> {
   const words = checks.list(command, "the command").map((word) => checks.bytes(
     typeof word === "number" || typeof word === "bigint" ? String(word) : word, "word of a command", 0, Infinity));
   if (words.length === 0) throw invalid("the command is empty: give its name and its arguments");
@@ -46,21 +48,33 @@ function wordsOf(command: readonly Word[]): { words: Buffer[]; bytes: number } {
   if (bytes > REQUEST_BYTES_MAX) {
     throw invalid(`the command is too large: it has ${bytes} bytes, and a node takes 10 MiB; send it in parts`);
   }
-  return { words, bytes };
+  return bound(execute, words, bytes);
+}
+
+/**
+ * Tells the node to end the wait of a command, until `answered` is aborted. The first pause spares most commands that
+ * don't block the order. The order is repeated, because it may overtake the command.
+ */
+async function endWait(link: Link, order: Partial<ExecuteRequest>, answered: AbortSignal): Promise<void> {
+  for (;;) {
+    await sleep(END_WAIT_INTERVAL_MS, answered);
+    if (answered.aborted) return;
+    await link.singles.tell(EXECUTE, order, answered);
+  }
 }
 
 /** Makes one attempt. If the client closes meanwhile, it tells the node to end the command's wait, if there is one. */
 async function ask({ cluster, signal }: Scope, attempts: Attempts, link: Link, request: Partial<ExecuteRequest>,
   bytes: number): Promise<ExecuteReply | Failure> {
-  const until = attempts.deadline, waitId = randomBits();
-  const asked = link.singles.ask(EXECUTE, { ...request, waitId }, { until, attempts, bytes, signals: [signal] });
-  let answer = await within(asked, Infinity, cluster.life.closing);
-  // The order is repeated, because it may overtake the command.
-  while (!answer) {
-    void link.singles.askAtOnce(EXECUTE, { bucket: request.bucket, waitId, endsWait: true }, END_WAIT_INTERVAL_MS);
-    answer = await within(asked, END_WAIT_INTERVAL_MS);
-  }
-  return answer;
+  let onSent!: () => void;
+  const until = attempts.deadline, waitId = randomBits(), sent = new Promise<void>((resolve) => { onSent = resolve; });
+  const limits = { until, attempts, bytes, signals: [signal], onSent };
+  const asked = link.singles.ask(EXECUTE, { ...request, waitId }, limits);
+  const answer = await within(asked, Infinity, cluster.life.closing);
+  if (answer) return answer;
+  const answered = new AbortController();
+  void sent.then(() => endWait(link, { bucket: request.bucket, waitId, endsWait: true }, answered.signal));
+  return asked.finally(() => { answered.abort(); });
 }
 
 /**
@@ -78,8 +92,8 @@ async function askAcrossSilence(scope: Scope, attempts: Attempts, link: Link, re
   return Promise.race([first, second]).finally(() => { over.abort(); });
 }
 
-export async function execute(scope: Scope, command: readonly Word[]): Promise<CommandResult> {
-  const { words, bytes } = wordsOf(command);
+async function execute(scope: Scope, words: Buffer[], bytes: number): Promise<CommandResult> {
+  refuseSites(scope, "a Redis command");
   const { cluster, bucket } = scope, attempts = new Attempts(scope, now() + scope.timeoutMs);
   let lost: Failure | undefined;
   for (;;) {

@@ -7,6 +7,7 @@ import type { ClientOptions } from "./options.js";
 import { within } from "./time.js";
 
 const TOKEN = /^[!-~]{1,4096}$/;
+const PROVIDER_PATIENCE_MS = 1000; // How long a dial waits for the token provider if it has an earlier token.
 const PEM_LABELS = { ca: "CERTIFICATE", cert: "CERTIFICATE", key: "PRIVATE KEY" };
 
 type Pems = Partial<Record<keyof typeof PEM_LABELS, string>>;
@@ -74,6 +75,9 @@ export class Credentials {
   /** Why the last refresh has kept old credentials, or "" if it could read all of them. */
   problem = "";
   #pems: Pems = {};
+  /** The calls of the token provider so far, and the number of the one that gave the present token. */
+  #questions = 0;
+  #lastAnswered = 0;
   #refreshing: Promise<Secrets> | undefined;
 
   /** Throws if the options or the files are wrong. `closed` and `timeoutMs` end the wait for the token provider. */
@@ -95,12 +99,13 @@ export class Credentials {
     return this.#refreshing ??= this.#readAll().finally(() => { this.#refreshing = undefined; });
   }
 
+  /** Reads the credentials for a new connection. A provider that hangs must not keep the client from its nodes. */
+  async forDial(): Promise<Secrets> {
+    return await within(this.refresh(), this.lacksToken ? Infinity : PROVIDER_PATIENCE_MS, this.closed) ?? this.current;
+  }
+
   async #readAll(): Promise<Secrets> {
     const problems = [];
-    if (this.options.tokenProvider) {
-      const problem = await within(this.#askProvider(this.options.tokenProvider), this.timeoutMs, this.closed);
-      problems.push(problem ?? "tokenProvider has not answered within connectTimeoutMs");
-    }
     for (const read of [this.#readTokenFile, this.#readTls]) {
       try {
         read.call(this);
@@ -108,12 +113,17 @@ export class Credentials {
         problems.push(messageOf(error));
       }
     }
+    if (this.options.tokenProvider) {
+      const problem = await within(this.#askProvider(this.options.tokenProvider), this.timeoutMs, this.closed);
+      problems.push(problem ?? "tokenProvider has not answered within connectTimeoutMs");
+    }
     this.problem = problems.filter(Boolean).join("; ");
     return this.current;
   }
 
   /** Takes the provider's token. Returns what went wrong, or "". */
   async #askProvider(provider: () => unknown): Promise<string> {
+    const question = ++this.#questions;
     let token: unknown;
     try {
       token = await provider();
@@ -123,6 +133,9 @@ export class Credentials {
     if (typeof token !== "string" || !TOKEN.test(token.trim())) {
       return "tokenProvider has not returned a string of one word, as `henge access token` writes it";
     }
+    // An answer that has hung may be older than the present token.
+    if (question < this.#lastAnswered) return "";
+    this.#lastAnswered = question;
     this.#takeToken(token.trim());
     return "";
   }

@@ -1,5 +1,4 @@
 // The errors. A write that fails rejects with NotAppliedError or OutcomeUnknownError.
-import { types } from "node:util";
 
 const CODES = ["OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND", "ALREADY_EXISTS",
   "PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE", "UNIMPLEMENTED",
@@ -63,8 +62,17 @@ for (const [name, kind] of Object.entries({ HengeError, NotAppliedError, Outcome
   Object.defineProperty(kind, "name", { value: name });
 }
 
-/** Returns the message of anything that was thrown. Under Jest, Node's own errors are no instances of Error. */
-export const messageOf = (error: unknown): string => types.isNativeError(error) ? error.message : String(error);
+/** Returns the message of anything that was thrown, which need not be an instance of Error. */
+export function messageOf(error: unknown): string {
+  if (typeof error !== "object" || error === null) return String(error);
+  return "message" in error && typeof error.message === "string" ? error.message : "an object without a message";
+}
+
+/** Returns the promise, whose rejection no longer ends the process if nobody awaits it. */
+export function mayBeIgnored<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => undefined);
+  return promise;
+}
 
 export const invalid = (message: string, options?: { cause: unknown }): NotAppliedError =>
   new NotAppliedError("INVALID_ARGUMENT", message, options);

@@ -1,6 +1,6 @@
 // Gets, puts, deletes and their conditions, and batches.
 import * as checks from "./checks.js";
-import { onceConnected } from "./calls.js";
+import { bound, onceConnected, type Work } from "./calls.js";
 import { BatchError, HengeError, invalid, isRefusal, NotAppliedError } from "./errors.js";
 import { Condition as Kind, Op, type Reply, type Request } from "./messages.js";
 import type { Condition, PutOptions, Resolver } from "./options.js";
@@ -21,17 +21,25 @@ export async function get(scope: Scope, key: Buffer, resolver?: Resolver): Promi
     factsOf(reply));
 }
 
-export const put = (scope: Scope, key: Buffer, value: Buffer, options?: PutOptions): Promise<Receipt> =>
-  mutate(scope, Op.PUT, key, { value, ttlMs: checks.ttl(options?.ttlMs) }, options);
+/** The options of a put or a delete, checked and copied. */
+interface WriteOptions { context?: Buffer; ttlMs?: number; blind?: boolean }
+
+export function putOptions({ context, ttlMs, blind }: PutOptions = {}): WriteOptions {
+  return { context: context === undefined ? undefined : checks.bytes(context, "context"), ttlMs: checks.ttl(ttlMs),
+    blind };
+}
+
+export const write = (scope: Scope, op: number, key: Buffer, fields?: Partial<Request>): Promise<Receipt> =>
+  new Call(scope, op, key, fields).write();
+
+export const put = (scope: Scope, key: Buffer, value: Buffer, options: WriteOptions): Promise<Receipt> =>
+  mutate(scope, Op.PUT, key, { value, ttlMs: options.ttlMs }, options);
 
 /** Makes a put or a delete. */
-export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, options?: PutOptions):
+export function mutate(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, options?: WriteOptions):
   Promise<Receipt> {
-  const context = options?.context === undefined ? EMPTY : checks.bytes(options.context, "context");
-  if (!scope.cluster.hasConnected) {
-    const copied = { context: options?.context && context, blind: options?.blind };
-    return onceConnected(scope).then((rest) => mutate(rest, op, key, fields, copied));
-  }
+  if (!scope.cluster.hasConnected) return onceConnected(scope).then((rest) => mutate(rest, op, key, fields, options));
+  const context = options?.context ?? EMPTY;
   const { ring } = scope.cluster, kind = ring.bucket(scope.bucket)?.kind ?? "versioned";
   const hasContext = options?.context !== undefined;
   const coversNothing = context.length === 0 || context.equals(COVERS_NOTHING);
@@ -95,15 +103,14 @@ async function readBefore(scope: Scope, key: Buffer, deadline: number, mayBeBlin
   return undefined;
 }
 
-/** Makes a put or a delete with a condition. */
-export function mutateIf(scope: Scope, op: number, key: Buffer, fields: Partial<Request>, condition: Condition):
-  Promise<Receipt> {
+/** Returns the work of a put or a delete with a condition. */
+export function writeIf(op: number, key: Buffer, fields: Partial<Request>, condition: Condition): Work<Receipt> {
   checks.names(condition, ["context", "version", "equals"]);
   if (Object.keys(condition).length !== 1) throw invalid("give the condition one of context, version and equals");
   if ("context" in condition) {
     const context = checks.bytes(condition.context, "context");
     if (context.length === 0 || context.equals(COVERS_NOTHING)) throw invalid(COVERS_NO_VALUE);
-    return new Call(scope, op, key, { ...fields, context, ifUnchanged: true }).write();
+    return bound(write, op, key, { ...fields, context, ifUnchanged: true });
   }
   if ("equals" in condition) {
     [fields.condition, fields.expected] = [Kind.VALUE, checks.bytes(condition.equals, "expected value")];
@@ -111,7 +118,7 @@ export function mutateIf(scope: Scope, op: number, key: Buffer, fields: Partial<
     fields.version = checks.big(condition.version, "version", 0n, 2n ** 64n - 1n);
     fields.condition = fields.version ? Kind.VERSION : Kind.ABSENT;
   }
-  return new Call(scope, op === Op.PUT ? Op.SET : Op.DELETE_IF, key, fields).write();
+  return bound(write, op === Op.PUT ? Op.SET : Op.DELETE_IF, key, fields);
 }
 
 /**

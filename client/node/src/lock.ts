@@ -1,5 +1,5 @@
 // A lock with a fencing token: the wait, the renewals and the release.
-import { runEvenIfClosing } from "./calls.js";
+import { runEvenIfClosing, type Work } from "./calls.js";
 import * as checks from "./checks.js";
 import { unanswered } from "./dialer.js";
 import { codeOf, ConditionFailedError, isDenial, isRefusal, isTransient, LockLostError, messageOf,
@@ -7,12 +7,11 @@ import { codeOf, ConditionFailedError, isDenial, isRefusal, isTransient, LockLos
 import { RELEASE_AT_CLOSE_MS } from "./lifetime.js";
 import type { Link } from "./link.js";
 import { Op, Outcome, type Reply, Request } from "./messages.js";
-import type { LockOptions } from "./options.js";
 import { Call, factsOf } from "./request.js";
 import { Attempts, budgetUs, Failure, NO_TURN, refused } from "./retry.js";
 import { bucketName, type Scope } from "./scope.js";
 import { isAnyAborted, now, onAbort, type Signals, sleep, within } from "./time.js";
-import { EMPTY, randomBits } from "./wire.js";
+import { randomBits } from "./wire.js";
 
 const TTL_MS = 10_000;
 // The fraction of the TTL for which the client considers the lock held. The rest allows for clock drift, and gives the
@@ -39,6 +38,8 @@ async function send(link: Link, request: Request, ms: number, failoverMs: number
 export class Lock implements AsyncDisposable {
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
+  /** Ends the wait for the lock. */
+  readonly #unwanted = new AbortController();
   readonly #holder = randomBits();
   readonly #scope: Scope;
   readonly #key: Buffer;
@@ -47,6 +48,7 @@ export class Lock implements AsyncDisposable {
   /** When the last successful grant or renewal was sent. */
   #confirmedAt = -Infinity;
   #mayBeListed = false;
+  #unlocked: Promise<string | undefined> | undefined;
   #why = "it was not renewed within its TTL";
 
   /** @internal */
@@ -80,23 +82,45 @@ export class Lock implements AsyncDisposable {
 
   #lose(): LockLostError {
     const { cluster, ended } = this.#scope, why = ended.aborted ? "the client is closed" : this.#why;
-    if (!ended.aborted && !this.#lost.signal.aborted) {
-      cluster.log.warn(`a lock in the bucket ${bucketName(this.#scope)} is lost`);
-    }
+    const isNews = !ended.aborted && !this.#lost.signal.aborted;
+    // The holder hears of it first, since the logger may be slow.
     this.#lost.abort(new LockLostError("FAILED_PRECONDITION", `the lock "${this.#key.toString()}" is lost: ${why}`));
+    if (isNews) cluster.log.warn(`a lock in the bucket ${bucketName(this.#scope)} is lost`);
     return this.#lost.signal.reason as LockLostError;
   }
 
-  /** @internal */
-  async acquire(signal: AbortSignal | undefined, { waitMs = Infinity, value = EMPTY }: LockOptions): Promise<this> {
-    const waitUntil = now() + (waitMs === Infinity ? waitMs : checks.milliseconds(waitMs, "waitMs", 0));
-    const { cluster, timeoutMs } = this.#scope, { closing } = cluster.life, raw = checks.bytes(value, "value");
+  /**
+   * Returns the work that takes the lock.
+   * @internal
+   */
+  plan(value: Buffer, waitMs = Infinity): Work<this> {
+    const checkedMs = checks.wait(waitMs, "waitMs");
+    return ({ signal }) => {
+      const giveUp = (): void => { this.#unwanted.abort(signal?.reason); };
+      if (signal?.aborted) giveUp();
+      return this.#acquire(value, now() + checkedMs).finally(onAbort(signal, giveUp));
+    };
+  }
+
+  /**
+   * Ends the wait, or releases the lock, for a caller that never gets it. Never rejects.
+   * @internal
+   */
+  async abandon(): Promise<void> {
+    const wasHeld = this.held;
+    this.#unwanted.abort();
+    this.#released.abort();
+    if (wasHeld) await within(this.#unlockOnce(this.#ttlMs), LEAVE_MS);
+  }
+
+  async #acquire(value: Buffer, waitUntil: number): Promise<this> {
+    const { cluster, timeoutMs } = this.#scope, { closing } = cluster.life, { signal } = this.#unwanted;
     // Even a caller that takes only a free lock gets its whole timeout to reach a node.
     const attempts = new Attempts({ cluster, signal, ended: closing }, Math.max(now() + timeoutMs, waitUntil));
     try {
       for (let pause = 0; ;) {
         attempts.throwIfEnded();
-        const failure = await this.#askInTurn(raw, waitUntil, attempts, [signal, closing]);
+        const failure = await this.#askInTurn(value, waitUntil, attempts, [signal, closing]);
         attempts.throwIfEnded();
         if (!failure) break;
         const { code, message } = failure;
@@ -108,7 +132,7 @@ export class Lock implements AsyncDisposable {
         pause = code === "ABORTED" ? 0 : Math.min(pause + PAUSE_MS, PAUSE_MAX_MS);
       }
     } catch (error) {
-      await cluster.life.releasing(this.#leave());
+      await within(cluster.life.releasing(this.#leave()), LEAVE_MS);
       throw error;
     }
     void this.#keep();
@@ -116,8 +140,8 @@ export class Lock implements AsyncDisposable {
   }
 
   async #askInTurn(value: Buffer, waitUntil: number, attempts: Attempts, ends: Signals): Promise<Failure | undefined> {
-    const { cluster, bucket } = this.#scope, { lockWaits } = cluster;
-    if (!lockWaits.enter(value.length) && !await lockWaits.awaitTurn(value.length, attempts.deadline, ...ends)) {
+    const { cluster, bucket } = this.#scope, turns = now() < waitUntil ? cluster.lockWaits : cluster.lockTries;
+    if (!turns.enter(value.length) && !await turns.awaitTurn(value.length, attempts.deadline, ...ends)) {
       return NO_TURN;
     }
     try {
@@ -126,7 +150,7 @@ export class Lock implements AsyncDisposable {
       if (link && failure && !failure.mayHaveRun && !isDenial(failure.code)) attempts.noteAdmitted();
       return failure && await attempts.reconsider(failure, link);
     } finally {
-      lockWaits.leave(value.length);
+      turns.leave(value.length);
     }
   }
 
@@ -157,12 +181,11 @@ export class Lock implements AsyncDisposable {
 
   /** Holds the lock until it is released or lost, or the client closes. Never rejects. */
   async #keep(): Promise<void> {
-    const { cluster, ended } = this.#scope;
-    const unlisten = onAbort(ended, () => {
+    const unlisten = onAbort(this.#scope.ended, () => {
       if (this.#released.signal.aborted) return;
       // The holder hears of the loss before another client can get the lock.
       this.#lose();
-      void cluster.life.releasing(this.#unlock(RELEASE_AT_CLOSE_MS));
+      void this.#unlockOnce(RELEASE_AT_CLOSE_MS);
     });
     await this.#renew();
     unlisten?.();
@@ -201,15 +224,21 @@ export class Lock implements AsyncDisposable {
       isRefusal(error, "FAILED_PRECONDITION") ? error.message : undefined);
   }
 
+  /** Unlocks a held lock. A client that closes waits for that. */
+  #unlockOnce(timeoutMs: number): Promise<string | undefined> {
+    return this.#unlocked ??= this.#scope.cluster.life.releasing(this.#unlock(timeoutMs));
+  }
+
   /**
    * Gives up this client's place in the queue of waiters, or a lock that was granted although the reply has not
-   * arrived.
+   * arrived. On a busy cluster this goes on after the caller has got its error.
    */
   async #leave(): Promise<void> {
-    if (!this.#mayBeListed || await this.#unlock(LEAVE_MS) === undefined) return;
+    const timeoutMs = Math.max(this.#ttlMs, RELEASE_AT_CLOSE_MS);
+    if (!this.#mayBeListed || await this.#unlock(timeoutMs) === undefined) return;
     // The unlock may have reached the node before the Lock call did, so try again.
     await sleep(GRANT_MS);
-    await this.#unlock(LEAVE_MS);
+    await this.#unlock(timeoutMs);
   }
 
   /** Releases the lock. Rejects with LockLostError if the lock was lost before. A second release does nothing. */
@@ -217,13 +246,22 @@ export class Lock implements AsyncDisposable {
     if (this.#released.signal.aborted) return;
     const wasHeld = this.held;
     this.#released.abort();
-    const { cluster, timeoutMs } = this.#scope;
-    await runEvenIfClosing(this.#scope, "unlock", async () => {
-      const why = wasHeld ? await cluster.life.releasing(this.#unlock(Math.min(timeoutMs, this.#ttlMs))) : this.#why;
-      if (why === undefined) return;
-      this.#why = why;
-      throw this.#lose();
-    });
+    const { ended, timeoutMs } = this.#scope;
+    const unlock = (): Promise<string | undefined> =>
+      wasHeld ? this.#unlockOnce(Math.min(timeoutMs, this.#ttlMs)) : Promise.resolve(this.#why);
+    // Nothing else releases the lock now. So unlock also if the hook fails, or outlasts the client.
+    const unlisten = onAbort(ended, () => void unlock());
+    try {
+      await runEvenIfClosing(this.#scope, "unlock", async () => {
+        const why = await unlock();
+        if (why === undefined) return;
+        this.#why = why;
+        throw this.#lose();
+      });
+    } finally {
+      unlisten?.();
+      await unlock();
+    }
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -9,12 +9,15 @@ export function logOf(given: Logger | undefined): Logger {
   const toStderr = (line: string): void => { debug("%s", line); };
   const logger = given ?? { info: toStderr, warn: toStderr };
   checks.methods(logger, "logger", ["info", "warn"]);
+  // Most lines come from background work, where an error would end the process.
+  const noteFailure = (error: unknown): void => { debug("the logger has failed: %s", error); };
   const writer = (level: keyof Logger) => (line: string): void => {
     try {
-      logger[level](`henge: ${line}`);
+      // An async function fits the type Logger, too.
+      const sink: Record<keyof Logger, (line: string) => unknown> = logger;
+      Promise.resolve(sink[level](`henge: ${line}`)).catch(noteFailure);
     } catch (error) {
-      // Most lines come from background work, where an error would end the process.
-      debug("the logger has failed: %s", error);
+      noteFailure(error);
     }
   };
   return { info: writer("info"), warn: writer("warn") };

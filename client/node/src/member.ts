@@ -2,7 +2,7 @@
 // credentials, by the rules of docs/reference/other-languages.md.
 import type { Cluster } from "./cluster.js";
 import { gone, unanswered } from "./dialer.js";
-import { isDenial, messageOf } from "./errors.js";
+import { isDenial, isTransient, messageOf } from "./errors.js";
 import { Link, type LinkEvents } from "./link.js";
 import { Failure } from "./retry.js";
 import { onAbort, timerMs } from "./time.js";
@@ -100,7 +100,7 @@ export class Member implements LinkEvents {
   }
 
   async #connect(stop: AbortSignal): Promise<Link | Failure> {
-    const { credentials, failoverMs, connectMs } = this.cluster, secrets = await credentials.refresh();
+    const { credentials, failoverMs, connectMs } = this.cluster, secrets = await credentials.forDial();
     if (stop.aborted) return gone(this.address);
     if (credentials.lacksToken) return new Failure("unsent", "UNAVAILABLE", `${this.address}: ${credentials.problem}`);
     const link = new Link(this.address, secrets, failoverMs, this);
@@ -186,6 +186,12 @@ export class Member implements LinkEvents {
       if (this.#lacksLink && this.#dials.size === 0) this.#review();
     }
     return true;
+  }
+
+  /** Whether the node may yet serve the credentials of `generation`, if only once it is back. */
+  mayAdmit(generation: number): boolean {
+    if (this.link || !this.failure) return true;
+    return isDenial(this.failure.code) ? this.renew(generation) : isTransient(this.failure.code);
   }
 
   onVersion(link: Link, version: number): void {

@@ -34,7 +34,8 @@ export interface CallInfo {
 
 /**
  * Runs around each call, with all its retries. It must call `next`, which makes the call, and rejects with the call's
- * error. The hook can't change the call's result, but an error that it throws reaches the caller.
+ * error. The call's timeout begins with `next`. The hook can't change the call's result, but an error that it throws
+ * reaches the caller.
  */
 export type Hook = (call: CallInfo, next: () => Promise<unknown>) => Promise<unknown>;
 

@@ -1,5 +1,5 @@
 // Scans and ranges, page by page. The node that is asked gathers each page from the owners.
-import { run } from "./calls.js";
+import { run, type Work } from "./calls.js";
 import * as checks from "./checks.js";
 import { codeOf, NotAppliedError } from "./errors.js";
 import { SUSPECT_PATIENCE_MS } from "./health.js";
@@ -20,48 +20,53 @@ const RANGE = { name: "Kv/Range", request: RangeRequest, reply: RangeReply };
 
 type PageReply = ScanPageReply | RangeReply;
 
-function scanRequest(scope: Scope, options: ScanOptions) {
+function scanRequest(options: ScanOptions) {
   const parts = checks.integer(options.parts ?? 1, "parts", 1, PARTS_MAX);
-  return { prefix: checks.keyPart(options.prefix ?? EMPTY, "prefix"), strict: scope.strict, parts,
+  return { prefix: checks.keyPart(options.prefix ?? EMPTY, "prefix"), parts,
     cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
     part: checks.integer(options.part ?? 0, "part", 0, parts - 1),
     knowsTypes: true, knowsCollections: true, knowsTablets: true };
 }
 
-function rangeRequest(scope: Scope, prefix: checks.Bytes, options: RangeOptions) {
+function rangeRequest(prefix: checks.Bytes, options: RangeOptions) {
   checks.optional(options.onPartial, "onPartial");
   return { prefix: checks.keyPart(prefix, "prefix"), reverse: options.reverse,
     start: checks.keyPart(options.start ?? EMPTY, "start"), end: checks.keyPart(options.end ?? EMPTY, "end"),
-    cursor: checks.bytes(options.cursor ?? EMPTY, "cursor"),
-    mode: scope.strict ? QuorumMode.STRICT : QuorumMode.SLOPPY };
+    cursor: checks.bytes(options.cursor ?? EMPTY, "cursor") };
 }
 
 const limitOf = (options: RangeOptions, usual: number): number =>
   checks.integer(options.limit ?? usual, "limit", 1, Number.MAX_SAFE_INTEGER);
 
-export async function scanPage(scope: Scope, options: ScanOptions): Promise<Page> {
-  const request = scanRequest(scope, options);
-  const { entries, nowMs, cursor, done, parts } = await fetchPage(scope, SCAN, request);
-  if (request.parts > 1 && parts !== request.parts) {
-    throw new NotAppliedError("UNIMPLEMENTED",
-      "this node is of a release without parallel scans: upgrade the cluster to 0.6, or scan in one part");
-  }
-  return { items: entries.map((entry) => new Item(entry, nowMs, request.cursor)), cursor, done };
+export function scanPage(options: ScanOptions): Work<Page> {
+  const request = scanRequest(options);
+  return async (scope) => {
+    const { entries, nowMs, cursor, done, parts } = await fetchPage(scope, SCAN, { ...request, strict: scope.strict });
+    if (request.parts > 1 && parts !== request.parts) {
+      throw new NotAppliedError("UNIMPLEMENTED",
+        "this node is of a release without parallel scans: upgrade the cluster to 0.6, or scan in one part");
+    }
+    return { items: entries.map((entry) => new Item(entry, nowMs, request.cursor)), cursor, done };
+  };
 }
 
-export async function rangePage(scope: Scope, prefix: checks.Bytes, options: RangeOptions): Promise<Page> {
-  const request = rangeRequest(scope, prefix, options), limit = Math.min(limitOf(options, PAGE_KEYS), UINT32_MAX);
-  const reply = await fetchPage(scope, RANGE, { ...request, limit }, request.prefix), facts = factsOf(reply);
-  if (facts.partial) options.onPartial?.(facts);
-  const items = reply.entries.map((entry) => new Item(entry, reply.nowMs, request.cursor, facts));
-  return { items, cursor: reply.cursor, done: reply.done, facts };
+export function rangePage(prefix: checks.Bytes, options: RangeOptions): Work<Page> {
+  const request = rangeRequest(prefix, options), limit = Math.min(limitOf(options, PAGE_KEYS), UINT32_MAX);
+  const { onPartial } = options;
+  return async (scope) => {
+    const mode = scope.strict ? QuorumMode.STRICT : QuorumMode.SLOPPY;
+    const reply = await fetchPage(scope, RANGE, { ...request, limit, mode }, request.prefix), facts = factsOf(reply);
+    if (facts.partial) onPartial?.(facts);
+    const items = reply.entries.map((entry) => new Item(entry, reply.nowMs, request.cursor, facts));
+    return { items, cursor: reply.cursor, done: reply.done, facts };
+  };
 }
 
 export async function* scan(scope: Scope, options: ScanOptions): AsyncGenerator<Item, void> {
   // The request has copies of the caller's buffers, which may change between two pages.
-  const { prefix, cursor, part, parts } = scanRequest(scope, options), next = { prefix, cursor, part, parts };
+  const { prefix, cursor, part, parts } = scanRequest(options), next = { prefix, cursor, part, parts };
   for (;;) {
-    const page = await run(scope, "scan", () => scanPage(scope, next));
+    const page = await run(scope, "scan", () => scanPage(next));
     yield* page.items;
     if (page.done) return;
     next.cursor = page.cursor;
@@ -69,10 +74,10 @@ export async function* scan(scope: Scope, options: ScanOptions): AsyncGenerator<
 }
 
 export async function* range(scope: Scope, given: checks.Bytes, options: RangeOptions): AsyncGenerator<Item, void> {
-  const { prefix, start, end, cursor } = rangeRequest(scope, given, options), next = { ...options, start, end, cursor };
+  const { prefix, start, end, cursor } = rangeRequest(given, options), next = { ...options, start, end, cursor };
   for (let left = limitOf(options, Number.MAX_SAFE_INTEGER); left > 0;) {
     next.limit = Math.min(left, PAGE_KEYS);
-    const page = await run(scope, "range", () => rangePage(scope, prefix, next));
+    const page = await run(scope, "range", () => rangePage(prefix, next));
     yield* page.items;
     left = page.done ? 0 : left - page.items.length;
     next.cursor = page.cursor;

@@ -80,8 +80,12 @@ export class Attempts {
   moves = 0;
   /** When the call stops waiting for its turn. */
   readonly lastTurn: number;
+  /** Why the call could not read the credentials after its last denial, or "". */
+  credentialsProblem = "";
   /** The generation of the credentials that the call has read after a denial. */
   #freshGeneration: number | undefined;
+  /** The addresses of the nodes that have denied those credentials. */
+  #deniers: string[] | undefined;
   #slow = 0;
   #cost = 0;
   #lastAnswer = "";
@@ -110,19 +114,39 @@ export class Attempts {
   }
 
   /**
-   * Reads the credentials again after a denial. If they have changed, the failure turns into a transient one, and the
-   * client replaces the connection `link`. Without a link, the denial is that of the dials. Other failures pass.
+   * Reads the credentials again after a denial. The failure turns into a transient one if they have changed, for which
+   * the client replaces the connection `link`, or if another node may accept them. Without a link, the denial is that
+   * of the dials. Other failures pass.
    */
   async reconsider(failure: Failure, link: Link | undefined): Promise<Failure> {
-    const { cluster, signal, ended } = this.caller, { credentials } = cluster, { cause, code, message } = failure;
+    const { cluster } = this.caller, { cause, code, message } = failure;
     if (!isDenial(code)) return failure;
-    // One reading serves the whole call. Otherwise it would never fail if a provider gives a new token each time.
-    this.#freshGeneration ??= (await within(credentials.refresh(), this.deadline - now(), signal, ended))?.generation;
-    if (cluster.renew(link, this.#freshGeneration ?? 0)) {
+    const generation = await this.#readCredentials();
+    if (cluster.renew(link, generation)) {
       return new Failure(cause, "UNAVAILABLE", `${message}; the new credentials are not in use yet`, BUSY_PAUSE_MS);
     }
-    if (!credentials.problem) return failure;
-    return new Failure(cause, code, `${message}; the client has kept its last credentials: ${credentials.problem}`);
+    // A node that only refuses the right to this call, and keeps the connection, has not denied the client.
+    if (link && (code === "UNAUTHENTICATED" || !link.isUsable)) {
+      const deniers = this.#deniers ??= [];
+      if (!deniers.includes(link.address)) deniers.push(link.address);
+      if (cluster.mayAdmit(deniers, generation)) {
+        return new Failure(cause, "UNAVAILABLE", `${message}; not all nodes have answered yet`);
+      }
+    }
+    if (!this.credentialsProblem) return failure;
+    return new Failure(cause, code, `${message}; the client has kept its last credentials: ${this.credentialsProblem}`);
+  }
+
+  /** Returns the generation of the credentials that the call should try. */
+  async #readCredentials(): Promise<number> {
+    const { cluster: { credentials }, signal, ended } = this.caller;
+    // One good reading serves the whole call. Otherwise it would never fail if a provider gives a new token each time.
+    if (this.#freshGeneration !== undefined && !this.credentialsProblem) return this.#freshGeneration;
+    const { generation } =
+      await within(credentials.refresh(), this.deadline - now(), signal, ended) ?? credentials.current;
+    if (generation !== this.#freshGeneration) this.#deniers = undefined;
+    this.credentialsProblem = credentials.problem;
+    return this.#freshGeneration = generation;
   }
 
   /** Tells a long call that a node has accepted its credentials. A later denial then reads them again. */
@@ -143,7 +167,8 @@ export class Attempts {
       this.#lastAnswer = failure.message;
     }
     const pause = this.#pauseAfter(failure, deadline - now());
-    if (pause === undefined) throw this.error(failure);
+    // If the time ends before all nodes have been asked, their denial is the more useful error.
+    if (pause === undefined) throw this.error(this.#deniers && isTransient(failure.code) ? ending : failure);
     await this.pause(pause);
     // A retry costs tokens only if the failed attempt made the cluster work. The first failover is free.
     const isFree = !failure.mayHaveRun || failure.code === "RESOURCE_EXHAUSTED" ||

@@ -10,7 +10,8 @@ import { type Attempts, budgetUs, Failure, NO_TURN } from "./retry.js";
 import { isAnyAborted, now, type Signals, within } from "./time.js";
 import { type Codec, decoder, encoder } from "./wire.js";
 
-const OPEN_MAX = 900;
+// Together these stay below the 1,024 calls that a node takes.
+const OPEN_MAX = 900, ORDERS_MAX = 32;
 const CANCELS_MAX = 500, CANCELS_PERIOD_MS = 1000;
 
 export interface Method<Q, R> { name: string; request: Codec<Q>; reply: Codec<R> }
@@ -24,12 +25,15 @@ export interface Limits {
   signals: Signals;
   /** The size of the request, if it may be large. */
   bytes?: number;
+  /** Is called when the call has got its turn. */
+  onSent?: () => void;
 }
 
 export class SingleCalls {
   /** The calls whose answer the node owes, if only to a caller that has given up. */
   readonly open = new Set<Debt>();
   readonly #turns = new InFlight(OPEN_MAX);
+  readonly #orderTurns = new InFlight(ORDERS_MAX);
   readonly #refusing = new AbortController();
   /** Each of these ends the wait of one call for its answer. */
   readonly #waits = new Set<(failure: Failure) => void>();
@@ -55,6 +59,7 @@ export class SingleCalls {
       return gone(address);
     }
     if (!hasTurn) return NO_TURN;
+    limits.onSent?.();
     this.#awaited++;
     try {
       const left = until - now();
@@ -69,6 +74,16 @@ export class SingleCalls {
   /** Makes a call of the client itself, which must not wait behind those of the program. */
   askAtOnce<Q, R>(method: Method<Q, R>, request: Partial<Q>, timeoutMs: number): Promise<R | Failure> {
     return this.#call(method, request, timeoutMs, [], { bytes: 0, moves: 0 });
+  }
+
+  /**
+   * Sends an order about an open call, and waits for its answer. Orders have turns of their own, since the open calls
+   * may hold all others. One that is still waiting is dropped once `needless` is aborted.
+   */
+  async tell<Q, R>(method: Method<Q, R>, order: Partial<Q>, needless: AbortSignal): Promise<void> {
+    if (!this.#orderTurns.enter(0) && !await this.#orderTurns.awaitTurn(0, Infinity, needless)) return;
+    await this.askAtOnce(method, order, Infinity);
+    this.#orderTurns.leave(0);
   }
 
   /** The call has no deadline, at which gRPC would cancel it. `onClosed` is called once it is over for gRPC, too. */

@@ -1,9 +1,10 @@
 // Gets, puts and updates of a program's own values, which a codec turns into bytes and back.
-import { run } from "./calls.js";
+import { types } from "node:util";
+import { bound, run } from "./calls.js";
 import * as checks from "./checks.js";
 import type { Bytes } from "./checks.js";
 import { invalid, messageOf } from "./errors.js";
-import { get, put } from "./keys.js";
+import { get, put, putOptions } from "./keys.js";
 import type { Facts } from "./messages.js";
 import type { CallOptions, PutOptions, Resolver, TtlOptions } from "./options.js";
 import { onlyValue, type Read, type Receipt } from "./results.js";
@@ -16,12 +17,19 @@ export interface Codec<T> {
   decode(bytes: Buffer): T;
 }
 
+/** Throws for the parts of a value that JSON.stringify() would silently turn into null or {}. */
+function refuseLoss(_: string, part: unknown): unknown {
+  if (typeof part === "number" && !Number.isFinite(part)) throw new TypeError(`JSON has no number ${part}`);
+  if (types.isMap(part) || types.isSet(part)) throw new TypeError("JSON has no Map and no Set");
+  return checks.noPromise(part, "part of the value");
+}
+
 /** Returns a codec for JSON. `check` gets each parsed value, and may validate or convert it, as a schema does. */
 export function json<T = unknown>(check: (parsed: unknown) => T = (parsed) => parsed as T): Codec<T> {
   checks.callable(check, "the check");
   return {
     encode(value) {
-      const text = JSON.stringify(value) as string | undefined;
+      const text = JSON.stringify(value, refuseLoss) as string | undefined;
       if (text === undefined) throw new TypeError(`JSON has no value of type ${typeof value}`);
       return text;
     },
@@ -71,13 +79,15 @@ export class TypedClient<T> {
 
   async get(key: Bytes, options?: TypedGetOptions<T>): Promise<TypedRead<T>> {
     const scope = narrowed(this.#scope, options, ["resolver"]);
-    return await run(scope, "get", async () =>
-      this.#decoded(await get(scope, checks.key(key), this.#resolver(options))));
+    return await run(scope, "get", () => {
+      const name = checks.key(key), resolver = this.#resolver(options);
+      return async () => this.#decoded(await get(scope, name, resolver));
+    });
   }
 
   async put(key: Bytes, value: T, options?: PutOptions): Promise<Receipt> {
     const scope = narrowed(this.#scope, options, ["context", "ttlMs", "blind"]);
-    return await run(scope, "put", () => put(scope, checks.key(key), this.#encode(value), options));
+    return await run(scope, "put", () => bound(put, checks.key(key), this.#encode(value), putOptions(options)));
   }
 
   async update(key: Bytes, change: TypedUpdater<T>, options?: TypedGetOptions<T> & TtlOptions): Promise<Receipt> {
@@ -89,12 +99,13 @@ export class TypedClient<T> {
       return decision === KEEP ? KEEP : this.#encode(decision);
     };
     return await run(scope, "update", () =>
-      update(scope, checks.key(key), changeBytes, this.#resolver(options), checks.ttl(options?.ttlMs)));
+      bound(update, checks.key(key), changeBytes, this.#resolver(options), checks.ttl(options?.ttlMs)));
   }
 
   #resolver(options: TypedGetOptions<T> | undefined): Resolver | undefined {
     const resolver = checks.optional(options?.resolver, "resolver");
-    return resolver && ((values) => this.#encode(resolver(this.#decodeAll(values))));
+    return resolver && ((values) =>
+      this.#encode(checks.noPromise(resolver(this.#decodeAll(values)), "resolver's result")));
   }
 
   #decoded(read: Read): TypedRead<T> {
@@ -103,7 +114,7 @@ export class TypedClient<T> {
 
   #decodeAll(values: Buffer[]): T[] {
     try {
-      return values.map((value) => this.#codec.decode(value));
+      return values.map((value) => checks.noPromise(this.#codec.decode(value), "decoded value"));
     } catch (cause) {
       throw invalid(`the codec can't read the stored value (${messageOf(cause)}): read the key without the codec, ` +
         "or replace its value with a put", { cause });
@@ -111,12 +122,13 @@ export class TypedClient<T> {
   }
 
   #encode(value: T): Buffer {
+    checks.noPromise(value, "value");
     let encoded: Bytes;
     try {
       encoded = this.#codec.encode(value);
     } catch (cause) {
       throw invalid(`the codec can't encode the value (${messageOf(cause)}): give one of its type`, { cause });
     }
-    return checks.bytes(encoded, "encoded value");
+    return checks.bytes(checks.noPromise(encoded, "encoded value"), "encoded value");
   }
 }

@@ -28,9 +28,10 @@ type Write = Partial<Request> & Pick<Request, "op" | "context">;
 type OpId = Pick<Request, "opIdHigh" | "opIdLow">;
 
 /** Returns the reply with its values merged into one by the resolver. The context still covers all of them. */
-export const resolved = (read: Reply, resolver: Resolver): Reply =>
-  ({ ...read, values: [checks.bytes(resolver([...read.values]), "resolver's result")],
-    expiresAtMs: [lastExpiry(read)] });
+export function resolved(read: Reply, resolver: Resolver): Reply {
+  const merged = checks.noPromise(resolver([...read.values]), "resolver's result");
+  return { ...read, values: [checks.bytes(merged, "resolver's result")], expiresAtMs: [lastExpiry(read)] };
+}
 
 const only = (read: Reply, place: number): Reply =>
   ({ ...read, values: read.values.slice(place, place + 1), expiresAtMs: read.expiresAtMs.slice(place, place + 1) });

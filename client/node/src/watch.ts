@@ -1,5 +1,5 @@
 // The changes of watched keys, across reconnections.
-import { isTransient, NotAppliedError } from "./errors.js";
+import { isDenial, isTransient, NotAppliedError } from "./errors.js";
 import { CLOSED } from "./lifetime.js";
 import type { Link } from "./link.js";
 import type { WatchChange, WatchReply, WatchRequest } from "./messages.js";
@@ -10,6 +10,8 @@ import { isAnyAborted, now, onAnyAbort, type Signals, sleep, within } from "./ti
 import { SILENCE_MAX_MS } from "./watch-stream.js";
 
 const PAUSE_MS = 50, PAUSE_MAX_MS = 1000;
+// How long a watch that has begun outlasts denials while the credentials can't be read.
+const UNREADABLE_MAX_MS = 10_000;
 
 const isSame = (a: WatchChange | undefined, b: WatchChange): boolean => a === undefined ? b.values.length === 0 :
   a.version === b.version && a.values.length === b.values.length &&
@@ -68,13 +70,15 @@ export async function* watch(scope: Scope, request: WatchRequest, onSynced?: () 
   const attempts = new Attempts({ cluster, signal, ended: closing }, Infinity), mirror = new Mirror();
   // Until the first snapshot is complete, the timeout applies to each message of the snapshot. A node gets only half of
   // the timeout, so that there is time to ask another node if the first is frozen. Later the stream notices silence.
-  let deadline = now() + timeoutMs, failures = 0;
+  let deadline = now() + timeoutMs, failures = 0, deniedAt: number | undefined;
   const patience = (): number => mirror.hasSnapshot ? Infinity :
     Math.min(Math.max((deadline - now()) / 2, cluster.failoverMs), deadline - now(), SILENCE_MAX_MS);
   const recover = async (ending: Failure, link: Link | undefined): Promise<void> => {
     const failure = await attempts.reconsider(ending, link), code = codeWithoutVersion(scope, failure.code, ++failures);
     if (isAnyAborted(ends)) return;
-    if (!isTransient(code) || (!mirror.hasSnapshot && now() >= deadline)) {
+    const awaitsCredentials = isDenial(code) && mirror.hasSnapshot && attempts.credentialsProblem !== "" &&
+      now() < (deniedAt ??= now()) + UNREADABLE_MAX_MS;
+    if (!(isTransient(code) || awaitsCredentials) || (!mirror.hasSnapshot && now() >= deadline)) {
       cluster.log.warn(`a watch in the bucket ${bucketName(scope)} has ended with ${code}`);
       throw new NotAppliedError(code, failure.message);
     }
@@ -97,7 +101,7 @@ export async function* watch(scope: Scope, request: WatchRequest, onSynced?: () 
         if (isAnyAborted(ends)) return;
         deadline = now() + timeoutMs;
       }
-      if (answer.endsSnapshot) failures = 0;
+      if (answer.endsSnapshot) [failures, deniedAt] = [0, undefined];
       if (answer.endsSnapshot && !wasSynced) onSynced?.();
     }
     if (failure) await recover(failure, link);

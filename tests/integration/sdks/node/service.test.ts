@@ -30,6 +30,50 @@ test("close ends a blocked command at once, and that takes no item", async (t) =
   assert.equal(await other.execute(["LLEN", key]), 1n);
 });
 
+test("close lets a burst of commands end, with few orders to end their waits", async (t) => {
+  const [client, proxy] = await proxied(t, { bucket: "typed", failoverTimeoutMs: LONG_MS }), calls = 3000;
+  const burst = (): Promise<unknown[]> => {
+    const key = fresh();
+    proxy.bytesFromClients = 0;
+    return Promise.all(Array.from({ length: calls }, () => client.execute(["INCR", key])));
+  };
+  await burst();
+  const usualBytes = proxy.bytesFromClients;
+  const [sums] = await Promise.all([burst(), client.close({ timeoutMs: Infinity })]);
+  assert.equal(new Set(sums).size, calls);
+  assert(proxy.bytesFromClients < 2 * usualBytes);
+});
+
+test("close ends more blocked commands than a connection takes at once", async (t) => {
+  const client = await open(t, { bucket: "typed" }), key = fresh();
+  const pops = Array.from({ length: 1000 }, () =>
+    assert.rejects(client.execute(["BLPOP", key, 0]), { name: "NotAppliedError", code: "CANCELLED" }));
+  await Promise.all([client.close({ timeoutMs: LONG_MS }), ...pops]);
+});
+
+test("a bound close serves as a callback", async (t) => {
+  const client = await open(t), close = client.close.bind(client);
+  assert.equal(close.length, 0);
+  await Promise.resolve("SIGTERM").then(close);
+  await assert.rejects(client.get("k"), { code: "CANCELLED" });
+});
+
+test("a burst of tries for locks waits for its turn, and takes them all", async (t) => {
+  const client = await open(t, { bucket: "linearizable" }), keys = Array.from({ length: 2000 }, fresh);
+  await Promise.all(keys.map(async (key) => (await client.lock(key, { waitMs: 0, ttlMs: LONG_MS })).release()));
+  assert((await client.getMany(keys)).every((read) => read.value === undefined));
+});
+
+test("a lock that is granted after its caller has got an error is given up", async (t) => {
+  const [client, proxy] = await proxied(t, { bucket: "linearizable", failoverTimeoutMs: LONG_MS }), key = fresh();
+  const other = await open(t, { bucket: "linearizable" }), ttlMs = 20 * LONG_MS;
+  const thaw = proxy.freezePresent();
+  await assert.rejects(client.lock(key, { waitMs: 0, ttlMs, timeoutMs: 100 }), { name: "NotAppliedError" });
+  thaw();
+  await client.get(key);
+  assert((await other.lock(key, { waitMs: LONG_MS })).held);
+});
+
 test("a second close cuts the wait for an update short, and its write is then not made", async (t) => {
   const client = await open(t), key = fresh(), gate = new EventTarget(), reached = once(gate, "reached");
   const updating = client.update(key, async () => {
