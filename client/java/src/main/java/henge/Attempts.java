@@ -2,6 +2,7 @@ package henge;
 
 import com.google.protobuf.ByteString;
 import henge.internal.Cluster;
+import henge.internal.Denials;
 import henge.internal.Failure;
 import henge.internal.Failure.Cause;
 import henge.internal.Health.Pace;
@@ -44,6 +45,8 @@ abstract class Attempts<T> {
   private final int bytes;
   private final double made = Loop.now();
   private Link asked;
+  /** Null until a node denies the present credentials. */
+  private Denials denials;
   private int slow;
   private boolean paid;
   private String lastAnswer;
@@ -142,16 +145,29 @@ abstract class Attempts<T> {
     if (cluster.loop.isClosed()) {
       giveUp(Failure.CLOSED);
     } else if (asked != null && Failure.isAboutCredentials(failure.code())) {
-      cluster.renewCredentials(asked, failure, call.left()).thenAccept(lasting -> {
-        if (lasting == null) {
+      cluster.renewCredentials(asked, failure, call.left()).thenAccept(denial -> {
+        if (denial == null) {
+          denials = null;
           count++;
           next();
         } else {
-          giveUp(lasting);
+          onDenial(denial);
         }
       });
     } else {
       backOff(failure);
+    }
+  }
+
+  private void onDenial(Failure denial) {
+    denials = denials == null ? new Denials(cluster) : denials;
+    // A node is asked again only while another one is not ready.
+    double pause = denials.add(asked) ? 0 : BACKOFF_UNSENT_MAX_S;
+    if (denials.areOfAllThatAreUp() || call.left() - pause < RETURN_MAX_S) {
+      giveUp(denial);
+    } else {
+      count++;
+      cluster.loop.sleep(pause).thenRun(this::next);
     }
   }
 

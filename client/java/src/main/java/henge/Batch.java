@@ -54,7 +54,7 @@ final class Batch<K, T> {
       while (inFlight < window && unsent.hasNext() && failures.isEmpty() && !whole.future().isDone()) {
         K key = unsent.next();
         inFlight++;
-        CompletableFuture.completedFuture(key).thenCompose(one -> whole.calls().asPartOfBatch(() -> call.apply(one)))
+        CompletableFuture.completedFuture(key).thenCompose(one -> whole.calls().asPartOfCall(() -> call.apply(one)))
             .whenComplete((value, failure) -> whole.steps().execute(() -> advance(key, value, failure)));
       }
       if (inFlight > 0) {

@@ -182,11 +182,11 @@ public final class BlockingBucket {
 
   /** See {@link Bucket#range(Range)}. */
   public Stream<Read> range(Range range) {
-    return range(range, facts -> {});
+    return checkedRange(range, facts -> {});
   }
 
-  /** See {@link Bucket#range(Range, Consumer)}. */
-  public Stream<Read> range(Range range, Consumer<Facts> onPartial) {
+  /** See {@link Bucket#checkedRange}. */
+  public Stream<Read> checkedRange(Range range, Consumer<Facts> onPartial) {
     return Pages.stream(range, this::page, onPartial);
   }
 
@@ -209,7 +209,7 @@ public final class BlockingBucket {
     return await(NONE, view -> view.leader(election));
   }
 
-  /** Returns once the listener has had the present state. The listener runs on other threads. */
+  /** Passes the present state to the listener on this thread, and returns. Changes then come on other threads. */
   public Watch watch(ByteString key, Consumer<Watch.Change> listener) {
     return await(NONE, view -> view.watch(key, listener));
   }

@@ -276,7 +276,7 @@ public final class Bucket {
 
   /** Returns the keys of a range. The stream blocks while it fetches a page, and throws if a page fails. */
   public Stream<Read> range(Range range) {
-    return range(range, facts -> {});
+    return checkedRange(range, facts -> {});
   }
 
   /**
@@ -285,7 +285,7 @@ public final class Bucket {
    *
    * @param onPartial gets the facts of such a page before its keys come, and also if it has none
    */
-  public Stream<Read> range(Range range, Consumer<Facts> onPartial) {
+  public Stream<Read> checkedRange(Range range, Consumer<Facts> onPartial) {
     return Pages.stream(range, rest -> Call.await(page(rest)), onPartial);
   }
 
@@ -371,8 +371,8 @@ public final class Bucket {
 
   /** Makes a get that includes the resolver and the conversion, so that the hook sees their errors. */
   <T> CompletableFuture<T> read(ByteString key, Function<Read, T> convert) {
-    return run(Operation.GET, call -> fetch(call, key)
-        .thenApplyAsync(found -> convert.apply(found.resolvedBy(of.resolver())), call.steps()));
+    return run(Operation.GET, call -> fetch(call, key).thenApplyAsync(
+        found -> calls.asPartOfCall(() -> convert.apply(found.resolvedBy(of.resolver()))), call.steps()));
   }
 
   private static CompletableFuture<Read> fetch(Call call, ByteString key) {

@@ -71,11 +71,11 @@ public final class BucketOf<T> {
 
   /**
    * Writes what the function returns for the present value. The function may run several times. To keep or delete the
-   * key instead, use {@link Bucket#update(ByteString, Function)} with {@link Read#value(Codec)} and
+   * key instead, use {@link Bucket#update(ByteString, Function)} with {@link Read#decode} and
    * {@link Edit#put(Object, Codec)}.
    */
   public CompletableFuture<Receipt> update(ByteString key, Function<Optional<T>, T> function) {
-    return bucket.update(key, read -> Edit.put(function.apply(read.value(codec)), codec));
+    return bucket.update(key, read -> Edit.put(function.apply(read.decode(codec)), codec));
   }
 
   public CompletableFuture<Receipt> update(String key, Function<Optional<T>, T> function) {

@@ -21,12 +21,12 @@ import java.util.function.Supplier;
 
 /** Begins and ends the calls of one client, and closes the client in good order. */
 final class Calls {
-  private static final double TELL_S = 0.25;
-  private static final double RELEASE_S = 2;
+  static final double RELEASE_S = 2;
+  private static final double TELL_S = 1;
   private static final double COMPLETE_S = 1;
   private static final Consumer<Throwable> UNHOOKED = error -> {};
-  /** Set while a batch begins one of its calls, which close() still admits. */
-  private static final ThreadLocal<Calls> IN_BATCH = new ThreadLocal<>();
+  /** Set while a thread does a part of an open call. close() still admits the calls that such a part makes. */
+  private static final ThreadLocal<Calls> IN_CALL = new ThreadLocal<>();
 
   /** A watch, or a wait for a lock. */
   interface Wait {
@@ -75,7 +75,7 @@ final class Calls {
     // The entry comes first, so that close() either finds the call or has it refused.
     open.add(entry);
     try {
-      if (closing && operation != Operation.UNLOCK && IN_BATCH.get() != this) {
+      if (closing && operation != Operation.UNLOCK && IN_CALL.get() != this) {
         throw closed();
       }
       double now = Loop.now();
@@ -99,14 +99,14 @@ final class Calls {
     return future;
   }
 
-  /** Begins one call of a batch. */
-  <T> CompletableFuture<T> asPartOfBatch(Supplier<CompletableFuture<T>> call) {
-    Calls outer = IN_BATCH.get();
-    IN_BATCH.set(this);
+  /** Runs a part of an open call: it begins one call of a batch, or runs a function or a resolver. */
+  <T> T asPartOfCall(Supplier<T> part) {
+    Calls outer = IN_CALL.get();
+    IN_CALL.set(this);
     try {
-      return call.get();
+      return part.get();
     } finally {
-      IN_BATCH.set(outer);
+      IN_CALL.set(outer);
     }
   }
 

@@ -45,8 +45,9 @@ public interface Codec<T> {
 
   /**
    * Returns a codec for JSON. It maps records and other classes by the names of their fields, and reads no annotations.
-   * Fields may be numbers, strings, enums, collections, maps, byte arrays (as Base64), dates and times of java.time (as
-   * ISO 8601), or further such classes. It skips fields that the class lacks, so an update drops those.
+   * Fields may be numbers, booleans, strings, enums, arrays, collections, maps, byte arrays (as Base64), a UUID, URI,
+   * Locale or Currency, a Date or the values of java.time (as ISO 8601), or further such classes. It refuses the JDK's
+   * other classes, and local classes. It skips fields that the class lacks, so an update drops those.
    */
   static <T> Codec<T> json(Class<T> type) {
     return json(type, new Type[0]);

@@ -6,6 +6,7 @@ import henge.internal.Failure;
 import henge.internal.Failure.Cause;
 import henge.internal.Health.Pace;
 import henge.internal.Link;
+import henge.internal.Singles.Single;
 import henge.v1.Client.CommandValue;
 import henge.v1.Client.ExecuteReply;
 import henge.v1.Client.ExecuteRequest;
@@ -19,6 +20,8 @@ import java.util.List;
  */
 final class Command extends Attempts<CommandValue> {
   private final ExecuteRequest.Builder request;
+  /** Whether a second node is being asked, or has said that the command writes. */
+  private boolean hasAskedOther;
 
   private Command(Call call, ByteString key, ExecuteRequest request) {
     super(call, key, Pace.FIXED, call.cluster().singleTurns, Checks.size(request));
@@ -42,12 +45,34 @@ final class Command extends Attempts<CommandValue> {
     double time = call.left();
     request.setRetry(doubt != null).setBudgetUs(budgetUs(time));
     link.singles.ask(Rpc.EXECUTE, request.build(), time, reply -> onReply(link, reply), failure -> {
+      if (result.isDone()) {
+        return;
+      }
       if (failure.cause() == Cause.SILENT) {
         link.health.noteSilence(Math.min(time, cluster.settings.failoverTimeout()));
       }
       doubt = failure.mayHaveRun() ? failure : doubt;
       retry(failure);
-    }, stranded -> {});
+    }, stranded -> askOther(link, stranded));
+  }
+
+  /** Sends a retry beside the attempt at a silent node. Only a read gets a result in that way. */
+  private void askOther(Link silent, Single stranded) {
+    Link other = hasAskedOther || call.future().isDone() ? null : cluster.choose(owners, tried, pace, spread);
+    if (other == null || other == silent) {
+      return;
+    }
+    hasAskedOther = true;
+    double time = Math.max(call.left(), 0);
+    ExecuteRequest retry = request.clone().setRetry(true).setBudgetUs(budgetUs(time)).build();
+    other.singles.ask(Rpc.EXECUTE, retry, time, reply -> {
+      Code code = Failure.code(reply.getCode());
+      hasAskedOther = !Failure.isTransient(code);
+      if (code == Code.OK) {
+        onReply(other, reply);
+        stranded.giveUp();
+      }
+    }, failure -> hasAskedOther = false, Single::giveUp);
   }
 
   private void onReply(Link link, ExecuteReply reply) {

@@ -34,7 +34,7 @@ public final class Condition {
     return new Condition(Request.newBuilder().setCondition(CONDITION_VALUE).setExpected(value));
   }
 
-  public static Condition value(byte[] value) {
+  public static Condition bytes(byte[] value) {
     return value(ByteString.copyFrom(value));
   }
 }

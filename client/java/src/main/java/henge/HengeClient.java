@@ -68,17 +68,17 @@ public final class HengeClient implements AutoCloseable {
     return calls.cluster.ring().reply.getCluster();
   }
 
-  /** Closes the client, and gives the calls in flight 5 s to end. See {@link #close(Duration)}. */
+  /** Closes the client, and gives the calls in flight 5 s to end. See {@link #closeWithin}. */
   @Override
   public void close() {
-    close(CLOSE_GRACE);
+    closeWithin(CLOSE_GRACE);
   }
 
   /**
    * Refuses new calls, and ends the watches and the waits for locks. Lets the other calls end within the grace. Then
    * tells the holders of locks that these are lost, releases the locks, and ends the connections and threads.
    */
-  public void close(Duration grace) {
+  public void closeWithin(Duration grace) {
     calls.close(Checks.millis(grace, true, "the grace") / 1e3);
   }
 
@@ -191,7 +191,7 @@ public final class HengeClient implements AutoCloseable {
     /**
      * Gets the access token from this function, in place of a file or a fixed one. The client asks for each new
      * connection, and when a node refuses a call. The function may block, and runs on one thread at a time. If it
-     * throws, the client goes on with the last token.
+     * throws or takes over a second, the client goes on with the last token.
      */
     public Builder tokenSupplier(Supplier<String> supplier) {
       tokenSupplier = new Source("the token from its supplier", supplier::get);
@@ -241,7 +241,7 @@ public final class HengeClient implements AutoCloseable {
       HengeClient client = build();
       Failure failure = client.calls.cluster.awaitFirstAnswers();
       if (failure != null) {
-        client.close(Duration.ZERO);
+        client.closeWithin(Duration.ZERO);
         throw new NotApplied(failure.code(), failure.message());
       }
       return client;

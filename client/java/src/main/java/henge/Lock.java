@@ -60,7 +60,10 @@ public final class Lock implements AutoCloseable {
     return !released.get() && timeLeft() > 0;
   }
 
-  /** Returns a future that completes with the reason if the lock is lost before its release. */
+  /**
+   * Returns a future that completes with the reason if the lock is lost before its release. Its callbacks run on a
+   * thread of the client, ahead of all others. When the client closes, they get a second before the release.
+   */
   public CompletableFuture<LockLost> whenLost() {
     return lost.copy();
   }
@@ -138,7 +141,7 @@ public final class Lock implements AutoCloseable {
 
   private CompletableFuture<Void> tellLoss() {
     return released.get() ? CompletableFuture.completedFuture(null)
-        : CompletableFuture.runAsync(() -> lost.complete(loss()), own.steps());
+        : CompletableFuture.runAsync(() -> lost.complete(loss()), loop::tellUrgently);
   }
 
   private void forget() {

@@ -147,8 +147,9 @@ final class LockWait extends Attempts<Lock> implements Session.Waiter, Calls.Wai
     if (left == null && !mayBeListed) {
       left = CompletableFuture.completedFuture(null);
     } else if (left == null) {
+      double timeout = call.calls().isClosing() ? Calls.RELEASE_S : ANSWER_S;
       // The unlock may reach the key's node before the request for the lock does, so a refused unlock is repeated once.
-      left = lock.unlock(ANSWER_S).exceptionallyCompose(error -> Call.refusal(error) != Code.FAILED_PRECONDITION
+      left = lock.unlock(timeout).exceptionallyCompose(error -> Call.refusal(error) != Code.FAILED_PRECONDITION
           ? CompletableFuture.completedFuture(null)
           : cluster.loop.sleep(GRANT_S).thenCompose(woken -> lock.unlock(ANSWER_S))).handle((reply, error) -> null);
     }

@@ -49,7 +49,7 @@ public record Read(ByteString key, List<ByteString> values, ByteString context, 
   }
 
   /** Returns {@link #value()}, decoded by the codec. Throws {@link HengeException.NotApplied} if that fails. */
-  public <T> Optional<T> value(Codec<T> codec) {
+  public <T> Optional<T> decode(Codec<T> codec) {
     return value().map(bytes -> Checks.decode(codec, bytes));
   }
 

@@ -77,10 +77,10 @@ final class Update {
    * application's function, ends the update.
    */
   private <T> void then(CompletableFuture<T> first, BiConsumer<T, Throwable> step) {
-    first.handleAsync((value, error) -> {
+    first.handleAsync((value, error) -> call.calls().asPartOfCall(() -> {
       step.accept(value, Call.cause(error));
       return false;
-    }, call.steps()).exceptionally(thrown -> result.completeExceptionally(outcomeOf(thrown)));
+    }), call.steps()).exceptionally(thrown -> result.completeExceptionally(outcomeOf(thrown)));
   }
 
   /**

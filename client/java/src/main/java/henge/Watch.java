@@ -3,6 +3,7 @@ package henge;
 import com.google.protobuf.ByteString;
 import henge.HengeException.NotApplied;
 import henge.internal.Cluster;
+import henge.internal.Denials;
 import henge.internal.Failure;
 import henge.internal.Health.Pace;
 import henge.internal.Link;
@@ -30,12 +31,14 @@ public final class Watch implements AutoCloseable {
 
   private static final double PAUSE_S = 0.05;
   private static final double PAUSE_MAX_S = 1;
+  /** For so long a watch outlasts denials while the credentials can't be read, since that failure often passes. */
+  private static final double UNREADABLE_MAX_S = 10;
+  private static final double NEVER = Double.POSITIVE_INFINITY;
 
   private final Call call;
   private final Cluster cluster;
   private final WatchRequest request;
   private final Consumer<Change> listener;
-  private final Executor callbacks;
   private final CompletableFuture<Watch> opened = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final List<String> tried = new ArrayList<>();
@@ -45,6 +48,10 @@ public final class Watch implements AutoCloseable {
   private Leg leg;
   /** Since when the watch has been without a node. */
   private double lostAt = Loop.now();
+  // These tell of the time since the last snapshot.
+  private double firstLostAt = NEVER;
+  private double firstDeniedAt = NEVER;
+  private Denials denials;
   private boolean hadSnapshot;
   private int failures;
 
@@ -52,7 +59,7 @@ public final class Watch implements AutoCloseable {
     this.call = call;
     this.cluster = call.cluster();
     this.listener = listener;
-    callbacks = cluster.loop.callbacks();
+    denials = new Denials(cluster);
     Checks.watched(key);
     request = WatchRequest.newBuilder().setBucket(call.options().bucket()).setKey(key).setPrefix(prefix).build();
   }
@@ -125,11 +132,22 @@ public final class Watch implements AutoCloseable {
 
   private void fail(Failure failure) {
     Code code = call.codeWithoutVersion(failure.code(), ++failures);
-    double timeLeft = hadSnapshot ? Double.POSITIVE_INFINITY : call.left();
-    if (!Failure.isTransient(code) || timeLeft <= 0) {
+    retryIf(Failure.isTransient(code) || (Failure.isAboutCredentials(code) && awaitsCredentials()), code, failure);
+  }
+
+  /** Notes a denial by all nodes, and returns whether it may only be due to credentials that could not be read. */
+  private boolean awaitsCredentials() {
+    firstDeniedAt = Math.min(firstDeniedAt, Loop.now());
+    return hadSnapshot && cluster.credentialsFailedAt() >= firstLostAt && Loop.now() < firstDeniedAt + UNREADABLE_MAX_S;
+  }
+
+  private void retryIf(boolean mayPass, Code code, Failure failure) {
+    double timeLeft = hadSnapshot ? NEVER : call.left();
+    if (!mayPass || timeLeft <= 0) {
       end(new NotApplied(code, failure.message()));
     } else {
-      cluster.loop.sleep(Math.min(Math.min((failures - 1) * PAUSE_S, PAUSE_MAX_S), timeLeft)).thenRun(this::connect);
+      double pause = Math.min(Math.max(failures - 1, 0) * PAUSE_S, PAUSE_MAX_S);
+      cluster.loop.sleep(Math.min(pause, timeLeft)).thenRun(this::connect);
     }
   }
 
@@ -192,8 +210,11 @@ public final class Watch implements AutoCloseable {
       if (reply.getEndsSnapshot()) {
         hadSnapshot = true;
         failures = 0;
+        firstLostAt = NEVER;
+        firstDeniedAt = NEVER;
+        denials = new Denials(cluster);
       }
-      delivered = delivered.thenRunAsync(() -> deliver(reply), callbacks);
+      delivered = delivered.thenRunAsync(() -> deliver(reply), call.steps());
       delivered.whenCompleteAsync((none, error) -> {
         if (error != null) {
           end(error);
@@ -207,16 +228,21 @@ public final class Watch implements AutoCloseable {
     public void onFailure(Failure failure) {
       close();
       lostAt = Loop.now();
+      firstLostAt = Math.min(firstLostAt, lostAt);
       if (!Failure.isAboutCredentials(failure.code())) {
         fail(failure);
         return;
       }
-      cluster.renewCredentials(link, failure, cluster.settings.connectTimeout()).thenAccept(lasting -> {
-        if (lasting == null) {
+      cluster.renewCredentials(link, failure, cluster.settings.connectTimeout()).thenAccept(denial -> {
+        if (denial == null) {
+          denials = new Denials(cluster);
           connect();
-        } else {
-          fail(lasting);
+          return;
         }
+        failures += denials.add(link) ? 0 : 1;
+        // A watch that has begun also waits for the nodes that are down, since nobody may be there to open it again.
+        boolean isFinal = hadSnapshot ? denials.areOfAll() : denials.areOfAllThatAreUp();
+        retryIf(!isFinal || awaitsCredentials(), denial.code(), denial);
       });
     }
   }

@@ -140,6 +140,20 @@ class CoordinationTest extends Nodes {
   }
 
   @Test
+  void onlyACommandThatReadsLeavesAFrozenNode() throws IOException {
+    try (var relay = new Relay(FIRST); var far = HengeClient.builder(relay.address()).endpointsOnly(true).connect()) {
+      Bucket typed = far.bucket("typed").withTimeout(LONG);
+      typed.execute("SET", key, "1").join();
+      relay.freeze();
+      var write = typed.execute("INCR", key);
+      assertEquals(bytes("1"), typed.execute("GET", key).join().getText());
+      relay.setBroken(false);
+      failure(HengeException.OutcomeUnknown.class, write);
+      assertEquals(bytes("1"), typed.execute("GET", key).join().getText());
+    }
+  }
+
+  @Test
   void readsPassOverASlowNodeAndComeBack() throws IOException {
     // The client sees only the relays' addresses, so it recognizes neither node as an owner, and chooses by speed
     // alone.

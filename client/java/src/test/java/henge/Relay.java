@@ -15,6 +15,7 @@ final class Relay implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+  private final List<Socket> frozen = new CopyOnWriteArrayList<>();
   private boolean broken;
 
   Relay(String node) throws IOException {
@@ -27,6 +28,11 @@ final class Relay implements AutoCloseable {
 
   String address() {
     return "127.0.0.1:" + listener.getLocalPort();
+  }
+
+  /** Lets the present connections pass nothing more, as a frozen node behind a load balancer does. */
+  void freeze() {
+    frozen.addAll(sockets);
   }
 
   synchronized void setBroken(boolean now) throws IOException {
@@ -52,7 +58,7 @@ final class Relay implements AutoCloseable {
       to.setTcpNoDelay(true);
       byte[] buffer = new byte[1 << 16];
       for (int size = from.getInputStream().read(buffer); size > 0; size = from.getInputStream().read(buffer)) {
-        Thread.sleep(delayMs);
+        Thread.sleep(frozen.contains(from) ? Long.MAX_VALUE : delayMs);
         to.getOutputStream().write(buffer, 0, size);
       }
       return null;

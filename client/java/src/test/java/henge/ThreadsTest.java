@@ -59,12 +59,10 @@ class ThreadsTest extends Nodes {
   }
 
   @Test
-  void blockedCallbacksAreBoundedAndHoldUpNoWaitingThread() throws InterruptedException {
+  void blockedCallbacksHoldUpNoWaitingThread() throws InterruptedException {
     var full = new CountDownLatch(CALLBACKS_MAX);
     var gate = new CompletableFuture<Void>();
-    var entered = new CopyOnWriteArrayList<Thread>();
     var updates = IntStream.range(0, 4 * CALLBACKS_MAX).mapToObj(at -> plain.update(key + at, read -> {
-      entered.add(Thread.currentThread());
       full.countDown();
       gate.join();
       // All threads now wait for further callbacks.
@@ -74,7 +72,7 @@ class ThreadsTest extends Nodes {
     full.await();
     plain.put(key, "1").join();
     plain.blocking().update(key, read -> Edit.put("2"));
-    assertEquals(CALLBACKS_MAX, entered.size());
+    assertEquals(Optional.of("2"), plain.get(key).join().text());
     gate.complete(null);
     updates.forEach(CompletableFuture::join);
   }
@@ -166,13 +164,26 @@ class ThreadsTest extends Nodes {
       CompletableFuture<Boolean> heldWhenTold = lock.whenLost().thenApply(loss -> lock.isHeld());
       var puts = plain.putMany(keys.stream().collect(Collectors.toMap(name -> name, Nodes::bytes)));
       CompletableFuture<Map<String, Read>> gets = plain.batch(keys, plain::get);
-      client.close(LONG);
+      client.closeWithin(LONG);
       assertEquals(keys.size(), puts.getNow(Map.of()).size());
       assertEquals(keys.size(), gets.getNow(Map.of()).size());
       assertFalse(heldWhenTold.join());
       assertEquals(Optional.empty(), other.bucket("linearizable").leader(key).join());
       assertThrows(HengeException.LockLost.class, lock::close);
     }
+  }
+
+  @Test
+  void closeAdmitsTheCallsThatTheFunctionOfAnUpdateMakes() {
+    plain.put(key + "source", "1").join();
+    var closing = control.watch(key, change -> { }).join().whenEnded().exceptionally(closed -> null);
+    var update = plain.update(key, read -> {
+      closing.join();
+      return Edit.put(plain.blocking().get(key + "source").text().orElseThrow());
+    });
+    client.closeWithin(LONG);
+    assertTrue(update.join().written());
+    failure(NotApplied.class, plain.get(key));
   }
 
   @Test

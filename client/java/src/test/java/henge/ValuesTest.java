@@ -9,9 +9,15 @@ import com.google.protobuf.ByteString;
 import henge.HengeException.NotApplied;
 import io.grpc.Status.Code;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.Period;
+import java.time.ZoneId;
+import java.util.Calendar;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +30,65 @@ class ValuesTest extends Nodes {
 
   private record Blob(byte[] data) {}
 
+  private record Times(Date date, Period period, ZoneId zone, Map<Instant, Boolean> byTime) {}
+
+  private record Holder(Plain plain, Object any) {}
+
+  private static class Plain {
+    boolean paid;
+    byte small;
+    long id;
+    float share;
+    String note;
+  }
+
+  private static <T> String json(Codec<T> codec, T value) throws Exception {
+    return new String(codec.encode(value), StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void jsonKeepsTimesAndNumbersExact() throws Exception {
+    Codec<Times> codec = Codec.json(Times.class);
+    var times = new Times(new Date(123), Period.ofDays(2), ZoneId.of("Europe/Paris"), Map.of(Instant.EPOCH, true));
+    assertEquals("{\"date\":\"1970-01-01T00:00:00.123Z\",\"period\":\"P2D\",\"zone\":\"Europe/Paris\","
+        + "\"byTime\":{\"1970-01-01T00:00:00Z\":true}}", json(codec, times));
+    assertEquals(times, codec.decode(codec.encode(times)));
+    Codec<Object> any = Codec.json(Object.class);
+    String numbers = "[18446744073709551615,0.12345678901234567890123,1E+400,-9223372036854775808,1.5]";
+    assertEquals(numbers, json(any, any.decode(numbers.getBytes())));
+    assertEquals(List.of(1L, 1.5, new BigDecimal("1e400")), any.decode("[1, 1.5, 1e400]".getBytes()));
+  }
+
+  @Test
+  void jsonTurnsNoValueIntoAnother() {
+    Codec<Plain> codec = Codec.json(Plain.class);
+    for (String json : List.of("{\"paid\": \"yes\"}", "{\"paid\": null}", "{\"small\": 255}", "{\"note\": 5}",
+        "{\"id\": 9223372036854775808}", "{\"id\": 1e999999999}", "{\"share\": 1e39}")) {
+      assertThrows(RuntimeException.class, () -> codec.decode(json.getBytes()), json);
+    }
+    Runnable function = () -> { };
+    for (Object unfit : List.of(Calendar.getInstance(), Map.of(new Plain(), 1), "\ud800", function)) {
+      failure(NotApplied.class, plain.as(Codec.json(Object.class)).put(key, unfit));
+    }
+  }
+
+  @Test
+  void jsonWritesAnonymousClassesAndRefusesLocalOnes() throws Exception {
+    Plain anonymous = new Plain() {
+      {
+        note = key.substring(0, 0);
+      }
+    };
+    assertEquals("{\"plain\":{\"paid\":false,\"small\":0,\"id\":0,\"share\":0.0,\"note\":\"\"},\"any\":[1]}",
+        json(Codec.json(Holder.class), new Holder(anonymous, Map.of("a", 1).values())));
+    class Local {}
+
+    record Outer(List<Local[]> locals) {}
+
+    assertThrows(NotApplied.class, () -> Codec.json(Local.class));
+    assertThrows(NotApplied.class, () -> Codec.json(Outer.class));
+  }
+
   @Test
   void jsonIsWhatOtherLanguagesWrite() {
     var order = new Order(Long.MAX_VALUE, "<é>", DayOfWeek.MONDAY, Instant.EPOCH, Map.of("tea", 2));
@@ -34,7 +99,7 @@ class ValuesTest extends Nodes {
     assertEquals(Optional.of(order), orders.get(key).value());
     Codec<List<Blob>> blobs = Codec.json(List.class, Blob.class);
     plain.put(key, "[{\"data\":\"AP8=\"}]").join();
-    assertArrayEquals(new byte[] {0, -1}, plain.get(key).join().value(blobs).orElseThrow().get(0).data());
+    assertArrayEquals(new byte[] {0, -1}, plain.get(key).join().decode(blobs).orElseThrow().get(0).data());
   }
 
   @Test

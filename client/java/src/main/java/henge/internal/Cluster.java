@@ -6,6 +6,7 @@ import henge.internal.Health.Pace;
 import henge.v1.AdminOuterClass.RingReply;
 import io.grpc.Status.Code;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -57,8 +58,8 @@ public final class Cluster {
   public Cluster(Settings settings) {
     this.settings = settings;
     ring = new Ring(RingReply.newBuilder().setCluster(settings.cluster()).build());
-    loop = new Loop(settings.executor());
-    log = new Log(settings.logger(), loop.blocking);
+    loop = new Loop(settings.executor(), settings.logger());
+    log = loop.log;
     credentials = new Credentials(settings.credentials(), loop);
     keyTurns = new Turns(loop, () -> Math.max(IN_FLIGHT_MIN, IN_FLIGHT_PER_NODE * ready.size()));
     siteTurns = new Turns(loop, () -> IN_FLIGHT_FOR_SITES);
@@ -252,6 +253,15 @@ public final class Cluster {
     return false;
   }
 
+  Collection<Peer> peers() {
+    return peers.values();
+  }
+
+  /** Returns when the client has last failed to read its credentials. */
+  public double credentialsFailedAt() {
+    return credentials.failedAt;
+  }
+
   /** Returns the number of nodes that the client dials. */
   public int size() {
     return peers.size();
@@ -279,7 +289,7 @@ public final class Cluster {
 
   /**
    * Reads the credentials again after a node has refused those of the link. If they have changed, it replaces the
-   * link, and the future has null: the caller should try again. Otherwise it has the final failure.
+   * link, and the future has null: the caller should try again. Otherwise it has the node's denial.
    */
   public CompletableFuture<Failure> renewCredentials(Link link, Failure refusal, double timeout) {
     CompletableFuture<Credentials.Reading> reading = credentials.read();

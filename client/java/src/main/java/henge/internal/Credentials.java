@@ -58,12 +58,21 @@ public final class Credentials {
     T parse(String text) throws GeneralSecurityException, IOException;
   }
 
+  /** The answer of the token's source. The token is null if there is a problem. */
+  private record Answer(String token, String problem) {}
+
+  private static final double TOKEN_PATIENCE_S = 1;
+
+  /** When a reading has last had a problem. */
+  double failedAt = Double.NEGATIVE_INFINITY;
   private final Sources sources;
   private final Loop loop;
   private List<CompletableFuture<Reading>> waiting = new ArrayList<>();
   private boolean isReading;
-  // Only the reading in progress uses these.
+  /** Has the problem with the token, or an empty text. It is null unless the token's source is being asked. */
+  private CompletableFuture<String> asking;
   private String token;
+  /** Only the reading in progress uses it. */
   private Tls tls;
 
   Credentials(Sources sources, Loop loop) {
@@ -73,7 +82,7 @@ public final class Credentials {
 
   /**
    * Returns the result of a reading that begins after this call. Callers share readings, and only one runs at a time.
-   * The application's function may block, so the future may take any time. Cancel it to stop waiting.
+   * A file, or the first call of the token's function, may block for any time. Cancel the future to stop waiting.
    */
   CompletableFuture<Reading> read() {
     var reading = new CompletableFuture<Reading>();
@@ -93,30 +102,61 @@ public final class Credentials {
     List<CompletableFuture<Reading>> served = waiting;
     waiting = new ArrayList<>();
     isReading = true;
-    loop.blocking.execute(() -> {
-      Reading reading = readNow();
-      loop.run(() -> {
-        isReading = false;
-        served.forEach(future -> future.complete(reading));
-        readForWaiting();
+    askForToken().thenAccept(problem -> {
+      String known = token;
+      loop.blocking.execute(() -> {
+        Reading reading = readRest(known, problem);
+        loop.run(() -> {
+          isReading = false;
+          failedAt = reading.problem().isEmpty() ? failedAt : Loop.now();
+          served.forEach(future -> future.complete(reading));
+          readForWaiting();
+        });
       });
     });
   }
 
-  private Reading readNow() {
-    var problems = new ArrayList<String>();
+  /** A source that hangs counts as failed if there is a last token. Its late answer serves the later readings. */
+  private CompletableFuture<String> askForToken() {
+    if (sources.token() == null) {
+      return CompletableFuture.completedFuture("");
+    }
+    if (asking == null) {
+      var asked = new CompletableFuture<String>();
+      asking = asked;
+      if (token != null) {
+        loop.schedule(TOKEN_PATIENCE_S, () -> asked.complete(sources.token().name() + " has not come in time"));
+      }
+      CompletableFuture.supplyAsync(this::readToken, loop.blocking).thenAcceptAsync(answer -> {
+        asking = null;
+        token = answer.token() == null ? token : answer.token();
+        asked.complete(answer.problem());
+      }, loop::run);
+      return asked;
+    }
+    return asking;
+  }
+
+  private Answer readToken() {
     try {
-      token = sources.token() == null ? null : parse(sources.token(), text(sources.token()), Credentials::word);
+      return new Answer(parse(sources.token(), text(sources.token()), Credentials::word), "");
     } catch (IOException unusable) {
-      problems.add(unusable.getMessage());
+      return new Answer(null, unusable.getMessage());
+    }
+  }
+
+  private Reading readRest(String known, String problemOfToken) {
+    var problems = new ArrayList<String>();
+    if (!problemOfToken.isEmpty()) {
+      problems.add(problemOfToken);
     }
     try {
       tls = sources.authority() == null ? null : readTls();
     } catch (IOException unusable) {
       problems.add(unusable.getMessage());
     }
-    boolean isWhole = (token != null || sources.token() == null) && (tls != null || sources.authority() == null);
-    return new Reading(isWhole ? new Identity(token, tls) : null, String.join(", and ", problems));
+    boolean isWhole = (known != null || sources.token() == null) && (tls != null || sources.authority() == null);
+    return new Reading(isWhole ? new Identity(known, tls) : null, String.join(", and ", problems));
   }
 
   /** Returns the same object for as long as the texts stay the same, so that equal identities compare as equal. */

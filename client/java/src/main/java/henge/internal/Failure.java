@@ -30,6 +30,7 @@ public record Failure(Cause cause, Code code, String message, double retryAfter,
       "the client is closed: make a new one");
   public static final Failure CANCELLED = new Failure(Cause.UNSENT, Code.CANCELLED, "it was cancelled");
   private static final double BUSY_PAUSE_S = 0.02;
+  private static final String HUNG_UP = "it closed the connection";
   /** The first one that fits applies. */
   private static final List<Meaning> MEANINGS = List.of(
       new Meaning("Connection refused", "connection refused: is henged running there?"),
@@ -40,8 +41,7 @@ public record Failure(Cause cause, Code code, String message, double retryAfter,
       new Meaning("certificate_required", "it wants a client certificate: give tls() one, with its key"),
       new Meaning("alert: (\\w*certificate|unknown_ca)", "it refuses the client's TLS certificate"),
       new Meaning("NotSslRecord|WRONG_VERSION", "it doesn't speak TLS: leave out tls()"),
-      new Meaning("Network closed|reset|Broken pipe|SETTINGS|ClosedChannel",
-          "it closed the connection: is this a client port, and are TLS and the client's certificate right?"),
+      new Meaning("Network closed|reset|Broken pipe|SETTINGS|ClosedChannel", HUNG_UP),
       new Meaning("UNIMPLEMENTED", "it doesn't know this call: is this the client port of a current henged?"));
 
   public Failure(Cause cause, Code code, String message) {
@@ -113,6 +113,12 @@ public record Failure(Cause cause, Code code, String message, double retryAfter,
 
   public boolean mayHaveRun() {
     return cause != Cause.UNSENT && cause != Cause.REFUSED;
+  }
+
+  /** Adds what may be wrong with the settings, for a node that has never been connected. */
+  Failure ofFirstDial() {
+    return message.endsWith(HUNG_UP) ? withNote(": is this a client port, and are TLS and the client's certificate "
+        + "right?") : this;
   }
 
   Failure withNote(String note) {

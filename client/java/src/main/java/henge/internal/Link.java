@@ -92,7 +92,8 @@ public final class Link {
     connection = tls == null ? new Connection(host, null, null, loop.io, loop.blocking)
         : new Connection(host, Trust.forHost(tls.authorities(), host.certifiedName()), tls.own(), loop.io,
             loop.blocking);
-    getRing(this::onFirstRing, failure -> end(failure.withNote(credentialsNote)));
+    getRing(this::onFirstRing,
+        failure -> end((peer.wasReady ? failure : failure.ofFirstDial()).withNote(credentialsNote)));
   }
 
   private void onFirstRing(RingReply ring) {

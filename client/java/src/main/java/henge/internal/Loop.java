@@ -1,6 +1,7 @@
 package henge.internal;
 
 import henge.bundled.IoThread;
+import java.lang.System.Logger;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -9,6 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -19,14 +21,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class Loop {
   private static final long ORIGIN = System.nanoTime();
   private static final int CALLBACK_THREADS_MAX = 128;
+  private static final int CALLBACK_SPARES_MAX = 800;
   private static final int HELPER_THREADS_MAX = 8;
-  private static final double THREAD_RETRY_S = 0.25;
+  private static final long LOOK_MS = 250;
 
   final IoThread io = new IoThread();
   /** Runs the SDK's own work that may block: it looks up names, reads credentials, and writes the log. */
   final Executor blocking;
-  private final Workers helpers = workers("henge-helper", HELPER_THREADS_MAX);
-  private final Workers callbacks = workers("henge-callback", CALLBACK_THREADS_MAX);
+  final Log log;
+  private final Workers helpers =
+      new Workers(HELPER_THREADS_MAX, 0, threads("henge-helper"), this::afterPause, () -> {});
+  private final Workers callbacks = new Workers(CALLBACK_THREADS_MAX, CALLBACK_SPARES_MAX, threads("henge-callback"),
+      this::afterPause, this::warnOfBlockedCallbacks);
   private final Executor given;
   private final Set<CompletableFuture<Void>> sleepers = new HashSet<>();
   private volatile boolean closed;
@@ -37,9 +43,10 @@ public final class Loop {
    *
    * @param given the application's executor for its callbacks, or null
    */
-  Loop(Executor given) {
+  Loop(Executor given, Logger logger) {
     this.given = given;
     blocking = helpers;
+    log = new Log(logger, helpers);
     try {
       helpers.start();
       if (given == null) {
@@ -51,14 +58,31 @@ public final class Loop {
     }
   }
 
-  private Workers workers(String name, int threadsMax) {
+  private static ThreadFactory threads(String name) {
     var numbers = new AtomicInteger();
-    ThreadFactory factory = work -> {
+    return work -> {
       var thread = new Thread(null, work, name + "-" + numbers.incrementAndGet(), 0, false);
       thread.setDaemon(true);
       return thread;
     };
-    return new Workers(threadsMax, factory, task -> schedule(THREAD_RETRY_S, task));
+  }
+
+  /** Callbacks may outlast the client and its I/O thread. Only then do they need the JDK's timer. */
+  private void afterPause(Runnable task) {
+    if (!closed) {
+      schedule(LOOK_MS / 1e3, task);
+      return;
+    }
+    try {
+      CompletableFuture.delayedExecutor(LOOK_MS, TimeUnit.MILLISECONDS, Runnable::run).execute(task);
+    } catch (OutOfMemoryError refused) {
+      // The system gives no thread to the timer, so it would give none to the tasks either.
+    }
+  }
+
+  private void warnOfBlockedCallbacks() {
+    log.warn(CALLBACK_THREADS_MAX + CALLBACK_SPARES_MAX + " callbacks are blocked, and those of new calls wait for "
+        + "them: use thenCompose() in place of join(), or give the client an executor");
   }
 
   public static double now() {
@@ -110,6 +134,11 @@ public final class Loop {
   public Executor callbacks() {
     Executor own = callbacks.forCaller();
     return given == null ? own : task -> handOver(task, own);
+  }
+
+  /** Runs the application's code on a thread of the client, without waiting behind other callbacks. */
+  public void tellUrgently(Runnable task) {
+    callbacks.executeUrgently(task);
   }
 
   /** Gives the task to the application's executor. If that refuses it or would run it on the I/O thread, we run it. */

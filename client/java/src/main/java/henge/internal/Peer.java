@@ -25,13 +25,13 @@ final class Peer {
   Failure failure;
   /** When the dial began that has led to the failure. */
   double failedDialAt;
+  boolean wasReady;
   private final Cluster cluster;
   private final List<Link> dials = new ArrayList<>();
   private Future<?> timer;
   private double pause = RECONNECT_FIRST_S;
   /** Counts the further dials since the last answer. */
   private int turn;
-  private boolean wasReady;
   private boolean warned;
   private boolean dropped;
 
@@ -42,6 +42,11 @@ final class Peer {
 
   void start() {
     dialIn(0);
+  }
+
+  /** Returns whether the node is connected and seems to be up, or is being dialed and has not failed. */
+  boolean mayAnswer() {
+    return current == null ? failure == null : !current.health.suspect;
   }
 
   /** Stops dialing, and ends the connection. */
@@ -164,7 +169,7 @@ final class Peer {
     if (!warned) {
       warned = true;
       cluster.log.warn((wasReady ? "lost the node " : "can't reach the node ") + address + ", and keeps dialing it: "
-          + why.message());
+          + why.message().replace(address + ": ", ""));
     }
   }
 

@@ -1,12 +1,14 @@
 package henge.internal;
 
+import static henge.internal.Backlog.DEPTHS;
+
+import henge.internal.Backlog.Task;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -17,53 +19,60 @@ import java.util.function.Consumer;
  * <p>A task may make a call and wait for it, and the end of that call is a task, too. With a plain bound, the waiting
  * tasks could take all threads and never end. So a task has a depth: the number of running tasks that have caused it.
  * Each depth may use some threads that the lesser ones may not.
+ *
+ * <p>The tasks may also wait for a call that another thread has made, which the pool can't see. So it adds spare
+ * threads while its queue stands still. The awaited call has mostly begun before those of the waiting tasks, or else
+ * after them all, so spare threads serve the oldest and the newest call in turn. The last ones serve only calls that
+ * are older than the standstill, and thus any number of tasks may wait for such a call.
  */
 final class Workers implements Executor {
-  static final int DEPTHS = 4;
   static final int THREADS_PER_DEPTH = 16;
+  static final int SPARES_PER_LOOK = 16;
+  static final int SPARES_FOR_OLD_CALLS = 48;
   private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(10);
   private static final ThreadLocal<Task> RUNNING = new ThreadLocal<>();
 
   private final int threadsMax;
+  private final int sparesMax;
   private final ThreadFactory factory;
   private final Consumer<Runnable> later;
+  private final Runnable onExhausted;
+  private final AtomicLong calls = new AtomicLong();
   private final ReentrantLock lock = new ReentrantLock();
   // The lock guards the rest.
-  private final List<Deque<Task>> queues = new ArrayList<>();
+  private final Backlog backlog = new Backlog();
   private final Deque<Condition> idle = new ArrayDeque<>();
   private int threads;
+  /** The running tasks, without those on spare threads. */
   private int busy;
-  /** A thread is on its way to the queues. It summons the next one, so that a burst of tasks needs few wake-ups. */
+  private int spares;
+  private int sparesAllowed;
+  private boolean isTurnOfNewest;
+  /** The newest call of which a task of depth 0 has begun in its turn. */
+  private long newestServed;
+  /** Whether such a task has begun since the last look. */
+  private boolean hasMoved;
+  private boolean isLookDue;
+  private boolean isExhausted;
+  /** A thread is on its way to the backlog. It summons the next one, so that a burst of tasks needs few wake-ups. */
   private boolean summoned;
   private boolean startFailed;
   private boolean ended;
 
-  private static final class Task {
-    final Task cause;
-    final int depth;
-    /** Null once the task has ended. */
-    volatile Runnable work;
-
-    Task(Runnable work, Task cause) {
-      this.work = work;
-      this.cause = cause;
-      depth = cause == null ? 0 : cause.depth + 1;
-    }
-  }
-
   /**
    * Makes a pool without threads.
    *
-   * @param threadsMax the bound for tasks of depth 0
-   * @param later runs a task after a pause; the pool uses it to try again when the system has refused a thread
+   * @param threadsMax the bound for tasks of depth 0, while their queue moves
+   * @param sparesMax the bound for the spare threads that serve any call
+   * @param later runs a task after a pause; the pool uses it to look at the tasks that have got no thread
+   * @param onExhausted runs once in a standstill that has used up those spare threads, and must not block
    */
-  Workers(int threadsMax, ThreadFactory factory, Consumer<Runnable> later) {
+  Workers(int threadsMax, int sparesMax, ThreadFactory factory, Consumer<Runnable> later, Runnable onExhausted) {
     this.threadsMax = threadsMax;
+    this.sparesMax = sparesMax;
     this.factory = factory;
     this.later = later;
-    for (int depth = 0; depth < DEPTHS; depth++) {
-      queues.add(new ArrayDeque<>());
-    }
+    this.onExhausted = onExhausted;
   }
 
   /** Starts the thread that stays until the end, or throws OutOfMemoryError if the system refuses it. */
@@ -73,13 +82,28 @@ final class Workers implements Executor {
 
   @Override
   public void execute(Runnable work) {
-    add(work, null);
+    add(new Task(work, null, 0, calls.incrementAndGet()));
   }
 
-  /** Returns an executor for tasks that the present thread may wait for. */
+  /** Runs the work ahead of all ordinary tasks, also while those block their threads. */
+  void executeUrgently(Runnable work) {
+    add(new Task(work, null, DEPTHS - 1, 0));
+  }
+
+  /** Returns an executor for the tasks of a call that begins now, and that the present thread may wait for. */
   Executor forCaller() {
-    Task running = RUNNING.get();
-    return running == null ? this : work -> add(work, running);
+    Task origin = RUNNING.get();
+    long call = calls.incrementAndGet();
+    return work -> {
+      // Skipping these causes keeps the chain of causes short.
+      Task cause = origin;
+      int depth = 0;
+      while (cause != null && (cause.work == null || cause.depth == DEPTHS - 1)) {
+        depth = cause.work == null ? depth : DEPTHS - 1;
+        cause = cause.cause;
+      }
+      add(new Task(work, cause, cause == null ? depth : Math.max(depth, cause.depth + 1), call));
+    };
   }
 
   /** Lets each thread end once no task is left. A later task gets a new thread. */
@@ -87,67 +111,115 @@ final class Workers implements Executor {
     locked(() -> {
       ended = true;
       startFailed = false;
+      isLookDue = false; // The timer may have ended with the client.
       idle.forEach(Condition::signal);
       summon();
     });
   }
 
-  private void add(Runnable work, Task origin) {
-    Task cause = origin;
-    while (cause != null && (cause.work == null || cause.depth == DEPTHS - 1)) {
-      cause = cause.cause;
-    }
-    var task = new Task(work, cause);
+  private void add(Task task) {
     boolean orphaned;
     lock.lock();
     try {
-      queues.get(task.depth).add(task);
+      backlog.add(task);
       summon();
-      orphaned = ended && threads == 0 && queues.get(task.depth).remove(task);
+      orphaned = ended && threads == 0 && backlog.remove(task);
     } finally {
       lock.unlock();
     }
     if (orphaned) {
-      work.run();
+      task.work.run();
     }
   }
 
-  /** Returns the deepest queue whose first task may begin now, or null. */
-  private Deque<Task> due() {
+  /** Returns the task whose turn it is, or null if there is none or its depth may use no further thread. */
+  private Task inTurn() {
     for (int depth = DEPTHS - 1; depth >= 0 && busy < threadsMax + depth * THREADS_PER_DEPTH; depth--) {
-      if (!queues.get(depth).isEmpty()) {
-        return queues.get(depth);
+      Task first = backlog.first(depth);
+      if (first != null) {
+        return first;
       }
     }
     return null;
   }
 
+  private Task forSpareThread() {
+    if (spares >= sparesAllowed || backlog.isEmpty()) {
+      return null;
+    }
+    Task oldest = backlog.ofOldestCall();
+    if (spares >= sparesMax) {
+      return oldest.call <= newestServed ? oldest : null;
+    }
+    return isTurnOfNewest ? backlog.ofNewestCall() : oldest;
+  }
+
+  /** Takes a task that may begin now, or returns null. */
+  private Task take() {
+    Task task = inTurn();
+    if (task != null) {
+      busy++;
+      if (task.depth == 0) {
+        hasMoved = true;
+        newestServed = Math.max(newestServed, task.call);
+      }
+    } else {
+      task = forSpareThread();
+      if (task == null) {
+        return null;
+      }
+      spares++;
+      task.isOnSpareThread = true;
+      isTurnOfNewest = !isTurnOfNewest;
+    }
+    backlog.remove(task);
+    return task;
+  }
+
   private void summon() {
-    if (summoned || due() == null) {
+    if (summoned || backlog.isEmpty()) {
       return;
     }
-    if (!idle.isEmpty()) {
-      // The thread that has rested least comes first, so that spare threads reach their end.
+    if (inTurn() == null && forSpareThread() == null) {
+      lookLater();
+    } else if (!idle.isEmpty()) {
+      // The thread that has rested least comes first, so that needless threads reach their end.
       summoned = true;
       idle.pop().signal();
     } else if (!startFailed) {
       try {
         startThread();
       } catch (OutOfMemoryError refused) {
-        pauseStarts();
+        // The present threads get the tasks until the next look.
+        startFailed = !ended;
+        lookLater();
       }
     }
   }
 
-  /** Leaves the tasks to the present threads for a while. */
-  private void pauseStarts() {
-    if (!ended) {
-      startFailed = true;
-      later.accept(() -> locked(() -> {
-        startFailed = false;
-        summon();
-      }));
+  private void lookLater() {
+    if (!isLookDue) {
+      isLookDue = true;
+      hasMoved = false;
+      later.accept(() -> locked(this::look));
     }
+  }
+
+  private void look() {
+    isLookDue = false;
+    startFailed = false;
+    if (hasMoved || backlog.isEmpty()) {
+      sparesAllowed = 0;
+      isExhausted = false;
+    } else {
+      sparesAllowed = Math.min(spares + SPARES_PER_LOOK, sparesMax + SPARES_FOR_OLD_CALLS);
+      if (spares >= sparesMax && !isExhausted) {
+        isExhausted = true;
+        onExhausted.run();
+      }
+      lookLater();
+    }
+    summon();
   }
 
   private void startThread() {
@@ -158,7 +230,7 @@ final class Workers implements Executor {
 
   private void work() {
     Condition wake = lock.newCondition();
-    for (Task task = next(wake, true); task != null; task = next(wake, false)) {
+    for (Task task = next(wake, null); task != null; task = next(wake, task)) {
       RUNNING.set(task);
       try {
         task.work.run();
@@ -170,27 +242,30 @@ final class Workers implements Executor {
     }
   }
 
-  /** Waits for a task. Returns null if the thread shall end. */
-  private Task next(Condition wake, boolean isNew) {
+  /** Waits for the task that follows {@code last}, which is null in a new thread. Returns null to end the thread. */
+  private Task next(Condition wake, Task last) {
     lock.lock();
     try {
-      if (isNew) {
+      if (last == null) {
         summoned = false;
+      } else if (last.isOnSpareThread) {
+        spares--;
       } else {
         busy--;
       }
-      boolean spare = false;
-      while (due() == null) {
-        if (ended || (spare && threads > 1)) {
+      boolean needless = false;
+      while (true) {
+        Task task = take();
+        summon();
+        if (task != null) {
+          return task;
+        }
+        if (ended || (needless && threads > 1)) {
           threads--;
           return null;
         }
-        spare = rest(wake);
+        needless = rest(wake);
       }
-      Task task = due().remove();
-      busy++;
-      summon();
-      return task;
     } finally {
       lock.unlock();
     }

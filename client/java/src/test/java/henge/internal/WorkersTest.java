@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -18,10 +20,13 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 40, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class WorkersTest {
   private static final int THREADS_MAX = 4;
+  private static final int SPARES_MAX = 40;
 
   private final List<Thread> started = new CopyOnWriteArrayList<>();
   private final BlockingQueue<Runnable> retries = new LinkedBlockingQueue<>();
-  private final Workers workers = new Workers(THREADS_MAX, this::newThread, retries::add);
+  private final AtomicInteger warnings = new AtomicInteger();
+  private final Workers workers =
+      new Workers(THREADS_MAX, SPARES_MAX, this::newThread, retries::add, warnings::incrementAndGet);
   private volatile boolean refusing;
 
   private Thread newThread(Runnable work) {
@@ -51,9 +56,27 @@ class WorkersTest {
 
   @Test
   void tasksThatWaitForTasksEndWithinTheBound() {
-    IntStream.range(0, 2000).mapToObj(at -> nested(Workers.DEPTHS)).toList()
-        .forEach(task -> assertEquals(Workers.DEPTHS, task.join()));
-    assertTrue(started.size() <= THREADS_MAX + (Workers.DEPTHS - 1) * Workers.THREADS_PER_DEPTH);
+    IntStream.range(0, 2000).mapToObj(at -> nested(Backlog.DEPTHS)).toList()
+        .forEach(task -> assertEquals(Backlog.DEPTHS, task.join()));
+    assertTrue(started.size() <= THREADS_MAX + (Backlog.DEPTHS - 1) * Workers.THREADS_PER_DEPTH);
+  }
+
+  @Test
+  void aStandstillGetsBoundedSparesAndStillServesOldCallsAndUrgentTasks() throws InterruptedException {
+    Executor old = workers.forCaller();
+    var gate = new CompletableFuture<Void>();
+    var blocked = IntStream.range(0, 2000).mapToObj(at -> CompletableFuture.runAsync(gate::join, workers)).toList();
+    while (warnings.get() == 0) {
+      retries.take().run();
+    }
+    for (int look = 0; look < 100; look++) {
+      retries.take().run();
+    }
+    assertTrue(started.size() <= THREADS_MAX + SPARES_MAX);
+    assertEquals(1, warnings.get());
+    CompletableFuture.runAsync(() -> nested(2).join(), workers::executeUrgently).join();
+    old.execute(() -> gate.complete(null));
+    blocked.forEach(CompletableFuture::join);
   }
 
   @Test
