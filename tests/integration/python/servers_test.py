@@ -207,6 +207,24 @@ class ServersTest(SdkTest):
         client._scope.cluster.in_flight.leave("another call")
         self.assertEqual(client.get("turn0").value, b"")
 
+    def test_a_burst_goes_on_while_the_loop_still_begins_its_tasks(self):
+        """All tasks begin in one turn of the loop, which `hold_up` prolongs until the calls have passed the bound."""
+        client, counts = self.new_client(henge.AsyncClient, in_flight_max=2, bucket="typed"), [0]
+
+        async def hold_up():
+            if counts[-1] < 10:
+                time.sleep(0.05)
+                counts.append(int(self.client.get("burst", bucket="typed").value or 0))
+
+        async def main():
+            await client.connect()
+            await asyncio.gather(*(client.increment("burst") for _ in range(20)),
+                                 *(call for _ in range(200) for call in (client.increment("burst"), hold_up())))
+
+        asyncio.run(main())
+        self.assertGreaterEqual(counts[-1], 10)
+        self.assertEqual(self.client.get("burst", bucket="typed").value, b"220")
+
     def test_retries_run_out_and_come_back(self):
         quota, now = RetryQuota(), time.monotonic()
         self.assertEqual(sum(quota.take(now) for _ in range(100)), 35)

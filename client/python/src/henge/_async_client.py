@@ -33,6 +33,7 @@ class AsyncClient(Handle):
     If the task of a write is cancelled, the outcome of the write is unknown.
     """
 
+    _serves_loops = True
     _waker: Waker | None = None
 
     get = _awaited(_keys.get, "get")

@@ -43,6 +43,7 @@ class Settings:
     in_flight_max: int
     in_flight_bytes_max: int
     hook: Hook | None
+    serves_loops: bool  # True for an AsyncClient.
 
 
 class Cluster:
@@ -56,7 +57,7 @@ class Cluster:
         # frames before they are full.
         self.random = random.Random()
         self.quota = RetryQuota()
-        self.in_flight = InFlight(settings.in_flight_max, settings.in_flight_bytes_max)
+        self.in_flight = InFlight(settings.in_flight_max, settings.in_flight_bytes_max, settings.serves_loops)
         self.running = Running()
         self.log = Log()
         self.background = Background(self.log)

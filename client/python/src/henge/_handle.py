@@ -29,6 +29,8 @@ class _Keepalive:
 
 
 class Handle:
+    _serves_loops = False
+
     def __init__(self, endpoints: str | Iterable[str] = "127.0.0.1:7400", *, tls: Tls | None = None,
                  token: Token | None = None, token_file: File | None = None, connect_timeout: Seconds | None = None,
                  failover_timeout: Seconds = 0.5, cluster: str | None = None, endpoints_only: bool = False,
@@ -59,7 +61,8 @@ class Handle:
                             None if cluster is None else _checks.text(cluster, "cluster"),
                             math.inf if connect_timeout is None else dial_s, dials,
                             _checks.integer(in_flight_max, "in_flight_max", 1, sys.maxsize),
-                            _checks.integer(in_flight_bytes_max, "in_flight_bytes_max", 1, sys.maxsize), hook)
+                            _checks.integer(in_flight_bytes_max, "in_flight_bytes_max", 1, sys.maxsize), hook,
+                            self._serves_loops)
         self._scope = Scope(Cluster(settings), _Keepalive()).using(options)
         weakref.finalize(self._scope.keepalive, self._scope.cluster.abandon).atexit = False
 

@@ -52,6 +52,7 @@ class Link:
         self._outbox: queue.SimpleQueue[int] = queue.SimpleQueue()
         self._unsent: dict[int, bytes] = {}
         self._waiting: dict[int, Slot[pb.Reply | Failure]] = {}
+        self._on_success: dict[int, Callable[[], None]] = {}
         self._ended = False
         self._clock = (float("-inf"), 0.0)  # How far the node's clock is ahead of ours, and when that was measured.
         self._probe: SingleCall[admin_pb2.RingReply] | None = None
@@ -138,12 +139,14 @@ class Link:
         if self._watches:
             self._watches.end(self.calls.gone)
 
-    def send(self, frame: pb.ClientFrame) -> Slot[pb.Reply | Failure]:
-        """Gives the frame's only request an id, and queues it."""
+    def send(self, frame: pb.ClientFrame, on_success: Callable[[], None] | None = None) -> Slot[pb.Reply | Failure]:
+        """Gives the frame's only request an id, and queues it. The link's thread calls `on_success` at its reply."""
         frame.requests[0].id = number = next(self._ids)
         slot: Slot[pb.Reply | Failure] = Slot()
         self._unsent[number] = frame.SerializeToString()
         self._waiting[number] = slot
+        if on_success:
+            self._on_success[number] = on_success
         if self._ended:
             slot.fill(self.calls.gone)
         else:
@@ -156,6 +159,7 @@ class Link:
     def forget(self, number: int) -> None:
         self._unsent.pop(number, None)
         self._waiting.pop(number, None)
+        self._on_success.pop(number, None)
 
     def node_time(self, ours: float) -> float:
         """Returns a lower bound for the node's clock at the moment when monotonic() shows `ours`."""
@@ -203,6 +207,8 @@ class Link:
                 on_version(frame.state_version)
                 for reply in frame.replies:
                     if slot := self._waiting.pop(reply.id, None):
+                        if not reply.code and (on_success := self._on_success.get(reply.id)):
+                            on_success()
                         slot.fill(reply)
         except grpc.RpcError as error:
             message = failure_of(self.address, error).message

@@ -61,15 +61,17 @@ class Request:
                        blind=self.message.replace and facts.without_owner)
 
     def send(self) -> Steps[pb.Reply]:
-        in_flight = self._scope.cluster.in_flight
         try:
             # Renewals and unlocks bypass the limit on calls in flight, so that a lock can't expire while its renewal
             # waits behind other calls.
             if self.message.op not in (pb.OP_RENEW, pb.OP_UNLOCK):
-                yield from in_flight.enter(self, self._size, self.attempts.deadline)
+                yield from self._scope.cluster.in_flight.enter(self, self._size, self.attempts.deadline)
             return (yield from self._attempt())
         finally:
-            in_flight.leave(self)
+            self._end_turn()
+
+    def _end_turn(self) -> None:
+        self._scope.cluster.in_flight.leave(self)
 
     def _attempt(self) -> Steps[pb.Reply]:
         cluster, attempts = self._scope.cluster, self.attempts
@@ -105,7 +107,7 @@ class Request:
             message.valid_until_us = max(int(link.node_time(due) * 1e6), 1)
             if self.attempts.doubt is not None:
                 message.retry, message.retry_age_us = True, int((due - self.attempts.begun) * 1e6) + 1
-        slot, sent = link.send(self._frame), now
+        slot, sent = link.send(self._frame, self._end_turn if cluster.in_flight.serves_loops else None), now
         try:
             if self.attempts.slow:
                 link.patience_for[self] = timeout
