@@ -21,13 +21,9 @@ Task<CommandResult> KeyQueues::Run(SequencedCallPtr call, MonotonicTime wait_unt
 
 Task<CommandResult> KeyQueues::Unlock(SequencedCallPtr call) {
   const auto place = unlocking_.emplace(call->request.holder, call->key);
-  std::vector<Completion<bool>> left;
   if (const auto lock = locks_.find(call->key); lock != locks_.end()) {
-    for (const Sleeper& sleeper : lock->second.sleepers) {
-      if (sleeper.holder == call->request.holder) left.push_back(sleeper.woken);
-    }
+    EndSleepsOf(lock->second, call->request.holder, /*is_woken=*/false);
   }
-  for (Completion<bool>& one : left) one.Set(false);
   CommandResult result = co_await RunInTurns(call, MonotonicTime());
   unlocking_.erase(place);
   co_return result;
@@ -117,9 +113,7 @@ void KeyQueues::WakeNext(const RecordKey& key, const KeyState& state) {
     locks_.at(key).timer.reset();
     Wake(key, 1);
   });
-  if (state.has_value()) return;
-  const auto next = std::ranges::find(lock.sleepers, state.waiters.front().holder, &Sleeper::holder);
-  if (next != lock.sleepers.end()) Completion<bool>(next->woken).Set(true);
+  if (!state.has_value()) EndSleepsOf(lock, lock.successor, /*is_woken=*/true);
 }
 
 // The waiter's command thus runs right behind the release, in the same turn, and one write stores both. If the lock has
@@ -127,9 +121,15 @@ void KeyQueues::WakeNext(const RecordKey& key, const KeyState& state) {
 void KeyQueues::WakeSuccessor(const SequencedCall& unlock) {
   const auto found = locks_.find(unlock.key);
   if (found == locks_.end() || found->second.holder != unlock.request.holder) return;
-  const std::list<Sleeper>& sleepers = found->second.sleepers;
-  const auto next = std::ranges::find(sleepers, found->second.successor, &Sleeper::holder);
-  if (next != sleepers.end()) Completion<bool>(next->woken).Set(true);
+  EndSleepsOf(found->second, found->second.successor, /*is_woken=*/true);
+}
+
+void KeyQueues::EndSleepsOf(const Lock& lock, uint64_t holder, bool is_woken) {
+  std::vector<Completion<bool>> ended;
+  for (const Sleeper& sleeper : lock.sleepers) {
+    if (sleeper.holder == holder) ended.push_back(sleeper.woken);
+  }
+  for (Completion<bool>& one : ended) one.Set(is_woken);
 }
 
 void KeyQueues::Wake(const RecordKey& key, size_t sleepers_max) {

@@ -59,6 +59,9 @@ class KeyQueues {
   void WakeNext(const RecordKey& key, const KeyState& state);
   // Wakes the first waiter if `unlock` comes from the lock's holder. Call it once `unlock` is queued.
   void WakeSuccessor(const SequencedCall& unlock);
+  // A client has several calls asleep if it has asked again on a new connection, and nobody may hear the answer to the
+  // first. `lock` may be gone afterwards.
+  static void EndSleepsOf(const Lock& lock, uint64_t holder, bool is_woken);
   void Wake(const RecordKey& key, size_t sleepers_max);
 
   SequencerCore& core_;

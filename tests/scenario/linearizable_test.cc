@@ -179,6 +179,21 @@ TEST_F(LinearizableScenario, AWaiterIsWokenByTheReleaseAndByTheExpiry) {
   EXPECT_LT(scene_.scheduler().now() - asked, milliseconds(1550));
 }
 
+TEST_F(LinearizableScenario, AWaiterThatHasAskedAgainIsWokenByTheRelease) {
+  ASSERT_TRUE(Call(other_, LockRequest(1, false)).status.ok());
+  scene_.Send(other_, LockRequest(2, true));
+  scene_.Run(milliseconds(100));
+  ClientRequest unlock = Request(ClientOp::kUnlock);
+  unlock.holder = 1;
+  const SimTime asked = scene_.scheduler().now();
+  scene_.scheduler().At(asked + milliseconds(100), [&] { scene_.Send(other_, unlock); });
+  const ClientReply granted = Call(owners_[1], LockRequest(2, true));
+  ASSERT_TRUE(granted.status.ok()) << granted.status;
+  EXPECT_LT(scene_.scheduler().now() - asked, milliseconds(200));
+  scene_.Run(milliseconds(100));
+  EXPECT_EQ(Run(other_, ClientOp::kGet).version, granted.version) << "the two calls have made one token";
+}
+
 TEST_F(LinearizableScenario, T24ALockAndItsQueueOutliveTheirSequencer) {
   ASSERT_TRUE(Call(other_, LockRequest(1, false, /*ttl_ms=*/5000)).status.ok());
   const SimTime granted = scene_.scheduler().now();
