@@ -336,7 +336,7 @@ struct BucketOptions {
 absl::StatusOr<uint64_t> CreateBucket(std::string_view endpoints, const BucketOptions& bucket,
                                       const AdminOptions& options);
 // The same on the connections and with the timeout of `client`, which can then use the bucket at once.
-absl::StatusOr<uint64_t> CreateBucket(const Client& client, const BucketOptions& bucket);
+absl::StatusOr<uint64_t> CreateBucketOn(const Client& client, const BucketOptions& bucket);
 absl::StatusOr<uint64_t> SetBucket(std::string_view endpoints, const BucketOptions& bucket,
                                    const AdminOptions& options);
 // The bucket's keys are gone forever. A later bucket of the same name starts empty.

@@ -118,7 +118,7 @@ absl::StatusOr<uint64_t> CreateBucket(std::string_view endpoints, const BucketOp
   return Propose(endpoints, v1::BUCKET_ACTION_CREATE, bucket, options);
 }
 
-absl::StatusOr<uint64_t> CreateBucket(const Client& client, const BucketOptions& bucket) {
+absl::StatusOr<uint64_t> CreateBucketOn(const Client& client, const BucketOptions& bucket) {
   auto& parts = sdk::ClientParts::Of(client);
   HENGE_RETURN_IF_ERROR(parts.CheckMayBlock());
   sdk::BlockingOperation operation = parts.Begin("create_bucket", bucket.name);

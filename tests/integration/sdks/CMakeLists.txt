@@ -13,9 +13,11 @@ function(henge_sdk_cases language label)
   endforeach()
 endfunction()
 
-henge_sdk_cases(cpp cluster Calls Service Behaviour Context Token Certificate Balancer Load)
-henge_sdk_cases(cpp long LaggingNode Cut Partition Fault)
-henge_sdk_cases(python cluster Calls Service Behaviour Context Token Certificate Balancer Cut Partition)
-henge_sdk_cases(python long Load Fault)
+henge_sdk_cases(cpp cluster Calls Service Behaviour Context Token LaggingNode Certificate Balancer Load Blocking
+                BlockingToken Command)
+henge_sdk_cases(cpp long Cut Partition Fault)
+henge_sdk_cases(python cluster Calls Service Behaviour Context Token LaggingNode Certificate Balancer Cut Partition
+                BlockingToken)
+henge_sdk_cases(python long Load Blocking Fault)
 henge_sdk_cases(asyncio cluster Calls Service Behaviour)
-henge_sdk_cases(asyncio long Context Token Certificate Balancer Load Cut Partition Fault)
+henge_sdk_cases(asyncio long Context Token LaggingNode Certificate Balancer Load Blocking BlockingToken Cut Partition Fault)

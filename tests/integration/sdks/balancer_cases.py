@@ -95,7 +95,7 @@ class BalancerTest(SdkTest):
         calls = ("get", "default", "k"), ("range", "default", "{k}"), ("command", "typed", "GET=k")
         callers = [self.caller() for _ in calls]
         self.balancer.forget()
-        for call, words in zip(callers, calls):
+        for call, words in zip(callers, calls, strict=True):
             end = time.monotonic() + SOON_MS / 1000
             while (ending := call(*words, FAILOVER_MS // 2)) != "ok":
                 self.assertLess(time.monotonic(), end, (words, ending))

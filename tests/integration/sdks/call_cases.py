@@ -94,7 +94,7 @@ class CallsTest(SdkTest):
 
 
 class LanguageTest(SdkTest):
-    """The cases that need a toolchain. tests/integration/python and the tests of the C++ SDK have them for those two."""
+    """C++ and Python have theirs in tests/unit/client and tests/integration/python."""
 
     def test_the_tests_of_the_language(self):
         Sdk.order("test", Sdk.directory, env={**os.environ, "HENGE_ENDPOINTS": self.nodes.endpoints})

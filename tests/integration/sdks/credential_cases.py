@@ -35,7 +35,8 @@ class CredentialCases(unittest.TestCase):
         self.nodes.await_that(what, ready, TIMEOUT_S, 0.02)
 
     def is_admitted(self, *flags, at=None):
-        command = [HENGE, "--endpoint", at or self.nodes.endpoints, "--direct", "--timeout=2s", *flags, "get", "present"]
+        command = [HENGE, "--endpoint", at or self.nodes.endpoints, "--direct", "--timeout=2s", *flags,
+                   "get", "present"]
         return subprocess.run(command, check=False, capture_output=True, timeout=TIMEOUT_S).returncode == 0
 
     def prepare(self, *flags):

@@ -1,4 +1,4 @@
-"""One client that asks for much: bursts, many waits, timeouts beside a stall, a slow reader, and the largest messages."""
+"""One client that asks for much: bursts, many waits, timeouts beside a stall, a slow reader, and large messages."""
 
 import signal
 import time
@@ -80,7 +80,8 @@ class LoadTest(SdkTest):
             self.call.result("command", "typed", f"SET=large=*{size}")
             self.assertEqual(self.call.result("command", "typed", "GET=large"), size)
         self.assertEqual(self.call("command", "typed", f"SET=large=*{9 * MIB}", CALL_MS), "error")
-        self.assertEqual(self.call("command", "typed", f"SET=large=*{11 * MIB}", CALL_MS), "not-applied INVALID_ARGUMENT")
+        self.assertEqual(self.call("command", "typed", f"SET=large=*{11 * MIB}", CALL_MS),
+                         "not-applied INVALID_ARGUMENT")
         self.assertRegex(self.call.message(), "10 MiB|10485760")
         self.assertEqual(self.call.result("command", "typed", "MGET" + "=large" * 9, 3 * CALL_MS), 72 * MIB)
         self.assertEqual(self.call("command", "typed", "MGET" + "=large" * 40, 3 * CALL_MS), "error")

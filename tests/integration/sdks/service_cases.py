@@ -107,7 +107,8 @@ class ServiceTest(SdkTest):
                  ("scan-page", "default", "{h}==1", "scan default OK"), ("get", "none", "h", "get none NOT_FOUND"),
                  ("put-many", "default", "h1=h2", "put_many default OK"),
                  ("get-many", "default", "h1=h2", "get_many default OK"),
-                 ("put-json", "default", "h3=1", "put default OK"), ("add-json", "default", "h3=2", "update default OK"),
+                 ("put-json", "default", "h3=1", "put default OK"),
+                 ("add-json", "default", "h3=2", "update default OK"),
                  ("put-if-absent", "linearizable", "h", "put_if linearizable OK"),
                  ("put-if-absent", "linearizable", "h", "put_if linearizable ABORTED"),
                  ("increment", "linearizable", "h", "increment linearizable OK"),
@@ -134,7 +135,7 @@ class ServiceTest(SdkTest):
             with self.subTest(value[:20]):
                 self.client.put("broken", value)
                 for name in "get-json", "add-json":
-                    self.assertRegex(self.call(name, "default", "broken=1", CALL_MS), "^not-applied ")
+                    self.assertEqual(self.call(name, "default", "broken=1", CALL_MS), "not-applied INVALID_ARGUMENT")
                 self.assertEqual([line.split()[-1] == "OK" for line in self.call.hooked()], [False, False])
                 self.assertEqual(self.client.get("broken").values, [value])
 
@@ -150,7 +151,8 @@ class ServiceTest(SdkTest):
                 found = [key for page in pages for key in page["keys"]]
                 self.assertEqual(found if name == "range-page" else sorted(found), keys)
                 self.assertGreater(len(pages), 1)
-                self.assertEqual(self.call(name, "default", "{pages}=ff00ff=2", CALL_MS), "not-applied INVALID_ARGUMENT")
+                self.assertEqual(self.call(name, "default", "{pages}=ff00ff=2", CALL_MS),
+                                 "not-applied INVALID_ARGUMENT")
 
     def test_the_sign_of_the_first_state_follows_the_last_present_key(self):
         self.client.put_many({f"first:{i}": b"v" * 4096 for i in range(300)})
@@ -170,7 +172,8 @@ class ServiceTest(SdkTest):
         self.assertEqual(self.call.result("leader", "linearizable", "chair"), "b")
 
     def test_creating_a_bucket(self):
-        for kind, name, word in ("versioned", "range", "{k}"), ("linearizable", "lock", "k=60000=a"), ("typed", "INCR", "k"):
+        for kind, name, word in (("versioned", "range", "{k}"), ("linearizable", "lock", "k=60000=a"),
+                                 ("typed", "INCR", "k")):
             self.call.result("create-bucket", f"my-{kind}", kind)
             self.call.result(name, f"my-{kind}", word)
         self.assertEqual(self.call("create-bucket", "my-typed", "versioned", CALL_MS), "not-applied ALREADY_EXISTS")

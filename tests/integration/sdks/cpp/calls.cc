@@ -184,7 +184,7 @@ std::optional<Ending> CallOnKeys(Client& client, const Line& line) {
     BucketOptions bucket;
     bucket.name = options.bucket;
     bucket.kind = key;
-    return Ending{CreateBucket(client, bucket).status()};
+    return Ending{CreateBucketOn(client, bucket).status()};
   }
   if (call == "leader") {
     LockOptions election;

@@ -66,7 +66,7 @@ final class Checks {
     try {
       return Objects.requireNonNull(codec.decode(bytes.toByteArray()), "it has found no value in the bytes");
     } catch (Exception | StackOverflowError thrown) {
-      throw (NotApplied) new NotApplied(Code.FAILED_PRECONDITION, "the codec can't read the stored value, so read it "
+      throw (NotApplied) new NotApplied(Code.INVALID_ARGUMENT, "the codec can't read the stored value, so read it "
           + "as bytes, or replace it with a put: " + thrown).initCause(thrown);
     }
   }

@@ -24,7 +24,7 @@ public interface Codec<T> {
   /** Returns the bytes to store. An exception fails the call with INVALID_ARGUMENT. */
   byte[] encode(T value) throws Exception;
 
-  /** Returns the value of stored bytes. An exception or null fails the call with FAILED_PRECONDITION. */
+  /** Returns the value of stored bytes. An exception or null fails the call with INVALID_ARGUMENT. */
   T decode(byte[] bytes) throws Exception;
 
   static <T> Codec<T> of(Encoder<T> encoder, Decoder<T> decoder) {

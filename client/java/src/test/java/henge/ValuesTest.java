@@ -108,7 +108,7 @@ class ValuesTest extends Nodes {
     for (String json : List.of("null", "[]", "{id: 1}", "{\"id\": 1.5}", "{\"id\": null}", "{\"day\": \"SOMEDAY\"}",
         "{\"at\": \"noon\"}", "{\"items\": {\"tea\": 3000000000}}")) {
       plain.put(key, json).join();
-      assertEquals(Code.FAILED_PRECONDITION, failure(NotApplied.class, orders.get(key)).code(), json);
+      assertEquals(Code.INVALID_ARGUMENT, failure(NotApplied.class, orders.get(key)).code(), json);
       failure(NotApplied.class, orders.update(key, Optional::orElseThrow));
       assertEquals(Optional.of(json), plain.get(key).join().text());
     }
