@@ -59,7 +59,7 @@ absl::StatusOr<std::shared_ptr<grpc::ChannelCredentials>> MakeChannelCredentials
   return grpc::experimental::TlsCredentials(options);
 }
 
-std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(const TlsTexts& texts) {
+std::shared_ptr<grpc::ChannelCredentials> MakeFixedChannelCredentials(const TlsTexts& texts) {
   if (texts.authorities.empty()) return grpc::InsecureChannelCredentials();
   std::vector<grpc::experimental::IdentityKeyCertPair> own;
   if (!texts.certificate.empty()) own.push_back({texts.key, texts.certificate});

@@ -31,6 +31,6 @@ enum class ServerName : uint8_t {
 absl::StatusOr<std::shared_ptr<grpc::ChannelCredentials>> MakeChannelCredentials(
     const TlsFiles& files, ServerName name = ServerName::kOfChannel);
 // The same with texts that have been checked, and never change.
-std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(const TlsTexts& texts);
+std::shared_ptr<grpc::ChannelCredentials> MakeFixedChannelCredentials(const TlsTexts& texts);
 
 }  // namespace henge

@@ -29,7 +29,7 @@ absl::StatusOr<std::shared_ptr<TlsSource>> TlsSource::Open(const TlsOptions& opt
 }
 
 TlsSource::TlsSource(TlsFiles files, TlsTexts texts)
-    : files_(std::move(files)), texts_(std::move(texts)), credentials_(MakeChannelCredentials(texts_)) {}
+    : files_(std::move(files)), texts_(std::move(texts)), credentials_(MakeFixedChannelCredentials(texts_)) {}
 
 ChannelCredentialsPtr TlsSource::Get() {
   const std::lock_guard lock(mutex_);
@@ -37,7 +37,7 @@ ChannelCredentialsPtr TlsSource::Get() {
   absl::StatusOr<TlsTexts> texts = ReadTlsFiles(files_);
   if (texts.ok() && *texts != texts_) {
     texts_ = *std::move(texts);
-    credentials_ = MakeChannelCredentials(texts_);
+    credentials_ = MakeFixedChannelCredentials(texts_);
   }
   return credentials_;
 }
