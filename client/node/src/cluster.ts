@@ -129,6 +129,10 @@ export class Cluster implements Connections {
     return denied.length === 0 || denied.map((member) => member.renew(generation)).includes(true);
   }
 
+  isConnectedBesides(addresses: readonly string[]): boolean {
+    return [...this.#members.values()].some(({ address, link }) => link?.isUsable && !addresses.includes(address));
+  }
+
   /** Whether a node besides the `deniers` may yet serve the credentials of `generation`. */
   mayAdmit(deniers: readonly string[], generation: number): boolean {
     return [...this.#members.values()].some((member) =>

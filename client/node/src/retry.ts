@@ -125,11 +125,12 @@ export class Attempts {
     if (cluster.renew(link, generation)) {
       return new Failure(cause, "UNAVAILABLE", `${message}; the new credentials are not in use yet`, BUSY_PAUSE_MS);
     }
-    // A node that only refuses the right to this call, and keeps the connection, has not denied the client.
-    if (link && (code === "UNAUTHENTICATED" || !link.isUsable)) {
+    if (link) {
       const deniers = this.#deniers ??= [];
       if (!deniers.includes(link.address)) deniers.push(link.address);
-      if (cluster.mayAdmit(deniers, generation)) {
+      // If the node only refuses the right to this call, and keeps the connection, no node that is away is awaited.
+      const awaitsOthers = code === "UNAUTHENTICATED" || !link.isUsable;
+      if (awaitsOthers ? cluster.mayAdmit(deniers, generation) : cluster.isConnectedBesides(deniers)) {
         return new Failure(cause, "UNAVAILABLE", `${message}; not all nodes have answered yet`);
       }
     }
