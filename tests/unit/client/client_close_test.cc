@@ -30,8 +30,8 @@ TEST(ClientCloseTest, AnUpdateWhoseFunctionThrowsEndsForTheHookAndForTheClose) {
   ClientOptions options;
   options.hook = [&ends](const CallInfo&) { return [&ends](const absl::Status& end) { ends.push_back(end.code()); }; };
   Client client = *Client::Connect(cluster.endpoints(), options);
-  EXPECT_THROW(client.Update("k", [](const ReadResult&) -> Change { throw std::runtime_error("no"); }),
-               std::runtime_error);
+  EXPECT_THROW(client.Update("k", [](const ReadResult& now) { return Change::Write(now.values.at(9)); }),
+               std::out_of_range);
   EXPECT_THAT(ends, testing::ElementsAre(absl::StatusCode::kAborted));
   EXPECT_TRUE(client.Close(kEndlessGrace).ok());
 }
