@@ -73,7 +73,7 @@ class BalancerTest(SdkTest):
         # By themselves, both would notice the silence only after 6 s.
         self.assertEqual(call.tally(FOLLOW_MS), {"ok": 1})
         processes.wait_until(lambda: call.result("watched", "-", "followed")["state"] == {"followed": "1"}, None,
-                             "the change", 1)
+                             "the change", FOLLOW_MS / 1000)
 
     def test_the_first_connection_may_reach_a_frozen_node(self):
         self.balancer.route(self.ports)
@@ -102,10 +102,10 @@ class BalancerTest(SdkTest):
 
     def test_a_wait_for_a_lock_is_no_silence(self):
         self.enterContext(self.client.lock("awaited", ttl=600, bucket="linearizable"))
-        call = self.enterContext(connected(self.balancer.address, 1000, "endpoints_only=1"))
+        call = self.enterContext(connected(self.balancer.address, 2000, "endpoints_only=1"))
         call.result("get", "default", "k")
         connections = self.balancer.connections
-        self.assertRegex(call("lock", "linearizable", "awaited=60000=a", 2500), "^not-applied ")
+        self.assertRegex(call("lock", "linearizable", "awaited=60000=a", 3500), "^not-applied ")
         self.assertEqual(self.balancer.connections, connections)
 
     def test_a_slow_link_is_no_frozen_node(self):

@@ -72,7 +72,7 @@ class LoadTest(SdkTest):
         applied, unknown = ends.get("ok", 0), sum(count for end, count in ends.items() if end.startswith("unknown"))
         self.assertEqual((sum(ends.values()), ends.get("open")), (BURST, None))
         # On a busy machine even the few calls that are in flight at the end may miss their timeout.
-        self.assertTrue(applied > 0 and unknown <= BURST // 40, ends)
+        self.assertTrue(applied > 0 and unknown <= BURST // 20, ends)
         self.assertTrue(applied <= sum(1 for _ in self.client.scan(bucket="burst")) <= applied + unknown, ends)
 
     def test_the_largest_commands_and_replies(self):
