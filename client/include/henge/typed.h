@@ -79,8 +79,9 @@ class Typed {
       result.raw = std::move(read);
       if (!result.raw.found()) return absl::OkStatus();
       absl::StatusOr<T> value = Decode(result.raw.values);
-      if (value.ok()) result.value = *std::move(value);
-      return value.ok() ? absl::OkStatus() : value.status();
+      if (!value.ok()) return absl::Status(value.status());
+      result.value = *std::move(value);
+      return absl::OkStatus();
     });
     if (!status.ok()) return status;
     return result;
