@@ -38,9 +38,8 @@ using ExecuteCall = sdk::SingleCall<v1::ExecuteRequest, v1::ExecuteReply>;
 constexpr SteadyDuration kExecuteBusyPause = std::chrono::milliseconds(20);
 constexpr SteadyDuration kExecuteProbeTime = std::chrono::seconds(1);
 
-RedisResult RedisRefusal(absl::Status why, size_t commands) {
-  return {std::move(why), Outcome::kNotApplied, std::vector<RedisValue>(std::max<size_t>(commands, 1))};
-}
+// A result has a value even if its batch has no command.
+size_t ValueCountOf(const RedisBatch& batch) { return std::max<size_t>(batch.commands.size(), 1); }
 
 // Returns how long the request may block. Only its first command can block: when a node reaches a later blocking
 // command, it replies without running that command.
@@ -299,12 +298,12 @@ class RedisRun : public std::enable_shared_from_this<RedisRun> {
 void Redis::ExecuteBatchAsync(RedisBatch batch, std::function<void(RedisResult)> done) const {
   auto& impl = sdk::ClientParts::Of(client_);
   const std::shared_ptr<sdk::Engine> engine(impl.shared_from_this(), &impl.engine());
-  const size_t commands = batch.commands.size();
-  if (!impl.Begin("execute", options_.bucket, &done, std::max<size_t>(commands, 1))) return;
+  const size_t values = ValueCountOf(batch);
+  if (!impl.Begin("execute", options_.bucket, &done, values)) return;
   absl::StatusOr<v1::ExecuteRequest> request = sdk::ExecuteRequestOf(std::move(batch), options_);
   if (!request.ok()) {
     engine->loop().Post(
-        [done = std::move(done), why = request.status(), commands] { done(RedisRefusal(why, commands)); });
+        [done = std::move(done), why = request.status(), values] { done(sdk::Refusal<RedisResult>(why, values)); });
     return;
   }
   auto run = std::make_shared<RedisRun>(engine, *std::move(request), impl.DeadlineOf(options_.timeout),
@@ -314,7 +313,7 @@ void Redis::ExecuteBatchAsync(RedisBatch batch, std::function<void(RedisResult)>
 
 RedisResult Redis::ExecuteBatch(RedisBatch batch) const {
   absl::Status may_block = sdk::ClientParts::Of(client_).CheckMayBlock();
-  if (!may_block.ok()) return RedisRefusal(std::move(may_block), batch.commands.size());
+  if (!may_block.ok()) return sdk::Refusal<RedisResult>(may_block, ValueCountOf(batch));
   RedisResult result;
   sdk::Latch latch;
   ExecuteBatchAsync(std::move(batch), [&](RedisResult end) {

@@ -92,7 +92,7 @@ struct Call {
 using CallPtr = std::unique_ptr<Call>;
 
 // Whether a call that still waits for its turn should end. A write that began just before its deadline would end with
-// an unknown outcome, so it doesn't begin in the last fifth of its time, or in the last second of a longer one.
+// an unknown outcome. So a write doesn't begin in the last fifth of its time. That margin is at most a second.
 inline bool IsTooLateToBegin(const Call& call, SteadyTime now) {
   constexpr SteadyDuration kMarginMax = std::chrono::seconds(1);
   if (!call.is_mutation() || call.maybe_applied) return now >= call.deadline;

@@ -1,4 +1,4 @@
-// What the users of one client have under way, so that Client::Close() can end it in order.
+// Counts the open calls of one client, and ends its waits and locks in order at Client::Close().
 //
 // Thread-safe. Owned by the Engine. No listener runs under the lock.
 #pragma once
@@ -39,7 +39,7 @@ class Operations {
     return !is_closing() || IsWithinOperation();
   }
   void End();
-  // Between these, this thread runs a user's function as a step of an operation. That may make calls during a close.
+  // Between these, the calls of this thread are steps of an open operation, and are admitted during a close.
   void EnterThread();
   void LeaveThread();
 

@@ -17,7 +17,7 @@
 
 namespace henge::sdk {
 
-// What one call or stream has shown to its node.
+// The credentials that one call or stream has shown to its node.
 struct Proof {
   std::string token;
   ChannelCredentialsPtr tls;
@@ -39,7 +39,7 @@ struct Credentials {
   absl::Status Explain(absl::Status error) const;
 };
 
-// An error names the file that can't be used. If `is_lazy`, the function `token` may fail for now.
+// An error names the file that can't be used. If `is_lazy`, the function `token` may fail at first.
 absl::StatusOr<Credentials> CredentialsOf(const TlsOptions& tls, const std::string& token_file,
                                           const TokenFunction& token = nullptr, bool is_lazy = false);
 

@@ -165,7 +165,7 @@ void Topology::FetchFirst(std::shared_ptr<Connection> from, SteadyTime deadline,
   Fetch(from, deadline - SteadyClock::now(), [this, from, deadline, done](absl::Status status) {
     const bool looks_up = absl::IsDeadlineExceeded(status);  // or else the time is up
     const SteadyTime again = SteadyClock::now() + (looks_up ? kAwaitLookup : kAskAgain);
-    const bool learned = view()->ring() != nullptr;  // from another endpoint
+    const bool learned = has_ring();  // from another endpoint
     if (!(looks_up || absl::IsUnavailable(status)) || again >= deadline || learned) return done(std::move(status));
     // Now, since a call fails at once while gRPC dials after a failure.
     from->Dial().IgnoreError();  // discarded: the next fetch gets the same error
