@@ -140,11 +140,20 @@ public final class Caller {
   private String close(Duration time) throws InterruptedException {
     client.close();
     long deadline = System.nanoTime() + time.toNanos();
-    // Netty starts one more thread as its event loop ends, so the threads must be listed again.
-    for (var left = newThreads(); !left.isEmpty() && deadline - System.nanoTime() > 0; left = newThreads()) {
-      left.get(0).join(Math.max(Duration.ofNanos(deadline - System.nanoTime()).toMillis(), 1));
+    // Netty starts one more thread as its event loop ends. A listing at that moment misses both, so only the second
+    // empty listing in a row counts.
+    for (int empty = 0; empty < 2; ) {
+      var left = newThreads();
+      empty = left.isEmpty() ? empty + 1 : 0;
+      long millis = Duration.ofNanos(deadline - System.nanoTime()).toMillis();
+      if (!left.isEmpty() && millis <= 0) {
+        return left.toString();
+      }
+      if (!left.isEmpty()) {
+        left.get(0).join(millis);
+      }
     }
-    return newThreads().isEmpty() ? "ok" : newThreads().toString();
+    return "ok";
   }
 
   private List<Thread> newThreads() {
