@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/absent_write.h"
 #include "coordinator/key_lease.h"
 #include "coordinator/mutation_operation.h"
 #include "coordinator/replies.h"
@@ -107,7 +108,8 @@ Task<ClientReply> RunUnderLease(CorePtr core, ClientRequest request, CheckedRequ
 }
 
 Task<ClientReply> RunInTurn(CorePtr core, ClientRequest request, CheckedRequest checked) {
-  const bool checks_locally = !request.retry && !ReplacesAll(request) && !checked.as_fallback;
+  const bool names_versions = !ReplacesAll(request) && request.condition == KeyCondition::kNone;
+  const bool checks_locally = !request.retry && names_versions && !checked.as_fallback;
   if (checks_locally && co_await HasChangedHere(core, checked.key, checked.context, checked.apply_by)) {
     co_return ChangedReply(*core, checked);
   }
@@ -159,9 +161,19 @@ Task<ClientReply> RunLeased(CorePtr core, ClientRequest request, CheckedRequest 
   co_return reply;
 }
 
+Task<ClientReply> RunIfAbsent(CorePtr core, ClientRequest request, CheckedRequest checked) {
+  ClientReply reply = co_await RunLeased(std::move(core), std::move(request), std::move(checked));
+  if (absl::IsAborted(reply.status)) reply.status = PresentError(reply.outcome == MutationOutcome::kUnknown);
+  reply.may_redo = false;
+  co_return reply;
+}
+
 }  // namespace
 
 Task<ClientReply> RunConditional(CorePtr core, ClientRequest request, CheckedRequest checked) {
+  if (request.condition == KeyCondition::kAbsent) {
+    return RunIfAbsent(std::move(core), std::move(request), std::move(checked));
+  }
   if (checked.strict || core->ring->state().level >= kLevelOfReplacingWrites) {
     return RunLeased(std::move(core), std::move(request), std::move(checked));
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/absent_write.h"
 #include "coordinator/bounded_read.h"
 #include "coordinator/coordinator_core.h"
 #include "coordinator/fallbacks.h"
@@ -109,6 +110,10 @@ Task<ClientReply> Run(CorePtr core, ClientRequest&& request, Via via, MonotonicT
   if (checked->linearizable) {
     HENGE_CHECK(core->sequencer != nullptr);
     return RunSequenced(std::move(core), std::move(request), *std::move(checked), via);
+  }
+  if (request.condition == KeyCondition::kAbsent) {
+    absl::Status made = MakeWriteIfAbsent(*core, *checked, &request);
+    if (!made.ok()) return AtOnce(MakeReply(*core, std::move(made), MutationOutcome::kNotApplied));
   }
   if (request.replace && request.op == ClientOp::kPut && via == Via::kClient) {
     // An owner of the release before would take it for a blind put.

@@ -53,12 +53,13 @@ struct CoordinatorOptions {
   int flush_deletes_max = 2000;
 };
 
-// How many requests came for each operation.
+// How many requests came for each operation. One with several keys counts as the jobs, pages and deletes that it makes.
 class RequestCounters {
  public:
   explicit RequestCounters(FigureSet* set) {
     const char* help = "Requests that this node was to coordinate.";
     for (const ClientOpTraits& traits : kClientOps) {
+      if (HasItems(traits.op) || IsRangeOp(traits.op)) continue;
       set->Declare({FigureKind::kCounter, "henge_requests_total", help, {"method", std::string(traits.name)}},
                    &cells_[PlaceOf(traits.op)]);
       help = "";

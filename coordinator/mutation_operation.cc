@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/absent_write.h"
 #include "coordinator/bounded_read.h"
 #include "coordinator/op_lookup.h"
 #include "coordinator/read_round.h"
@@ -280,7 +281,8 @@ std::optional<LookupQuery> LookupOf(const CoordinatorCore& core, const ClientReq
                           .for_context = replaces,
                           .if_unchanged = request.if_unchanged,
                           .needs_owner = checked.as_fallback && request.op == ClientOp::kDelete &&
-                                         (replaces || checked.context.without_owner)};
+                                         (replaces || checked.context.without_owner),
+                          .if_absent = request.condition == KeyCondition::kAbsent};
   // This replica may lack a write that the others have acknowledged.
   const bool looks_around =
       request.if_unchanged && (checked.strict || core.ring->state().level >= kLevelOfReplacingWrites);
@@ -419,6 +421,7 @@ Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest ch
     seen.count = lookup->owners;
     may_have_missed = checked.counts_new_copies && lookup->has_new_copy;
     if (checked.overrules) checked.attempt = NumberOfAttempt(request, lookup->context.retried.AttemptOf(request.op_id));
+    if (query->if_absent) checked.attempt = AttemptOfWriteIfAbsent(request, lookup->context.retried);
     if (std::optional<FoundOp>& found = lookup->found; found.has_value()) {
       ++core->figures.op_id_hits;
       if (checked.overrules && request.if_unchanged) {
@@ -452,7 +455,8 @@ Task<ClientReply> RunOnce(CorePtr core, ClientRequest request, CheckedRequest ch
                       .replace = replaces && !request.if_unchanged,
                       .client = replaces ? std::move(request.client) : nullptr,
                       .attempt = checked.attempt,
-                      .supersedes = checked.overrules ? request.supersedes : OpId()};
+                      .supersedes = checked.overrules ? request.supersedes : OpId(),
+                      .if_absent = request.condition == KeyCondition::kAbsent};
   WritePlan plan = PlanOf(checked);
   if (by_acks && seen.count < seen.wanted) plan.reads = seen.wanted;
   ClientReply reply = co_await MintAndSpread(core, std::move(command), plan, checked.deadline, seen);

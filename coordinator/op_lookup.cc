@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/absent_write.h"
 #include "coordinator/bounded_read.h"
 #include "coordinator/read_round.h"
 #include "coordinator/replies.h"
@@ -51,6 +52,7 @@ Task<absl::StatusOr<Lookup>> LookUp(CorePtr core, CheckedRequest request, Lookup
   const bool erased = reaped_since && merged.empty() && HasLostValue(request.context);
   const int64_t now_ms = core->env.clock.WallNow().time_since_epoch().count();
   lookup.changed = erased || HasChanged(merged, request.context, now_ms);
+  if (query.if_absent) lookup.changed = !MayWriteIfAbsent(merged, request.op_id, !query.op_id.IsNone(), now_ms);
   lookup.owners = round->owners();
   lookup.partial = round->partial();
   lookup.has_new_copy = round->has_new_copy();

@@ -24,6 +24,7 @@ struct LookupQuery {
   bool for_context = false;   // read as for a client, because the mutation replaces what is read (P50)
   bool if_unchanged = false;  // the mutation is conditional: find it even if a later version was built on it
   bool needs_owner = false;   // a fallback coordinates a delete that is no success without an owner (P53)
+  bool if_absent = false;     // its condition is that the key is absent (P67)
 };
 
 // The record that holds the mutation already, or a later version that was built on it.

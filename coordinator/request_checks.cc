@@ -42,12 +42,16 @@ absl::Status CheckTouch(const ClientRequest& request, const Bucket& bucket) {
 
 absl::Status CheckKind(const ClientRequest& request, const Bucket& bucket) {
   const ClientOpTraits& traits = TraitsOf(request.op);
+  if (HasItems(request.op) || IsRangeOp(request.op)) {
+    return absl::InvalidArgumentError("an operation on several keys must come from a client, not from a peer");
+  }
   if (bucket.typed != IsJobOp(request.op) && !bucket.linearizable()) {
     return absl::UnavailableError(absl::StrCat("the bucket '", bucket.name, "' is ", KindOf(bucket),
                                                " here, but of another kind at the sender: try again"));
   }
   if (bucket.linearizable() || (!traits.linearizable && request.condition == KeyCondition::kNone))
     return absl::OkStatus();
+  if (request.op == ClientOp::kSet && request.condition == KeyCondition::kAbsent) return absl::OkStatus();
   const char* what = IsLockOp(request.op)                 ? "a lock"
                      : request.op == ClientOp::kIncrement ? "an increment"
                                                           : "a conditional write";

@@ -43,6 +43,7 @@ struct CommandIndex {
     Add("connection", ConnectionRows());
     // The SDKs' commands are in no group, so that COMMAND doesn't show them to clients of the Redis port.
     for (const CommandRow& row : SdkRows()) by_name.emplace(row.spec.name, &row);
+    for (const CommandRow& row : SdkItemRows()) by_name.emplace(row.spec.name, &row);
     // FUNCTION is in no group either, because the Redis port has its own rows for the subcommands.
     by_name.emplace(FunctionRow().spec.name, &FunctionRow());
   }

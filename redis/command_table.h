@@ -51,6 +51,7 @@ std::span<const CommandRow> WatchRows();
 std::span<const CommandRow> PublishRows();
 std::span<const CommandRow> ConnectionRows();
 std::span<const CommandRow> SdkRows();
+std::span<const CommandRow> SdkItemRows();
 const CommandRow& FunctionRow();
 
 // Returns the row of the command with this name, ignoring case, or null.

@@ -37,6 +37,18 @@ void DropNamedVersions(const Context& context, Object* base) {
   });
 }
 
+// Returns whether the record has changed since the read before a conditional mutation, in a way that refuses it.
+bool BreaksCondition(const MintCommand& command, const Object& base, int64_t wall_ms) {
+  const OpId& op_id = command.mutation.op_id;
+  const Context& seen = command.context;
+  if (!HasChanged(base, seen, wall_ms, op_id)) return false;
+  if (!command.if_absent) return true;
+  // P67: a further delete leaves the key absent. But it may have deleted what an earlier attempt wrote.
+  const auto is_new_value = [&](const Sibling& one) { return one.IsLiveAt(wall_ms) && !seen.vv.Covers(one.dot); };
+  return std::ranges::any_of(base.siblings(), is_new_value) ||
+         base.retried().AttemptOf(op_id) > seen.retried.AttemptOf(op_id);
+}
+
 }  // namespace
 
 void DrawLifetime(Random& random, Minter* minter) {
@@ -74,7 +86,7 @@ absl::Status CheckMutation(const MintCommand& command, const Object& base, Confl
     return absl::UnavailableError(
         "no node in reach has the value that the context names, so it would come back after the delete: try again");
   }
-  if (command.if_unchanged && HasChanged(base, command.context, wall_ms, op_id)) return ChangedError();
+  if (command.if_unchanged && BreaksCondition(command, base, wall_ms)) return ChangedError();
   if (conflict == ConflictPolicy::kLastWriterWins) {
     absl::Status stamp = CheckStamp(stamps, command.context.hlc_max, base.MaxHlc(), wall_ms);
     if (!stamp.ok()) return stamp;

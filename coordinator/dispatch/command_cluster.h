@@ -32,6 +32,9 @@ class CommandCluster {
 
   // Runs Coordinator::HandleJob at the shard of the call's key. `entered_at` is when the request reached this node.
   virtual void SendJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done) = 0;
+  // These two run Coordinator::HandleRange and Coordinator::Handle for a key of this shard in a versioned bucket.
+  virtual void ReadRange(RangeQuery query, Coordinator::RangeDone done) = 0;
+  virtual void Coordinate(ClientRequest request, Coordinator::ReplyFn done) = 0;
   virtual void Scan(ScanQuery query, ScanCoordinator::Done done) = 0;
   virtual void CountKeys(BucketId bucket, KeyCensus::Done done) = 0;
   virtual void AskCaches(CacheQuestion question, CacheCensus::Done done) = 0;

@@ -7,9 +7,12 @@
 
 #include "coordinator/dispatch/command_run.h"
 #include "coordinator/dispatch/job_sending.h"
+#include "coordinator/dispatch/range_loop.h"
 #include "coordinator/dispatch/read_batcher.h"
-#include "coordinator/dispatch/typed_operation.h"
+#include "coordinator/dispatch/typed_range.h"
 #include "coordinator/replies.h"
+#include "coordinator/typed/typed_items.h"
+#include "core/model/ring/bucket_changes.h"
 #include "core/model/ring/slot.h"
 #include "core/model/ring/stored_key.h"
 #include "core/runtime/client_wait.h"
@@ -32,6 +35,30 @@ ClientRequest EnvelopeOfOperation(const ClientRequest& request, const Bucket& bu
           .retry_age = request.retry_age,
           .repeatable = !mutates,
           .client = request.client};
+}
+
+// Returns the error for a request that the dispatcher has taken, although its bucket is no typed one.
+absl::Status WrongBucketError(const ClientRequest& request, const ClusterState& state) {
+  if (!HasItems(request.op)) return absl::NotFoundError("the bucket was dropped");
+  const Bucket* const bucket = state.FindBucket(request.bucket);
+  return bucket == nullptr ? NoSuchBucket(state, request.bucket) : NeedsTypedBucket(request, *bucket);
+}
+
+// Returns the error for an operation that only a long job could run.
+absl::Status TooLargeError(const ClientRequest& request) {
+  return absl::FailedPreconditionError(HasItems(request.op)
+                                           ? "the present values of the keys are too large for one call: name fewer"
+                                           : "the string has over 16 MiB: read it with GETRANGE");
+}
+
+// Makes the client's reply from the `replies` to its job. It drops a delay that the sequencer has asked for, which an
+// SDK would mistake for a sign of overload.
+void AnswerClient(const ClientRequest& request, const OperationPlace& place, const std::vector<std::string>& replies,
+                  bool exclusive, ClientReply* answer) {
+  if (!HasItems(request.op)) return AnswerOperation(request, place, replies, answer);
+  answer->facts.partial = !exclusive;
+  answer->facts.snapshot = exclusive && request.op == ClientOp::kGetMany;
+  AnswerItems(request, place, replies, answer);
 }
 
 }  // namespace
@@ -97,8 +124,22 @@ Task<void> CommandDispatcher::Serve(ArrivedRequest arrived) {
 }
 
 bool CommandDispatcher::Takes(const ClientRequest& request) const {
-  const Bucket* bucket = any_typed_ ? core_.ring->state().FindBucket(request.bucket) : nullptr;
-  return bucket != nullptr && bucket->typed;
+  return HasItems(request.op) || IsRangeOp(request.op) || IsTyped(request.bucket);
+}
+
+bool CommandDispatcher::IsTyped(const std::string& bucket) const {
+  const Bucket* found = any_typed_ ? core_.ring->state().FindBucket(bucket) : nullptr;
+  return found != nullptr && found->typed;
+}
+
+void CommandDispatcher::HandleRange(RangeQuery query, Coordinator::RangeDone done) {
+  if (core_.draining) return done({DrainingError()});
+  requests_.Spawn(ServeRange(std::move(query), std::move(done)));
+}
+
+Task<void> CommandDispatcher::ServeRange(RangeQuery query, Coordinator::RangeDone done) {
+  RangeResult page = co_await RunTypedRange(&core_, std::move(query));
+  done(std::move(page));
 }
 
 void CommandDispatcher::HandleOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
@@ -108,7 +149,8 @@ void CommandDispatcher::HandleOperation(ClientRequest request, Duration waited, 
 
 ClientReply CommandDispatcher::Refused(const ClientRequest& request, absl::Status why) const {
   ClientReply reply{.status = std::move(why), .outcome = MutationOutcome::kNotApplied};
-  reply.facts = {.state_version = core_.ring->version(), .coordinator = core_.options.self, .typed = true};
+  reply.facts = {.state_version = core_.ring->version(), .coordinator = core_.options.self};
+  reply.facts.typed = !(HasItems(request.op) || IsRangeOp(request.op)) || IsTyped(request.bucket);
   if (request.retry && IsMutation(request.op)) NoteEarlierAttempt(&reply);
   return reply;
 }
@@ -138,6 +180,10 @@ std::vector<RecordKey> CommandDispatcher::RoutesOf(const ClientRequest& request,
 
 Task<void> CommandDispatcher::ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply) {
   const MonotonicTime deadline = CommandDeadline(core_, request.budget, waited);
+  if (IsRangeOp(request.op)) {
+    ClientReply progress = co_await RunRangeLoop(&core_, std::move(request), deadline);
+    co_return reply(std::move(progress));
+  }
   std::optional<ClientReply> answer;
   while (!answer.has_value()) answer = co_await TryOperation(&request, deadline, std::exchange(waited, Duration{0}));
   reply(*std::move(answer));
@@ -147,20 +193,25 @@ Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientReq
                                                                  Duration waited) {
   const ClientRequest& request = *asked;
   const RingPtr ring = core_.ring;
-  if (!Takes(request)) co_return Refused(request, absl::NotFoundError("the bucket was dropped"));
+  if (!IsTyped(request.bucket)) co_return Refused(request, WrongBucketError(request, ring->state()));
   const auto wall_ms = [this] { return core_.env.clock.WallNow().time_since_epoch().count(); };
-  const Bucket& bucket = *ring->state().FindBucket(request.bucket);
-  OperationPlace place{bucket, ring->cluster(), wall_ms(),
-                       ring->state().ReplicasOf(bucket.tablets.PartitionOfKey(request.key)), ring->state().level};
+  OperationPlace place = PlaceOfKey(*ring, *ring->state().FindBucket(request.bucket), request.key, wall_ms());
   if (MayHaveRunBeforeConversion(request, place.bucket)) {
     co_return Refused(request, absl::UnknownError("the bucket was converted since an earlier attempt: read the key"));
   }
-  absl::StatusOr<CommandJob> job = JobOfOperation(request, place);
-  if (!job.ok()) co_return Refused(request, job.status());
+  uint32_t failed_item = 0;
+  absl::StatusOr<CommandJob> job =
+      HasItems(request.op) ? JobOfItems(request, place, &failed_item) : JobOfOperation(request, place);
+  if (!job.ok()) {
+    ClientReply refusal = Refused(request, job.status());
+    refusal.failed_item = failed_item;
+    co_return refusal;
+  }
   const std::vector<RecordKey> routes = RoutesOf(request, place.bucket);
   size_t route = 0;
   std::vector<std::string> replies;
   SequencedReply answer;
+  bool exclusive = false;
   // A get consists of several commands, and a sequencer may answer only some of them. The loop sends the rest again.
   for (bool more = true; more;) {
     const ClientRequest envelope = EnvelopeOfOperation(request, place.bucket, routes[route]);
@@ -175,22 +226,17 @@ Task<std::optional<ClientReply>> CommandDispatcher::TryOperation(const ClientReq
       if (resumed.ok()) co_return std::nullopt;
       co_return Refused(request, std::move(resumed));
     }
-    if (result->need == JobResult::Need::kLongJob) {
-      co_return Refused(request, absl::FailedPreconditionError("the string has over 16 MiB: read it with GETRANGE"));
-    }
+    if (result->need == JobResult::Need::kLongJob) co_return Refused(request, TooLargeError(request));
+    exclusive = result->exclusive;
     if (result->replies.empty()) break;
     job->commands.erase(job->commands.begin(), job->commands.begin() + std::ssize(result->replies));
     std::ranges::move(result->replies, std::back_inserter(replies));
     more = !job->transaction && !job->commands.empty();
   }
   place.now_ms = wall_ms();
-  if (answer.status.ok()) {
-    answer.retry_after_ms = 0;  // An SDK would mistake a delay for a sign of overload.
-    AnswerOperation(request, place, replies, &answer);
-  } else if (request.retry && IsMutation(request.op)) {
-    NoteEarlierAttempt(&answer);
-  }
+  if (!answer.status.ok() && request.retry && IsMutation(request.op)) NoteEarlierAttempt(&answer);
   answer.facts.typed = true;
+  if (answer.status.ok()) AnswerClient(request, place, replies, exclusive, &answer);
   co_return std::move(static_cast<ClientReply&>(answer));
 }
 

@@ -1,6 +1,6 @@
 // CommandDispatcher serves the Redis commands of clients. It finds their bucket, groups them into one job for each
 // partition, sends each job to the partition's sequencer (its leader), and assembles the replies. It also turns SDK
-// operations on single keys of typed buckets into jobs.
+// operations on typed buckets into jobs, and runs the loops that count and delete ranges.
 //
 // The node owns one dispatcher for each shard, which runs on that shard's loop. Each serves the keys of all shards.
 #pragma once
@@ -8,6 +8,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "coordinator/dispatch/command_cluster.h"
@@ -33,11 +35,16 @@ class CommandDispatcher {
   using ReplyFn = absl::AnyInvocable<void(CommandReply)>;
   void Handle(CommandRequest request, std::unique_ptr<const CommandRights> rights, Duration waited, ReplyFn reply);
 
-  // Returns true if `request` is for a typed bucket (one with Redis types), and so belongs to HandleOperation().
+  // Returns true if `request` has several keys or is for a typed bucket (one with Redis types), and so belongs to
+  // HandleOperation().
   bool Takes(const ClientRequest& request) const;
+  bool IsTyped(const std::string& bucket) const;
   // Serves an SDK operation. Takes(request) must be true, and the request must have passed the access checks of the
   // class Door.
   void HandleOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
+
+  // Serves one page of a range in a typed bucket. The query must have passed the access checks.
+  void HandleRange(RangeQuery query, Coordinator::RangeDone done);
 
   // Returns the tracker of the shard's most used keys. The dispatcher records the keys of Redis commands in it, and the
   // shard records the keys of other requests.
@@ -51,6 +58,7 @@ class CommandDispatcher {
  private:
   Task<void> Serve(ArrivedRequest arrived);
   Task<void> ServeOperation(ClientRequest request, Duration waited, Coordinator::ReplyFn reply);
+  Task<void> ServeRange(RangeQuery query, Coordinator::RangeDone done);
   // Makes one attempt at an operation. Returns nullopt if its bucket was paused and the caller should try again.
   Task<std::optional<ClientReply>> TryOperation(const ClientRequest* asked, MonotonicTime deadline, Duration waited);
   bool MayHaveRunBeforeConversion(const ClientRequest& request, const Bucket& bucket) const;

@@ -13,11 +13,11 @@
 #include "coordinator/bounded_read.h"
 #include "coordinator/get_operation.h"
 #include "coordinator/pacing/patience.h"
-#include "coordinator/range/range_merge.h"
 #include "coordinator/range/range_plan.h"
 #include "coordinator/range/range_round.h"
 #include "coordinator/replies.h"
 #include "coordinator/scan/scan_parts.h"
+#include "core/model/quorum/range_merge.h"
 #include "core/model/versions/read_edge.h"
 #include "core/runtime/timer_await.h"
 
@@ -53,12 +53,19 @@ size_t WireBytesOf(const RangeEntry& entry) {
 // Builds one page of a range. It lives in the frame of RunRange.
 class RangePage {
  public:
-  RangePage(CorePtr core, PeerHandler& replicas, RangePlan plan, RangeResult* result)
-      : core_(std::move(core)), replicas_(replicas), plan_(std::move(plan)), open_(plan_.keys), result_(*result) {}
+  RangePage(CorePtr core, PeerHandler& replicas, RangePlan plan, CheckedRequest read, bool keys_only,
+            RangeResult* result)
+      : core_(std::move(core)),
+        replicas_(replicas),
+        plan_(std::move(plan)),
+        read_(std::move(read)),
+        keys_only_(keys_only),
+        open_(plan_.keys),
+        result_(*result) {}
 
   Task<absl::Status> Fill() {
     const MonotonicTime began = core_->env.clock.Now();
-    const MonotonicTime last_round_by = began + (plan_.read.deadline - began) / 2;
+    const MonotonicTime last_round_by = began + (read_.deadline - began) / 2;
     for (int round = 0; round < kRangeRoundsMax; ++round) {
       absl::StatusOr<MergedRange> merged = co_await ReadPatiently();
       if (!merged.ok() && round == 0) co_return merged.status();
@@ -85,11 +92,11 @@ class RangePage {
     std::optional<Admission::Ticket> place;
     for (int repeats = 0;; ++repeats) {
       absl::StatusOr<MergedRange> merged = co_await Read();
-      if (!plan_.read.patient || !last_.empty() || !absl::IsUnavailable(merged.status())) co_return merged;
+      if (!read_.patient || !last_.empty() || !absl::IsUnavailable(merged.status())) co_return merged;
       if (!place.has_value()) place.emplace(core_->persisting.Enter(0));
       if (!place->admitted()) co_return merged;
       const MonotonicTime again = core_->env.clock.Now() + PauseBeforeRepeat(/*refused=*/true, repeats, Duration{0});
-      if (again >= plan_.read.deadline) co_return absl::DeadlineExceededError(merged.status().message());
+      if (again >= read_.deadline) co_return absl::DeadlineExceededError(merged.status().message());
       ++core_->figures.repeats;
       co_await SleepUntil(core_->env.executor, again);
     }
@@ -99,19 +106,19 @@ class RangePage {
   Task<absl::StatusOr<MergedRange>> Read() {
     round_bytes_ = std::min(plan_.bytes_max, std::max(round_bytes_, AffordableRoundBytes(*core_)));
     size_t answer_bytes = round_bytes_;
-    const PartitionId partition = plan_.read.key.partition;
+    const PartitionId partition = read_.key.partition;
     // A tiny range needs no room, so it must not queue behind large ones. An owner finds out cheaply whether it is one.
     bool may_peek = core_->ring->IsOwner(partition, core_->options.self);
     for (Era era = core_->EraOf(partition);;) {
       ReadBudget::Ticket room;
-      const auto quorum = static_cast<uint32_t>(plan_.read.quorum);
+      const auto quorum = static_cast<uint32_t>(read_.quorum);
       const size_t needed = bytes_ + answer_bytes * quorum;
       const bool has_room = core_->reading.Cover(&room, needed);
       // The entries of a page that waits would lie in memory uncounted, so it ends early instead.
       if (!has_room && bytes_ > 0) co_return absl::ResourceExhaustedError("there is no room for a longer page");
       const bool peeks = std::exchange(may_peek, false) && !has_room;
       if (!has_room && !peeks) {
-        const auto turn = AwaitRoom(core_->reading, needed, nullptr, plan_.read.deadline);
+        const auto turn = AwaitRoom(core_->reading, needed, nullptr, read_.deadline);
         absl::StatusOr<ReadBudget::Ticket> given = co_await turn;
         if (!given.ok()) co_return given.status();
         room = *std::move(given);
@@ -122,11 +129,11 @@ class RangePage {
       request.range = open_;
       // While a partition moves, it has an old and a new list of owners, perhaps of different lengths. The new list may
       // have taken over since the request chose its read quorum, so the quorum is adjusted (P59).
-      plan_.read.quorum = core_->ring->QuorumOfRound(partition, plan_.read.quorum);
-      RangeRound round(core_, replicas_, plan_.read, std::move(request), &room, bytes_);
+      read_.quorum = core_->ring->QuorumOfRound(partition, read_.quorum);
+      RangeRound round(core_, replicas_, read_, std::move(request), &room, bytes_);
       const absl::Status status = co_await round.Run();
       // An answer ends with a whole record, which may be far larger than the bytes that were asked for.
-      if (!status.ok() && round.lacking_bytes() > 0 && core_->env.clock.Now() < plan_.read.deadline) {
+      if (!status.ok() && round.lacking_bytes() > 0 && core_->env.clock.Now() < read_.deadline) {
         answer_bytes = std::max(answer_bytes, round.lacking_bytes());
         continue;
       }
@@ -148,12 +155,12 @@ class RangePage {
     ReplyFacts& facts = result_.facts;
     const auto owners = static_cast<uint32_t>(round.owners_answered());
     if (!last_.empty() && facts.answered - facts.fallbacks <= owners) return;
-    facts.needed = static_cast<uint32_t>(plan_.read.quorum);
+    facts.needed = static_cast<uint32_t>(read_.quorum);
     facts.fallbacks = static_cast<uint32_t>(round.fallbacks_answered());
     facts.answered = owners + facts.fallbacks;
     facts.primaries = owners;
-    facts.partial = !plan_.read.strict && owners < facts.needed;
-    facts.without_owner = owners == 0 && !plan_.read.strict;
+    facts.partial = !read_.strict && owners < facts.needed;
+    facts.without_owner = owners == 0 && !read_.strict;
   }
 
   // Adds the live records of `merged` to the page. Returns true if the page is not full and the range has more keys.
@@ -173,11 +180,12 @@ class RangePage {
 
   // Adds one record to the page. Returns false instead if the reply would become too large for gRPC.
   bool Add(const MergedRecord& record, const VisibleSiblings& visible, int64_t now_ms) {
-    RangeEntry entry{.key = record.key.key,
-                     .values = {},
-                     .expires_at_ms = ExpiriesOf(visible),
-                     .context = SealForClient(*core_, record.key, ContextOfReply(record.object, now_ms))};
-    for (const Sibling* sibling : visible) entry.values.push_back(sibling->value);
+    RangeEntry entry{.key = record.key.key, .values = {}, .expires_at_ms = {}, .context = {}};
+    if (!keys_only_) {
+      entry.expires_at_ms = ExpiriesOf(visible);
+      entry.context = SealForClient(*core_, record.key, ContextOfReply(record.object, now_ms));
+      for (const Sibling* sibling : visible) entry.values.push_back(sibling->value);
+    }
     const size_t bytes = WireBytesOf(entry);
     if (!result_.entries.empty() && bytes_ + bytes > kPageWireBytesMax) return false;
     bytes_ += bytes;
@@ -188,7 +196,9 @@ class RangePage {
 
   const CorePtr core_;
   PeerHandler& replicas_;
-  RangePlan plan_;
+  const RangePlan plan_;
+  CheckedRequest read_;  // The quorum and the deadline, as for a get of the prefix.
+  const bool keys_only_;
   RecordRange open_;  // The part of the range that the next round reads.
   RangeResult& result_;
   std::string last_;          // The last key that the page covers. Empty until a round has covered a key.
@@ -199,11 +209,19 @@ class RangePage {
 }  // namespace
 
 Task<RangeResult> RunRange(CorePtr core, RangeQuery query, PeerHandler* replicas) {
-  absl::StatusOr<RangePlan> plan = PlanRange(query, *core->ring, core->options, core->env.clock.Now());
-  RangeResult result{.status = plan.status(),
+  absl::StatusOr<RangePlan> plan = PlanRange(query, *core->ring);
+  const ClientRequest get{.bucket = query.bucket,
+                          .key = query.prefix,
+                          .consistency = query.consistency,
+                          .budget = query.budget,
+                          .patient = query.patient};
+  absl::StatusOr<CheckedRequest> read =
+      plan.ok() ? CheckRequest(get, *core->ring, core->options, core->env.clock.Now()) : plan.status();
+  if (read.ok() && read->typed) read = absl::UnavailableError("the bucket was replaced by a typed one: try again");
+  RangeResult result{.status = read.status(),
                      .facts = MakeReply(*core, absl::OkStatus(), MutationOutcome::kNotApplied).facts};
-  if (!plan.ok()) co_return result;
-  RangePage page(std::move(core), *replicas, *std::move(plan), &result);
+  if (!read.ok()) co_return result;
+  RangePage page(std::move(core), *replicas, *std::move(plan), *std::move(read), query.keys_only, &result);
   result.status = co_await page.Fill();
   co_return result;
 }

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/scan/cursor_scope.h"
 #include "core/base/byte_codec.h"
-#include "core/base/check.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/release_level.h"
@@ -38,9 +37,12 @@ absl::Status CheckBound(const char* name, const std::string& bound, const std::s
                                                  ": give a whole key as the bound, or leave it out"));
 }
 
-absl::Status CheckBounds(const RangeQuery& query) {
+absl::Status CheckBounds(const RangeQuery& query, bool together) {
   HENGE_RETURN_IF_ERROR(CheckBound("prefix", query.prefix, query.prefix));
-  if (HashTag(query.prefix).size() == query.prefix.size()) {
+  if (together && query.prefix.empty()) {
+    return absl::InvalidArgumentError("the prefix of the range is empty: give one, or use a scan for all keys");
+  }
+  if (!together && HashTag(query.prefix).size() == query.prefix.size()) {
     return absl::InvalidArgumentError(
         absl::StrCat("the prefix of a range needs a whole hash tag, as '{user7}:' has, and ", QuotedBound(query.prefix),
                      " has none: put text between its first '{' and the next '}', or use a scan, which is unordered"));
@@ -56,28 +58,31 @@ absl::Status CheckBounds(const RangeQuery& query) {
 absl::Status CheckHasRanges(const ClusterState& state, const std::string& name) {
   const Bucket* const bucket = state.FindBucket(name);
   if (bucket == nullptr) return NoSuchBucket(state, name);
-  if (bucket->typed || bucket->linearizable()) {
+  if (bucket->cache.has_value() || (!bucket->typed && bucket->linearizable())) {
     const char* instead = bucket->typed ? "keep the keys in a sorted set and use ZRANGE" : "use a scan with the prefix";
-    return absl::InvalidArgumentError(absl::StrCat("a range needs a versioned bucket, and '", bucket->name, "' is a ",
-                                                   KindOf(*bucket), " one: ", instead));
+    return absl::InvalidArgumentError(absl::StrCat("a range needs a versioned or a typed bucket, and '", bucket->name,
+                                                   "' is a ", KindOf(*bucket), " one: ", instead));
   }
+  if (bucket->typed) return CheckFeature("a range in a typed bucket", kLevelOfTransactions, state.level);
   return CheckFeature("a range", kLevelOfRanges, state.level);
 }
 
-// Returns the least key that is greater than all keys with `prefix`. Such a key exists, because the prefix contains the
-// '}' of its hash tag.
+// Returns a bound that is greater than all keys with `prefix`, and than no other key that follows them.
 std::string KeyBehindPrefix(std::string prefix) {
-  HENGE_CHECK(!prefix.empty());
-  while (prefix.back() == '\xff') prefix.pop_back();
-  prefix.back() = static_cast<char>(static_cast<uint8_t>(prefix.back()) + 1);
+  while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
+  if (prefix.empty()) {
+    prefix.assign(kKeyBytesMax + 1, '\xff');
+  } else {
+    prefix.back() = static_cast<char>(static_cast<uint8_t>(prefix.back()) + 1);
+  }
   return prefix;
 }
 
-uint64_t IdentityOf(ClusterId cluster, const RecordRange& keys) {
+uint64_t IdentityOf(ClusterId cluster, BucketId bucket, const RecordRange& keys) {
   std::string bytes;
   ByteWriter out(&bytes);
   out.Fixed64(cluster.value());
-  out.Varint(keys.bucket.value());
+  out.Varint(bucket.value());
   out.String(keys.start);
   out.String(keys.end);
   out.Byte(keys.reverse ? 1 : 0);
@@ -112,24 +117,19 @@ absl::Status ResumeAtCursor(std::string_view sealed, RangePlan* plan) {
 
 }  // namespace
 
-absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring, const CoordinatorOptions& options,
-                                    MonotonicTime now) {
-  HENGE_RETURN_IF_ERROR(CheckBounds(query));
+absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring) {
+  const Bucket* const bucket = ring.state().FindBucket(query.bucket);
+  HENGE_RETURN_IF_ERROR(CheckBounds(query, bucket != nullptr && bucket->tablets.is_together()));
   HENGE_RETURN_IF_ERROR(CheckHasRanges(ring.state(), query.bucket));
-  const ClientRequest get{.bucket = query.bucket,
-                          .key = query.prefix,
-                          .consistency = query.consistency,
-                          .budget = query.budget,
-                          .patient = query.patient};
   RangePlan plan;
-  HENGE_ASSIGN_OR_RETURN(plan.read, CheckRequest(get, ring, options, now));
-  plan.keys = {.bucket = plan.read.key.bucket,
+  plan.keys = {.bucket = bucket->id,
                .start = query.start.empty() ? query.prefix : query.start,
                .end = query.end.empty() ? KeyBehindPrefix(query.prefix) : query.end,
                .reverse = query.reverse,
                .limit = query.limit == 0 ? kRangeKeysDefault : std::min(query.limit, kRangeKeysMax)};
   plan.bytes_max = query.bytes_max == 0 ? kRangeBytesDefault : std::min(query.bytes_max, kRangeBytesMax);
-  plan.identity = IdentityOf(ring.state().origin(), plan.keys);
+  // A cursor names a client's key, so it stays good through a flush, a conversion and a split.
+  plan.identity = IdentityOf(ring.state().origin(), bucket->lasting_id(), plan.keys);
   if (!query.cursor.empty()) HENGE_RETURN_IF_ERROR(ResumeAtCursor(query.cursor, &plan));
   return plan;
 }

@@ -9,10 +9,10 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "coordinator/request_checks.h"
 #include "core/base/release_level.h"
 #include "core/model/messages/range_message.h"
 #include "core/model/messages/record_range.h"
+#include "core/model/ring/ring.h"
 
 namespace henge {
 
@@ -21,7 +21,6 @@ inline constexpr uint32_t kRangeBytesDefault = uint32_t{1} << 20;
 inline constexpr uint32_t kRangeBytesMax = uint32_t{2} << 20;
 
 struct RangePlan {
-  CheckedRequest read;     // The quorum and the deadline, as for a get of the prefix.
   RecordRange keys;        // The keys after the cursor. Its limit is the size of the client's page.
   uint32_t bytes_max = 0;  // The page ends once it holds this many bytes.
   // A hash of the cluster, the bucket, the range's start and end, and the order. A cursor is valid only for the same
@@ -30,10 +29,10 @@ struct RangePlan {
   std::string shown;  // The last key that the earlier pages have returned. Empty if they have returned none.
 };
 
-// Validates `query`, and returns its plan. Fails as CheckRequest does, with FAILED_PRECONDITION below kLevelOfRanges,
-// and with INVALID_ARGUMENT for a prefix without a hash tag, a bad bound or cursor, or a bucket that is not versioned.
-absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring, const CoordinatorOptions& options,
-                                    MonotonicTime now);
+// Validates `query`, and returns its plan. Fails with NOT_FOUND for an unknown bucket, with FAILED_PRECONDITION in a
+// cluster that is too old, and with INVALID_ARGUMENT for a prefix that doesn't lie in one partition, a bad bound or
+// cursor, or a bucket that is neither versioned nor typed.
+absl::StatusOr<RangePlan> PlanRange(const RangeQuery& query, const Ring& ring);
 
 // Returns the cursor of `page`, which has read the keys up to `last`, including deleted and expired ones.
 //

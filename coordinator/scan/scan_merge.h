@@ -9,15 +9,11 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "core/model/messages/messages.h"
+#include "core/model/quorum/range_merge.h"
 #include "core/model/versions/conflict.h"
 #include "core/model/versions/object.h"
 
 namespace henge {
-
-struct MergedRecord {
-  RecordKey key;
-  Object object;
-};
 
 struct MergedPage {
   std::vector<MergedRecord> records;

@@ -136,6 +136,9 @@ inline constexpr ReleaseLevel kLevelOfSiteReports{7};
 inline constexpr ReleaseLevel kLevelOfTagSizes{7};
 // From this level on, a member passes an operator's calls on to another one, with what the client has shown.
 inline constexpr ReleaseLevel kLevelOfRelays{7};
+// From this level on, a sequencer runs transactions of the client API and lists ranges (T69), and a versioned bucket
+// takes a write on the condition that its key is absent (P67).
+inline constexpr ReleaseLevel kLevelOfTransactions{7};
 
 // The levels of all releases up to this one, ascending.
 std::span<const ReleaseLevel> AllLevels();

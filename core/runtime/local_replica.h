@@ -31,6 +31,7 @@ struct MintCommand {
   std::shared_ptr<const ClientPresence> client = {};  // nothing is minted once it has left (P51); null: not known
   AttemptNumber attempt = {};                         // the new version overrules those of earlier attempts (P62)
   OpId supersedes = {};                               // another write, all of whose attempts it overrules; else none
+  bool if_absent = false;  // with `if_unchanged`: a tombstone that `context` doesn't cover is no change (P67)
 };
 
 struct MintResult {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/model/messages/range_message.h"
 #include "core/model/ring/slot.h"
 #include "node/shards/node.h"
 
@@ -54,6 +55,18 @@ void CommandLink::ReturnSoon(int shard, CrossingJob job) {
       for (CrossingJob& one : jobs) one.done(*one.call);
     });
   });
+}
+
+// The node gives a client's request to the shard of its key, and all keys of a range have the hash tag of its prefix.
+void CommandLink::ReadRange(RangeQuery query, Coordinator::RangeDone done) {
+  HENGE_CHECK(node_.ShardOfPartition(PartitionOf(query.prefix)) == shard_);
+  node_.shard(shard_).CoordinateRange(std::move(query), std::move(done));
+}
+
+void CommandLink::Coordinate(ClientRequest request, Coordinator::ReplyFn done) {
+  HENGE_CHECK(node_.ShardOfPartition(PartitionOf(request.key)) == shard_);
+  Shard& shard = node_.shard(shard_);
+  shard.Coordinate(std::move(request), shard.now(), std::move(done), /*outlet=*/nullptr);
 }
 
 void CommandLink::Scan(ScanQuery query, ScanCoordinator::Done done) {

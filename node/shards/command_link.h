@@ -18,6 +18,8 @@ class CommandLink : public CommandCluster {
   CommandDispatcher& dispatcher() { return dispatcher_; }
 
   void SendJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done) override;
+  void ReadRange(RangeQuery query, Coordinator::RangeDone done) override;
+  void Coordinate(ClientRequest request, Coordinator::ReplyFn done) override;
   void Scan(ScanQuery query, ScanCoordinator::Done done) override;
   void CountKeys(BucketId bucket, KeyCensus::Done done) override;
   void AskCaches(CacheQuestion question, CacheCensus::Done done) override;

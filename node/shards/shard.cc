@@ -224,7 +224,14 @@ void Shard::HandleRange(Pass<RangeQuery>&& pass, Coordinator::RangeDone done) {
   Duration& budget = pass.request_.budget;
   // A budget of 0 would stand for the default.
   if (budget > Duration{0}) budget = std::max(budget - (clock_.Now() - pass.entered_at_), Duration{1});
-  coordinator_->HandleRange(std::move(pass.request_), *this, std::move(done));
+  if (dispatcher_ != nullptr && dispatcher_->IsTyped(pass.request_.bucket)) {
+    return dispatcher_->HandleRange(std::move(pass.request_), std::move(done));
+  }
+  CoordinateRange(std::move(pass.request_), std::move(done));
+}
+
+void Shard::CoordinateRange(RangeQuery&& query, Coordinator::RangeDone done) {
+  coordinator_->HandleRange(std::move(query), *this, std::move(done));
 }
 
 void Shard::HandleCommands(Pass<CommandRequest>&& pass, absl::AnyInvocable<void(CommandReply)> reply) {
@@ -371,7 +378,7 @@ void Shard::HandlePeer(MemberId from, PeerRequest request, MonotonicTime deadlin
     return;
   }
   const auto* scan = std::get_if<ScanRequest>(&request);
-  // A range reads a versioned bucket, which has no batches.
+  // A peer asks for a range only in a versioned bucket, which has no batches.
   if (scan != nullptr && !scan->for_exchange && !scan->range.has_value() && scan->partition.value() < kPartitionCount) {
     return ScanWhenApplied(from, *scan, deadline, std::move(reply));
   }

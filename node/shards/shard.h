@@ -153,8 +153,9 @@ class Shard : public PeerHandler {
   // A dispatcher has checked the roles for the jobs that come this way.
   friend class CommandLink;
   void CoordinateJob(SequencedCallPtr call, MonotonicTime entered_at, JobDone done);
-
+  void CoordinateRange(RangeQuery&& query, Coordinator::RangeDone done);
   void Coordinate(ClientRequest&& request, MonotonicTime entered_at, Coordinator::ReplyFn reply, ReplyOutlet* outlet);
+
   // Makes the reply to a mutation wait for the other sites that it names (S14).
   Coordinator::ReplyFn AfterSites(ClientRequest* request, MonotonicTime entered_at, Coordinator::ReplyFn reply);
   ListServer::Parts PartsForLists();

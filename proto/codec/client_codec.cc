@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <iterator>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -49,8 +50,70 @@ absl::Status CheckWhatIsReplaced(ClientOp op, const v1::Request& in) {
   return absl::OkStatus();
 }
 
+// Refuses the fields that an operation on several keys would ignore, and those that only it takes.
+absl::Status CheckSeveralKeys(ClientOp op, const v1::Request& in) {
+  const absl::string_view name = AbslText(TraitsOf(op).name);
+  if ((in.items_size() > 0 && !HasItems(op)) || (in.has_range() && !IsRangeOp(op))) {
+    return absl::InvalidArgumentError(absl::StrCat("the operation ", name, " takes no `",
+                                                   in.has_range() && !IsRangeOp(op) ? "range" : "items",
+                                                   "`: leave it out"));
+  }
+  if (!HasItems(op) && !IsRangeOp(op)) return absl::OkStatus();
+  const bool has_condition = !in.context().empty() || in.if_unchanged() || in.condition() != v1::CONDITION_NONE;
+  if (has_condition || in.has_ttl_ms() || in.expires_at_ms() != 0 || in.delta() != 0 || in.wait()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the operation ", name, " takes no context, condition, expiry or delta for all its keys: ",
+                     op == ClientOp::kTransact ? "give them to its items" : "leave it out"));
+  }
+  for (const v1::Item& item : in.items()) {
+    if (!v1::Item::Kind_IsValid(item.kind())) {
+      return absl::InvalidArgumentError(absl::StrCat("an item has the unknown kind ", static_cast<int>(item.kind())));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void ItemsToProto(ClientRequest* request, v1::Request* out) {
+  out->clear_items();
+  for (RequestItem& item : request->items) {
+    v1::Item* const one = out->add_items();
+    one->set_kind(static_cast<v1::Item::Kind>(item.kind));
+    one->set_key(std::move(item.key));
+    one->set_value(std::move(item.value));
+    one->set_delta(item.delta);
+    if (item.ttl_ms.has_value()) one->set_ttl_ms(*item.ttl_ms);
+    one->set_if_absent(item.if_absent);
+    if (item.if_unchanged.has_value()) one->set_if_unchanged(*std::move(item.if_unchanged));
+  }
+  out->clear_range();
+  if (request->range == nullptr) return;
+  out->mutable_range()->set_start(request->range->start);
+  out->mutable_range()->set_end(request->range->end);
+  out->mutable_range()->set_cursor(request->range->cursor);
+}
+
+void ItemsFromProto(v1::Request* in, ClientRequest* request) {
+  request->items.reserve(in->items_size());
+  for (v1::Item& one : *in->mutable_items()) {
+    RequestItem& item = request->items.emplace_back();
+    item.kind = static_cast<RequestItem::Kind>(one.kind());
+    item.key = std::move(*one.mutable_key());
+    if (!one.value().empty()) item.value = std::move(*one.mutable_value());
+    item.delta = one.delta();
+    if (one.has_ttl_ms()) item.ttl_ms = one.ttl_ms();
+    item.if_absent = one.if_absent();
+    if (one.has_if_unchanged()) item.if_unchanged = std::move(*one.mutable_if_unchanged());
+  }
+  if (!request->items.empty()) request->key = request->items.front().key;
+  if (!in->has_range()) return;
+  request->range =
+      std::make_shared<RangeBounds>(RangeBounds{in->range().start(), in->range().end(), in->range().cursor()});
+}
+
 absl::Status CheckRequest(ClientOp op, const v1::Request& in) {
-  HENGE_RETURN_IF_ERROR(CheckKey(in.key()));
+  // The keys of items and the prefix of a range are checked where their errors can say more.
+  if (!HasItems(op) && !IsRangeOp(op)) HENGE_RETURN_IF_ERROR(CheckKey(in.key()));
+  HENGE_RETURN_IF_ERROR(CheckSeveralKeys(op, in));
   HENGE_RETURN_IF_ERROR(CheckValue(in.value()));
   HENGE_RETURN_IF_ERROR(CheckLength("a bucket name", in.bucket().size(), kBucketNameBytesMax));
   HENGE_RETURN_IF_ERROR(CheckLength("a context", in.context().size(), kContextBytesMax));
@@ -85,6 +148,7 @@ void FactsToProto(const ReplyFacts& facts, v1::Facts* out) {
   out->set_sites(facts.sites);
   out->set_partial(facts.partial);
   out->set_leased(facts.leased);
+  out->set_snapshot(facts.snapshot);
 }
 
 ReplyFacts FactsFromProto(const v1::Facts& in) {
@@ -104,6 +168,7 @@ ReplyFacts FactsFromProto(const v1::Facts& in) {
   facts.sites = in.sites();
   facts.partial = in.partial();
   facts.leased = in.leased();
+  facts.snapshot = in.snapshot();
   return facts;
 }
 
@@ -142,6 +207,7 @@ void ClientRequestToProto(ClientRequest request, v1::Request* out) {
   out->set_supersedes_low(request.supersedes.low);
   out->set_keeps_unseen(request.keeps_unseen);
   out->set_wants_majority(request.wants_majority);
+  ItemsToProto(&request, out);
   out->set_retry_age_us(static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(request.retry_age).count()));
 }
 
@@ -176,6 +242,7 @@ absl::StatusOr<ClientRequest> ClientRequestFromProto(v1::Request* in) {
   request.supersedes = {in->supersedes_high(), in->supersedes_low()};
   request.keeps_unseen = in->keeps_unseen();
   request.wants_majority = in->wants_majority();
+  ItemsFromProto(in, &request);
   if (request.context == kCoversNothing) {
     request.context.clear();
     request.keeps_unseen = request.op == ClientOp::kPut;
@@ -201,6 +268,12 @@ void ClientReplyToProto(ClientReply reply, v1::Reply* out) {
   out->set_version(reply.version);
   out->set_number(reply.number);
   out->set_may_redo(reply.may_redo);
+  out->set_failed_item(reply.failed_item);
+  out->set_done(reply.done);
+  out->clear_cursor();
+  if (!reply.cursor.empty()) out->set_cursor(std::move(reply.cursor));
+  out->clear_results();
+  for (ClientReply& result : reply.results) ClientReplyToProto(std::move(result), out->add_results());
   FactsToProto(reply.facts, out->mutable_facts());
 }
 
@@ -237,6 +310,12 @@ absl::StatusOr<ClientReply> ClientReplyFromProto(v1::Reply* in) {
   reply.version = in->version();
   reply.number = in->number();
   reply.may_redo = in->may_redo();
+  reply.failed_item = in->failed_item();
+  reply.done = in->done();
+  reply.cursor = in->cursor();
+  for (v1::Reply& result : *in->mutable_results()) {
+    HENGE_ASSIGN_OR_RETURN(reply.results.emplace_back(), ClientReplyFromProto(&result));
+  }
   reply.facts = FactsFromProto(in->facts());
   return reply;
 }

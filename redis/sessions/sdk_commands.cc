@@ -1,5 +1,5 @@
 // The commands for the SDKs' conditional writes and increments on keys of typed buckets
-// (coordinator/dispatch/typed_operation.h). The Redis port doesn't offer them.
+// (coordinator/typed/typed_operation.h). The Redis port doesn't offer them.
 #include "redis/sessions/sdk_commands.h"
 
 #include <optional>

@@ -31,6 +31,9 @@ struct SequencerMetrics : FigureSet {
   Counter batches{this, "henge_typed_batches_total", "Batches of changed keys that were sent to a majority."};
   Counter loads_local{this, "henge_typed_loads_total", "Typed keys that were read into memory.", {"from", "self"}};
   Counter loads_shared{this, "henge_typed_loads_total", "", {"from", "owners"}};
+  Counter pages_local{
+      this, "henge_typed_range_reads_total", "Reads of stored records for the pages of ranges.", {"from", "self"}};
+  Counter pages_shared{this, "henge_typed_range_reads_total", "", {"from", "owners"}};
   Gauge loaded_bytes{this, "henge_typed_loaded_bytes", "Memory of the typed keys that this node serves."};
   Gauge largest_bytes{this, "henge_typed_largest_collection_bytes",
                       "Memory of the largest collection that this node has lately loaded or changed.",

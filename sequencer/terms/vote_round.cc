@@ -160,7 +160,7 @@ void VoteRound::OnAnswer(size_t index, absl::StatusOr<VoteReply>&& reply) {
     holder.whole = reply->whole;
     const VoteKind kind = request_.kind;
     if (kind == VoteKind::kRead || kind == VoteKind::kLoad || kind == VoteKind::kRecall || kind == VoteKind::kReport ||
-        kind == VoteKind::kFetch || kind == VoteKind::kFetchPages) {
+        kind == VoteKind::kFetch || kind == VoteKind::kFetchPages || kind == VoteKind::kList) {
       votes_.answers.push_back({holder.member, *std::move(reply)});
     }
     if (index == 0) OnOwnAgreement();

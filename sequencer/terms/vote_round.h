@@ -30,7 +30,7 @@ struct Votes {
   RingPtr ring;         // The ring by which the votes were counted.
   uint32_t agreed = 0;
   Term promised;  // The newest term that any holder has named.
-  // The replies of the holders that agreed to a kRead, kLoad, kRecall, kReport, kFetch or kFetchPages.
+  // The replies of the holders that agreed to a kRead, kLoad, kRecall, kReport, kFetch, kFetchPages or kList.
   std::vector<Answer> answers;
   bool refused = false;         // True if a replica has refused because it has accepted another sequencer.
   std::vector<MemberId> heard;  // The holders that have answered a kAsk.

@@ -158,6 +158,7 @@ bool Voter::HearsAnother(MemberId candidate, PartitionId partition) {
 void Voter::Decide(Vote&& vote) {
   const VoteRequest& request = vote.request;
   if (request.kind == VoteKind::kAsk) return vote.done(ReplyTo(vote, !HearsAnother(vote.from, request.key.partition)));
+  if (request.term == Term() && request.kind == VoteKind::kList) return List(std::move(vote));
   if (request.term == Term()) return request.kind == VoteKind::kLoad ? Load(std::move(vote)) : Take(std::move(vote));
   if (request.kind == VoteKind::kSettle) return Settle(std::move(vote));
   Partition& known = partitions_[request.key.partition];
@@ -173,6 +174,7 @@ void Voter::Decide(Vote&& vote) {
   known.served_at = env_.clock.Now();
   if (request.kind == VoteKind::kRead) return StorePromise(std::move(vote), &Voter::Read);
   if (request.kind == VoteKind::kLoad) return StorePromise(std::move(vote), &Voter::Load);
+  if (request.kind == VoteKind::kList) return StorePromise(std::move(vote), &Voter::List);
   if (request.kind == VoteKind::kRecall) return StorePromise(std::move(vote), &Voter::Recall);
   if (request.kind == VoteKind::kReport) return StorePromise(std::move(vote), &Voter::Report);
   if (request.kind == VoteKind::kEntry) return StorePromise(std::move(vote), &Voter::TakeEntry);

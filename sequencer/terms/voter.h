@@ -96,6 +96,7 @@ class Voter {
   // These steps serve typed keys. A request without a term comes from an owner that serves without a majority, and
   // isn't checked against the promised term (T7).
   void Load(Vote&& vote);
+  void List(Vote&& vote);
   void Take(Vote&& vote);
   void Recall(Vote&& vote);
   void Fetch(Vote&& vote);

@@ -149,6 +149,8 @@ class JobKeyspace final : public Keyspace {
   void Add(std::string_view key, int64_t delta) override;
   void SetRegisters(std::string_view key, std::string text) override;
   const MemberIndex& Members(std::string_view key) override;
+  // Returns false for a key that is too large to be loaded, so that a use of its members would abort the run.
+  bool HasAllMembers(std::string_view key) { return Read(key).complete(); }
   void SetMember(std::string_view key, KeyType type, std::string_view name, std::string_view value,
                  Winner winner) override;
   void AddToMember(std::string_view key, KeyType type, std::string_view name, int64_t delta) override;

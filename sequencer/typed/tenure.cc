@@ -130,6 +130,7 @@ void Tenure::AddKey(const LoadedKeyPtr& key, bool stores) {
     open_.bytes -= key->batch_bytes;
   } else {
     open_.keys.push_back(key);
+    NoteWrite(key->key);
   }
   open_.bytes += key->batch_bytes = key->BatchBytes();
   SendSoon();
@@ -188,7 +189,10 @@ Tenure::Age Tenure::BeginAge() {
 StatusCompletion Tenure::AddArrivals(std::vector<ScannedRecord> records, bool stores, Age age) {
   HENGE_CHECK(!pipeline_.has_ended() && uses_entries_);
   Batch& batch = *arrivals_.emplace_back(std::make_shared<Batch>());
-  for (const ScannedRecord& record : records) batch.bytes += record.object.size();
+  for (const ScannedRecord& record : records) {
+    batch.bytes += record.object.size();
+    batch.arrived.push_back(record.key);
+  }
   batch.pending = {.stores = stores, .records = std::move(records), .arrived = true};
   batch.needs_entry = true;
   batch.era = age.era;
@@ -306,6 +310,9 @@ Task<void> Tenure::Replicate([[maybe_unused]] std::shared_ptr<Tenure> self, std:
   const bool has_arrivals = batch->pending.arrived;
   const uint64_t number = has_arrivals ? 0 : batch->message.number;
   const MonotonicTime sent_at = core.env.clock.Now();
+  std::erase_if(sent_, [](const std::weak_ptr<const Batch>& earlier) { return earlier.expired(); });
+  sent_.push_back(batch);
+  for (const RecordKey& key : batch->arrived) NoteWrite(key);
   absl::Status status;
   if (alone()) {
     VoteRequest request = Vote(VoteKind::kAlone);

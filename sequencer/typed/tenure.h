@@ -20,6 +20,7 @@
 #include "sequencer/model/batch_gathering.h"
 #include "sequencer/model/batch_message.h"
 #include "sequencer/model/batch_pipeline.h"
+#include "sequencer/model/range_draft.h"
 #include "sequencer/terms/sequencer_core.h"
 #include "sequencer/terms/term_table.h"
 #include "sequencer/typed/loaded_keys.h"
@@ -120,6 +121,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // which keys of caches were read.
   void ConfirmSoon();
 
+  // Tells `draft` of each write that a majority or this node has yet to apply, and of each later one while it lives.
+  void TellWrites(const std::shared_ptr<RangeDraft>& draft);
+
   // Sends another log entry, an empty one if need be, so that the replicas apply and drop their pending batches. Does
   // nothing if the last entries hold no batch.
   void ComeToRest();
@@ -172,6 +176,8 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
     // The changed keys, each of them once. The batch keeps them loaded.
     std::vector<LoadedKeyPtr> keys;
     std::vector<MintedRecord> minted;
+    // The names of the records from another site.
+    std::vector<RecordKey> arrived;
     // The estimated size of the records, results and published messages.
     size_t bytes = 0;
     Era era;
@@ -213,6 +219,7 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // follows. Any other entry cancels the timer.
   void RestLater();
   void CancelRest();
+  void NoteWrite(const RecordKey& key);
   VoteRequest Confirmation();
   void SendConfirmation();
 
@@ -240,6 +247,9 @@ class Tenure : public TenureParts, public std::enable_shared_from_this<Tenure> {
   // The jobs that wait for a long job to call Release(). Empty unless is_reserved().
   StatusCompletions awaiting_release_;
   std::optional<TimerId> rest_timer_;
+  // The batches that have left. Each lives until a majority and this node have applied it.
+  std::vector<std::weak_ptr<const Batch>> sent_;
+  std::vector<std::weak_ptr<RangeDraft>> drafts_;
 
   // True if a round that confirms the term is scheduled for the end of this turn of the loop.
   bool is_confirmation_scheduled_ = false;

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runtime/read_budget.h"
 #include "sequencer/typed/job_keyspace.h"
 #include "sequencer/typed/key_loader.h"
 #include "sequencer/waiters/waiting_lines.h"
@@ -23,6 +24,7 @@ struct TypedJob {
     kNew,
     kLacksCapacity,   // the open batch is full
     kLacksKeys,       // the keys in `held` must be loaded (T37)
+    kLacksDraft,      // the job asks for a range, whose stored records must be read (T69)
     kAwaitsCut,       // another site's changes to one of the job's keys may be only half applied (S32)
     kHasOverdue,      // the expired fields of the keys in `overdue` must be removed
     kIsLong,          // the job may begin to run as a long job, which yields to the loop
@@ -55,6 +57,11 @@ struct TypedJob {
   // publish, without their payloads.
   std::vector<ChannelMessage> messages = {};
   std::shared_ptr<void> cache_capacity = {};  // Reserves the cache memory that the job's writes will take.
+
+  // These three serve a job that asks for a range: its page so far, the keys that were loaded for it, and its memory.
+  std::shared_ptr<RangeDraft> draft = {};
+  std::vector<LoadedKeyPtr> drafted = {};
+  ReadBudget::Ticket page_room = {};
 
   // Set once the job runs as a long job. While it lives, the replicas are told regularly that this sequencer is alive.
   std::shared_ptr<void> busy = {};

@@ -90,6 +90,8 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
     co_return Reply(&job, status);
   }
   job.held.clear();
+  job.drafted.clear();
+  job.draft.reset();
   keys_.Trim();
   const MonotonicTime ran = core_.env.clock.Now();
   job.claim.reset();
@@ -116,6 +118,7 @@ Task<void> TypedSequencer::Run(SequencedCallPtr call, MonotonicTime listen_until
 Task<absl::Status> TypedSequencer::AwaitNextRun(Job* job) {
   if (job->stage == Stage::kGivesWay) return AwaitFreeKey(job);
   if (job->stage == Stage::kLacksKeys) return LoadKeys(job);
+  if (job->stage == Stage::kLacksDraft) return DraftRange(job);
   if (job->stage == Stage::kAwaitsCut) return AwaitCut(job);
   if (job->stage == Stage::kHasOverdue) return RemoveOverdueFields(job);
   if (job->stage == Stage::kIsLong) return RunLong(job);
@@ -271,6 +274,9 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
   }
   HENGE_RETURN_IF_ERROR(CheckMayRun(*job));
   if (EndsWithoutTurn(job) || FlushesCache(job)) return absl::OkStatus();
+  const bool is_range = job->commands().range.has_value();
+  if (is_range) HENGE_RETURN_IF_ERROR(CheckRange(job));
+  if (is_range && job->stage != Stage::kNew) return absl::OkStatus();
   HENGE_CHECK(!tenure.alone() || job->call->request.consistency.mode == QuorumMode::kSloppy);  // T7
   HENGE_CHECK(!job->Is(WaitStep::kListen));  // T39: a command does nothing while it waits
 
@@ -280,9 +286,9 @@ absl::Status TypedSequencer::TryToRun(Job* job) {
     return absl::OkStatus();
   }
   JobKeyspace keys(tenure, job->commands(), job->now_ms, job->seed);
-  if (job->cold_runs >= kColdRunsMax || (job->cold_runs > 2 && job->keys_of_cold_runs > kKeysOfColdRunsMax)) {
-    keys.LeaveColdKeysToLongRun();
-  }
+  const bool stays_cold =
+      job->cold_runs >= kColdRunsMax || (job->cold_runs > 2 && job->keys_of_cold_runs > kKeysOfColdRunsMax);
+  if (stays_cold && !is_range) keys.LeaveColdKeysToLongRun();
   RunJob(job, core_.runner, keys);
   return KeepOrUndo(job, keys);
 }
@@ -312,6 +318,8 @@ Task<absl::Status> TypedSequencer::RemoveOverdueFields(Job* job) {
 void TypedSequencer::RunJob(Job* job, CommandRunner& runner, JobKeyspace& keys) {
   if (job->commands().wait.has_value()) {
     job->result() = RunBlocking(*job, runner, keys);
+  } else if (job->draft != nullptr) {
+    RunRange(*job, keys);
   } else {
     RunCommands(*job, runner, keys, &job->result());
   }
@@ -361,8 +369,8 @@ void TypedSequencer::EndRun(Job* job, JobKeyspace& keys) {
   if (result.wait.has_value() && !wrote && (job->mutates() || result.wait->command.again.empty())) {
     return EndWithoutEffect(job, std::move(result));
   }
-  const bool asks_nobody =
-      !needs_batch && !job->mutates() && core_.ring->state().FindBucket(call.key.bucket)->read_quorum == 1;
+  const bool asks_nobody = !needs_batch && !job->mutates() && job->draft == nullptr &&
+                           core_.ring->state().FindBucket(call.key.bucket)->read_quorum == 1;
   result.exclusive = !tenure.alone() && !asks_nobody;
   (result.exclusive ? core_.metrics.replies_exclusive : core_.metrics.replies_alone) += result.replies.size();
   work_.Note(call.key.bucket, call.readers * result.replies.size());

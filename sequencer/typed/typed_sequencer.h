@@ -27,13 +27,18 @@
 
 namespace henge {
 
+struct MergedRange;
+
 class TypedSequencer {
  public:
   TypedSequencer(SequencerCore& core, TermTable& terms, size_t loaded_bytes_max)
       : core_(core), keys_(core.env.executor, loaded_bytes_max), tenures_({core, terms, keys_, tasks_}) {
     core.voter.caches().OnPagesFreed([this](const RecordKey& key) { keys_.Unload(key); });
   }
-  ~TypedSequencer() { core_.voter.caches().OnPagesFreed(nullptr); }
+  ~TypedSequencer() {
+    core_.voter.caches().OnPagesFreed(nullptr);
+    page_memory_.Stop();
+  }
 
   // Runs the job, and fills in the reply by the call's deadline. The reply is FAILED_PRECONDITION if the job could only
   // run without a majority, and the sender has not allowed that. A call that waits for a blocked command's turn is held
@@ -66,6 +71,7 @@ class TypedSequencer {
 
  private:
   static constexpr size_t kIdleRunBytesMax = size_t{4} << 20;
+  static constexpr size_t kPageMemoryBytes = size_t{64} << 20;
 
   using Job = TypedJob;
   using Stage = TypedJob::Stage;
@@ -131,6 +137,14 @@ class TypedSequencer {
   Task<void> TakeCut(Job* job);
   Task<absl::Status> AwaitCut(Job* job);
 
+  // ---- Ranges, in sequencer/ranges/typed_ranges.cc.
+  // Sets the stage of a job that asks for a range: kNew if it may run, and otherwise what it lacks.
+  absl::Status CheckRange(Job* job) const;
+  Task<absl::Status> DraftRange(Job* job);
+  Task<absl::Status> FillDraft(Job* job, uint32_t bytes_max);
+  Task<absl::Status> AddToDraft(Job* job, const Bucket* bucket, const MergedRange* stored);
+  static void RunRange(const Job& job, JobKeyspace& keys);
+
   // ---- Long jobs, in typed_long_jobs.cc.
   Task<absl::Status> RunLong(Job* job);
   Task<absl::Status> RunInSlices(Job* job);
@@ -175,6 +189,7 @@ class TypedSequencer {
   // The keys whose timers have fired. An Expire() task runs for each partition and bucket in this map.
   std::map<ExpiringPlace, std::deque<std::string>> expiring_;
   BatchEvents events_{core_};
+  ReadBudget page_memory_{core_.env.clock, core_.env.executor, kPageMemoryBytes};  // Bounds the pages of ranges.
   CrossSlotLog cross_slot_log_;
   BucketWork work_;
   CopyTracker* copies_ = nullptr;

@@ -1,4 +1,4 @@
-// The operations on one key that a client may ask for, and their traits.
+// The operations that a client may ask for, and their traits.
 #pragma once
 
 #include <cstddef>
@@ -25,6 +25,11 @@ enum class ClientOp : uint8_t {
   // Between nodes only. The request carries a CommandJob, and the key is that of any record in its partition.
   kCommand = 12,
   kQuery = 13,  // a job that only reads
+  // These have several keys. The node that gets one turns it into jobs, pages and deletes, so it never goes to a peer.
+  kTransact = 14,
+  kGetMany = 15,
+  kCountRange = 16,
+  kDeleteRange = 17,
 };
 
 // The condition of a kSet or a kDeleteIf. The numbers are those of henge.v1.Condition.
@@ -59,11 +64,17 @@ inline constexpr ClientOpTraits kClientOps[] = {
     {.op = ClientOp::kUnlock, .name = "unlock", .mutates = true, .linearizable = true},
     {.op = ClientOp::kCommand, .name = "command", .mutates = true, .has_value = true},
     {.op = ClientOp::kQuery, .name = "query", .mutates = false, .has_value = true},
+    {.op = ClientOp::kTransact, .name = "transact", .mutates = true},
+    {.op = ClientOp::kGetMany, .name = "get_many", .mutates = false},
+    {.op = ClientOp::kCountRange, .name = "count_range", .mutates = false},
+    {.op = ClientOp::kDeleteRange, .name = "delete_range", .mutates = true},
 };
 
 constexpr const ClientOpTraits& TraitsOf(ClientOp op) { return kClientOps[static_cast<size_t>(op) - 1]; }
 constexpr bool IsMutation(ClientOp op) { return TraitsOf(op).mutates; }
 constexpr bool IsJobOp(ClientOp op) { return op == ClientOp::kCommand || op == ClientOp::kQuery; }
+constexpr bool HasItems(ClientOp op) { return op == ClientOp::kTransact || op == ClientOp::kGetMany; }
+constexpr bool IsRangeOp(ClientOp op) { return op == ClientOp::kCountRange || op == ClientOp::kDeleteRange; }
 constexpr bool IsLockOp(ClientOp op) {
   return op == ClientOp::kLock || op == ClientOp::kRenew || op == ClientOp::kUnlock;
 }
@@ -75,10 +86,11 @@ constexpr bool ReplacesAll(ClientOp op, bool replace, bool has_context) {
 
 // Whether a node that begins the operation late undoes what was written meanwhile (P8). A touch changes when that
 // expires, a write that `replaces_all` covers it, and in a last-writer-wins bucket the later stamp wins. In a
-// linearizable bucket it would take effect twice, unless it names its lock's holder. Any other mutation leaves a
-// version beside it.
+// linearizable bucket it would take effect twice, unless it names its lock's holder. A write of an absent key would
+// bring back a key that was deleted since. Any other mutation leaves a version beside it.
 constexpr bool UndoesLaterWrites(ClientOp op, bool replaces_all, ConflictPolicy conflict) {
   if (op == ClientOp::kTouch || op == ClientOp::kPersist) return true;
+  if (op == ClientOp::kSet || op == ClientOp::kDeleteRange) return true;
   if (!IsMutation(op) || IsLockOp(op)) return false;
   return conflict != ConflictPolicy::kSiblings || replaces_all;
 }

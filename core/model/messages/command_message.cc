@@ -22,6 +22,8 @@ constexpr uint8_t kWatchUseFactor = 4;
 // These flags share the byte that says whether the job is a transaction.
 constexpr uint8_t kLongJobFlag = 2;
 constexpr uint8_t kCutJobFlag = 4;
+// That byte has this value for a job that asks for a range, which can have none of the flags.
+constexpr uint8_t kRangeJobForm = 8;
 
 void WriteStrings(const std::vector<std::string>& strings, ByteWriter* out) {
   out->Varint(strings.size());
@@ -51,6 +53,30 @@ KeySelection ReadSelection(ByteReader* in) {
                          static_cast<uint32_t>(in->VarintUpTo(KeySelection::kSegments))};
   if (selection == KeySelection()) in->Fail();
   return selection;
+}
+
+void WriteJobRange(const JobRange& range, ByteWriter* out) {
+  out->String(range.keys.start);
+  out->String(range.keys.end);
+  out->Byte(range.keys.reverse ? 1 : 0);
+  out->Varint(range.keys.limit);
+  out->Varint(range.bytes_max);
+  out->Byte(range.keys_only ? 1 : 0);
+}
+
+JobRange ReadJobRange(BucketId bucket, ByteReader* in) {
+  JobRange range;
+  range.keys.bucket = bucket;
+  range.keys.start = in->String();
+  range.keys.end = in->String();
+  range.keys.reverse = in->VarintUpTo(1) == 1;
+  range.keys.limit = static_cast<uint32_t>(in->VarintUpTo(kRangeKeysMax));
+  range.bytes_max = static_cast<uint32_t>(in->VarintUpTo(UINT32_MAX));
+  range.keys_only = in->VarintUpTo(1) == 1;
+  // A bound may stand one byte behind the longest key.
+  const bool fits = std::max(range.keys.start.size(), range.keys.end.size()) <= kKeyBytesMax + 1;
+  if (!fits || range.keys.limit == 0 || range.bytes_max == 0) in->Fail();
+  return range;
 }
 
 void WriteDatabaseNumber(int number, ByteWriter* out) { out->Byte(static_cast<uint8_t>(number + 1)); }
@@ -108,6 +134,7 @@ std::string BeyondCommandSize(const char* what, size_t bytes_max) {
 
 size_t CommandJob::Bytes() const {
   size_t bytes = 2 * kVarintBytesMax + cut.size();
+  if (range.has_value()) bytes += range->keys.start.size() + range->keys.end.size();
   for (const CommandWords& words : commands) bytes += EncodedSizeOf(words);
   for (const KeyVersion& key : watched) bytes += 2 * kVarintBytesMax + key.key.size();
   for (const JobDatabase& database : databases) {
@@ -120,7 +147,8 @@ void CommandJob::Write(ByteWriter* out) const {
   out->Byte(kJobFormat);
   out->Byte((protocol == RespVersion::kThree ? 1 : 0) + (no_touch ? kNoTouchFlag : 0) +
             kWatchUseFactor * static_cast<uint8_t>(watch_use));
-  out->Byte((transaction ? 1 : 0) + (is_long ? kLongJobFlag : 0) + (cut.empty() ? 0 : kCutJobFlag));
+  const int flags = (transaction ? 1 : 0) + (is_long ? kLongJobFlag : 0) + (cut.empty() ? 0 : kCutJobFlag);
+  out->Byte(range.has_value() ? kRangeJobForm : flags);
   if (!cut.empty()) out->String(cut);
   out->Varint(databases.size());
   for (const JobDatabase& database : databases) {
@@ -147,6 +175,7 @@ void CommandJob::Write(ByteWriter* out) const {
   out->Varint(commands.size());
   for (const CommandWords& words : commands) WriteStrings(words, out);
   if (wait.has_value()) WriteJobWait(*wait, out);
+  if (range.has_value()) WriteJobRange(*range, out);
 }
 
 void CommandJob::Read(ByteReader* in) {
@@ -155,11 +184,12 @@ void CommandJob::Read(ByteReader* in) {
   protocol = client % kNoTouchFlag == 1 ? RespVersion::kThree : RespVersion::kTwo;
   no_touch = (client & kNoTouchFlag) != 0;
   watch_use = static_cast<WatchUse>(client / kWatchUseFactor);
-  const uint64_t form = in->VarintUpTo(kLongJobFlag + kCutJobFlag);
+  const uint64_t form = in->VarintUpTo(kRangeJobForm);
+  if (form > kLongJobFlag + kCutJobFlag && form != kRangeJobForm) in->Fail();
   transaction = form % kLongJobFlag == 1;
   is_long = (form & kLongJobFlag) != 0;
-  if (form >= kCutJobFlag) cut = in->String();
-  if (form >= kCutJobFlag && cut.empty()) in->Fail();
+  if ((form & kCutJobFlag) != 0) cut = in->String();
+  if ((form & kCutJobFlag) != 0 && cut.empty()) in->Fail();
   databases.resize(in->VarintUpTo(kRedisDatabases + 1));
   for (JobDatabase& database : databases) {
     database.number = ReadDatabaseNumber(in);
@@ -183,7 +213,9 @@ void CommandJob::Read(ByteReader* in) {
     if (words.empty()) in->Fail();
   }
   if (!in->AtEnd() && commands.size() == 1 && !transaction) wait = ReadJobWait(in);
-  if (databases.empty()) in->Fail();
+  if (databases.empty()) return in->Fail();
+  if (form == kRangeJobForm) range = ReadJobRange(databases[0].bucket, in);
+  if (range.has_value() && !commands.empty()) in->Fail();
 }
 
 std::string CommandJob::Encode() const {

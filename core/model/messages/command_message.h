@@ -22,6 +22,7 @@
 #include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/model/messages/access_rules.h"
+#include "core/model/messages/record_range.h"
 
 namespace henge {
 
@@ -165,6 +166,15 @@ struct WaitResult {
   bool operator==(const WaitResult&) const = default;
 };
 
+// Asks a sequencer for one page of a range (T69). The job's only reply is a JobPage (sequencer/model/range_page.h).
+struct JobRange {
+  RecordRange keys;  // In clients' keys. Its limit counts only live keys.
+  uint32_t bytes_max = 0;
+  bool keys_only = false;
+
+  bool operator==(const JobRange&) const = default;
+};
+
 // The commands that a sequencer runs on one partition. In a linearizable bucket, a job is one command or transaction on
 // one key.
 struct CommandJob {
@@ -180,6 +190,7 @@ struct CommandJob {
   std::string cut = {};
   bool no_touch = false;  // See CommandRequest::no_touch.
   WatchUse watch_use = WatchUse::kVersion;
+  std::optional<JobRange> range = {};  // If set, the job has no commands.
 
   bool operator==(const CommandJob&) const = default;
   // Estimates the size of the encoded job.

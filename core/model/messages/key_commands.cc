@@ -250,6 +250,10 @@ CommandResult RunCommand(const ClientRequest& request, const CommandContext& con
     case ClientOp::kDelete:
     case ClientOp::kCommand:
     case ClientOp::kQuery:
+    case ClientOp::kTransact:
+    case ClientOp::kGetMany:
+    case ClientOp::kCountRange:
+    case ClientOp::kDeleteRange:
       break;
   }
   HENGE_CHECK(request.op == ClientOp::kGet);

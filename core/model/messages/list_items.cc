@@ -54,7 +54,7 @@ absl::Status BadItem(const char* what) {
 }  // namespace
 
 absl::Status CheckVote(uint32_t kind, Term term, size_t recalled) {
-  if (kind < static_cast<uint32_t>(VoteKind::kAsk) || kind > static_cast<uint32_t>(VoteKind::kFetchPages)) {
+  if (kind < static_cast<uint32_t>(VoteKind::kAsk) || kind > static_cast<uint32_t>(VoteKind::kList)) {
     return absl::InvalidArgumentError(absl::StrCat("bad peer call: a vote of kind ", kind));
   }
   const auto known = static_cast<VoteKind>(kind);

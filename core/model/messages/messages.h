@@ -16,6 +16,7 @@
 #include "core/model/messages/client_op.h"
 #include "core/model/messages/list_message.h"
 #include "core/model/messages/record_range.h"
+#include "core/model/messages/request_items.h"
 #include "core/model/messages/vote_message.h"
 #include "core/model/ring/record_key.h"
 #include "core/model/trees/leaf_diff.h"
@@ -90,6 +91,8 @@ struct ClientRequest {
   bool wants_majority = false;
   // Of a forwarded retry: how many nodes the forwarding node has asked before (P62).
   uint32_t forwarded_before = 0;
+  std::vector<RequestItem> items = {};            // kTransact, kGetMany; `key` is that of the first one
+  std::shared_ptr<const RangeBounds> range = {};  // kCountRange, kDeleteRange; `key` is the prefix; null = no bounds
 };
 
 // Whether the request replaces versions that its client has not named.
@@ -122,6 +125,7 @@ struct ReplyFacts {
   uint32_t sites = 0;         // other sites that have the write, if the request has named some
   bool partial = false;       // a sloppy read, touch or replacing write has seen fewer than R owners
   bool leased = false;        // a conditional write was made under the key's lease (P43)
+  bool snapshot = false;      // a page or a kGetMany in a typed bucket shows one instant (T69)
 };
 
 struct ClientReply {
@@ -140,7 +144,11 @@ struct ClientReply {
   ReplyFacts facts;
   uint64_t version = 0;  // linearizable buckets, as in henge.v1.Reply
   int64_t number = 0;
-  bool may_redo = false;  // as in henge.v1.Reply
+  bool may_redo = false;  // as in henge.v1.Reply, like the rest
+  bool done = false;
+  uint32_t failed_item = 0;
+  std::string cursor = {};
+  std::vector<ClientReply> results = {};
 };
 
 // ---- Peer requests

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,14 +25,18 @@ struct RangeQuery {
   Consistency consistency = {};
   Duration budget{0};    // 0 = the default
   bool patient = false;  // True if the client won't try another node.
+  bool keys_only = false;
 };
 
-// A key with at least one value. The fields mean the same as in ClientReply.
+// A key with at least one value, or a collection. The fields mean the same as in henge.v1.ScanEntry.
 struct RangeEntry {
   std::string key;
   std::vector<std::string> values;
   std::vector<int64_t> expires_at_ms;
   std::string context;
+  std::string type = {};
+  std::vector<std::pair<std::string, std::string>> fields = {};
+  bool members_omitted = false;
 };
 
 struct RangeResult {

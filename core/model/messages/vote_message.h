@@ -47,6 +47,8 @@ enum class VoteKind : uint8_t {
   // The next kind serves caches from kLevelOfCachePages on.
   // answer as for kConfirm; the holder that the request names also sends some pages of its cached collection (T64)
   kFetchPages = 16,
+  // The next kind serves typed buckets from kLevelOfTransactions on.
+  kList = 17,  // promise this term, then send the first records of this range (T69)
 };
 
 // The maximum number of commands that a sequencer runs on one linearizable key in one turn.

@@ -1,5 +1,6 @@
 #include "node/frontend/grpc/client_edge.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/remote_clock.h"
@@ -33,7 +34,8 @@ void ClientEdge::Serve(std::shared_ptr<ReplyStream> stream, std::vector<Call> ca
 
 void ClientEdge::Answer(uint32_t place, ClientReply reply) {
   const Waiting call = waiting_.Take(place);
-  const bool brings_values = !reply.values.empty();
+  const auto has_values = [](const ClientReply& one) { return !one.values.empty(); };
+  const bool brings_values = has_values(reply) || std::ranges::any_of(reply.results, has_values);
   size_t size = Encode(std::move(reply), call.id);
   if (brings_values && !call.stream->HasRoomFor(size)) size = Encode(TooMuchUnread(), call.id);
   std::string& fragment = gatherer_.Add(call.stream, call.bytes, size);

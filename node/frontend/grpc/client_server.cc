@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,7 +9,6 @@
 #include "core/base/status_macros.h"
 #include "core/model/messages/blocking_words.h"
 #include "core/model/messages/cluster_header.h"
-#include "core/model/ring/scan_position.h"
 #include "henge/v1/client.grpc.pb.h"
 #include "node/frontend/common/shard_batch.h"
 #include "node/frontend/grpc/blocking_call.h"
@@ -59,60 +57,21 @@ uint64_t BudgetOf(const grpc::CallbackServerContext& context, uint64_t named_us)
   return static_cast<uint64_t>(std::max<int64_t>((left - for_the_answer).count(), 1));
 }
 
+// Returns what the request counts towards the bytes that its stream has under way.
+int64_t BytesOfRequest(const v1::Request& request) {
+  size_t bytes = request.key().size() + request.value().size() + request.context().size() + request.expected().size();
+  for (const v1::Item& item : request.items())
+    bytes += item.key().size() + item.value().size() + item.if_unchanged().size();
+  if (request.has_range()) bytes += request.range().ByteSizeLong();
+  return static_cast<int64_t>(bytes);
+}
+
 absl::StatusOr<Pass<ClientRequest>> DecodeAndAdmit(const Visit& visit, v1::Request* message,
                                                    std::shared_ptr<const ClientPresence> client = nullptr) {
   absl::StatusOr<ClientRequest> request = ClientRequestFromProto(message);
   if (!request.ok()) return request.status();
   request->client = std::move(client);
   return visit.Admit(*std::move(request));
-}
-
-// The command `henge` of 0.4 finds its place within a page by this order.
-void SortAsPerSlot(const Bucket* bucket, std::vector<ScanRecord>* records) {
-  if (bucket == nullptr || !bucket->tablets.is_ranged()) return;
-  std::map<std::string, ScanRecord> sorted;
-  for (ScanRecord& record : *records) {
-    std::string position = ScanPositionOf(bucket->id, record.key);
-    sorted.emplace(std::move(position), std::move(record));
-  }
-  records->clear();
-  for (auto& [position, record] : sorted) records->push_back(std::move(record));
-}
-
-void ScanToProto(absl::StatusOr<ScanResultPage> page, const v1::ScanPageRequest& request, v1::ScanPageReply* out) {
-  // Such a client would take a hash for a key without a value, and its export would lack it.
-  if (page.ok() && !request.knows_types() && std::ranges::count(page->records, KeyType::kHash, &ScanRecord::type) > 0) {
-    page = absl::FailedPreconditionError(
-        "the bucket has hashes, which this client doesn't know: use one of release 0.3 or later, or set knows_types");
-  }
-  if (page.ok() && !request.knows_collections() && std::ranges::any_of(page->records, &ScanRecord::members_omitted)) {
-    page = absl::FailedPreconditionError(
-        "the bucket has collections whose members a scan doesn't give: use a newer client, or set knows_collections");
-  }
-  if (!page.ok()) {
-    out->set_code(static_cast<uint32_t>(page.status().code()));
-    out->set_message(MessageToWire(page.status()));
-    return;
-  }
-  for (ScanRecord& record : page->records) {
-    v1::ScanEntry* entry = out->add_entries();
-    entry->set_key(std::move(record.key));
-    for (std::string& value : record.values) entry->add_values(std::move(value));
-    for (int64_t expires_at_ms : record.expires_at_ms) entry->add_expires_at_ms(expires_at_ms);
-    entry->set_context(std::move(record.context));
-    entry->set_version(record.version);
-    entry->set_members_omitted(record.members_omitted);
-    if (record.type != KeyType::kNone) entry->set_type(std::string(NameOf(record.type)));
-    for (auto& [name, value] : record.fields) {
-      v1::HashField* field = entry->add_fields();
-      field->set_name(std::move(name));
-      field->set_value(std::move(value));
-    }
-  }
-  out->set_cursor(std::move(page->cursor));
-  out->set_done(page->done);
-  out->set_partitions_done(page->partitions_done);
-  out->set_now_ms(page->now_ms);
 }
 
 }  // namespace
@@ -164,8 +123,7 @@ class ClientServer::Session : public GrpcReplyStream {
     int64_t size_sum = 0;
     const absl::StatusOr<Visit> visit = server_.node_.door().Enter(caller);
     for (v1::Request& message : *frame->mutable_requests()) {
-      const auto size = static_cast<int64_t>(message.key().size() + message.value().size() + message.context().size() +
-                                             message.expected().size());
+      const int64_t size = BytesOfRequest(message);
       absl::Status refused = visit.ok() ? CheckRoom(calls, size_sum + size) : visit.status();
       absl::StatusOr<Pass<ClientRequest>> pass = refused.ok() ? DecodeAndAdmit(*visit, &message) : refused;
       if (!pass.ok()) {
@@ -208,9 +166,11 @@ using SingleWrites = v1::Kv::WithCallbackMethod_Put<v1::Kv::WithCallbackMethod_D
 using SingleCommands = v1::Kv::WithCallbackMethod_Set<
     v1::Kv::WithCallbackMethod_DeleteIf<v1::Kv::WithCallbackMethod_Increment<v1::Kv::WithCallbackMethod_Lock<
         v1::Kv::WithCallbackMethod_Renew<v1::Kv::WithCallbackMethod_Unlock<SingleWrites>>>>>>;
+using SeveralKeyCalls = v1::Kv::WithCallbackMethod_Transact<v1::Kv::WithCallbackMethod_GetMany<
+    v1::Kv::WithCallbackMethod_CountRange<v1::Kv::WithCallbackMethod_DeleteRange<SingleCommands>>>>;
 using SingleCalls = v1::Kv::WithCallbackMethod_Get<
     v1::Kv::WithCallbackMethod_Scan<v1::Kv::WithCallbackMethod_Watch<v1::Kv::WithCallbackMethod_WatchMany<
-        v1::Kv::WithCallbackMethod_Execute<v1::Kv::WithCallbackMethod_Range<SingleCommands>>>>>>;
+        v1::Kv::WithCallbackMethod_Execute<v1::Kv::WithCallbackMethod_Range<SeveralKeyCalls>>>>>>;
 
 class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<SingleCalls> {
  public:
@@ -231,6 +191,10 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
     SetMessageAllocatorFor_Lock(&calls_);
     SetMessageAllocatorFor_Renew(&calls_);
     SetMessageAllocatorFor_Unlock(&calls_);
+    SetMessageAllocatorFor_Transact(&calls_);
+    SetMessageAllocatorFor_GetMany(&calls_);
+    SetMessageAllocatorFor_CountRange(&calls_);
+    SetMessageAllocatorFor_DeleteRange(&calls_);
     SetMessageAllocatorFor_Scan(&scans_);
     SetMessageAllocatorFor_Range(&ranges_);
     SetMessageAllocatorFor_Execute(&commands_);
@@ -288,6 +252,22 @@ class ClientServer::Service : public v1::Kv::WithRawCallbackMethod_Session<Singl
   grpc::ServerUnaryReactor* Unlock(grpc::CallbackServerContext* context, const v1::Request* request,
                                    v1::Reply* reply) override {
     return Unary(context, request, reply, v1::OP_UNLOCK);
+  }
+  grpc::ServerUnaryReactor* Transact(grpc::CallbackServerContext* context, const v1::Request* request,
+                                     v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_TRANSACT);
+  }
+  grpc::ServerUnaryReactor* GetMany(grpc::CallbackServerContext* context, const v1::Request* request,
+                                    v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_GET_MANY);
+  }
+  grpc::ServerUnaryReactor* CountRange(grpc::CallbackServerContext* context, const v1::Request* request,
+                                       v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_COUNT_RANGE);
+  }
+  grpc::ServerUnaryReactor* DeleteRange(grpc::CallbackServerContext* context, const v1::Request* request,
+                                        v1::Reply* reply) override {
+    return Unary(context, request, reply, v1::OP_DELETE_RANGE);
   }
 
   grpc::ServerWriteReactor<v1::WatchReply>* Watch(grpc::CallbackServerContext* context,

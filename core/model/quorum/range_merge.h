@@ -8,11 +8,16 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "coordinator/scan/scan_merge.h"
 #include "core/model/messages/messages.h"
 #include "core/model/versions/conflict.h"
+#include "core/model/versions/object.h"
 
 namespace henge {
+
+struct MergedRecord {
+  RecordKey key;
+  Object object;
+};
 
 struct MergedRange {
   std::vector<MergedRecord> records;  // In the order of the range. Includes deleted and expired records.

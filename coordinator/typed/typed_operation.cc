@@ -1,4 +1,4 @@
-#include "coordinator/dispatch/typed_operation.h"
+#include "coordinator/typed/typed_operation.h"
 
 #include <algorithm>
 #include <optional>
@@ -34,11 +34,6 @@ bool AsksForVersion(const ClientRequest& request) {
   return IsMutation(request.op) && (!IsTouch(request.op) || IsWatched(request));
 }
 
-std::string ContextOfVersion(int64_t version, const ClientRequest& request, const OperationPlace& place) {
-  return SealContext({.hlc_max = static_cast<uint64_t>(version)}, place.cluster, place.bucket.lasting_id(),
-                     request.key);
-}
-
 // Returns the condition under which the request's write applies. If it compares its context, an empty one means
 // that the client has seen no value, so the key must be absent.
 KeyCondition ConditionOfOperation(const ClientRequest& request) {
@@ -69,11 +64,7 @@ absl::Status CheckTypedOperation(const ClientRequest& request, const OperationPl
         IsLockOp(request.op) ? "a lock" : "a comparison of versions", " needs a linearizable bucket, and '",
         place.bucket.name, "' is typed: use one from 'henge bucket create NAME --kind linearizable'"));
   }
-  if (request.consistency.has_quorum && request.consistency.quorum > place.owners / 2 + 1) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the typed bucket '", place.bucket.name,
-                     "' waits for no more than a majority of the owners: leave the quorum out"));
-  }
+  HENGE_RETURN_IF_ERROR(CheckTypedQuorum(request.consistency, place));
   HENGE_RETURN_IF_ERROR(CheckCommand(request));
   if (ConditionOfOperation(request) != KeyCondition::kNone && !SetsString(request.op) && !DeletesKey(request.op)) {
     return absl::InvalidArgumentError("if_unchanged needs a context here: pass that of the last read of the key");
@@ -134,38 +125,6 @@ std::vector<CommandWords> CommandsOfOperation(const ClientRequest& request, cons
   return {WithExpiry(std::move(increment), request, bucket)};
 }
 
-// Converts a Redis error reply, whose first word is its code, into a Status.
-absl::Status StatusOfErrorReply(const std::string& error) {
-  const std::string_view code = std::string_view(error).substr(0, error.find(' '));
-  if (code == "WRONGTYPE") {
-    return absl::FailedPreconditionError(
-        "the key holds no string (WRONGTYPE): use the commands of its type, such as HGETALL");
-  }
-  if (code == "OOM" || code == "READONLY") return absl::FailedPreconditionError(error);
-  if (code == "LOADING") return absl::UnavailableError(error);
-  if (code == kSdkNoInteger) {
-    return absl::FailedPreconditionError(
-        "the key's value is no decimal integer of 64 bits, so nothing was added: put a number, or delete the key");
-  }
-  if (code == kSdkOverflow) return absl::OutOfRangeError("the sum doesn't fit 64 bits: nothing was added");
-  return absl::InvalidArgumentError(error);
-}
-
-void AnswerTypedGet(const ClientRequest& request, const OperationPlace& place, std::vector<RespValue> values,
-                    ClientReply* reply) {
-  HENGE_CHECK(values.size() == 3);
-  reply->context = ContextOfVersion(values[0].integer, request, place);
-  if (values[2].kind == RespValue::Kind::kNull) {
-    reply->status = absl::NotFoundError("no value under this key");
-    return;
-  }
-  reply->values.push_back(std::move(values[2].text));
-  reply->siblings = 1;
-  if (values[1].integer <= 0) return;
-  reply->expires_at_ms = {std::min(values[1].integer, kExpiresAtMsMax)};
-  reply->now_ms = place.now_ms;
-}
-
 // Fills in `reply` from the sequencer's reply to a mutation. Returns an error only if nothing was written.
 absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPlace& place, RespValue value,
                                  ClientReply* reply) {
@@ -189,7 +148,7 @@ absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPl
   const bool has_version =
       AsksForVersion(request) && value.elements.size() > 1 && value.elements.back().kind == RespValue::Kind::kInteger;
   if (has_version) {
-    reply->context = ContextOfVersion(value.elements.back().integer, request, place);
+    reply->context = ContextOfVersion(value.elements.back().integer, request.key, place);
   } else {
     reply->context = IsTouch(request.op) && !request.context.empty() ? request.context : ContextOfNothing(place.level);
   }
@@ -200,6 +159,64 @@ absl::Status AnswerTypedMutation(const ClientRequest& request, const OperationPl
 
 }  // namespace
 
+OperationPlace PlaceOfKey(const Ring& ring, const Bucket& bucket, std::string_view key, int64_t now_ms) {
+  return {bucket, ring.cluster(), now_ms, ring.state().ReplicasOf(bucket.tablets.PartitionOfKey(key)),
+          ring.state().level};
+}
+
+CommandJob JobInBucket(const Bucket& bucket, bool writes) {
+  return {
+      .databases = {{bucket.redis_db.value_or(-1), bucket.id, writes ? Role::kWrite : Role::kRead, bucket.key_events}}};
+}
+
+absl::Status CheckTypedQuorum(const Consistency& consistency, const OperationPlace& place) {
+  if (consistency.has_quorum && consistency.quorum > place.owners / 2 + 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the typed bucket '", place.bucket.name,
+                     "' waits for no more than a majority of the owners: leave the quorum out"));
+  }
+  return absl::OkStatus();
+}
+
+std::string ContextOfVersion(int64_t version, std::string_view key, const OperationPlace& place) {
+  return SealContext({.hlc_max = static_cast<uint64_t>(version)}, place.cluster, place.bucket.lasting_id(), key);
+}
+
+absl::Status StatusOfErrorReply(const std::string& error) {
+  const std::string_view code = std::string_view(error).substr(0, error.find(' '));
+  if (code == "WRONGTYPE") {
+    return absl::FailedPreconditionError(
+        "the key holds no string (WRONGTYPE): use the commands of its type, such as HGETALL");
+  }
+  if (code == "OOM" || code == "READONLY") return absl::FailedPreconditionError(error);
+  if (code == "LOADING") return absl::UnavailableError(error);
+  if (code == kSdkNoInteger) {
+    return absl::FailedPreconditionError(
+        "the key's value is no decimal integer of 64 bits, so nothing was added: put a number, or delete the key");
+  }
+  if (code == kSdkOverflow) return absl::OutOfRangeError("the sum doesn't fit 64 bits: nothing was added");
+  return absl::InvalidArgumentError(error);
+}
+
+void AnswerTypedGet(std::string_view key, const OperationPlace& place, std::span<RespValue> values,
+                    ClientReply* reply) {
+  HENGE_CHECK(values.size() == 3);
+  if (values[2].kind == RespValue::Kind::kError) {
+    reply->status = StatusOfErrorReply(values[2].text);
+    return;
+  }
+  reply->context = ContextOfVersion(values[0].integer, key, place);
+  if (values[2].kind == RespValue::Kind::kNull) {
+    reply->status = absl::NotFoundError("no value under this key");
+    return;
+  }
+  reply->values.push_back(std::move(values[2].text));
+  reply->siblings = 1;
+  if (values[1].integer <= 0) return;
+  reply->expires_at_ms = {std::min(values[1].integer, kExpiresAtMsMax)};
+  reply->now_ms = place.now_ms;
+}
+
 absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const OperationPlace& place) {
   HENGE_RETURN_IF_ERROR(CheckTypedOperation(request, place));
   const Bucket& bucket = place.bucket;
@@ -207,8 +224,8 @@ absl::StatusOr<CommandJob> JobOfOperation(const ClientRequest& request, const Op
                          OpenContext(request.context, place.cluster, bucket.lasting_id(), request.key));
   const int number = bucket.redis_db.value_or(-1);
   const bool mutates = IsMutation(request.op);
-  CommandJob job{.databases = {{number, bucket.id, mutates ? Role::kWrite : Role::kRead, bucket.key_events}},
-                 .commands = CommandsOfOperation(request, bucket)};
+  CommandJob job = JobInBucket(bucket, mutates);
+  job.commands = CommandsOfOperation(request, bucket);
   if (AsksForVersion(request)) job.commands.push_back({"watch", request.key});
   if (IsWatched(request)) job.watched.push_back({number, request.key, static_cast<int64_t>(context.hlc_max)});
   job.transaction = IsWatched(request) || (mutates && job.commands.size() > 1);
@@ -228,10 +245,8 @@ void AnswerOperation(const ClientRequest& request, const OperationPlace& place, 
   } else if (IsMutation(request.op)) {
     reply->status = AnswerTypedMutation(request, place, std::move(values.front()), reply);
     if (!reply->status.ok()) reply->outcome = MutationOutcome::kNotApplied;
-  } else if (values.back().kind == RespValue::Kind::kError) {
-    reply->status = StatusOfErrorReply(values.back().text);
   } else {
-    AnswerTypedGet(request, place, std::move(values), reply);
+    AnswerTypedGet(request.key, place, values, reply);
   }
 }
 

@@ -1,4 +1,4 @@
-#include "coordinator/range/range_merge.h"
+#include "core/model/quorum/range_merge.h"
 
 #include <algorithm>
 #include <utility>
