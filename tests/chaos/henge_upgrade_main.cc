@@ -58,6 +58,7 @@ struct UpgradeRunOptions {
 LoadOptions SequencedLoad(int clients) {
   LoadOptions load{.clients = std::max(2, clients / 4), .rate = 10 * clients, .first_client = 1'000'000};
   for (const Workload& workload : AllWorkloads()) {
+    if (workload.model == Model::kShop) continue;  // Transactions need cluster version 0.7.
     if (workload.protocol == Protocol::kGrpc && workload.bucket != BucketUse::kVersioned) {
       load.workloads.push_back(workload);
     }

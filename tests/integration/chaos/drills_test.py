@@ -9,8 +9,9 @@ from pathlib import Path
 from fixture import BUILD, ChaosCase, processes
 
 BANK = {"sums", "whole-transfers", "transfers"}
+ORDERS = {"whole-pages", "fresh-pages", "transactions"}
 PROMISES = {"no-loss", "no-return", "no-phantom", "siblings", "agreement", "expiry", "counters", "sets", "queues",
-            "linearizable", "locks", "watches", "caches", *BANK}
+            "linearizable", "locks", "watches", "caches", *BANK, *ORDERS}
 
 
 class DrillCase(ChaosCase):
@@ -44,9 +45,12 @@ class DrillTest(DrillCase):
         self.holds("kill-all", "n5", "Listening", "--tls", times=2)
 
     def test_blackouts(self):
-        promises = self.drill("blackouts", "--nodes", "3", "--workload", "bank", "--clients", "12", "--seed", "3",
-                              seconds=20)
-        self.assertEqual(set(promises), {"agreement", *BANK})
+        promises = self.drill("blackouts", "--nodes", "3", "--workload", "bank,orders", "--clients", "12",
+                              "--seed", "3", seconds=20)
+        self.assertEqual(set(promises), {"agreement", *BANK, *ORDERS})
+        orders = {(line["op"], line["outcome"]) for line in self.lines if line.get("model") == "shop"}
+        self.assertLessEqual({("get", "ok"), ("put", "ok"), ("delete", "ok"), ("put", "declined")}, orders)
+        self.assertNotIn(("get", "declined"), orders, "a page of a strict bucket is no snapshot")
         self.assertGreater(len(self.faults), 1)
         for node in "n1", "n2", "n3":
             self.assertEqual(self.events(node, "Listening"), len(self.faults) + 1)
@@ -80,7 +84,7 @@ class DrillTest(DrillCase):
 
     def test_old_disk(self):
         self.holds("old-disk", "n1", "Listening", times=3,
-                   without={"queues", "linearizable", "locks", "watches", "caches", *BANK})
+                   without={"queues", "linearizable", "locks", "watches", "caches", *BANK, *ORDERS})
 
     def test_clock_jump(self):
         self.holds("clock-jump", "n1", "ClockOff")
@@ -204,7 +208,7 @@ class ForgetfulNodesTest(DrillCase):
             '''(until grep -qrs cart: "$disk"; do kill -0 $$ || exit; sleep 0.05; done
                 kill -STOP $$; cp -a "$disk" "$disk.copy"; kill -CONT $$) &''',
             'rm -r "$disk"; mv "$disk.copy" "$disk"')
-        for name in "no-loss", "counters", "sets", "linearizable", "transfers":
+        for name in "no-loss", "counters", "sets", "linearizable", "transfers", "fresh-pages":
             self.assertEqual(promises[name]["result"], "violated", name)
 
 

@@ -38,6 +38,17 @@ class CheckTest(ChaosCase):
             self.assertIn(words, said)
             self.assertIn(words, (self.folder / "r.html").read_text())
 
+    def test_an_order_without_its_index_entry_is_in_the_verdict(self):
+        history = text_of(operation(1, "put", "shop", value="a", number=1),
+                          operation(2, "put", "shop", value="b", replaces=["a"], number=2),
+                          operation(3, "get", "shop", values=["count:1=2", "index:7=b", "order:7=b"], final=True))
+        self.check(history, "--edn", "h.edn", status=0)
+        self.assertIn(':f :write, :value ["k" "b"], :model :shop, :replaces ["a"], :number 2',
+                      (self.folder / "h.edn").read_text())
+        said = self.check(history.replace('"index:7=b", ', ""), status=1).stdout
+        self.assertIn('"b" lacks its index entry', said)
+        self.assertIn('put "b" in place of "a" as number 2: ok', said)
+
     def test_it_reads_what_other_tools_save(self):
         windows = GOOD.replace("\n", "\r\n\r\n")
         for data in gzip.compress(GOOD.encode()), windows.encode("utf-8-sig"), windows.encode("utf-16"):
@@ -63,6 +74,7 @@ class CheckTest(ChaosCase):
                 (text_of(operation(1, "transfer", "bank", accounts=[0, 1])), '"number" is missing'),
                 (text_of(operation(1, "transfer", "bank", accounts=[0, 16], number=1)), "two different numbers"),
                 (text_of(operation(1, "get", "bank", values=[""] * 17)), "16 accounts at most"),
+                (text_of(operation(1, "put", "shop", value="a")), '"number" is missing'),
                 (text_of(operation(1, "get", "counter")), '"number" is missing')):
             with self.subTest(words):
                 done = self.check(text, "--report", "r.html", status=2)

@@ -60,9 +60,10 @@ absl::Status FindFinalRead(KeyHistory& key) {
 
 void CheckPhantoms(const KeyHistory& key, Tally& tally) {
   // This check looks for values that no client has written. It doesn't apply to bank accounts, whose values the server
-  // computes.
+  // computes. The check of a shop looks for such values itself.
   HENGE_CHECK(!key.operations.empty());
-  if (key.operations.front()->model == Model::kBank) return;
+  const Model model = key.operations.front()->model;
+  if (model == Model::kBank || model == Model::kShop) return;
   for (const Operation* read : key.operations) {
     if (!read->ok() || !read->shows_values()) continue;
     for (const std::string& value : read->values) {
@@ -121,6 +122,8 @@ void CheckModel(const KeyHistory& key, const ClockJumps& clocks, SearchBudget& b
       return CheckCache(key, verdict.promises[Promise::kCaches]);
     case Model::kBank:
       return CheckBank(key, verdict);
+    case Model::kShop:
+      return CheckShop(key, verdict);
     case Model::kSession:
       return CheckSession(key, verdict.promises[Promise::kSessions]);
     case Model::kWatch:
@@ -141,6 +144,7 @@ absl::StatusOr<Verdict> Check(const History& history) {
     std::ranges::stable_sort(key.operations, {}, &Operation::start);
     HENGE_RETURN_IF_ERROR(IndexWriters(key));
     HENGE_RETURN_IF_ERROR(FindFinalRead(key));
+    HENGE_RETURN_IF_ERROR(CheckShopClients(key));
     CheckPhantoms(key, verdict.promises[Promise::kNoPhantom]);
     CheckAgreement(key, verdict.promises[Promise::kAgreement]);
     if (loss.has_value()) loss->JudgeAndExcuse(key);

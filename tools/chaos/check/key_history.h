@@ -9,6 +9,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "absl/status/status.h"
 #include "tools/chaos/check/verdict.h"
 #include "tools/chaos/history/history.h"
 
@@ -59,6 +60,9 @@ void CheckLock(const KeyHistory& key, const ClockJumps& clocks, Tally& tally);
 void CheckCache(const KeyHistory& key, Tally& tally);
 void CheckSession(const KeyHistory& key, Tally& tally);
 void CheckBank(const KeyHistory& key, Verdict& verdict);
+// Returns an error if a client writes to a shop after an unknown outcome there, which CheckShop() couldn't judge.
+absl::Status CheckShopClients(const KeyHistory& key);
+void CheckShop(const KeyHistory& key, Verdict& verdict);
 void CheckWatch(const KeyHistory& key, Tally& tally);
 
 }  // namespace henge::chaos

@@ -27,7 +27,7 @@ std::string EdnValue(const Operation& operation, bool answered) {
   const bool is_result = operation.reads() || operation.verb == Verb::kPop || operation.verb == Verb::kAcquire;
   if (is_result && !answered) return "nil";
   if (operation.verb == Verb::kTransfer) return EdnList(operation.values);
-  if (operation.number.has_value()) return absl::StrCat(*operation.number);
+  if (operation.number.has_value() && operation.model != Model::kShop) return absl::StrCat(*operation.number);
   const std::string first = operation.values.empty() ? "nil" : EdnText(operation.values[0]);
   if (operation.verb == Verb::kCas) return absl::StrCat("[", first, " ", EdnText(operation.value), "]");
   if (!operation.shows_values()) return SignatureOf(operation)->value == nullptr ? "nil" : EdnText(operation.value);
@@ -43,8 +43,11 @@ std::string EdnFields(const Operation& operation, bool ends) {
   std::string fields =
       absl::StrFormat(":type :%s, :f :%s, :value [%s %s], :model :%s", ends ? ending : "invoke", names.jepsen,
                       EdnText(operation.key), EdnValue(operation, ends && operation.ok()), NameOf(operation.model));
-  if (operation.model == Model::kValues && !operation.reads()) fields += ", :replaces " + EdnList(operation.values);
-  if (operation.verb == Verb::kTransfer && ends && operation.number.has_value()) {
+  const bool in_shop = operation.model == Model::kShop;
+  if ((operation.model == Model::kValues || in_shop) && !operation.reads()) {
+    fields += ", :replaces " + EdnList(operation.values);
+  }
+  if ((operation.verb == Verb::kTransfer || in_shop) && ends && operation.number.has_value()) {
     absl::StrAppend(&fields, ", :number ", *operation.number);
   }
   if (operation.duration > Micros(0)) {

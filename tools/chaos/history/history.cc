@@ -48,7 +48,8 @@ std::string Describe(const Operation& operation) {
   }
   const bool locks = operation.verb == Verb::kAcquire;
   if (operation.number.has_value()) {
-    absl::StrAppend(&text, locks ? " with token " : operation.reads() ? " shows " : " ", *operation.number);
+    const char* const of_write = operation.model == Model::kShop ? " as number " : " ";
+    absl::StrAppend(&text, locks ? " with token " : operation.reads() ? " shows " : of_write, *operation.number);
   }
   if (operation.duration > Micros(0)) {
     absl::StrAppend(&text, locks ? ", held for " : " with a TTL of ", InSeconds(operation.duration), " s");

@@ -22,9 +22,21 @@ using Micros = std::chrono::microseconds;
 inline double InSeconds(Micros time) { return std::chrono::duration<double>(time).count(); }
 
 // The kind of data in a key, which selects the guarantees that the checker tests for it.
-enum class Model : uint8_t { kValues, kCounter, kSet, kQueue, kRegister, kLock, kWatch, kCache, kBank, kSession };
-inline constexpr std::array<std::string_view, 10> kModelNames = {"values", "counter", "set",   "queue", "register",
-                                                                 "lock",   "watch",   "cache", "bank",  "session"};
+enum class Model : uint8_t {
+  kValues,
+  kCounter,
+  kSet,
+  kQueue,
+  kRegister,
+  kLock,
+  kWatch,
+  kCache,
+  kBank,
+  kSession,
+  kShop
+};
+inline constexpr std::array<std::string_view, 11> kModelNames = {
+    "values", "counter", "set", "queue", "register", "lock", "watch", "cache", "bank", "session", "shop"};
 
 enum class Verb : uint8_t { kGet, kPut, kDelete, kTouch, kAdd, kRemove, kPush, kPop, kCas, kAcquire, kSee, kTransfer };
 inline constexpr std::array<std::string_view, 12> kVerbNames = {"get",  "put", "delete", "touch",   "add", "remove",
@@ -56,7 +68,8 @@ struct Operation {
   // For a read or a pop, the values that it returned. For a write, the values that it replaces. For a transfer, its two
   // accounts.
   std::vector<std::string> values;
-  // The amount added to or read from a counter, the token of a lock, or the number of a transfer.
+  // The amount added to or read from a counter, the token of a lock, or the number of a transfer or of a shop's
+  // transaction.
   std::optional<int64_t> number;
   Micros duration{0};  // The TTL of a write, or how long after `end` the client relied on a lock.
   std::string note;    // Text for people, such as the node and the error.

@@ -122,7 +122,8 @@ void TakeArguments(const Signature& names, LineFields& fields, Operation* out) {
   } else if (out->model == Model::kBank && out->values.size() > kBankAccountsMax) {
     fields.Wrong(names.values, absl::StrCat("may have ", kBankAccountsMax, " accounts at most"));
   }
-  const bool needs_number = (out->model == Model::kCounter && (out->ok() || !out->reads())) || (transfers && out->ok());
+  const bool is_numbered = transfers || (out->model == Model::kShop && !out->reads());
+  const bool needs_number = out->model == Model::kCounter ? out->ok() || !out->reads() : is_numbered && out->ok();
   if (needs_number || fields.Has(names.number)) out->number = fields.Number(names.number);
   const bool needs_duration =
       (out->model == Model::kLock && out->ok()) || (out->model == Model::kSession && !out->reads());

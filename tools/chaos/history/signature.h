@@ -47,6 +47,9 @@ inline constexpr Signature kSignatures[] = {
     {Model::kSession, Verb::kGet, "read", nullptr, "values"},
     {Model::kSession, Verb::kPut, "write", "value", nullptr, nullptr, "ttl"},
     {Model::kSession, Verb::kTouch, "touch", nullptr, nullptr, nullptr, "ttl"},
+    {Model::kShop, Verb::kGet, "read", nullptr, "values"},
+    {Model::kShop, Verb::kPut, "write", "value", "replaces", "number"},
+    {Model::kShop, Verb::kDelete, "delete", nullptr, "replaces", "number"},
 };
 
 // Returns the signature for the operation's model and verb, or null if the model has no such verb.

@@ -37,6 +37,6 @@ class Worker {
 using WorkerMaker = std::unique_ptr<Worker>(Session& session, int keys);
 WorkerMaker MakeCartWorker, MakeDeleteWorker, MakeExpiryWorker, MakeSessionWorker, MakeReceiptWorker;
 WorkerMaker MakeCounterWorker, MakeSetWorker, MakeHashCartWorker, MakeQueueWorker, MakeCacheWorker, MakeBankWorker;
-WorkerMaker MakeRegisterWorker, MakeLockWorker, MakeWatchWorker;
+WorkerMaker MakeRegisterWorker, MakeLockWorker, MakeWatchWorker, MakeShopWorker;
 
 }  // namespace henge::chaos

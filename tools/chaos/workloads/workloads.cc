@@ -26,6 +26,7 @@ std::span<const Workload> AllWorkloads() {
       {"queues", kResp, kStrict, kQueue, MakeQueueWorker, 8, "LPUSH and RPOP"},
       {"bank", kGrpc, kStrict, kBank, MakeBankWorker, 8, "a script sets two accounts, MGET reads all"},
       {"bank", kResp, kStrict, kBank, MakeBankWorker, 8, "a script sets two accounts, MGET reads all"},
+      {"orders", kGrpc, kStrict, kShop, MakeShopWorker, 4, "transactions keep an index, a range reads all"},
       {"caches", kGrpc, kCached, kCache, MakeCacheWorker, 32, "get, SET and DEL in a cache that evicts"},
       {"caches", kResp, kCached, kCache, MakeCacheWorker, 32, "GET, SET and DEL in a cache that evicts"},
       {"registers", kGrpc, kLinearizable, kRegister, MakeRegisterWorker, 8, "get, put, compare-and-set"},
