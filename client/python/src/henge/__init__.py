@@ -31,16 +31,18 @@ from ._errors import (
     WrongCluster,
 )
 from ._locks import AsyncLock, Lock
-from ._results import Bucket, Change, Item, Leader, Member, Page, Read, Receipt, Replies
+from ._results import Bucket, Change, Item, Leader, Member, Page, Read, Receipt, Replies, Transacted
 from ._running import Call
+from ._several.transactions import Check, Delete, Increment, Put, TransactItem
 from ._update_plan import DELETE, KEEP, Action
 from ._watches import AsyncWatch, LiveMap, Watch
 
 __version__ = "0.7.0"
 __all__ = [
     "DELETE", "KEEP", "AccessDenied", "Action", "AlreadyExists", "AsyncClient", "AsyncCodecView", "AsyncLock",
-    "AsyncWatch", "BatchError", "Bucket", "Call", "Change", "Client", "Closed", "Code", "Codec", "CodecView",
-    "CommandError", "ConditionFailed", "Conflict", "Decoded", "Error", "Forked", "InvalidArgument", "Item", "Leader",
-    "LiveMap", "Lock", "LockHeld", "LockLost", "Member", "NotApplied", "NotFound", "OutcomeUnknown", "Page", "Read",
-    "Receipt", "Replies", "Tls", "Unavailable", "Undecodable", "Watch", "WrongCluster",
+    "AsyncWatch", "BatchError", "Bucket", "Call", "Change", "Check", "Client", "Closed", "Code", "Codec", "CodecView",
+    "CommandError", "ConditionFailed", "Conflict", "Decoded", "Delete", "Error", "Forked", "Increment",
+    "InvalidArgument", "Item", "Leader", "LiveMap", "Lock", "LockHeld", "LockLost", "Member", "NotApplied", "NotFound",
+    "OutcomeUnknown", "Page", "Put", "Read", "Receipt", "Replies", "Tls", "TransactItem", "Transacted", "Unavailable",
+    "Undecodable", "Watch", "WrongCluster",
 ]

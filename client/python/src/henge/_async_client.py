@@ -12,6 +12,7 @@ from ._handle import Handle, P, T, describe, factory, options_of
 from ._results import Item
 from ._running import CLOSE_S
 from ._scope import Options, Scope
+from ._several import batches, transactions
 from ._steps import Steps, Waker
 
 
@@ -44,10 +45,13 @@ class AsyncClient(Handle):
     put_if = _awaited(_keys.put_if, "put_if")
     delete_if = _awaited(_keys.delete_if, "delete_if")
     increment = _awaited(_keys.increment, "increment")
-    get_many = _awaited(_keys.get_many, "get_many")
-    put_many = _awaited(_keys.put_many, "put_many")
-    delete_many = _awaited(_keys.delete_many, "delete_many")
+    get_many = _awaited(batches.get_many, "get_many")
+    put_many = _awaited(batches.put_many, "put_many")
+    delete_many = _awaited(batches.delete_many, "delete_many")
+    transact = _awaited(transactions.transact, "transact")
     range_page = _awaited(_range.range_page, "range")
+    count_range = _awaited(_range.count_range, "count_range")
+    delete_range = _awaited(_range.delete_range, "delete_range")
     scan_page = _awaited(_scan.scan_page, "scan")
     update = _awaited(_update.update, "update")
     execute = _awaited(_commands.execute, "execute")
@@ -87,9 +91,9 @@ class AsyncClient(Handle):
 
     async def range(self, prefix: Key, *, start: Key | None = None, end: Key | None = None, reverse: bool = False,
                     limit: int | None = None, cursor: Bytes = b"", on_partial: _range.OnPartial | None = None,
-                    **options: Unpack[Options]) -> AsyncIterator[Item]:
+                    keys_only: bool = False, **options: Unpack[Options]) -> AsyncIterator[Item]:
         """Yields the sorted keys with a prefix to `async for`. See Client.range()."""
-        keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor)
+        keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor, keys_only)
         while not keys.done:
             with self._scope.call("range", asyncio.current_task(), options):
                 page = await Waker().run(keys.next_items(on_partial))

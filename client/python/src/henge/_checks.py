@@ -57,6 +57,10 @@ def integer(given: int, name: str, least: int, most: int) -> int:
     return int(given)
 
 
+def delta(given: int) -> int:
+    return integer(given, "the increment", -2**63, 2**63 - 1)
+
+
 def seconds(given: Seconds, name: str, may_be_zero: bool = True) -> float:
     count = given.total_seconds() if isinstance(given, timedelta) else given
     if not isinstance(count, int | float):

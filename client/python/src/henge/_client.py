@@ -11,6 +11,7 @@ from ._handle import Handle, P, T, describe, factory, options_of
 from ._results import Item
 from ._running import CLOSE_S
 from ._scope import Options, Scope
+from ._several import batches, transactions
 from ._steps import Steps, run
 
 
@@ -38,10 +39,13 @@ class Client(Handle):
     put_if = _blocking(_keys.put_if, "put_if")
     delete_if = _blocking(_keys.delete_if, "delete_if")
     increment = _blocking(_keys.increment, "increment")
-    get_many = _blocking(_keys.get_many, "get_many")
-    put_many = _blocking(_keys.put_many, "put_many")
-    delete_many = _blocking(_keys.delete_many, "delete_many")
+    get_many = _blocking(batches.get_many, "get_many")
+    put_many = _blocking(batches.put_many, "put_many")
+    delete_many = _blocking(batches.delete_many, "delete_many")
+    transact = _blocking(transactions.transact, "transact")
     range_page = _blocking(_range.range_page, "range")
+    count_range = _blocking(_range.count_range, "count_range")
+    delete_range = _blocking(_range.delete_range, "delete_range")
     scan_page = _blocking(_scan.scan_page, "scan")
     update = _blocking(_update.update, "update")
     execute = _blocking(_commands.execute, "execute")
@@ -78,16 +82,17 @@ class Client(Handle):
 
     def range(self, prefix: Key, *, start: Key | None = None, end: Key | None = None, reverse: bool = False,
               limit: int | None = None, cursor: Bytes = b"", on_partial: _range.OnPartial | None = None,
-              **options: Unpack[Options]) -> Iterator[Item]:
+              keys_only: bool = False, **options: Unpack[Options]) -> Iterator[Item]:
         """Yields the keys that begin with `prefix`, sorted by their bytes. The timeout applies to each page.
 
-        The prefix must contain a whole hash tag, as "{user7}:" does. The bounds are whole keys. `start` is the lower
-        bound and is included, and `end` is the upper bound and is excluded, also with `reverse`.
+        The prefix must contain a whole hash tag, as "{user7}:" does, unless the bucket is a together one. The bounds
+        are whole keys. `start` is the lower bound and is included, and `end` is the upper bound and is excluded, also
+        with `reverse`. With `keys_only` the nodes send no values, and asking an item for its value raises Error.
 
         A page that fewer than R owners have answered may be stale. `on_partial` then gets its facts, before its items
         come. Without `on_partial`, the logger "henge" gets a warning.
         """
-        keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor)
+        keys = _range.Range(self._scope.using(options), prefix, start, end, reverse, limit, cursor, keys_only)
         while not keys.done:
             with self._scope.call("range", threading.get_ident(), options):
                 page = run(keys.next_items(on_partial))

@@ -40,6 +40,10 @@ class Error(Exception):
     """The base of all errors of Henge."""
 
     code = Code.FAILED_PRECONDITION
+    failed_item: int | None = None  # Of transact(): the index of the item that has caused the refusal, if one has.
+    # Of count_range() and delete_range(): the number of keys so far, and the cursor with which the same call goes on.
+    count = 0
+    cursor = b""
 
     def __init__(self, message: str, code: int | None = None) -> None:
         super().__init__(message)

@@ -1,30 +1,30 @@
-"""The calls on single keys, and their batches. Client and AsyncClient offer them as methods."""
+"""The calls on single keys. Client and AsyncClient offer them as methods."""
 
 import dataclasses
-from collections.abc import Iterable, Mapping
 from time import monotonic
-from typing import Any, TypeVar, Unpack
+from typing import Any, Unpack
 
 from . import _checks
 from ._checks import Bytes, Key, Seconds
-from ._errors import BatchError, Code, Error, InvalidArgument, NotApplied, Unavailable
+from ._errors import Code, InvalidArgument, NotApplied, Unavailable
 from ._request import COVERS_NOTHING, Request, read_of
 from ._results import Read, Receipt
 from ._retry import Attempts, refused
 from ._scope import Options, Scope
-from ._steps import Steps, gather
+from ._steps import Steps
 from .v1 import client_pb2 as pb
 
-T = TypeVar("T")
-K = TypeVar("K", bound=Key)
 COVERS_NO_VALUE = "this context covers no value: read the key, and pass that context"
 
 
 def get(scope: Scope, key: Key, **options: Unpack[Options]) -> Steps[Read]:
     """Reads a key. The result for an absent key has no values, but it has a causal context for a later write."""
     scope, raw = scope.using(options), _checks.key(key)
-    deadline = yield from scope.begin()
-    return read_of(raw, (yield from Request(scope, deadline, pb.OP_GET, raw).send()))
+    return (yield from get_until(scope, (yield from scope.begin()), raw))
+
+
+def get_until(scope: Scope, deadline: float, key: bytes) -> Steps[Read]:
+    return read_of(key, (yield from Request(scope, deadline, pb.OP_GET, key).send()))
 
 
 def put(scope: Scope, key: Key, value: Bytes, *, context: Bytes | None = None, ttl: Seconds | None = None,
@@ -139,7 +139,8 @@ def put_if(scope: Scope, key: Key, value: Bytes, *, version: int | None = None, 
     """Writes the value only if a condition holds. Otherwise raises ConditionFailed.
 
     `context` works in any bucket. It requires that nobody has written the key since the read that returned the context.
-    `version` and `equals` need a linearizable bucket, in which an absent key has version 0.
+    `version=0` works in any bucket too, and requires that the key has no value. Other versions, and `equals`, need a
+    linearizable bucket.
     """
     return _write_if(scope.using(options), key, False, version, equals, context, value=_checks.data(value),
                      ttl_ms=_checks.ttl_ms(ttl))
@@ -156,47 +157,6 @@ def increment(scope: Scope, key: Key, by: int = 1, *, ttl: Seconds | None = None
     """Adds to a counter in a typed or linearizable bucket, and returns the sum. Only a new counter gets `ttl`."""
     scope, raw = scope.using(options), _checks.key(key)
     scope.refuse_sites("increment()")
-    fields = {"delta": _checks.integer(by, "the increment", -2**63, 2**63 - 1), "ttl_ms": _checks.ttl_ms(ttl)}
+    fields = {"delta": _checks.delta(by), "ttl_ms": _checks.ttl_ms(ttl)}
     deadline = yield from scope.begin()
     return (yield from Request(scope, deadline, pb.OP_INCREMENT, raw, **fields).send()).number
-
-
-def _batch(scope: Scope, calls: dict[K, Steps[T]]) -> Steps[dict[K, T]]:
-    failures: list[Error] = []
-
-    def unless_failed(call: Steps[T]) -> Steps[T]:
-        if failures:  # Stop after a failure, because each further group of calls might wait for a whole timeout.
-            raise Unavailable(f"not sent, because an earlier key of the batch has failed: {failures[0]}")
-        try:
-            return (yield from call)
-        except Error as error:
-            failures.append(error)
-            raise
-
-    yield from scope.begin()
-    results = dict(zip(calls, (yield from gather([unless_failed(call) for call in calls.values()])), strict=True))
-    if failures:
-        raise BatchError(f"the batch has failed in whole or in part, see .results: {failures[0]}", failures[0].code,
-                         results)
-    return {key: result for key, result in results.items() if not isinstance(result, Error)}
-
-
-def get_many(scope: Scope, keys: Iterable[K], **options: Unpack[Options]) -> Steps[dict[K, Read]]:
-    """Reads many keys at once. The timeout applies to each key. Raises BatchError if any key fails."""
-    _checks.several(keys, "keys")
-    scope = scope.using(options)
-    return _batch(scope, {key: get(scope, _checks.key(key)) for key in keys})
-
-
-def put_many(scope: Scope, items: Mapping[K, Bytes], *, ttl: Seconds | None = None, blind: bool = False,
-             **options: Unpack[Options]) -> Steps[dict[K, Receipt]]:
-    """Writes many keys at once, not atomically. The timeout applies to each key. Raises BatchError if any fails."""
-    scope = scope.using(options)
-    return _batch(scope, {key: put(scope, key, value, ttl=ttl, blind=blind) for key, value in dict(items).items()})
-
-
-def delete_many(scope: Scope, keys: Iterable[K], **options: Unpack[Options]) -> Steps[dict[K, Receipt]]:
-    """Deletes many keys at once, not atomically. The timeout applies to each key. Raises BatchError if any fails."""
-    _checks.several(keys, "keys")
-    scope = scope.using(options)
-    return _batch(scope, {key: delete(scope, key) for key in keys})

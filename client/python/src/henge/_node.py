@@ -41,6 +41,7 @@ LOST_S = 1.0  # The log calls a node lost once it has left a probe unanswered fo
 LOOK_S = 0.5
 AVOID_S = 0.1
 TRIAL_INTERVAL_S = 1.0
+SLOW_ANYWHERE = frozenset({pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK, pb.OP_COUNT_RANGE, pb.OP_DELETE_RANGE})
 FAILURES_TO_SUSPECT = 3
 ROUND_TRIP_MAX_S = 0.5  # The cap on round trip estimates. Slower answers are due to the node's work, not its distance.
 
@@ -65,11 +66,12 @@ class Health:
 
         Returns None if the request must go to the key's first owner, however slow that owner is.
         """
-        if request.op == pb.OP_GET:
+        if request.op in (pb.OP_GET, pb.OP_GET_MANY):
             return self.reads
         # These requests stay with the first owner. Conditional writes at two owners would compete for the key's lease.
-        # Lock requests and writes that wait for other sites are slow at any node, so another node would not help.
-        keeps = request.if_unchanged or request.sites or request.op in (pb.OP_LOCK, pb.OP_RENEW, pb.OP_UNLOCK)
+        # Locks, steps through a range, and writes that wait for other sites are slow at any node, so another node would
+        # not help.
+        keeps = request.if_unchanged or request.sites or request.op in SLOW_ANYWHERE
         return None if keeps else self.writes
 
     def round_trip(self) -> float:

@@ -1,4 +1,4 @@
-"""Sends one request for one key, and retries it."""
+"""Sends one request to the owners of its key, and retries it."""
 
 import dataclasses
 import math
@@ -20,6 +20,19 @@ TRIAL_S = 0.1  # How long a node that is suspected to be down may take to answer
 # instead, with which a put would replace all values (P52).
 COVERS_NOTHING = b"\0"
 PASSED_ON_MAX = 3  # So many nodes may leave a call to the other owners. The next one serves it with those it reaches.
+READS = frozenset({pb.OP_GET, pb.OP_GET_MANY, pb.OP_COUNT_RANGE})
+# A late attempt of these could undo later writes in any kind of bucket.
+UNDOING = frozenset({pb.OP_TOUCH, pb.OP_PERSIST, pb.OP_SET, pb.OP_DELETE_RANGE})
+RANGE_STEP_S = 0.25  # A node works so long on one step of a count or a delete of a range.
+
+
+def is_read(reply: pb.Reply) -> bool:
+    """Returns whether the reply to a get shows the key, with or without a value."""
+    return not reply.code or (reply.code == Code.NOT_FOUND and reply.outcome != pb.OUTCOME_NOT_APPLIED)
+
+
+def size_of(item: pb.Item) -> int:
+    return len(item.key) + len(item.value) + len(item.if_unchanged)
 
 
 def read_of(key: bytes, reply: pb.Reply) -> Read:
@@ -38,11 +51,14 @@ def _verdict(reply: pb.Reply) -> Error:
 class Request:
     gives_way = False  # If true, this read fails at once when no owner is reachable.
     may_redo = False  # Reply.may_redo of the last attempt that has failed.
+    failed_item = 0  # Reply.failed_item of the last attempt.
     _passed_on = 0  # The number of attempts with `wants_majority` that a node has refused.
 
     def __init__(self, scope: Scope, deadline: float, op: pb.Op, key: bytes, **fields: Any) -> None:
-        self._scope, self._key, self._writes = scope, key, op != pb.OP_GET
+        self._scope, self._key, self._writes = scope, key, op not in READS
         self._size = len(key) + len(fields.get("value") or b"") + len(fields.get("context") or b"")
+        if "items" in fields:
+            self._size += sum(map(size_of, fields["items"]))
         self._frame = pb.ClientFrame()
         self.attempts = Attempts(deadline, scope.cluster.quota)
         self.message = self._frame.requests.add(op=op, key=key, bucket=scope.bucket, quorum=scope.quorum,
@@ -73,16 +89,29 @@ class Request:
     def _end_turn(self) -> None:
         self._scope.cluster.in_flight.leave(self)
 
+    def _routed_as(self) -> pb.Request:
+        """Returns the request that decides the choice of a node.
+
+        A versioned bucket takes the key's lease for a put of an absent key, as for a put with `if_unchanged`.
+        """
+        if self.message.op == pb.OP_SET and self.message.condition == pb.CONDITION_ABSENT:
+            bucket = self._scope.known_bucket()
+            if bucket is None or bucket.kind == "versioned":
+                return pb.Request(op=pb.OP_PUT, key=self._key, if_unchanged=True)
+        return self.message
+
     def _attempt(self) -> Steps[pb.Reply]:
         cluster, attempts = self._scope.cluster, self.attempts
         while True:
+            self.failed_item, like = 0, self._routed_as()
+            attempts.outlasts_lost_attempt = like is not self.message or like.op == pb.OP_DELETE_RANGE
             owners = cluster.ring.owners(self._scope.bucket, self._key)
-            choice = cluster.choose(owners, attempts.tried, self.message)
+            choice = cluster.choose(owners, attempts.tried, like)
             # A conditional write may ask all nodes, since it would lose its lease on the wrong side.
-            passed_on_max = max(PASSED_ON_MAX, cluster.size() - 1) if self.message.if_unchanged else PASSED_ON_MAX
+            passed_on_max = max(PASSED_ON_MAX, cluster.size() - 1) if like.if_unchanged else PASSED_ON_MAX
             self.message.wants_majority = (self._passed_on < passed_on_max
                                            and cluster.has_untried_owner(owners, attempts.tried))
-            answer = (yield from self._ask(*choice)) if choice else cluster.why_none(attempts.begun)
+            answer = (yield from self._ask(*choice, like)) if choice else cluster.why_none(attempts.begun)
             if not isinstance(answer, Failure):
                 attempts.succeed()
                 return answer
@@ -90,7 +119,7 @@ class Request:
                 attempts.doubt = answer.message
             yield from attempts.retry(answer)
 
-    def _ask(self, node: Node, link: Link) -> Steps[pb.Reply | Failure]:
+    def _ask(self, node: Node, link: Link, like: pb.Request) -> Steps[pb.Reply | Failure]:
         cluster, message, deadline, now = self._scope.cluster, self.message, self.attempts.deadline, monotonic()
         if now >= deadline:
             return Failure(Cause.UNSENT, Code.DEADLINE_EXCEEDED, "no time is left for the call: give a longer timeout")
@@ -99,6 +128,8 @@ class Request:
         timeout = self.attempts.stretched(min(timeout, TRIAL_S + round_trip) if node.health.suspect else timeout)
         # A write that waits for other sites does not fail over, because another node would have to wait just as long.
         due = until = deadline if message.sites else min(now + timeout, deadline)
+        if message.op in (pb.OP_COUNT_RANGE, pb.OP_DELETE_RANGE):
+            until = min(until + RANGE_STEP_S, deadline)
         message.budget_us, message.asks_others = budget_us(deadline - now, round_trip), cluster.has_other(node)
         if message.replace:
             due = min(due, now + self._validity(link))
@@ -134,7 +165,7 @@ class Request:
             judged = self._judge(node, answer)
             if isinstance(judged, Failure):
                 return (yield from node.weigh_denial(link, judged, deadline, self.attempts.denied))
-            if latency := node.health.latency_of(message):
+            if latency := node.health.latency_of(like):
                 latency.note_answer((now := monotonic()) - sent, now)
             return judged
         if answer.may_have_run and self._may_undo_later_writes():
@@ -159,24 +190,27 @@ class Request:
 
     def _may_undo_later_writes(self) -> bool:
         op, bucket = self.message.op, self._scope.known_bucket()
-        if op in (pb.OP_GET, pb.OP_RENEW, pb.OP_UNLOCK):
+        if not self._writes or op in (pb.OP_RENEW, pb.OP_UNLOCK):
             return False
         if self.message.replace:
             return True
-        return op in (pb.OP_TOUCH, pb.OP_PERSIST) or bucket is None or bucket.conflict != "siblings"
+        return op in UNDOING or bucket is None or bucket.conflict != "siblings"
 
     def _judge(self, node: Node, reply: pb.Reply) -> pb.Reply | Failure:
         code, not_applied = reply.code, reply.outcome == pb.OUTCOME_NOT_APPLIED
-        if not code or (code == Code.NOT_FOUND and not self._writes and not not_applied):
+        if not code or (self.message.op == pb.OP_GET and is_read(reply)):
             node.health.note_served()
             return reply
         cluster, facts = self._scope.cluster, reply.facts
-        if self._writes and facts.needed and (facts.linearizable or facts.typed):
+        self.failed_item = reply.failed_item
+        # A step of a range's delete consists of many writes, so no single answer of a sequencer settles it.
+        is_one_write = self._writes and self.message.op != pb.OP_DELETE_RANGE
+        if is_one_write and facts.needed and (facts.linearizable or facts.typed):
             node.health.note_served()
             # The node that orders the key's writes (the sequencer) has answered. Its answer also holds for all earlier
             # attempts.
             raise _verdict(reply)
-        if code == Code.ABORTED and not_applied:
+        if is_one_write and code == Code.ABORTED and not_applied:
             raise _verdict(reply)  # The key has changed. This answer also holds for all earlier attempts.
         if self.gives_way and facts.without_owner:
             raise refusal(code, reply.message)

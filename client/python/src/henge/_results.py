@@ -1,7 +1,7 @@
 """The values that calls return."""
 
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, ClassVar
 
 from ._errors import Conflict, Error
 from .v1 import client_pb2 as pb
@@ -56,6 +56,7 @@ class Read(Record):
 class Item(Record):
     """A key of a scan or a range."""
 
+    keys_only: ClassVar[bool] = False  # True if the item has nothing but its key, its cursor and its facts.
     type: str  # The key's Redis type, in a typed bucket. Keys of types other than string come without a value.
     fields: dict[bytes, bytes]  # The fields, if the key is a hash.
     # True if the collection's members are left out, or the value of a string of over 3 MiB. Read them with execute().
@@ -73,6 +74,32 @@ class Item(Record):
 
     def __bool__(self) -> bool:
         return True
+
+
+class _NotRead(Error, AttributeError):
+    """It is an AttributeError too, because copy and pickle skip only such attributes."""
+
+
+class KeyItem(Item):
+    """A key of a range with `keys_only`. The other fields raise, because empty ones would look like an absent key."""
+
+    __slots__ = ()
+    keys_only = True
+
+    def __init__(self, key: bytes, cursor: bytes, facts: pb.Facts) -> None:
+        self.key, self.cursor, self.facts = key, cursor, facts
+
+    def __getattr__(self, name: str) -> Any:
+        if not hasattr(Item, name):
+            raise AttributeError(f"'Item' object has no attribute {name!r}")
+        raise _NotRead(f"this item has no .{name}, because its range has read only keys: leave out keys_only, or get "
+                       "the key")
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, KeyItem) and (self.key, self.cursor) == (other.key, other.cursor)
+
+    def __repr__(self) -> str:
+        return f"Item(key={self.key!r}, keys_only=True)"
 
 
 class Page(list[Item]):
@@ -102,6 +129,21 @@ class Receipt:
     @property
     def sites(self) -> int:
         """The number of other sites that have the write, if the call gave `sites`. It may be less than requested."""
+        return self.facts.sites
+
+
+@dataclass(slots=True)
+class Transacted:
+    """The result of a transaction. The lists have an entry for each item, in their order."""
+
+    contexts: list[bytes] = field(repr=False)  # Each key's context after the transaction, for a later condition.
+    numbers: list[int]  # The sum of each increment, and 0 for the other items.
+    facts: pb.Facts = field(repr=False, compare=False)
+    attempts: int = 1
+
+    @property
+    def sites(self) -> int:
+        """As Receipt.sites."""
         return self.facts.sites
 
 

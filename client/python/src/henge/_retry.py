@@ -81,6 +81,8 @@ class Attempts:
     slow = 0  # The number of attempts that have timed out.
     doubt: str | None = None  # Why a write may have been applied, or None.
     round_trip = 0.0  # The round trip to the node of the last attempt, in seconds.
+    # If true, a call fails only once its lost attempt can no longer begin, and so can't undo the caller's next write.
+    outlasts_lost_attempt = False
     _answer = ""  # The message of the last node that has answered.
 
     def __init__(self, deadline: float, quota: RetryQuota) -> None:
@@ -103,6 +105,8 @@ class Attempts:
         # its processes, which would then retry in step.
         pause = pause_after(failure, self.count, deadline - monotonic(), random.SystemRandom().random())
         if pause is None:
+            if self.outlasts_lost_attempt and failure.valid_for > 0:
+                yield sleep(failure.valid_for)
             raise self.error(failure)
         if pause > 0:
             yield sleep(pause)

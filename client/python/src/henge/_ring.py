@@ -9,6 +9,12 @@ from .v1 import admin_pb2
 PARTITIONS = 16384
 
 
+def hash_tag(key: bytes) -> bytes:
+    """Returns the part of the key that decides its slot: its hash tag, or the whole key if it has none."""
+    tag, closed, _ = key.partition(b"{")[2].partition(b"}")
+    return tag if tag and closed else key
+
+
 def _bucket(of: admin_pb2.RingBucket) -> Bucket:
     return Bucket(of.name, of.kind, of.conflict, of.mode, of.read_quorum, of.write_quorum, of.ttl_ms / 1000 or None,
                   "together" if of.HasField("home") else "spread", of.redis_db if of.HasField("redis_db") else None,
@@ -31,8 +37,7 @@ class Ring:
     def owners(self, bucket: str, key: bytes) -> list[Member]:
         partition = self._homes.get(bucket)
         if partition is None:
-            tag, closed, _ = key.partition(b"{")[2].partition(b"}")
-            slot = binascii.crc_hqx(tag if tag and closed else key, 0) % PARTITIONS
+            slot = binascii.crc_hqx(hash_tag(key), 0) % PARTITIONS
             tablets = self._tablets.get(bucket)
             partition = tablets[bisect.bisect_left(tablets, (slot, 0))][1] if tablets else slot
         return self._owners[bisect.bisect_left(self._lasts, partition)]

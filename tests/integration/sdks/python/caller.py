@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import henge
-from calls import Call, Memory
+from calls import Call, Memory, result_of_failure
 from drivers import THREAD_NAME, EventLoop, Threads, ended
 
 HOOKED_MAX = 1000
@@ -120,7 +120,7 @@ class Caller:
             return "ok", await Call(self._memory, self._client, bucket, word, timeout).make(name)
         except henge.Error as error:
             self._message = str(error)
-            return ending_of(error), None
+            return ending_of(error), result_of_failure(name, error)
 
     def _many(self, bucket: str, word: str, timeout: float) -> str:
         name, count, rate, key = word.split("/", 3)

@@ -59,6 +59,40 @@ def _described(page: henge.Page) -> object:
     return {"keys": _texts([item.key for item in page]), "cursor": page.cursor.hex(), "done": page.done}
 
 
+def _expanded(word: str) -> str:
+    return "x" * int(word[1:]) if word[:1] == "*" and word[1:].isdigit() else word
+
+
+def _item_of(word: str) -> henge.TransactItem:
+    kind, key, value, ttl_ms, condition = word.split(",")
+    ttl = int(ttl_ms) / 1000 if ttl_ms else None
+    absent = condition == "absent"
+    context = bytes.fromhex(condition) if condition and not absent else None
+    if kind == "put":
+        return henge.Put(key, _expanded(value).encode(), ttl=ttl, if_absent=absent, if_unchanged=context)
+    if kind == "increment":
+        return henge.Increment(key, int(value), ttl=ttl, if_absent=absent, if_unchanged=context)
+    return {"delete": henge.Delete, "check": henge.Check}[kind](key, if_absent=absent, if_unchanged=context)
+
+
+def _read_or_error(read: henge.Read | henge.Error) -> object:
+    if isinstance(read, henge.Error):
+        return {"error": read.code.name}
+    return {"values": _texts(read.values), "context": read.context.hex(), "snapshot": read.facts.snapshot}
+
+
+def _entry(item: henge.Item) -> object:
+    if item.keys_only:
+        return {"key": item.key.decode(), "values": None, "context": ""}
+    return {"key": item.key.decode(), "values": _texts(item.values), "context": item.context.hex()}
+
+
+def result_of_failure(name: str, error: henge.Error) -> object:
+    if name == "transact":
+        return {"item": error.failed_item}
+    return {"count": error.count, "cursor": error.cursor.hex()} if name in ("count-range", "delete-range") else None
+
+
 class Call:
     def __init__(self, memory: Memory, client: Any, bucket: str, word: str, timeout: float) -> None:
         self._memory, self._bucket, self._timeout = memory, bucket, timeout
@@ -122,6 +156,9 @@ class Call:
     def write_if(self) -> object:
         return self._client.put_if(self._key, self._second.encode(), context=bytes.fromhex(self._third))
 
+    def write_absent(self) -> object:
+        return self._client.put_if(self._key, self._second.encode(), version=0)
+
     def delete_over(self) -> object:
         return self._client.delete(self._key, context=bytes.fromhex(self._third))
 
@@ -141,6 +178,31 @@ class Call:
     async def delete_many(self) -> None:
         await ended(self._client.delete_many(self._words))
 
+    async def read_many(self) -> object:
+        try:
+            reads = await ended(self._client.get_many(self._words))
+        except henge.BatchError as error:
+            reads = error.results
+        return [_read_or_error(reads[key]) for key in self._words]
+
+    async def transact(self) -> object:
+        done = await ended(self._client.transact([] if self._words == ["-"] else map(_item_of, self._words)))
+        return {"contexts": [context.hex() for context in done.contexts], "numbers": done.numbers}
+
+    async def range_items(self) -> object:
+        page = await ended(self._client.range_page(self._key, keys_only=self._second == "1"))
+        return {"items": list(map(_entry, page)), "snapshot": page.facts.snapshot, "partial": page.facts.partial}
+
+    async def _in_steps(self, call: Any) -> object:
+        prefix, start, end, cursor, *_ = *self._words, "", "", ""
+        return {"count": await ended(call(prefix, start=start, end=end, cursor=bytes.fromhex(cursor))), "cursor": ""}
+
+    def count_range(self) -> object:
+        return self._in_steps(self._client.count_range)
+
+    def delete_range(self) -> object:
+        return self._in_steps(self._client.delete_range)
+
     async def range(self) -> object:
         return _texts([item.key async for item in each(self._client.range(self._key))])
 
@@ -155,8 +217,7 @@ class Call:
         return _described(await ended(self._client.scan_page(self._key, cursor=bytes.fromhex(self._second))))
 
     async def command(self) -> object:
-        words = ["x" * int(word[1:]) if word[:1] == "*" and word[1:].isdigit() else word for word in self._words]
-        return _bytes_in(await ended(self._client.execute(*words)))
+        return _bytes_in(await ended(self._client.execute(*map(_expanded, self._words))))
 
     async def _hold(self, make: Any) -> None:
         lock = make(self._key, ttl=int(self._second) / 1000, value=self._third.encode(), wait=self._timeout)

@@ -10,9 +10,12 @@ CONDITION_VALUE: Condition
 CONDITION_VERSION: Condition
 DESCRIPTOR: _descriptor.FileDescriptor
 OP_COMMAND: Op
+OP_COUNT_RANGE: Op
 OP_DELETE: Op
 OP_DELETE_IF: Op
+OP_DELETE_RANGE: Op
 OP_GET: Op
+OP_GET_MANY: Op
 OP_INCREMENT: Op
 OP_LOCK: Op
 OP_PERSIST: Op
@@ -21,6 +24,7 @@ OP_QUERY: Op
 OP_RENEW: Op
 OP_SET: Op
 OP_TOUCH: Op
+OP_TRANSACT: Op
 OP_UNLOCK: Op
 OP_UNSPECIFIED: Op
 OUTCOME_APPLIED: Outcome
@@ -110,7 +114,7 @@ class ExecuteRequest(_message.Message):
     def __init__(self, bucket: _Optional[str] = ..., redis_db: _Optional[int] = ..., commands: _Optional[_Iterable[_Union[ExecuteRequest.Command, _Mapping]]] = ..., transaction: bool = ..., watched: _Optional[_Iterable[_Union[ExecuteRequest.Watched, _Mapping]]] = ..., budget_us: _Optional[int] = ..., retry: bool = ..., wait_id: _Optional[int] = ..., ends_wait: bool = ...) -> None: ...
 
 class Facts(_message.Message):
-    __slots__ = ["answered", "coordinator", "durable", "fallback_available", "fallbacks", "leased", "linearizable", "needed", "partial", "primaries", "sites", "stale", "state_version", "typed", "without_owner"]
+    __slots__ = ["answered", "coordinator", "durable", "fallback_available", "fallbacks", "leased", "linearizable", "needed", "partial", "primaries", "sites", "snapshot", "stale", "state_version", "typed", "without_owner"]
     ANSWERED_FIELD_NUMBER: _ClassVar[int]
     COORDINATOR_FIELD_NUMBER: _ClassVar[int]
     DURABLE_FIELD_NUMBER: _ClassVar[int]
@@ -122,6 +126,7 @@ class Facts(_message.Message):
     PARTIAL_FIELD_NUMBER: _ClassVar[int]
     PRIMARIES_FIELD_NUMBER: _ClassVar[int]
     SITES_FIELD_NUMBER: _ClassVar[int]
+    SNAPSHOT_FIELD_NUMBER: _ClassVar[int]
     STALE_FIELD_NUMBER: _ClassVar[int]
     STATE_VERSION_FIELD_NUMBER: _ClassVar[int]
     TYPED_FIELD_NUMBER: _ClassVar[int]
@@ -137,11 +142,12 @@ class Facts(_message.Message):
     partial: bool
     primaries: int
     sites: int
+    snapshot: bool
     stale: int
     state_version: int
     typed: bool
     without_owner: bool
-    def __init__(self, state_version: _Optional[int] = ..., needed: _Optional[int] = ..., answered: _Optional[int] = ..., stale: _Optional[int] = ..., primaries: _Optional[int] = ..., fallbacks: _Optional[int] = ..., durable: _Optional[int] = ..., fallback_available: bool = ..., coordinator: _Optional[int] = ..., without_owner: bool = ..., linearizable: bool = ..., typed: bool = ..., sites: _Optional[int] = ..., partial: bool = ..., leased: bool = ...) -> None: ...
+    def __init__(self, state_version: _Optional[int] = ..., needed: _Optional[int] = ..., answered: _Optional[int] = ..., stale: _Optional[int] = ..., primaries: _Optional[int] = ..., fallbacks: _Optional[int] = ..., durable: _Optional[int] = ..., fallback_available: bool = ..., coordinator: _Optional[int] = ..., without_owner: bool = ..., linearizable: bool = ..., typed: bool = ..., sites: _Optional[int] = ..., partial: bool = ..., leased: bool = ..., snapshot: bool = ...) -> None: ...
 
 class HashField(_message.Message):
     __slots__ = ["name", "value"]
@@ -150,6 +156,40 @@ class HashField(_message.Message):
     name: bytes
     value: bytes
     def __init__(self, name: _Optional[bytes] = ..., value: _Optional[bytes] = ...) -> None: ...
+
+class Item(_message.Message):
+    __slots__ = ["delta", "if_absent", "if_unchanged", "key", "kind", "ttl_ms", "value"]
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    DELTA_FIELD_NUMBER: _ClassVar[int]
+    IF_ABSENT_FIELD_NUMBER: _ClassVar[int]
+    IF_UNCHANGED_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    KIND_CHECK: Item.Kind
+    KIND_DELETE: Item.Kind
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    KIND_INCREMENT: Item.Kind
+    KIND_PUT: Item.Kind
+    TTL_MS_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    delta: int
+    if_absent: bool
+    if_unchanged: bytes
+    key: bytes
+    kind: Item.Kind
+    ttl_ms: int
+    value: bytes
+    def __init__(self, kind: _Optional[_Union[Item.Kind, str]] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., delta: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., if_absent: bool = ..., if_unchanged: _Optional[bytes] = ...) -> None: ...
+
+class RangeBounds(_message.Message):
+    __slots__ = ["cursor", "end", "start"]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    END_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    cursor: bytes
+    end: bytes
+    start: bytes
+    def __init__(self, start: _Optional[bytes] = ..., end: _Optional[bytes] = ..., cursor: _Optional[bytes] = ...) -> None: ...
 
 class RangeReply(_message.Message):
     __slots__ = ["code", "cursor", "done", "entries", "facts", "message", "now_ms"]
@@ -170,13 +210,14 @@ class RangeReply(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., entries: _Optional[_Iterable[_Union[ScanEntry, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., done: bool = ..., now_ms: _Optional[int] = ..., facts: _Optional[_Union[Facts, _Mapping]] = ...) -> None: ...
 
 class RangeRequest(_message.Message):
-    __slots__ = ["asks_others", "bucket", "budget_us", "bytes_max", "cursor", "end", "limit", "mode", "prefix", "quorum", "reverse", "start"]
+    __slots__ = ["asks_others", "bucket", "budget_us", "bytes_max", "cursor", "end", "keys_only", "limit", "mode", "prefix", "quorum", "reverse", "start"]
     ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
     BUCKET_FIELD_NUMBER: _ClassVar[int]
     BUDGET_US_FIELD_NUMBER: _ClassVar[int]
     BYTES_MAX_FIELD_NUMBER: _ClassVar[int]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     END_FIELD_NUMBER: _ClassVar[int]
+    KEYS_ONLY_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
@@ -189,22 +230,26 @@ class RangeRequest(_message.Message):
     bytes_max: int
     cursor: bytes
     end: bytes
+    keys_only: bool
     limit: int
     mode: QuorumMode
     prefix: bytes
     quorum: int
     reverse: bool
     start: bytes
-    def __init__(self, bucket: _Optional[str] = ..., prefix: _Optional[bytes] = ..., start: _Optional[bytes] = ..., end: _Optional[bytes] = ..., reverse: bool = ..., limit: _Optional[int] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., asks_others: bool = ...) -> None: ...
+    def __init__(self, bucket: _Optional[str] = ..., prefix: _Optional[bytes] = ..., start: _Optional[bytes] = ..., end: _Optional[bytes] = ..., reverse: bool = ..., limit: _Optional[int] = ..., cursor: _Optional[bytes] = ..., bytes_max: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., asks_others: bool = ..., keys_only: bool = ...) -> None: ...
 
 class Reply(_message.Message):
-    __slots__ = ["busy_key", "clock_id", "code", "context", "expires_at_ms", "facts", "id", "may_redo", "message", "now_ms", "number", "outcome", "own", "retry_after_ms", "siblings", "time_us", "values", "version"]
+    __slots__ = ["busy_key", "clock_id", "code", "context", "cursor", "done", "expires_at_ms", "facts", "failed_item", "id", "may_redo", "message", "now_ms", "number", "outcome", "own", "results", "retry_after_ms", "siblings", "time_us", "values", "version"]
     BUSY_KEY_FIELD_NUMBER: _ClassVar[int]
     CLOCK_ID_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     CONTEXT_FIELD_NUMBER: _ClassVar[int]
+    CURSOR_FIELD_NUMBER: _ClassVar[int]
+    DONE_FIELD_NUMBER: _ClassVar[int]
     EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
     FACTS_FIELD_NUMBER: _ClassVar[int]
+    FAILED_ITEM_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     MAY_REDO_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
@@ -212,6 +257,7 @@ class Reply(_message.Message):
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     OWN_FIELD_NUMBER: _ClassVar[int]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
     RETRY_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
     SIBLINGS_FIELD_NUMBER: _ClassVar[int]
     TIME_US_FIELD_NUMBER: _ClassVar[int]
@@ -221,8 +267,11 @@ class Reply(_message.Message):
     clock_id: int
     code: int
     context: bytes
+    cursor: bytes
+    done: bool
     expires_at_ms: _containers.RepeatedScalarFieldContainer[int]
     facts: Facts
+    failed_item: int
     id: int
     may_redo: bool
     message: str
@@ -230,15 +279,16 @@ class Reply(_message.Message):
     number: int
     outcome: Outcome
     own: int
+    results: _containers.RepeatedCompositeFieldContainer[Reply]
     retry_after_ms: int
     siblings: int
     time_us: int
     values: _containers.RepeatedScalarFieldContainer[bytes]
     version: int
-    def __init__(self, id: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ..., siblings: _Optional[int] = ..., retry_after_ms: _Optional[int] = ..., facts: _Optional[_Union[Facts, _Mapping]] = ..., expires_at_ms: _Optional[_Iterable[int]] = ..., own: _Optional[int] = ..., now_ms: _Optional[int] = ..., busy_key: bool = ..., version: _Optional[int] = ..., number: _Optional[int] = ..., may_redo: bool = ..., time_us: _Optional[int] = ..., clock_id: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., code: _Optional[int] = ..., message: _Optional[str] = ..., outcome: _Optional[_Union[Outcome, str]] = ..., values: _Optional[_Iterable[bytes]] = ..., context: _Optional[bytes] = ..., siblings: _Optional[int] = ..., retry_after_ms: _Optional[int] = ..., facts: _Optional[_Union[Facts, _Mapping]] = ..., expires_at_ms: _Optional[_Iterable[int]] = ..., own: _Optional[int] = ..., now_ms: _Optional[int] = ..., busy_key: bool = ..., version: _Optional[int] = ..., number: _Optional[int] = ..., may_redo: bool = ..., time_us: _Optional[int] = ..., clock_id: _Optional[int] = ..., results: _Optional[_Iterable[_Union[Reply, _Mapping]]] = ..., failed_item: _Optional[int] = ..., cursor: _Optional[bytes] = ..., done: bool = ...) -> None: ...
 
 class Request(_message.Message):
-    __slots__ = ["asks_others", "attempt", "bucket", "budget_us", "clock_id", "condition", "context", "delta", "expected", "expires_at_ms", "holder", "id", "if_unchanged", "keeps_unseen", "key", "mode", "op", "op_id_high", "op_id_low", "quorum", "replace", "retry", "retry_age_us", "sites", "supersedes_high", "supersedes_low", "ttl_ms", "valid_until_us", "value", "version", "wait", "wants_majority"]
+    __slots__ = ["asks_others", "attempt", "bucket", "budget_us", "clock_id", "condition", "context", "delta", "expected", "expires_at_ms", "holder", "id", "if_unchanged", "items", "keeps_unseen", "key", "mode", "op", "op_id_high", "op_id_low", "quorum", "range", "replace", "retry", "retry_age_us", "sites", "supersedes_high", "supersedes_low", "ttl_ms", "valid_until_us", "value", "version", "wait", "wants_majority"]
     ASKS_OTHERS_FIELD_NUMBER: _ClassVar[int]
     ATTEMPT_FIELD_NUMBER: _ClassVar[int]
     BUCKET_FIELD_NUMBER: _ClassVar[int]
@@ -252,6 +302,7 @@ class Request(_message.Message):
     HOLDER_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     IF_UNCHANGED_FIELD_NUMBER: _ClassVar[int]
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
     KEEPS_UNSEEN_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
@@ -259,6 +310,7 @@ class Request(_message.Message):
     OP_ID_HIGH_FIELD_NUMBER: _ClassVar[int]
     OP_ID_LOW_FIELD_NUMBER: _ClassVar[int]
     QUORUM_FIELD_NUMBER: _ClassVar[int]
+    RANGE_FIELD_NUMBER: _ClassVar[int]
     REPLACE_FIELD_NUMBER: _ClassVar[int]
     RETRY_AGE_US_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
@@ -284,6 +336,7 @@ class Request(_message.Message):
     holder: int
     id: int
     if_unchanged: bool
+    items: _containers.RepeatedCompositeFieldContainer[Item]
     keeps_unseen: bool
     key: bytes
     mode: QuorumMode
@@ -291,6 +344,7 @@ class Request(_message.Message):
     op_id_high: int
     op_id_low: int
     quorum: int
+    range: RangeBounds
     replace: bool
     retry: bool
     retry_age_us: int
@@ -303,7 +357,7 @@ class Request(_message.Message):
     version: int
     wait: bool
     wants_majority: bool
-    def __init__(self, id: _Optional[int] = ..., op: _Optional[_Union[Op, str]] = ..., bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., context: _Optional[bytes] = ..., op_id_high: _Optional[int] = ..., op_id_low: _Optional[int] = ..., retry: bool = ..., expires_at_ms: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., if_unchanged: bool = ..., replace: bool = ..., keeps_unseen: bool = ..., attempt: _Optional[int] = ..., supersedes_high: _Optional[int] = ..., supersedes_low: _Optional[int] = ..., asks_others: bool = ..., wants_majority: bool = ..., valid_until_us: _Optional[int] = ..., clock_id: _Optional[int] = ..., sites: _Optional[int] = ..., condition: _Optional[_Union[Condition, str]] = ..., version: _Optional[int] = ..., expected: _Optional[bytes] = ..., delta: _Optional[int] = ..., holder: _Optional[int] = ..., wait: bool = ..., retry_age_us: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., op: _Optional[_Union[Op, str]] = ..., bucket: _Optional[str] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., context: _Optional[bytes] = ..., op_id_high: _Optional[int] = ..., op_id_low: _Optional[int] = ..., retry: bool = ..., expires_at_ms: _Optional[int] = ..., ttl_ms: _Optional[int] = ..., quorum: _Optional[int] = ..., mode: _Optional[_Union[QuorumMode, str]] = ..., budget_us: _Optional[int] = ..., if_unchanged: bool = ..., replace: bool = ..., keeps_unseen: bool = ..., attempt: _Optional[int] = ..., supersedes_high: _Optional[int] = ..., supersedes_low: _Optional[int] = ..., asks_others: bool = ..., wants_majority: bool = ..., valid_until_us: _Optional[int] = ..., clock_id: _Optional[int] = ..., sites: _Optional[int] = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., range: _Optional[_Union[RangeBounds, _Mapping]] = ..., condition: _Optional[_Union[Condition, str]] = ..., version: _Optional[int] = ..., expected: _Optional[bytes] = ..., delta: _Optional[int] = ..., holder: _Optional[int] = ..., wait: bool = ..., retry_age_us: _Optional[int] = ...) -> None: ...
 
 class ScanEntry(_message.Message):
     __slots__ = ["context", "expires_at_ms", "fields", "key", "members_omitted", "type", "values", "version"]

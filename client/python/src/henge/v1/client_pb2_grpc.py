@@ -74,6 +74,26 @@ class KvStub(object):
                 request_serializer=henge_dot_v1_dot_client__pb2.Request.SerializeToString,
                 response_deserializer=henge_dot_v1_dot_client__pb2.Reply.FromString,
                 )
+        self.Transact = channel.unary_unary(
+                '/henge.v1.Kv/Transact',
+                request_serializer=henge_dot_v1_dot_client__pb2.Request.SerializeToString,
+                response_deserializer=henge_dot_v1_dot_client__pb2.Reply.FromString,
+                )
+        self.GetMany = channel.unary_unary(
+                '/henge.v1.Kv/GetMany',
+                request_serializer=henge_dot_v1_dot_client__pb2.Request.SerializeToString,
+                response_deserializer=henge_dot_v1_dot_client__pb2.Reply.FromString,
+                )
+        self.CountRange = channel.unary_unary(
+                '/henge.v1.Kv/CountRange',
+                request_serializer=henge_dot_v1_dot_client__pb2.Request.SerializeToString,
+                response_deserializer=henge_dot_v1_dot_client__pb2.Reply.FromString,
+                )
+        self.DeleteRange = channel.unary_unary(
+                '/henge.v1.Kv/DeleteRange',
+                request_serializer=henge_dot_v1_dot_client__pb2.Request.SerializeToString,
+                response_deserializer=henge_dot_v1_dot_client__pb2.Reply.FromString,
+                )
         self.Execute = channel.unary_unary(
                 '/henge.v1.Kv/Execute',
                 request_serializer=henge_dot_v1_dot_client__pb2.ExecuteRequest.SerializeToString,
@@ -179,6 +199,30 @@ class KvServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def Transact(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetMany(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CountRange(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def DeleteRange(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def Execute(self, request, context):
         """Redis commands, or a transaction of them, in a typed or a linearizable bucket.
         """
@@ -209,8 +253,8 @@ class KvServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Range(self, request, context):
-        """The live keys under a hash tag in a versioned bucket, sorted, one page for each call. It asks only the owners of
-        the tag's partition, and is fastest at one of them. A page may be short or empty before the last one.
+        """The live keys under a hash tag in a versioned or typed bucket, sorted, one page for each call. It asks only the
+        owners of the tag's partition, and is fastest at one of them. A page may be short or empty before the last one.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -276,6 +320,26 @@ def add_KvServicer_to_server(servicer, server):
             ),
             'Unlock': grpc.unary_unary_rpc_method_handler(
                     servicer.Unlock,
+                    request_deserializer=henge_dot_v1_dot_client__pb2.Request.FromString,
+                    response_serializer=henge_dot_v1_dot_client__pb2.Reply.SerializeToString,
+            ),
+            'Transact': grpc.unary_unary_rpc_method_handler(
+                    servicer.Transact,
+                    request_deserializer=henge_dot_v1_dot_client__pb2.Request.FromString,
+                    response_serializer=henge_dot_v1_dot_client__pb2.Reply.SerializeToString,
+            ),
+            'GetMany': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetMany,
+                    request_deserializer=henge_dot_v1_dot_client__pb2.Request.FromString,
+                    response_serializer=henge_dot_v1_dot_client__pb2.Reply.SerializeToString,
+            ),
+            'CountRange': grpc.unary_unary_rpc_method_handler(
+                    servicer.CountRange,
+                    request_deserializer=henge_dot_v1_dot_client__pb2.Request.FromString,
+                    response_serializer=henge_dot_v1_dot_client__pb2.Reply.SerializeToString,
+            ),
+            'DeleteRange': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeleteRange,
                     request_deserializer=henge_dot_v1_dot_client__pb2.Request.FromString,
                     response_serializer=henge_dot_v1_dot_client__pb2.Reply.SerializeToString,
             ),
@@ -513,6 +577,74 @@ class Kv(object):
             timeout=None,
             metadata=None):
         return grpc.experimental.unary_unary(request, target, '/henge.v1.Kv/Unlock',
+            henge_dot_v1_dot_client__pb2.Request.SerializeToString,
+            henge_dot_v1_dot_client__pb2.Reply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def Transact(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/henge.v1.Kv/Transact',
+            henge_dot_v1_dot_client__pb2.Request.SerializeToString,
+            henge_dot_v1_dot_client__pb2.Reply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetMany(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/henge.v1.Kv/GetMany',
+            henge_dot_v1_dot_client__pb2.Request.SerializeToString,
+            henge_dot_v1_dot_client__pb2.Reply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def CountRange(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/henge.v1.Kv/CountRange',
+            henge_dot_v1_dot_client__pb2.Request.SerializeToString,
+            henge_dot_v1_dot_client__pb2.Reply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeleteRange(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/henge.v1.Kv/DeleteRange',
             henge_dot_v1_dot_client__pb2.Request.SerializeToString,
             henge_dot_v1_dot_client__pb2.Reply.FromString,
             options, channel_credentials,

@@ -1,0 +1,1 @@
+"""The calls on several keys. Client and AsyncClient offer them as methods."""
