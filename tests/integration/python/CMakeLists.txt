@@ -1,6 +1,6 @@
 # The Python SDK on real nodes. Each NAME_test.py is the test python.NAME.
 foreach(name bad_input calls coordination distance faults late_calls latency left_client owners
-        packages ranges relayed secrets servers shop update_plan)
+        packages ranges relayed secrets servers several_keys shop update_plan)
   # The packages of Debian are only there for its own interpreter.
   add_test(NAME python.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(python.${name} PROPERTIES LABELS cluster TIMEOUT 240 ENVIRONMENT "BUILD_FOLDER=${CMAKE_BINARY_DIR}")

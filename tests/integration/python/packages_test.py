@@ -53,7 +53,7 @@ class PackageTest(SdkTest):
         traced = TRACED.format(example=self.examples_of("docs/reference/sdks/python.md"))
         self.assertIn("['put default', 'get default']", self.python("-c", traced))
         self.assertRegex(self.python("-m", "mypy", "--strict", "-c", TYPED), r'bytes \| None"\n.*int \| None"')
-        for name in "bad_input", "calls", "coordination", "faults", "servers":
+        for name in "bad_input", "calls", "coordination", "faults", "servers", "several_keys":
             with self.subTest(name):
                 self.python(Path(__file__).resolve().with_name(f"{name}_test.py"))
         environment = {**os.environ, "SDK_PYTHON": str(self.folder / "venv/bin/python"), "SDK_DIRECTORY": ""}

@@ -9,6 +9,17 @@ import grpc
 from fixture import RedisNodes, henge, processes
 from henge.v1 import client_pb2 as pb
 
+STEP_KEYS = 5  # The keys of a step of a loop over a range, if the relay answers it.
+
+
+def for_the_node(request):
+    """Returns the request without the cursor of a step that the relay has made up."""
+    passed = pb.Request()
+    passed.CopyFrom(request)
+    if request.range.cursor:
+        passed.range.cursor = b""
+    return passed
+
 
 class Script:
     def __init__(self, key=None, faults=(), rival=None):
@@ -25,9 +36,16 @@ class Script:
         while self.held:
             replies, frame = self.held.pop()
             replies.put(frame)
-        fault, *flags = next(self._faults, "").split(" ")
+        if isinstance(given := next(self._faults, ""), pb.Reply):
+            reply = pb.Reply(id=request.id)
+            reply.MergeFrom(given)
+            return reply
+        fault, *flags = given.split(" ")
         if fault == "rival":
             self._rival()
+        if fault == "step":
+            return pb.Reply(id=request.id, number=STEP_KEYS, cursor="".join(flags).encode(),
+                            outcome=pb.OUTCOME_APPLIED if request.op == pb.OP_DELETE_RANGE else None)
         if not fault.isupper():
             return fault
         return pb.Reply(id=request.id, code=henge.Code[fault], message="by the relay",
@@ -81,7 +99,7 @@ class Relay(grpc.GenericRpcHandler):
                         to_lose.update([request.id] if fault == "lose" else [])
                         to_empty.update([request.id] if fault == "no-context" else [])
                         to_hold.update([request.id] if fault == "late" else [])
-                        yield pb.ClientFrame(requests=[request]).SerializeToString()
+                        yield pb.ClientFrame(requests=[for_the_node(request)]).SerializeToString()
 
         def receive():
             with contextlib.suppress(grpc.RpcError):
