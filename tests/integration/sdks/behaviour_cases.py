@@ -2,6 +2,7 @@
 
 import fnmatch
 import functools
+import json
 import time
 import tomllib
 from pathlib import Path
@@ -12,6 +13,7 @@ from relay import RelayedNodes, Script, pb
 
 TABLE = tomllib.loads(Path(__file__).with_name("behaviours.toml").read_text())
 LONG_MS = 30_000
+READS = pb.OP_GET, pb.OP_GET_MANY, pb.OP_COUNT_RANGE
 
 
 def described(requests, owners):
@@ -19,7 +21,7 @@ def described(requests, owners):
     for node, request in requests:
         words = [request.commands[0].words[0].decode() if hasattr(request, "commands") else pb.Op.Name(request.op)[3:],
                  str(owners.index(f"n{node + 1}") + 1)]
-        if getattr(request, "op", pb.OP_GET) != pb.OP_GET:
+        if getattr(request, "op", pb.OP_GET) not in READS:
             assert request.op_id_high and request.valid_until_us and bool(request.retry_age_us) == request.retry
             op_id = request.op_id_high, request.op_id_low
             assert request.attempt > (attempt if op_id == last_id else 0)
@@ -27,7 +29,10 @@ def described(requests, owners):
             words += ["supersedes"] * ((request.supersedes_high, request.supersedes_low) == first_id)
             first_id, last_id, attempt = first_id or op_id, op_id, request.attempt
         flags = ("context", "if_unchanged", "replace", "retry")
-        yield " ".join(words + [flag for flag in flags if getattr(request, flag, False)])
+        words += [flag for flag in flags if getattr(request, flag, False)]
+        if hasattr(request, "range") and request.range.cursor:
+            words += ["from", request.range.cursor.decode()]
+        yield " ".join(words)
 
 
 class BehaviourTest(SdkTest):
@@ -45,13 +50,18 @@ class BehaviourTest(SdkTest):
         bucket = row.get("bucket", "default")
         direct = direct.with_options(bucket=bucket, quorum=3 if bucket == "default" else None)
         direct.put(key, b"1")
+        if row.get("absent"):
+            direct.delete(key)
         self.await_connections(call)
         self.nodes.script = script = Script(key.encode(), row.get("faults", ()), lambda: direct.put(key, b"9"))
         begun = time.monotonic()
-        self.assertEqual(call(row["call"], bucket, key, row.get("timeout_ms", LONG_MS)), row.get("ends", "ok"))
+        word = row.get("word", "KEY").replace("KEY", key)
+        self.assertEqual(call(row["call"], bucket, word, row.get("timeout_ms", LONG_MS)), row.get("ends", "ok"))
         self.assertGreaterEqual(1000 * (time.monotonic() - begun), row.get("pause_ms", 0))
         sent = list(described(script.requests, [owner.name for owner in direct.owners(key)]))
         self.assertTrue(fnmatch.fnmatch(", ".join(sent), ", ".join(row["sent"])), sent)
+        if "result" in row:
+            self.assertEqual(json.loads(call("result", "-", "-", 0)), row["result"])
         if "majority" in row:
             self.assertEqual([request.wants_majority for _, request in script.requests], row["majority"])
         self.assertEqual(sorted(value.decode() for value in direct.get(key).values), row.get("values", ["1"]))

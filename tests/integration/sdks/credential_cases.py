@@ -153,6 +153,20 @@ class TokenTest(TokenCases):
         for name, word in ("put", "k"), ("range", "{k}"), ("watch", "k=0"):
             self.assertEqual(call(name, "default", word, FOREVER_MS), "not-applied PERMISSION_DENIED", name)
 
+    def test_transactions_and_deletes_of_ranges_need_the_role_to_write(self):
+        self.set_rules({"app": (["old"], "write"), "reader": (["reads"], "read")}, "reads", True)
+        writer = self.enterContext(connected(self.nodes.endpoints, FAILOVER_MS, self.setting))
+        reader = self.enterContext(connected(self.nodes.endpoints, FAILOVER_MS, "token=reads"))
+        writer.result("transact", "typed", "put,{k}a,1,,")
+        writer.result("write-absent", "default", "{k}a=1")
+        self.assertEqual(reader("transact", "typed", "delete,{k}a,,,", FOREVER_MS), "not-applied PERMISSION_DENIED")
+        self.assertEqual(reader.result("get-many", "typed", "{k}a={k}b"), [["1"], []])
+        for bucket in "default", "typed":
+            for name, word in ("delete-range", "{k}==="), ("write-absent", "{k}b=1"):
+                self.assertEqual(reader(name, bucket, word, FOREVER_MS), "not-applied PERMISSION_DENIED", name)
+            self.assertEqual(reader.result("count-range", bucket, "{k}===")["count"], 1)
+            self.assertEqual(writer.result("delete-range", bucket, "{k}===")["count"], 1)
+
     def test_a_wrong_token_is_named(self):
         replace(self.token, "wrong")
         with started(self.nodes.endpoints, FAILOVER_MS, self.setting) as call:

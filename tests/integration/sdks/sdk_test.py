@@ -22,9 +22,10 @@ from cut_cases import CutTest, PartitionTest
 from fault_cases import FaultTest
 from load_cases import LoadTest
 from service_cases import ServiceTest
+from transaction_cases import TransactionTest
 
-OF_ALL = [CallsTest, ServiceTest, BehaviourTest, ContextTest, TokenTest, LaggingNodeTest, CertificateTest,
-          BalancerTest, LoadTest, CutTest, PartitionTest, FaultTest]
+OF_ALL = [CallsTest, ServiceTest, BehaviourTest, ContextTest, TransactionTest, TokenTest, LaggingNodeTest,
+          CertificateTest, BalancerTest, LoadTest, CutTest, PartitionTest, FaultTest]
 OF_SOME = {**{name: [LanguageTest, PageTest, UnseenTest] for name in ("go", "java", "node")},
            **{name: [BlockingTest, BlockingTokenTest] for name in ("python", "asyncio")},
            "cpp": [BlockingTest, BlockingTokenTest, CommandTest]}
